@@ -77,6 +77,20 @@ groups:
         annotations:
           summary: "The bridge lacks {{ $value }} BTC on Bitcoin."
           action: "mojave-sequencer bridge, in any sequencer's pod, says why and how to make up for it. coracle audit mojave names the transfers."
+      - alert: MojaveChainRefused
+        expr: max(mojave_node_checks_refused) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: A node refuses the chain, which has coins that Bitcoin does not back, or leaves out a forced transaction.
+          action: "The node's log and its /status say which. Unless Bitcoin has undone a deposit or the sequencers can't reach Bitcoin, treat their key as stolen."
+      - alert: MojaveChecksWait
+        expr: max(mojave_node_checks_waiting) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: A node can't check the chain against Bitcoin, and takes no block with a deposit meanwhile.
+          action: "The node's /status says why. Usually its Bitcoin node is down or behind."
       - alert: MojaveTransferWaits
         expr: max(mojave_bridge_oldest_transfer_seconds) > 6 * 3600
         for: 10m

@@ -37,3 +37,17 @@ export class OtherBranch extends MojaveError {
     super("invalid", message);
   }
 }
+
+/**
+ * A block can't be taken as Bitcoin stands now: `invalid` if it breaks a rule, `missing` if this node's Bitcoin node
+ * can't tell yet. Try again later.
+ */
+export class BlockHeld extends MojaveError {
+  /** Set if the block would be taken once a later one is known to have this claim of a forced transaction. */
+  readonly claim: Uint8Array | undefined;
+
+  constructor(code: "invalid" | "missing", message: string, claim?: Uint8Array) {
+    super(code, message);
+    this.claim = claim;
+  }
+}

@@ -31,6 +31,8 @@ export interface BlockTemplate {
   readonly systemCall?: SystemCall;
   /** Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one can't be in the block. */
   readonly transactions?: readonly Transaction[];
+  /** Transactions that come before those of the pool. Building throws `invalid-block` if one can't be in the block. */
+  readonly first?: readonly Transaction[];
   /** The maximum total size of the transactions from the pool. */
   readonly maxBytes?: number;
   /** Called between transactions. If it returns true, the block ends with the transactions it has. */

@@ -54,8 +54,9 @@ export class Executor {
     for (const transaction of own) run.transact(transaction);
     const { isShanghai, isOsaka } = this.#forks.rulesOf(start);
     const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - OWN_BYTES : Infinity);
+    const first = template.first ? transactAll(run, template.first, this.#forks.rulesOf(start)) : [];
     const given = template.transactions && transactAll(run, template.transactions, this.#forks.rulesOf(start));
-    const transactions = [...own, ...(given ?? fill(run, start, { ...template, maxBytes }, pool))];
+    const transactions = [...own, ...first, ...(given ?? fill(run, start, { ...template, maxBytes }, pool))];
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
     const draft = state.states.draft(state.root, end.changes);

@@ -25,7 +25,7 @@ export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string)
   return {
     deposits: bitcoin.deposits.map(({ id, to, satoshis }) => ({ id, to, amount: satoshis * WEI_PER_SATOSHI })),
     credits: rollup.credits
-      .filter(({ origin }) => origin !== origins.beginning && origin !== origins.returned)
+      .filter(({ origin, wei }) => wei > 0n && origin !== origins.beginning && origin !== origins.returned)
       .map((credit) => entryOf(credit, credit.source)),
     withdrawals,
     payouts: payoutsOf(bitcoin.payments, unreturned, withdrawals, rollup.prunedWithdrawals - prunedReturns),

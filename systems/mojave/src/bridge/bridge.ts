@@ -14,6 +14,7 @@ import {
 } from "../bitcoin/follow.ts";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
+import { announceChecks } from "./announce.ts";
 import { Arrivals } from "./arrivals.ts";
 import { type Context, commit } from "./context.ts";
 import { Draft, totalsIn } from "./ledger.ts";
@@ -55,6 +56,7 @@ export class Bridge {
   async round(): Promise<boolean> {
     if (!totalsIn(this.#context.records).isCurrent) await upgradeRecords(this.#context);
     const trail = await this.#begin();
+    await announceChecks(this.#context);
     // Payments on Bitcoin are matched with the withdrawals in the records, so those come first.
     while (await this.#indexWithdrawals());
     if (await this.#readBlock(trail)) return true;

@@ -1,5 +1,5 @@
 /** A deposit pays the bridge and names an account of the rollup, as 20 bytes after OP_RETURN. */
-import { areEqual, type Bytes, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
+import { areEqual, type Bytes, EMPTY, fromHex, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
@@ -31,8 +31,20 @@ export const receivedIn = ({ id, outputs }: BitcoinTransaction, own: Bytes) =>
 
 export const accountScript = (account: Bytes): Bytes => Buffer.concat([ACCOUNT_PREFIX, account]);
 
-/** The account that a payment names. Undefined if it names none or several. */
-export function accountIn(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {
+/**
+ * A deposit for this account is a gift like one for the contract. Nodes also let it stand in for the deposits that credits
+ * lack (`checks/books.ts`). Other gifts don't, or the sequencers could take them back by minting.
+ */
+export const COVER_ACCOUNT = fromHex("0x00000000000000000000000000000000000b17c1");
+
+export const isCover = (outputs: BitcoinTransaction["outputs"]): boolean =>
+  areEqual(namedIn(outputs) ?? EMPTY, COVER_ACCOUNT);
+
+/** The account that a payment is for. Undefined if it names none or several. */
+export const accountIn = (outputs: BitcoinTransaction["outputs"]): Bytes | undefined =>
+  isCover(outputs) ? WITHDRAWALS_ADDRESS : namedIn(outputs);
+
+function namedIn(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {
   const scripts = outputs.map(({ script }) => script);
   const [account, ...others] = scripts.filter(
     (script) => script.length === ACCOUNT_SCRIPT_BYTES && areEqual(script.subarray(0, 2), ACCOUNT_PREFIX),

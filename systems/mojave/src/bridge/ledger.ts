@@ -1,6 +1,7 @@
 /** The bridge's changes of the records, and the totals that go with them. */
 import { type Bytes, EMPTY } from "@coracle/evm";
-import { type Credit, encodeCredit, freeCredit } from "../records/credits.ts";
+import { labelOf } from "../records/checks.ts";
+import { type Credit, encodeCredit, freeCredit, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { ListOptions, NamedValue, RecordChange, Records } from "../records/records.ts";
 
@@ -91,8 +92,10 @@ export class Draft implements Records {
     return exists;
   }
 
-  /** Returns the credit's number. */
+  /** Returns the credit's number. For nodes that check, a return comes after a label that names its withdrawal. */
   addCredit(credit: Credit): bigint {
+    if (credit.origin === origins.returned && this.get(recordNames.checks))
+      this.addCredit({ origin: origins.label, to: labelOf(BigInt(credit.source)), gwei: 0n, source: "" });
     const number = this.#freeCredit ?? freeCredit(this);
     this.set(recordNames.credit(number), encodeCredit(credit));
     this.#freeCredit = number + 1n;

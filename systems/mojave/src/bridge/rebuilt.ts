@@ -4,6 +4,7 @@
  */
 import { areEqual, fromInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
+import { withPiece } from "../records/checks.ts";
 import { type Credit, encodeCredit, GWEI_PER_SATOSHI, nextCredit, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
@@ -47,7 +48,7 @@ function adopt(draft: Draft, credit: Credit, number: bigint): void {
     if (!/^\d{1,15}$/.test(source) || endingOf(draft, BigInt(source)))
       throw refusal(number, "names no withdrawal, or one that has ended already");
     end(draft, BigInt(source), { state: "returned", credit: String(number) });
-  }
+  } else if (origin === origins.notice) draft.set(...withPiece(draft, to));
   draft.set(recordNames.credit(number), encodeCredit(credit));
 }
 

@@ -14,6 +14,7 @@ Examples:
   mojave-node stop`;
 
 const VERIFY = "verify-l1";
+const FORCE = "force";
 
 /** Resolves with the exit code. Rejects with the error of the command. */
 export async function runNodeProgram(argv: readonly string[]): Promise<number> {
@@ -45,6 +46,8 @@ async function program(argv: readonly string[]): Promise<Command> {
     root
       .command(VERIFY)
       .description("rebuild the chain of commitments from Bitcoin, and compare it with a node's blocks");
+  if (argv.includes(FORCE)) root.addCommand((await import("./force.ts")).forceCommand());
+  else root.command(FORCE).description("write a signed transaction to Bitcoin, so that the sequencers must include it");
   return root;
 }
 

@@ -74,7 +74,8 @@ function epochsThatFall(blocks: readonly (SeenBlock | undefined)[]): readonly st
   const broken: string[] = [];
   let newest = 0;
   for (const block of blocks) {
-    const epoch = Number(block?.extraData ?? 0) || 0;
+    // What follows the first six bytes is about Bitcoin (`leader/epoch.ts`).
+    const epoch = Number(block?.extraData?.slice(0, 14) ?? 0) || 0;
     if (epoch < newest)
       broken.push(`block ${block?.height} is of a leader deposed before (epoch ${epoch} of ${newest})`);
     newest = Math.max(newest, epoch);

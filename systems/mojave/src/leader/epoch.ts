@@ -1,14 +1,45 @@
 /**
- * The epoch of a block's leader, stored in the block's `extraData`. The seal covers it, so nobody can forge it. In a
- * valid chain the epoch never decreases, so a former leader can't continue it.
+ * What a leader says in a block's `extraData`. The seal covers it, so nobody can forge it.
+ *
+ *     epoch                                                     up to 6 bytes
+ *     epoch (6 bytes) | Bitcoin's height (4)                    once the checks are on, in a block that pays out coins
+ *     epoch (6 bytes) | Bitcoin's height (4) | claim (22)       in a block that deals with a forced transaction
+ *
+ * In a valid chain the epoch never decreases, so a former leader can't continue it.
  */
-import { type Bytes, fromInteger, type Header, toInteger } from "@coracle/evm";
+import { type Bytes, concat, EMPTY, fromInteger, type Header, toInteger, toWord } from "@coracle/evm";
 
-const MAX_BYTES = 6;
+const EPOCH_BYTES = 6;
+const WITH_HEIGHT = EPOCH_BYTES + 4;
+const WITH_CLAIM = WITH_HEIGHT + 22;
+
+export interface BitcoinMark {
+  /** A node needs Bitcoin's confirmed blocks up to this one to check the block. 0 if the block names none. */
+  readonly height: number;
+  /** Names the forced transaction that the block has, or drops (`forced/queue.ts`). */
+  readonly claim?: Bytes | undefined;
+}
+
+type Extra = Pick<Header, "number" | "extraData">;
 
 /** The `extraData` for a new block. */
-export const epochData = (epoch: number): Bytes => fromInteger(BigInt(epoch));
+export const epochData = (epoch: number, mark?: BitcoinMark): Bytes =>
+  mark
+    ? concat(toWord(BigInt(epoch)).slice(-EPOCH_BYTES), toWord(BigInt(mark.height)).slice(-4), mark.claim ?? EMPTY)
+    : fromInteger(BigInt(epoch));
+
+const hasMark = ({ number, extraData: { length } }: Extra): boolean =>
+  number > 0n && (length === WITH_HEIGHT || length === WITH_CLAIM);
 
 /** 0 for blocks that name no epoch, such as genesis, whose `extraData` may be anything. */
-export const epochOf = ({ number, extraData }: Pick<Header, "number" | "extraData">): number =>
-  number > 0n && extraData.length <= MAX_BYTES ? Number(toInteger(extraData)) : 0;
+export const epochOf = (header: Extra): number =>
+  hasMark(header) || (header.number > 0n && header.extraData.length <= EPOCH_BYTES)
+    ? Number(toInteger(header.extraData.subarray(0, EPOCH_BYTES)))
+    : 0;
+
+export function markOf(header: Extra): BitcoinMark {
+  if (!hasMark(header)) return { height: 0 };
+  const { extraData } = header;
+  const height = Number(toInteger(extraData.subarray(EPOCH_BYTES, WITH_HEIGHT)));
+  return { height, claim: extraData.length === WITH_CLAIM ? extraData.subarray(WITH_HEIGHT) : undefined };
+}

@@ -16,6 +16,7 @@ export interface PolicyOptions {
   readonly standbys: () => readonly Pick<LogStatus["replicas"][number], "id" | "state">[];
 }
 
+const SETTINGS = "IDLE_*, BITCOIN_DATA and BITCOIN_CHECKS";
 const HOUR_MS = 3_600_000;
 
 export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOptions): LeaderTask => ({
@@ -24,17 +25,19 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
   async run({ records, record, chain, logger, signal }, onWorking) {
     const current = policyIn(records);
     const policy = { ...current, ...Object.fromEntries(Object.entries(wanted).filter(([, is]) => is !== undefined)) };
+    if (wanted.checksFrom === 0 && records.get(recordNames.checks))
+      throw new MojaveError(
+        "refused",
+        "the checks can't be switched off, since nodes would stop. Unset BITCOIN_CHECKS",
+      );
     if (!isDeepStrictEqual(policy, current)) {
       // As a leader, it would not find the new commitments, and would commit the same batches again.
       if (hasOlderStandby())
-        throw new MojaveError("refused", "IDLE_* and BITCOIN_DATA take effect once all sequencers are upgraded");
+        throw new MojaveError("refused", `${SETTINGS} take effect once all sequencers are upgraded`);
       // One that is away may be older too. A rollup with the record has had this check, or began with this version.
       const unavailable = !records.get(recordNames.policy) && standbys().find(({ state }) => state === "connecting");
       if (unavailable)
-        throw new MojaveError(
-          "refused",
-          `IDLE_* and BITCOIN_DATA take effect once ${unavailable.id} is back and upgraded`,
-        );
+        throw new MojaveError("refused", `${SETTINGS} take effect once ${unavailable.id} is back and upgraded`);
       await record([policyChange(policy)]);
       logger.info("the rollup's settings have changed", { ...policy, height: String(chain.head.number) });
     }

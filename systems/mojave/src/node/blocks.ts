@@ -15,14 +15,16 @@ import {
   splitRlpList,
   toHex,
 } from "@coracle/evm";
-import { MojaveError, OtherBranch } from "../errors.ts";
+import type { Checker } from "../checks/checker.ts";
+import { type BlockHeld, MojaveError, OtherBranch } from "../errors.ts";
 import type { SealedBlock } from "../feed/protocol.ts";
-import { epochOf } from "../leader/epoch.ts";
+import { epochOf, markOf } from "../leader/epoch.ts";
 import { sealerOf } from "../leader/seal.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
+import { Lookahead } from "./lookahead.ts";
 
 /** A record that only this node has: the account whose blocks it accepts. */
 export const SEALER = "node/sequencers-account";
@@ -38,7 +40,13 @@ export class SealedChain {
   readonly #chain: Chain;
   readonly #records: RecordStore;
   readonly #pinned: Address | undefined;
+  readonly #lookahead = new Lookahead({
+    head: () => ({ height: this.#chain.head.number, hash: this.#chain.headHash }),
+    requireSeal: (number, hash, seal) => void this.#requireSealer(number, hash, seal),
+  });
   #next = 0n;
+  /** Set it to check the blocks against Bitcoin too. */
+  checker: Checker | undefined;
 
   constructor({ chain, records, sealer }: BlockOptions) {
     this.#chain = chain;
@@ -77,15 +85,20 @@ export class SealedChain {
     return number > 0n && this.#chain.reader.hashAt(number) !== undefined;
   }
 
-  /** Throws `invalid`, with the reason, if the block can't be at this height of this chain. */
+  /** Throws `invalid`, with the reason, if the block can't be at this height of this chain; `BlockHeld` if not for now. */
   add(number: bigint, { block: encoded, seal }: SealedBlock): void {
     try {
       this.#add(number, encoded, seal);
     } catch (error) {
-      if (!(error instanceof EvmError) || !FAULTS_OF_BLOCKS.includes(error.code)) throw error;
-      throw new MojaveError("invalid", `Block ${number} is not valid: ${error.message}`, { cause: error });
+      throw asFault(error, `Block ${number}`);
     }
     if (number === this.#next) this.#next++;
+  }
+
+  /** Looks for what a block that is held lacks: on Bitcoin, or in the later blocks that `fetch` returns. */
+  async investigate({ claim }: BlockHeld, fetch: (from: bigint) => Promise<readonly SealedBlock[]>): Promise<void> {
+    if (!claim) return this.checker?.update();
+    await this.#lookahead.find(claim, fetch).catch((error) => Promise.reject(asFault(error, "A later block")));
   }
 
   #add(number: bigint, encoded: Bytes, seal: Bytes): void {
@@ -97,6 +110,7 @@ export class SealedChain {
         `The sequencers have signed two blocks ${number}: ${toHex(present)}, which is here, and ${toHex(hash)}.`,
       );
     const name = recordNames.seal(number);
+    this.#lookahead.require(number, hash);
     if (!present) this.#execute(number, encoded);
     if (!this.#records.get(name)) this.#records.write([...oldSeals(this.#records, this.#chain), [name, seal]]);
     if (!this.sealer) this.#records.write([[SEALER, sealer]]);
@@ -122,9 +136,19 @@ export class SealedChain {
         "invalid",
         `Block ${number} (${toHex(hashHeader(block.header))}) is of epoch ${epoch}, and the chain is in epoch ${last}.`,
       );
+    // Only the next block can be imported, and the checker must see no other.
+    const isNext = number === this.#chain.head.number + 1n;
+    const admitted = isNext ? this.checker?.admit(block, { isClaimed: this.#lookahead.isClaimed }) : undefined;
     this.#chain.import(block);
+    admitted?.();
+    this.#lookahead.pass(number, markOf(block.header).claim);
   }
 }
+
+const asFault = (error: unknown, block: string): unknown =>
+  error instanceof EvmError && FAULTS_OF_BLOCKS.includes(error.code)
+    ? new MojaveError("invalid", `${block} is not valid: ${error.message}`, { cause: error })
+    : error;
 
 /** The errors that are the block's fault. Others, such as a full disk, are this node's own. */
 const FAULTS_OF_BLOCKS: readonly EvmError["code"][] = [

@@ -4,14 +4,14 @@
  * blocks that a node has missed are fetched from one source at a time.
  */
 import type { Logger } from "@coracle/pod";
-import { codeOf, MojaveError, messageOf } from "../errors.ts";
-import type { News } from "../feed/protocol.ts";
+import { BlockHeld, codeOf, MojaveError, messageOf } from "../errors.ts";
+import type { News, SealedBlock } from "../feed/protocol.ts";
 import { wait } from "../leader/wait.ts";
 import type { SealedChain } from "./blocks.ts";
 import type { Source } from "./sources.ts";
 
 export interface FollowOptions {
-  readonly blocks: Pick<SealedChain, "next" | "has" | "add" | "flush">;
+  readonly blocks: Pick<SealedChain, "next" | "has" | "add" | "flush" | "investigate">;
   readonly logger: Logger;
   /** How long to ignore a source that sent something invalid. */
   readonly penaltyMs?: number | undefined;
@@ -20,6 +20,7 @@ export interface FollowOptions {
 /** If more blocks than this are missing, they are fetched from a single source. */
 const FEW = 8n;
 const RETRY_MS = 100;
+const HELD_MS = 1_000;
 const PENALTY_MS = 10_000;
 
 export class Follower {
@@ -27,6 +28,7 @@ export class Follower {
   /** The source from which missed blocks are being fetched. */
   #fetching: Source | undefined;
   #heardAt = performance.now();
+  #lastHeld: string | undefined;
 
   constructor(options: FollowOptions) {
     this.#options = options;
@@ -55,6 +57,7 @@ export class Follower {
       this.#heardAt = performance.now();
     } catch (error) {
       if (source.signal.aborted) return;
+      if (error instanceof BlockHeld) return this.#hold(source, error);
       this.#note(source, error);
       await wait(codeOf(error) === "invalid" ? penaltyMs : RETRY_MS, source.signal);
     }
@@ -64,7 +67,7 @@ export class Follower {
     if (source.height !== undefined && source.height > from + FEW) this.#fetching = source;
     try {
       const news = await source.client.blocks(from);
-      await this.#take(news, from);
+      await this.#take(source, news, from);
       const isIdle = news.blocks.length === 0;
       // One empty answer at the same height is usual between two blocks.
       if (isIdle && (source.wasIdle || news.height !== source.height)) await this.#compare(source, news.height);
@@ -82,7 +85,7 @@ export class Follower {
     if (newest && blocks.has(height)) blocks.add(height, newest);
   }
 
-  async #take({ height, blocks }: News, from: bigint): Promise<void> {
+  async #take(source: Source, { height, blocks }: News, from: bigint): Promise<void> {
     // Treat this as an error. Otherwise the source's height would make this node seem behind.
     if (blocks.length === 0 && from <= height)
       throw new MojaveError(
@@ -90,12 +93,40 @@ export class Follower {
         `It has block ${height}, but not block ${from}. If all sources have pruned it, empty this node's folder.`,
       );
     for (const [index, block] of blocks.entries()) {
-      this.#options.blocks.add(from + BigInt(index), block);
+      await this.#add(source, height, from + BigInt(index), block);
       // Let JSON-RPC calls and probes run between blocks.
       await new Promise((resolve) => setImmediate(resolve));
     }
     // The disk sets the pace, or the blocks would pile up in memory.
     if (blocks.length > 0) await this.#options.blocks.flush();
+  }
+
+  /** The checker may have to read Bitcoin first, and find a transaction overdue only then. */
+  async #add(source: Source, height: bigint, number: bigint, block: SealedBlock): Promise<void> {
+    const { blocks } = this.#options;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return blocks.add(number, block);
+      } catch (error) {
+        if (!(error instanceof BlockHeld)) throw error;
+        // The source is not at fault, and still takes transactions.
+        source.height = height;
+        source.failure = undefined;
+        this.#heardAt = performance.now();
+        if (attempt === 3) throw error;
+        await blocks.investigate(error, async (from) =>
+          from > height ? [] : (await source.client.blocks(from)).blocks,
+        );
+      }
+    }
+  }
+
+  async #hold(source: Source, { code, message: reason }: BlockHeld): Promise<void> {
+    const { logger } = this.#options;
+    if (reason !== this.#lastHeld && code === "invalid") logger.error("the chain breaks a rule", { reason });
+    else if (reason !== this.#lastHeld) logger.warn("waiting for Bitcoin", { reason });
+    this.#lastHeld = reason;
+    await wait(HELD_MS, source.signal);
   }
 
   /** Logs a failure only when its reason has changed. */

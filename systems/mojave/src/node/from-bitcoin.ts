@@ -4,7 +4,9 @@ import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed, type Source } from "../bitcoin/follow.ts";
-import { MojaveError, messageOf, OtherBranch } from "../errors.ts";
+import type { Checker, CheckSettings } from "../checks/checker.ts";
+import { resumeChecker } from "../checks/resume.ts";
+import { BlockHeld, MojaveError, messageOf, OtherBranch } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { derive } from "../rebuild/derive.ts";
 import type { RecordStore } from "../records/records.ts";
@@ -26,6 +28,7 @@ export interface BitcoinFollowerOptions {
   readonly records: RecordStore;
   /** The sequencers' account. Undefined: the one that this folder has, or else the first with this genesis on Bitcoin. */
   readonly sealer: Address | undefined;
+  readonly checks?: CheckSettings;
   readonly logger: Logger;
 }
 
@@ -35,6 +38,8 @@ const UNNAMED =
 export class BitcoinFollower {
   /** Why the node does not have all settled blocks. Undefined if it does. */
   lag: string | undefined = "it is reading Bitcoin's blocks";
+  /** Set once it runs. */
+  checker: Checker | undefined;
   readonly #options: BitcoinFollowerOptions;
   readonly #listeners = new Set<() => void>();
   /** The last block of Bitcoin whose commitments were executed, or were found to be of no use. */
@@ -59,17 +64,23 @@ export class BitcoinFollower {
     const sequencer = this.#options.sealer ?? records.get(SEALER);
     const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer, firstReveal };
     const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
+    const checker = await resumeChecker(
+      { ...this.#options.checks, bitcoin: this.#options.bitcoin, node, records },
+      signal,
+    );
+    this.checker = checker;
+    if (!checker) return;
     const round = async (): Promise<string | undefined> => {
       if (!sequencer && (await bitcoin.tip()).chain === "main") return UNNAMED;
       await this.#read(reader);
       const hash = reader.place?.hash;
       if (!this.#done || this.#done.hash !== hash)
-        this.#done = { hash, lag: await this.#take(reader, bitcoin, signal).catch(ifUnusable) };
+        this.#done = { hash, lag: await this.#take(reader, bitcoin, checker, signal).catch(ifUnusable) };
       return this.#done.lag;
     };
     for (; !signal.aborted; await wait(pollMs, signal)) {
       const lag = await round().catch((error: unknown) => {
-        if (error instanceof BitcoinError || signal.aborted) return messageOf(error);
+        if (isPassing(error) || signal.aborted) return messageOf(error);
         throw error;
       });
       if (lag !== undefined && lag !== this.lag && !signal.aborted) logger.warn("not following", { reason: lag });
@@ -95,7 +106,7 @@ export class BitcoinFollower {
     }
   }
 
-  async #take(reader: CommitmentReader, bitcoin: Source, signal: AbortSignal) {
+  async #take(reader: CommitmentReader, bitcoin: Source, checker: Checker, signal: AbortSignal) {
     const { node, records, logger } = this.#options;
     const { commitments } = withoutReplaced(reader.commitments());
     const verified = (height: bigint) => this.#mark(height);
@@ -104,7 +115,7 @@ export class BitcoinFollower {
     if (!last) return "Bitcoin has no commitment of this rollup that is deep enough";
     const before = node.chain.head.number;
     if (!records.get(SEALER)) records.write([[SEALER, last.sequencer]]);
-    await derive({ bitcoin, node, verified, signal }, commitments);
+    await derive({ bitcoin, node, checker, verified, signal }, commitments);
     const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
     if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });
     return undefined;
@@ -115,9 +126,13 @@ export class BitcoinFollower {
 const verifiedHeight = ({ reader }: Chain, commitments: readonly Committed[]): bigint =>
   commitments.findLast(({ batch }) => areEqual(reader.hashAt(batch.last) ?? EMPTY, batch.hash))?.batch.last ?? 0n;
 
+/** Whether to try again without a new block of Bitcoin. */
+const isPassing = (error: unknown): boolean =>
+  error instanceof BitcoinError || (error instanceof BlockHeld && error.code === "missing");
+
 /** A later commitment may replace one that is of no use. */
 function ifUnusable(error: unknown): string {
   if (error instanceof OtherBranch) return `${error.message} Empty this node's folder`;
-  if (error instanceof MojaveError && !(error instanceof BitcoinError)) return error.message;
+  if (error instanceof MojaveError && !isPassing(error)) return error.message;
   throw error;
 }

@@ -17,10 +17,12 @@ import {
   withLagEvents,
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
+import type { Checker, CheckStatus } from "../checks/checker.ts";
 import { MojaveError, OtherBranch } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
 import { epochOf } from "../leader/epoch.ts";
+import { wait } from "../leader/wait.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
@@ -45,6 +47,10 @@ export interface NodeOptions
   readonly bootnodes: readonly FeedAddress[];
   /** Takes the blocks from Bitcoin instead. */
   readonly fromBitcoin?: ((node: ChainNode, records: RecordStore) => BitcoinFollower) | undefined;
+  /** Checks the blocks of other nodes against Bitcoin. Resolves with undefined if the signal aborts. */
+  readonly openChecker?:
+    | ((node: ChainNode, records: RecordStore, signal: AbortSignal) => Promise<Checker | undefined>)
+    | undefined;
   /** The sequencers' account. Undefined: the account that sealed the first block is remembered. */
   readonly sealer?: Address | undefined;
   /** How many of the newest blocks to keep. Default: all. */
@@ -57,6 +63,7 @@ export interface NodeOptions
 /** The chain's folder in `dir`. */
 export const chainDirIn = (dir: string): string => join(dir, "chain");
 
+const BITCOIN_POLL_MS = 5_000;
 const RECENT_STATES = 128;
 const READ_ONLY = "this node follows Bitcoin alone, and reaches no sequencer. Send the transaction to another node";
 
@@ -135,6 +142,24 @@ export class MojaveNode {
   /** Why the node does not follow the chain. Undefined if it does. */
   get lag(): string | undefined {
     if (this.#fromBitcoin) return this.#fromBitcoin.lag;
+    const { checker } = this.#blocks;
+    const held = checker?.objection ?? checker?.held;
+    if (held?.code === "invalid") return held.message;
+    // A block may wait for a moment, while this node asks Bitcoin.
+    const lag = this.#lagBehindSources;
+    return lag && (held?.message ?? lag);
+  }
+
+  /** What the node has checked against Bitcoin. */
+  get checks(): CheckStatus {
+    const checker = this.#fromBitcoin?.checker ?? this.#blocks.checker;
+    if (checker) return checker.status;
+    return this.#fromBitcoin || this.#options.openChecker
+      ? { state: "waiting", reason: "it is reading its own blocks" }
+      : { state: "off", reason: "this node has no Bitcoin node: set --bitcoin.url" };
+  }
+
+  get #lagBehindSources(): string | undefined {
     const { number: height, timestamp } = this.node.chain.head;
     const { highest } = this;
     const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof OtherBranch);
@@ -194,10 +219,20 @@ export class MojaveNode {
   async #follow(signal: AbortSignal): Promise<void> {
     const { seals } = await begin({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
     this.#blocks.resume();
+    this.#blocks.checker = await this.#options.openChecker?.(this.node, this.#records, signal);
     const sources = () => this.sources;
     const asking = [followFinality(this.node.chain, sources, signal), this.#tip.follow(sources, signal)];
-    await Promise.all([seals, this.#sources.run(signal), ...asking]);
+    await Promise.all([seals, this.#sources.run(signal), this.#readBitcoin(signal), ...asking]);
     await Promise.all(this.#following);
+  }
+
+  async #readBitcoin(signal: AbortSignal): Promise<void> {
+    const { checker } = this.#blocks;
+    try {
+      for (; checker && !signal.aborted; await wait(BITCOIN_POLL_MS, signal)) await checker.update();
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
   }
 
   /** Call this after the signal of `run` has aborted. */

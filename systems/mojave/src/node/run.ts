@@ -12,6 +12,7 @@ import {
   serveHealth,
 } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
+import type { CheckSettings } from "../checks/checker.ts";
 import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { readNetwork } from "../network/network.ts";
@@ -36,17 +37,29 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   for (const note of notes) logger.warn(note);
   const { datadir: dir } = settings;
   const sealer = addressOf(settings["sequencer.address"]);
-  const fromBitcoin = settings.fromBitcoin ? await bitcoinFollower(settings, sealer, logger) : undefined;
+  const network = await readNetwork(settings.network);
+  const checks = { isRequired: settings.requireChecks, testCoins: network.testCoins };
+  const fromBitcoin = settings.fromBitcoin ? await bitcoinFollower(settings, { sealer, checks, logger }) : undefined;
+  const openChecker = fromBitcoin ? undefined : await checkerOf(settings, checks);
   const peers = fromBitcoin || settings.bootnodes.length > 0 ? settings.bootnodes : await knownPeers(dir);
   const bootnodes = parseBootnodes(peers);
   if (bootnodes.length === 0 && !fromBitcoin)
     throw new MojaveError("usage", "A node must follow others: set --bootnodes, such as 127.0.0.1:30305.");
-  const network = await readNetwork(settings.network);
   const host = inKubernetes ? listenHost() : "127.0.0.1";
   const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
   health.hold("starting");
   const { minRetainBlocks: retainedBlocks, archive: isArchive } = settings;
-  const node = await openNode({ dir, network, bootnodes, fromBitcoin, sealer, retainedBlocks, isArchive, logger });
+  const node = await openNode({
+    dir,
+    network,
+    bootnodes,
+    fromBitcoin,
+    openChecker,
+    sealer,
+    retainedBlocks,
+    isArchive,
+    logger,
+  });
   if (!fromBitcoin) await keepPeers(dir, peers);
   reportStatus(node, health);
   let rpc: RpcServer | undefined;
@@ -87,8 +100,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
 
 async function bitcoinFollower(
   settings: NodeSettings,
-  sealer: Address | undefined,
-  logger: Logger,
+  given: { readonly sealer: Address | undefined; readonly checks: CheckSettings; readonly logger: Logger },
 ): Promise<NodeOptions["fromBitcoin"]> {
   const address = bitcoinAddress(settings);
   if (!address)
@@ -99,8 +111,19 @@ async function bitcoinFollower(
   // Other nodes do not need the code that reads Bitcoin.
   const { connectBitcoin } = await import("../bitcoin/client.ts");
   const { BitcoinFollower } = await import("./from-bitcoin.ts");
-  const options = { bitcoin: connectBitcoin(address), confirmations, fromHeight, firstReveal, sealer, logger };
+  const options = { bitcoin: connectBitcoin(address), confirmations, fromHeight, firstReveal, ...given };
   return (node, records) => new BitcoinFollower({ ...options, node, records });
+}
+
+async function checkerOf(settings: NodeSettings, checks: CheckSettings): Promise<NodeOptions["openChecker"]> {
+  const address = bitcoinAddress(settings);
+  if (!address && checks.isRequired)
+    throw new MojaveError("usage", "--require-checks needs a Bitcoin node: set --bitcoin.url, or BITCOIN_URL.");
+  if (!address) return undefined;
+  const { connectBitcoin } = await import("../bitcoin/client.ts");
+  const { resumeChecker } = await import("../checks/resume.ts");
+  const bitcoin = connectBitcoin(address);
+  return (node, records, signal) => resumeChecker({ ...checks, node, records, bitcoin }, signal);
 }
 
 function reportStatus(node: MojaveNode, health: HealthServer): void {
@@ -113,6 +136,7 @@ function reportStatus(node: MojaveNode, health: HealthServer): void {
       height: Number(number),
       blockAge: `${Math.round(Date.now() / 1000 - Number(timestamp))} s`,
       sources: node.sources.map(({ name, height }) => ({ name, height: Number(height) })),
+      checks: node.checks,
     };
   });
 }

@@ -16,6 +16,7 @@ export interface NodeSettings extends RpcSettings, BitcoinSettings {
   readonly archive?: boolean;
   readonly bootnodes: readonly string[];
   readonly fromBitcoin?: boolean;
+  readonly requireChecks?: boolean;
   readonly fromHeight?: number;
   readonly firstReveal?: string;
   readonly "bitcoin.confirmations": number;
@@ -56,11 +57,17 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
     help: "sequencers and nodes to follow: enode URLs, or HOST:PORT with their --p2p.port",
     default: [],
   },
+  ...BITCOIN_OPTIONS,
+  {
+    flags: "--require-checks [enabled]",
+    env: "REQUIRE_CHECKS",
+    help: "refuse coins that were paid out before the sequencers switched the checks on; for rollups that began with them",
+    parse: boolean,
+  },
   {
     flags: "--from-bitcoin",
-    help: "follow no other node, but execute the blocks that are on Bitcoin; the next five options are for this",
+    help: "follow no other node, but execute the blocks that are on Bitcoin; the next three options are for this",
   },
-  ...BITCOIN_OPTIONS,
   FROM_HEIGHT,
   FIRST_REVEAL,
   {

@@ -9,8 +9,10 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
 import { totalsIn } from "../bridge/ledger.ts";
 import { adoptCredits } from "../bridge/rebuilt.ts";
+import { Checker } from "../checks/checker.ts";
 import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
+import { afterClaim } from "../forced/queue.ts";
 import { epochOf } from "../leader/epoch.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { Network } from "../network/network.ts";
@@ -81,7 +83,13 @@ export async function rebuild(
   const record = async (changes: readonly RecordChange[]) => records.write(changes);
   const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
   log?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
-  const ledger = await catchUp({ ...options, bitcoin, key }, node, records);
+  const checker = new Checker({ node, records, bitcoin, testCoins: options.network.testCoins });
+  await checker.resume();
+  const ledger = await catchUp({ ...options, bitcoin, key, checker }, node, records);
+  const { state, reason } = checker.status;
+  log?.(state === "checked" ? "Bitcoin backs the credits since the checks began" : `checks: ${reason}`);
+  // Its records must not get into the backup.
+  await checker.forget();
   records.write([[recordNames.settlement, encodeLedger(ledger)]]);
   // The next leader's epoch must be above that of every block.
   const { epoch, index } = positionIn(records, ownRows.recorded);
@@ -100,11 +108,11 @@ export async function rebuild(
  * sequencers would replace a commitment that was mined meanwhile, so this repeats until there is no new one.
  */
 async function catchUp(
-  options: Omit<RebuildOptions, "dir" | "backup"> & { readonly key: Bytes },
+  options: Omit<RebuildOptions, "dir" | "backup"> & { readonly key: Bytes; readonly checker: Checker },
   node: ChainNode,
   records: RecordStore,
 ): Promise<Ledger> {
-  const { bitcoin, network, key, fromHeight = 0, firstReveal, log } = options;
+  const { bitcoin, network, key, fromHeight = 0, firstReveal, log, checker } = options;
   const { chain } = node;
   const sequencer = addressOfKey(key);
   const reader = new CommitmentReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
@@ -114,6 +122,7 @@ async function catchUp(
     const seal = sealBlock(chain.headHash, network.chainId, key);
     records.write([
       ...(credits.length > 0 ? adoptCredits(records, credits) : []),
+      ...afterClaim(chain.head),
       [recordNames.seal(chain.head.number), seal],
     ]);
   };
@@ -126,7 +135,7 @@ async function catchUp(
         `Bitcoin has no commitment of ${toChecksumAddress(sequencer)} for chain ${network.chainId}. Check the key, --network and --from-height.`,
       );
     const { number, last: height } = last.batch;
-    await derive({ bitcoin, node, added }, commitments);
+    await derive({ bitcoin, node, added, checker, allowsOverdue: true }, commitments);
     if (height <= before)
       throw new MojaveError(
         "refused",

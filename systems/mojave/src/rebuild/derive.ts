@@ -1,16 +1,33 @@
 /** Derives the rollup's blocks from their data on Bitcoin, by executing it. */
 import { setImmediate } from "node:timers/promises";
-import { type Address, areEqual, type ChainNode, EvmError, type Hash, hashHeader, toHex } from "@coracle/evm";
+import {
+  type Address,
+  areEqual,
+  type Block,
+  type Bytes,
+  type ChainNode,
+  EMPTY,
+  EvmError,
+  type Hash,
+  hashHeader,
+  toHex,
+} from "@coracle/evm";
 import type { Source } from "../bitcoin/follow.ts";
+import type { Checker } from "../checks/checker.ts";
 import { blockOf } from "../data/blocks.ts";
 import { type BlockData, decodePayload } from "../data/payload.ts";
-import { MojaveError, OtherBranch } from "../errors.ts";
+import { BlockHeld, MojaveError, OtherBranch } from "../errors.ts";
+import { markOf } from "../leader/epoch.ts";
 import { spanOf } from "../settlement/commitment.ts";
 import { type Committed, readPayload } from "../settlement/reader.ts";
 
 export interface DeriveOptions {
   readonly bitcoin: Source;
   readonly node: ChainNode;
+  /** Checks the blocks against Bitcoin. It must have resumed. */
+  readonly checker?: Checker;
+  /** Whether to take blocks that leave out an overdue transaction: sequencers need them to include it. */
+  readonly allowsOverdue?: boolean;
   /** Called after each new block. */
   readonly added?: (data: BlockData) => void;
   /** Called after each span whose last block has the hash on Bitcoin. Until then, its blocks may be wrong. */
@@ -25,16 +42,64 @@ const FLUSH_AFTER = 2_000;
  * Adds the blocks of these commitments that the chain lacks. Resolves only if the chain then has the hashes on Bitcoin.
  *
  * Rejects with `OtherBranch` if the chain has other blocks, with `missing` if Bitcoin has only the hashes of some, and
- * with `invalid` if the data does not lead to the hash beside it. The blocks before the fault stay.
+ * with `invalid` if the data does not lead to the hash beside it. Rejects with `BlockHeld` if
+ * the checker does not take a block, or no longer backs one. The blocks before the fault stay.
  */
 export async function derive(options: DeriveOptions, commitments: readonly Committed[]): Promise<void> {
   const { chain } = options.node;
   const known = commitments.findLastIndex(({ batch }) => batch.last <= chain.head.number);
   const last = commitments[known]?.batch;
   if (last) requireOwn(options.node, last.last, last.hash);
+  await options.checker?.update();
+  const claims = new Claims(options.bitcoin, commitments.slice(known + 1));
   for (const commitment of commitments.slice(known + 1)) {
-    await deriveSpan(options, commitment);
+    await deriveSpan(options, commitment, claims);
     options.verified?.(commitment.batch.last);
+  }
+  if (options.checker) await requireChecked(options.checker);
+}
+
+async function requireChecked(checker: Checker): Promise<void> {
+  await checker.update();
+  const { objection, kind } = checker;
+  if (objection) throw objection;
+  if (kind !== undefined) throw new BlockHeld("missing", `The blocks are not checked yet: ${kind}`);
+}
+
+/** The claims of forced transactions in commitments that are still to be executed. They are read only when needed. */
+class Claims {
+  readonly #bitcoin: Source;
+  readonly #unread: Committed[];
+  readonly #found = new Set<string>();
+
+  constructor(bitcoin: Source, commitments: readonly Committed[]) {
+    this.#bitcoin = bitcoin;
+    this.#unread = commitments.filter(({ parts }) => parts.length > 0).reverse();
+  }
+
+  readonly has = (claim: Bytes): boolean => this.#found.has(toHex(claim));
+
+  async search(claim: Bytes, from: Committed): Promise<void> {
+    while (!this.has(claim) && this.#unread.length > 0) {
+      const next = this.#unread.pop() as Committed;
+      if (next.batch.last < from.batch.last) continue;
+      for (const { extraData } of await decodePayload(await readPayload(this.#bitcoin, next)))
+        this.#found.add(toHex(markOf({ number: 1n, extraData }).claim ?? EMPTY));
+    }
+  }
+}
+
+/** A block that was committed in time stays valid, whatever the sequencers have left out since. */
+async function admit({ checker, allowsOverdue }: DeriveOptions, block: Block, commitment: Committed, claims: Claims) {
+  const options = { minedAt: commitment.height, isClaimed: allowsOverdue ? () => true : claims.has };
+  // It may have to read Bitcoin first, and find a transaction overdue only then.
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return checker?.admit(block, options);
+    } catch (error) {
+      if (!(error instanceof BlockHeld) || attempt === 3) throw error;
+      await (error.claim ? claims.search(error.claim, commitment) : checker?.update());
+    }
   }
 }
 
@@ -46,7 +111,7 @@ function requireOwn({ chain }: ChainNode, height: bigint, hash: Hash): void {
   throw new OtherBranch(`Block ${height} is ${toHex(hash)} on Bitcoin, but ${toHex(own)} here.`);
 }
 
-async function deriveSpan(options: DeriveOptions, commitment: Committed): Promise<void> {
+async function deriveSpan(options: DeriveOptions, commitment: Committed, claims: Claims): Promise<void> {
   const { bitcoin, node, added, signal } = options;
   const { chain } = node;
   const { batch, parts, txid, sequencer } = commitment;
@@ -72,7 +137,9 @@ async function deriveSpan(options: DeriveOptions, commitment: Committed): Promis
     const candidate = executed(data, node, sequencer, invalid);
     if (height === batch.last && !areEqual(hashHeader(candidate.block.header), batch.hash))
       throw invalid(`its data does not lead to the hash that it names for block ${height}.`);
+    const admitted = await admit(options, candidate.block, commitment, claims);
     chain.add(candidate);
+    admitted?.();
     added?.(data);
     unflushed += 1 + data.transactions.length;
     if (unflushed >= FLUSH_AFTER) await chain.flush();

@@ -25,6 +25,9 @@ export const origins = {
   bitcoin: 1n,
   /** A withdrawal that could not be paid on Bitcoin. */
   returned: 2n,
+  /** These two pay nothing. Their accounts are a piece of the notice, and the number of a returned withdrawal (`checks.ts`). */
+  notice: 3n,
+  label: 4n,
 } as const;
 
 export interface Credit {
@@ -79,6 +82,8 @@ export function creditsDue(records: Records): readonly Withdrawal[] {
     const found = records.get(recordNames.credit(index));
     if (!found) break;
     const { origin, to, gwei } = decodeCredit(found);
+    // Nodes can read Bitcoin only once they have the notice, so its block must need nothing from there.
+    if (due.at(-1)?.validatorIndex === origins.notice && origin !== origins.notice) break;
     due.push({ index, validatorIndex: origin, address: to, amount: gwei });
   }
   return due;

@@ -24,6 +24,15 @@ export const recordNames = {
   seal: numbered("seal"),
   /** Coins that an account receives from Bitcoin or from the network's beginning (`credits.ts`). */
   credit: numbered("credit"),
+  /** The notice that switches the checks on, once it has its credits (`records/checks.ts`). */
+  checks: "checks",
+  /** A forced transaction that waits for a block, and one that has had it, by its claim (`forced/queue.ts`). */
+  forced: (claim: string) => `forced/${claim}`,
+  claimed: (claim: string) => `claimed/${claim}`,
+  /** The place in the queue after the forced transactions of Bitcoin's block at this height. */
+  forcedSlot: numbered("forced-slot"),
+  /** How far Bitcoin was searched for forced transactions. */
+  forcedTrail: "forced-trail",
   /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`settlement/same-chain.ts`). */
   bitcoinChain: "bitcoin-chain",
   /** The address for deposits on Bitcoin, in UTF-8. The records up to `nextWithdrawal` belong to the bridge. */

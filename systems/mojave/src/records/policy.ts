@@ -12,11 +12,13 @@ export interface Policy {
   readonly idleCommitMs: number;
   /** The height from which on the blocks' data goes to Bitcoin. 0: only hashes do. */
   readonly dataFrom: number;
+  /** The height from which on the bridge switches the checks on (`records/checks.ts`). 0: it does not. */
+  readonly checksFrom: number;
 }
 
-export const FIRST_VERSION_POLICY: Policy = { idleBlockMs: 0, idleCommitMs: 0, dataFrom: 0 };
+export const FIRST_VERSION_POLICY: Policy = { idleBlockMs: 0, idleCommitMs: 0, dataFrom: 0, checksFrom: 0 };
 /** What a new rollup begins with. */
-export const DEFAULT_POLICY: Policy = { idleBlockMs: 15_000, idleCommitMs: 3_600_000, dataFrom: 1 };
+export const DEFAULT_POLICY: Policy = { idleBlockMs: 15_000, idleCommitMs: 3_600_000, dataFrom: 1, checksFrom: 1 };
 
 export function policyIn(records: Records): Policy {
   const found = records.get(recordNames.policy);

@@ -2,6 +2,8 @@
 import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
+import { planBlock } from "../forced/inclusion.ts";
+import { firstForced } from "../forced/queue.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
 import type { ChainClock } from "../leader/clock.ts";
 import { epochData } from "../leader/epoch.ts";
@@ -60,6 +62,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOp
 const hasWork = ({ records, chain }: Term, { node }: BlockOptions["sequencer"]): boolean =>
   node.hasPending() ||
   creditsDue(records).length > 0 ||
+  firstForced(records) !== undefined ||
   toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > chain.head.number;
 
 /**
@@ -90,7 +93,7 @@ async function produce(
   };
   let candidate: Candidate;
   try {
-    candidate = node.build({ ...template, maxBytes });
+    candidate = node.build({ ...template, maxBytes, ...planBlock(node, records, term.epoch, template) });
   } catch (error) {
     // A single transaction must not stop the chain. Continue with an empty block, and log this so that people
     // investigate.

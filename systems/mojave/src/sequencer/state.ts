@@ -25,6 +25,7 @@ import {
 } from "@coracle/evm";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
+import { afterClaim } from "../forced/queue.ts";
 import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
 import { afterCredits, creditsDue } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
@@ -163,7 +164,12 @@ export class SequencerState implements StateMachine {
     if (isNew) chain.add(this.#executed(block, hash));
     if (!isRecorded)
       this.#record(
-        [...afterCredits(block, records), ...oldSeals(records, chain), [recordNames.seal(number), seal]],
+        [
+          ...afterCredits(block, records),
+          ...afterClaim(block.header),
+          ...oldSeals(records, chain),
+          [recordNames.seal(number), seal],
+        ],
         at,
       );
     return DONE;

@@ -3,6 +3,7 @@ import type { Logger } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { createBridge } from "../bridge/task.ts";
+import { createForcedTask } from "../forced/task.ts";
 import { batchLimits, createBatchProducer } from "../leader/batches.ts";
 import { ChainClock } from "../leader/clock.ts";
 import { createPolicyTask } from "../leader/policy.ts";
@@ -56,7 +57,7 @@ function policyTasks({ sequencer, settings }: TaskSources): readonly LeaderTask[
   const address = bitcoinAddress(settings);
   return [
     createPolicyTask({
-      wanted: { idleBlockMs, idleCommitMs, dataFrom },
+      wanted: { idleBlockMs, idleCommitMs, dataFrom, checksFrom: settings["bitcoin.checks"] },
       hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
       standbys: () => sequencer.log.status().replicas,
     }),
@@ -81,6 +82,7 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
   return [
     createTestCoins(address),
     createCommitter({ bitcoin, confirmations, maxFeeRate }),
+    createForcedTask(bitcoin),
     createBridge({
       bitcoin,
       confirmations,

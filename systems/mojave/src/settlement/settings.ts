@@ -6,11 +6,17 @@ export interface SettlementSettings {
   readonly "bitcoin.maxFeeRate": number;
   /** The height from which on the blocks' data goes to Bitcoin; 0 if it does not. */
   readonly "bitcoin.data"?: number;
+  /** The height from which on nodes check deposits and forced transactions; 0 if they don't. */
+  readonly "bitcoin.checks"?: number;
   readonly "bitcoin.maxBacklog": number;
   readonly dataFeePercent?: number;
   readonly "bridge.allowUnbacked": boolean;
   readonly "bridge.startHeight"?: number;
 }
+
+/** Parses a height, or `true` as 1 and `false` as 0. */
+const fromHeight = (text: string): number =>
+  /^\d+$/.test(text) ? integer(1, Number.MAX_SAFE_INTEGER)(text) : Number(boolean(text));
 
 /**
  * The committer's options. The fee rate is limited because one transaction may have to pay for a whole line that is
@@ -35,7 +41,13 @@ export const SETTLEMENT_OPTIONS: readonly OptionRow[] = [
     flags: "--bitcoin.data <true|false|height>",
     env: "BITCOIN_DATA",
     help: "write the blocks' data to Bitcoin: from now on, from a height on, or only hashes (default: as the rollup has it; a new one true)",
-    parse: (text) => (/^\d+$/.test(text) ? integer(1, Number.MAX_SAFE_INTEGER)(text) : Number(boolean(text))),
+    parse: fromHeight,
+  },
+  {
+    flags: "--bitcoin.checks <true|false|height>",
+    env: "BITCOIN_CHECKS",
+    help: "let nodes check deposits and forced transactions: from now on, or from a height on; can't be undone (default: as the rollup has it; a new one true)",
+    parse: fromHeight,
   },
   {
     flags: "--bitcoin.max-backlog <bytes>",

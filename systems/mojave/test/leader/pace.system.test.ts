@@ -71,5 +71,5 @@ it("the leader's settings become the rollup's once no older sequencer could take
   expect(policyIn(term.records)).toEqual(FIRST_VERSION_POLICY);
   await run({ dataFrom: 500 });
   await run({ dataFrom: undefined, idleBlockMs: 5_000 }, false, "connecting");
-  expect(policyIn(term.records)).toEqual({ dataFrom: 500, idleBlockMs: 5_000, idleCommitMs: 0 });
+  expect(policyIn(term.records)).toEqual({ dataFrom: 500, idleBlockMs: 5_000, idleCommitMs: 0, checksFrom: 0 });
 });

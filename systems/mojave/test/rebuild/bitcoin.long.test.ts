@@ -9,6 +9,9 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
 import { openNode } from "../../src/node/open.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
+import { noticePieces } from "../../src/records/checks.ts";
+import { encodeCredit, origins } from "../../src/records/credits.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
@@ -112,6 +115,26 @@ describe("a node that follows Bitcoin calls no block safe or finalized", () => {
     await new BitcoinFollower(options).run(AbortSignal.abort());
     expect(finalityOf(rollup.chain)).toEqual({ safe: 0n, finalized: 0n });
   });
+});
+
+it("neither a node nor a rebuild takes a committed block that mints", async () => {
+  await using rollup = await openRollup();
+  await using rebuilt = await openRollup(false);
+  const bitcoin = funded();
+  const chain = `regtest ${await bitcoin.hashAt(0)}`;
+  const notice = noticePieces({ chain, start: 1, script: "0x51", from: 1, confirmations: 1, withdrawal: 0 });
+  for (const [number, to] of notice.entries())
+    rollup.records.write([
+      [recordNames.credit(BigInt(number)), encodeCredit({ origin: origins.notice, to, gwei: 0n, source: "" })],
+    ]);
+  await commit(rollup, bitcoin);
+  rollup.credit(origins.bitcoin, "ab".repeat(32));
+  await commit(rollup, bitcoin);
+  const refusal = "Block 3 is refused: the rollup has 100 satoshis more than Bitcoin backs";
+  await expect.poll(await follow(bitcoin), SOON).toEqual(at(2n, 2n, refusal));
+  await expect(rebuild({ bitcoin, network: NETWORK, key: KEY }, rebuilt.node, rebuilt.records)).rejects.toThrow(
+    refusal,
+  );
 });
 
 it("a rebuild includes a commitment that is mined while it runs", async () => {

@@ -13,6 +13,7 @@ import { afterAll, expect, it, onTestFinished } from "vitest";
 import { auditFolder } from "../../src/audit/folder.ts";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { lastBatch } from "../../src/batch/batch.ts";
+import { decodeTrail } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
@@ -68,8 +69,16 @@ const tasks = () => [
   createBridge({ ...onBitcoin, everyMs: 100, startHeight: 100, settled }),
 ];
 
+let leading: TestSequencer;
+
+/** A bridge pays nothing while it has blocks to read, and on a busy machine it reads them no faster than they are mined. */
+async function mineUnlessBehind(): Promise<void> {
+  const trail = leading.records.get(recordNames.bridgeTrail);
+  if (trail && decodeTrail(trail)[0].height >= (await node.ask("getblockcount")) - 1) await node.mine();
+}
+
 /** Mines until the value is as expected. */
-const mining = (read: () => unknown) => expect.poll(() => node.mine().then(read), { ...SOON, interval: 200 });
+const mining = (read: () => unknown) => expect.poll(() => mineUnlessBehind().then(read), { ...SOON, interval: 200 });
 const satoshisAt = ({ node: { chain } }: TestSequencer) =>
   (chain.state.account(user.address)?.balance ?? 0n) / 10n ** 10n;
 const received = (address: string) => node.ask("getreceivedbyaddress", address, 2);
@@ -102,6 +111,7 @@ it("a rebuilt rollup has the same hashes, and pays each withdrawal once", { time
   {
     await using group = await TestSequencers.create({ key: KEY, network, tasks, blockMs: 200 });
     const leader = await group.start("a");
+    leading = leader;
     await expect.poll(() => leader.records.get(recordNames.bridgeTrail), SOON).toBeDefined();
     writeFileSync(oldBackup, Buffer.concat(await Readable.from(writeBackup(leader)).toArray()));
     await node.ask("send", [{ [WALLET.address]: 1 }, { [bridge]: 0.5 }, { data: toHex(user.address).slice(2) }]);
@@ -146,6 +156,7 @@ it("a rebuilt rollup has the same hashes, and pays each withdrawal once", { time
   await expect.poll(async () => (await finalized())?.hash, SOON).toBe(hashes[height]);
 
   const leader = await group.start("a");
+  leading = leader;
   const { chain } = leader.node;
   expect(toHex(chain.reader.hashAt(BigInt(height)))).toBe(hashes[height]);
   await mining(() => received(late)).toBeGreaterThan(0);

@@ -1,0 +1,38 @@
+/** Switches the checks on. The bridge does so, because it numbers the credits and knows which deposits have theirs. */
+import { type Bytes, EMPTY, toHex } from "@coracle/evm";
+import type { BlockRef } from "../bitcoin/client.ts";
+import { decodeTrail } from "../bitcoin/follow.ts";
+import { noticePieces, withPiece } from "../records/checks.ts";
+import { origins } from "../records/credits.ts";
+import { numberOf, recordNames } from "../records/names.ts";
+import { policyIn } from "../records/policy.ts";
+import { type Context, commit } from "./context.ts";
+import { Draft } from "./ledger.ts";
+import { nextIndexed } from "./progress.ts";
+import { isRescanning } from "./rescan.ts";
+
+/** Does nothing before the policy's height, and nothing twice. The bridge must have begun. */
+export async function announceChecks(context: Context): Promise<void> {
+  const { records, rollup, wallet, confirmations, logger } = context;
+  const { checksFrom } = policyIn(records);
+  if (checksFrom === 0 || rollup.head() + 1n < checksFrom || records.get(recordNames.checks)) return;
+  // A rescan may still credit old deposits, which nodes would not count.
+  if (isRescanning(records)) return;
+  const trail = decodeTrail(records.get(recordNames.bridgeTrail) as Bytes);
+  const [due] = records.list("due/", { limit: 1 });
+  const checks = {
+    chain: Buffer.from(records.get(recordNames.bitcoinChain) ?? EMPTY).toString(),
+    start: (trail.at(-1) as BlockRef).height + 1,
+    script: toHex(wallet.script),
+    from: trail[0].height + 1,
+    confirmations,
+    withdrawal: Number(due ? numberOf(due[0]) : nextIndexed(records).number),
+  };
+  const draft = new Draft(records);
+  for (const to of noticePieces(checks)) {
+    draft.addCredit({ origin: origins.notice, to, gwei: 0n, source: "" });
+    draft.set(...withPiece(draft, to));
+  }
+  await commit(context, draft);
+  logger.info("nodes check deposits and forced transactions from now on", { bitcoinHeight: checks.from });
+}

@@ -1,0 +1,132 @@
+/** Enters Bitcoin's confirmed blocks in the books: deposits, payments, and forced transactions. */
+import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, fromHex, toHex } from "@coracle/evm";
+import { type BitcoinBlock, type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
+import { decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";
+import { sumOf } from "../bridge/coins.ts";
+import { accountIn, isCover, receivedIn } from "../bridge/deposits.ts";
+import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/ledger.ts";
+import { markerIn, moveIn } from "../bridge/marker.ts";
+import { paymentsIn } from "../bridge/payments.ts";
+import { visitBlock } from "../bridge/reading.ts";
+import { addForced, findForced, undoForced } from "../forced/queue.ts";
+import type { Checks } from "../records/checks.ts";
+import { GWEI_PER_SATOSHI } from "../records/credits.ts";
+import type { Records } from "../records/records.ts";
+import { addTo, doubtsAbout, kindOf, names, type Payment, type Store } from "./books.ts";
+
+export interface ReadOptions {
+  readonly books: Store;
+  readonly checks: Checks;
+  /** Has only the confirmed blocks. */
+  readonly bitcoin: Source;
+  readonly chainId: bigint;
+  readonly pause: Pause;
+}
+
+interface Coin {
+  readonly satoshis: string;
+  readonly script: string;
+}
+
+const MAX_SCRIPT_DIGITS = 2 + 2 * 42;
+
+/** The height of the last block that was read; -1 before the first. */
+export function heightRead(books: Records): number {
+  const trail = books.get(names.trail);
+  return trail ? decodeTrail(trail)[0].height : -1;
+}
+
+/** The script that deposits must pay after that block. */
+export const depositScript = (books: Records, checks: Checks): Bytes =>
+  books.get(names.script) ?? fromHex(checks.script);
+
+/** Reads the next block, or undoes blocks. Resolves with false if there is nothing new. Rejects with `BitcoinError`. */
+export async function readNext({ books, checks, bitcoin, chainId, pause }: ReadOptions): Promise<boolean> {
+  const known = books.get(names.trail);
+  // A trail that begins below `start` would count coins that the bridge does not know.
+  if (!known && (await bitcoin.tip()).height < checks.start - 1) return false;
+  const step = await nextBlocks(bitcoin, known ? decodeTrail(known) : await startTrail(bitcoin, checks.start), 1);
+  if (known && step.undoneAbove === undefined && step.blocks.length === 0) return false;
+  const draft = new Draft(books);
+  if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, pause);
+  for (const block of step.blocks) {
+    await enterBlock(draft, block, checks, pause);
+    // Nothing may pause from here to the write: a block of the rollup could claim one of these meanwhile.
+    if (block.height >= checks.from) addForced(draft, block, await findForced(block, chainId, pause));
+  }
+  const changes = draft.takePart();
+  books.write([...changes, ...doubtsAbout(books, changes), [names.trail, encodeTrail(step.trail)]]);
+  return true;
+}
+
+/** Keeps what it overwrites, so that the block can be undone. */
+async function enterBlock(outer: Draft, block: BitcoinBlock, checks: Checks, pause: Pause): Promise<void> {
+  const draft = new Draft(outer);
+  let own = depositScript(draft, checks);
+  await visitBlock(block, pause, (transaction) => {
+    own = enterTransaction(draft, transaction, own, block.height >= checks.from);
+  });
+  const changes = draft.takePart();
+  if (changes.length === 0) return;
+  outer.set(
+    names.undo(block.height),
+    encodeRlp(changes.map(([name]) => [Buffer.from(name), outer.get(name) ?? EMPTY])),
+  );
+  for (const [name, value] of changes) put(outer, name, value);
+}
+
+/** Returns the bridge's script after the transaction. */
+function enterTransaction(draft: Draft, transaction: BitcoinTransaction, before: Bytes, isCounted: boolean): Bytes {
+  const spent = transaction.inputs.flatMap((input) => {
+    const name = names.coin(outpointOf(input));
+    const coin = draft.get(name);
+    if (coin) draft.delete(name);
+    return coin ? [decodeJson<Coin>(coin)] : [];
+  });
+  // Only those who hold the coins now can name their successor.
+  const own = (spent.some(({ script }) => script === toHex(before)) && moveIn(transaction)?.script) || before;
+  if (!areEqual(own, before)) draft.set(names.script, Uint8Array.from(own));
+  const received = receivedIn(transaction, own);
+  for (const { outpoint, satoshis } of received)
+    draft.set(names.coin(outpoint), encodeJson({ satoshis, script: toHex(own) }));
+  if (spent.length > 0) enterPayments(draft, transaction, spent, own);
+  else if (received.length > 0 && isCounted) enterDeposit(draft, transaction, sumOf(received) * GWEI_PER_SATOSHI);
+  return own;
+}
+
+function enterDeposit(draft: Draft, { outputs }: BitcoinTransaction, gwei: bigint): void {
+  const to = accountIn(outputs);
+  if (to) addTo(draft, names.deposited(kindOf(to, gwei)), gwei);
+  if (to && isCover(outputs)) addTo(draft, names.covered, gwei);
+}
+
+function enterPayments(draft: Draft, transaction: BitcoinTransaction, spent: readonly Coin[], own: Bytes): void {
+  if (!markerIn(transaction)) return;
+  const had = spent.reduce((sum, { satoshis }) => sum + BigInt(satoshis), 0n);
+  const fee = transaction.outputs.reduce((rest, { value }) => rest - value, had);
+  for (const [index, { script, satoshis, numbers }] of paymentsIn(transaction, fee, own, 0n).entries()) {
+    const payment: Payment = {
+      gwei: String(BigInt(satoshis[0]) * GWEI_PER_SATOSHI),
+      first: numbers[0],
+      last: numbers[1],
+    };
+    // No address has a longer script, and a record's name is limited.
+    if (script.length <= MAX_SCRIPT_DIGITS)
+      draft.set(names.payment(script, outpointOf({ txid: transaction.id, index })), encodeJson(payment));
+  }
+}
+
+async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<void> {
+  const after = height < 0 ? "undo/" : names.undo(height);
+  for (const [name, value] of [...draft.list("undo/", { after })].reverse()) {
+    for (const [row, before] of decodeRlp(value) as [Bytes, Bytes][]) put(draft, Buffer.from(row).toString(), before);
+    draft.delete(name);
+    await pause();
+  }
+  await undoForced(draft, height, pause);
+}
+
+function put(draft: Draft, name: string, value: Bytes | undefined): void {
+  if (value?.length) draft.set(name, value);
+  else draft.delete(name);
+}

@@ -1,0 +1,127 @@
+/**
+ * A checker's books. What the rollup has paid out and what Bitcoin has brought in are kept apart, and compared only
+ * here. So either side may be read ahead of the other, and Bitcoin's may be undone.
+ *
+ * - A credit does not name its deposit. Deposits of one amount for one account are interchangeable, so the two sums of
+ *   such a *kind* are compared.
+ * - A return names its withdrawal. For each address on Bitcoin, the payments must not exceed the withdrawals that were
+ *   not returned.
+ *
+ * All amounts are in gwei.
+ */
+import { type Address, EMPTY, fromHex, fromInteger, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
+import { type Draft, decodeJson, PRESENT } from "../bridge/ledger.ts";
+import { GWEI_PER_SATOSHI } from "../records/credits.ts";
+import type { RecordChange, RecordStore, Records } from "../records/records.ts";
+
+const padded = (number: bigint | number): string => String(number).padStart(15, "0");
+
+/** The forced transactions and the notice have their usual names (`records/names.ts`). */
+export const names = {
+  /** These come from the rollup (`checks/credits.ts`). */
+  progress: "progress",
+  credited: (kind: string) => `credited/${kind}`,
+  /** What was paid out before the checks were on, and what nothing could ever back. */
+  unchecked: "unchecked",
+  baseless: "baseless",
+  withdrawal: (number: bigint) => `withdrawal/${padded(number)}`,
+  /** The number of the withdrawal that the next return is for. */
+  label: "label",
+  withdrawn: (script: string) => `withdrawn/${script}`,
+  returned: (script: string) => `returned/${script}`,
+  /** These come from Bitcoin (`checks/bitcoin.ts`). */
+  trail: "trail",
+  script: "script",
+  coin: (outpoint: string) => `coin/${outpoint}`,
+  deposited: (kind: string) => `deposited/${kind}`,
+  covered: "covered",
+  payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
+  undo: (height: number) => `undo/${padded(height)}`,
+  /** A kind or a script whose two sides may not agree. */
+  doubtful: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
+} as const;
+
+export interface Payment {
+  /** The least that its withdrawal is worth, and the range of its number. */
+  readonly gwei: string;
+  readonly first: string;
+  readonly last: string;
+}
+
+export const PREFIX = "check/";
+
+export type Store = Pick<RecordStore, "get" | "list" | "write">;
+
+/** The part of a store that belongs to the checker. */
+export const booksIn = (store: Store): Store => ({
+  get: (name) => store.get(PREFIX + name),
+  *list(prefix, options = {}) {
+    const within = { ...options, ...(options.after !== undefined && { after: PREFIX + options.after }) };
+    for (const [name, value] of store.list(PREFIX + prefix, within)) yield [name.slice(PREFIX.length), value];
+  },
+  write: (changes) => store.write(changes.map(([name, value]) => [PREFIX + name, value])),
+});
+
+export const kindOf = (to: Address, gwei: bigint): string => `${toHex(to)}/${gwei}`;
+
+export const amountIn = (records: Records, name: string): bigint => toInteger(records.get(name) ?? EMPTY);
+
+export const addTo = (draft: Draft, name: string, gwei: bigint): void =>
+  draft.set(name, fromInteger(amountIn(draft, name) + gwei));
+
+/** Marks what these changes of Bitcoin's side may have put in doubt. */
+export const doubtsAbout = (records: Records, changes: readonly RecordChange[]): readonly RecordChange[] =>
+  changes.flatMap(([name]): readonly RecordChange[] => {
+    const [table, key = "", rest] = name.split("/");
+    if (table === "deposited" && records.get(names.credited(`${key}/${rest}`)))
+      return [[names.doubtful("kind", `${key}/${rest}`), PRESENT]];
+    return table === "payment" && records.get(names.returned(key)) ? [[names.doubtful("script", key), PRESENT]] : [];
+  });
+
+/** The numbers of the withdrawals whose payments count. The rollup may not have reached the others yet. */
+export interface Numbers {
+  readonly first: bigint;
+  readonly end: bigint;
+}
+
+export interface Deficit {
+  readonly gwei: bigint;
+  /** One of its causes, for people. */
+  readonly example: string;
+}
+
+const satoshisOf = (gwei: bigint): string => `${Number(gwei) / Number(GWEI_PER_SATOSHI)} satoshis`;
+
+/** What the rollup has paid out and Bitcoin does not back. Removes the doubts that have no cause. */
+export function deficitOf(draft: Draft, numbers: Numbers): Deficit | undefined {
+  const baseless = amountIn(draft, names.baseless);
+  const causes = [{ gwei: baseless, example: `${satoshisOf(baseless)} come from no deposit and no withdrawal` }];
+  for (const [name] of [...draft.list("doubtful/")]) {
+    const [, what, key = "", rest] = name.split("/");
+    const cause = what === "kind" ? undeposited(draft, key, `${key}/${rest}`) : overpaid(draft, key, numbers);
+    if (cause) causes.push(cause);
+    else draft.delete(name);
+  }
+  const gwei = causes.reduce((sum, cause) => sum + cause.gwei, 0n) - amountIn(draft, names.covered);
+  const example = causes.findLast((cause) => cause.gwei > 0n)?.example;
+  return gwei > 0n && example ? { gwei, example } : undefined;
+}
+
+function undeposited(records: Records, to: string, kind: string): Deficit | undefined {
+  const gwei = amountIn(records, names.credited(kind)) - amountIn(records, names.deposited(kind));
+  if (gwei <= 0n) return undefined;
+  return { gwei, example: `${satoshisOf(gwei)} for ${toChecksumAddress(fromHex(to))} have no deposit` };
+}
+
+function overpaid(records: Records, script: string, { first, end }: Numbers): Deficit | undefined {
+  const returned = amountIn(records, names.returned(script));
+  const excessOf = (payments: readonly Payment[]) =>
+    payments.reduce((sum, { gwei }) => sum + BigInt(gwei), returned) - amountIn(records, names.withdrawn(script));
+  const payments = Array.from(records.list(names.payment(script, "")), ([, value]) =>
+    decodeJson<Payment>(value),
+  ).filter((payment) => BigInt(payment.first) >= first);
+  if (excessOf(payments) <= 0n) return undefined;
+  const excess = excessOf(payments.filter(({ last }) => BigInt(last) < end));
+  const gwei = excess < 0n ? 0n : excess < returned ? excess : returned;
+  return { gwei, example: `${satoshisOf(gwei)} were returned, although Bitcoin has paid them to the script ${script}` };
+}

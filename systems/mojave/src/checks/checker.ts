@@ -1,0 +1,314 @@
+/**
+ * Checks the rollup's blocks against Bitcoin, for nodes, signers and the rebuild alike. Once the sequencers' notice is
+ * in the chain (`records/checks.ts`), a block is taken only if:
+ *
+ * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`books.ts`).
+ * 2. It has the forced transaction that it claims as its first, unless that can't be executed; and skips none.
+ * 3. No forced transaction from before its time is overdue, unless a later block that the caller has seen claims it.
+ *
+ * The rules depend on the two chains alone, and on no clock. The height of Bitcoin that a block names only makes a node
+ * wait: a sequencer gains nothing by lying about it. No verdict is final. A deposit may return after a reorganisation,
+ * and sequencers that were down for long go on by including what they have missed.
+ */
+import { setImmediate } from "node:timers/promises";
+import { areEqual, type Block, type Bytes, type ChainNode, EMPTY, keccak256, toHex } from "@coracle/evm";
+import { BitcoinError } from "../bitcoin/errors.ts";
+import { confirmed, type Source } from "../bitcoin/follow.ts";
+import { networkOf } from "../bitcoin/keys.ts";
+import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/ledger.ts";
+import { scriptOf } from "../bridge/payout.ts";
+import { type Rollup, rollupOf } from "../bridge/rollup.ts";
+import { BlockHeld } from "../errors.ts";
+import { fateOf } from "../forced/inclusion.ts";
+import { afterClaim, type Forced, firstForced, isWaiting, neededHeight } from "../forced/queue.ts";
+import { markOf } from "../leader/epoch.ts";
+import { type Checks, checksIn } from "../records/checks.ts";
+import { GWEI_PER_SATOSHI } from "../records/credits.ts";
+import { firstHeight } from "../records/first-height.ts";
+import { depositScript, heightRead, readNext } from "./bitcoin.ts";
+import { amountIn, booksIn, type Deficit, deficitOf, names, type Store } from "./books.ts";
+import { type CreditRules, enterCredit, enterWithdrawal, firstWithdrawal } from "./credits.ts";
+
+export interface CheckSettings {
+  /** See `CreditRules.isRequired`. Default: false. */
+  readonly isRequired?: boolean | undefined;
+  /** The network's test coins. Default: none. */
+  readonly testCoins?: bigint | undefined;
+}
+
+export interface CheckerOptions extends CheckSettings, Partial<Pick<CreditRules, "scriptOf">> {
+  readonly node: ChainNode;
+  /** The checker's records have a prefix of their own. */
+  readonly records: Store;
+  /** With all its blocks, confirmed or not. */
+  readonly bitcoin: Source;
+  readonly pause?: Pause;
+}
+
+export interface AdmitOptions {
+  /** The height of Bitcoin's block in which the rollup's block was committed. Default: Bitcoin's newest. */
+  readonly minedAt?: number;
+  /** Whether a later block has this claim. */
+  readonly isClaimed?: (claim: Bytes) => boolean;
+}
+
+export interface CheckStatus {
+  /** Only `checked` says that the chain up to its head keeps the rules, as far as the other fields say. */
+  readonly state: "off" | "waiting" | "refused" | "checked";
+  readonly reason?: string;
+  /** What was paid out without a check, because the checks were off or blocks were pruned. Not test coins. */
+  readonly uncheckedSatoshis?: number;
+  /** The claims of forced transactions were taken on trust up to this block, as from a copy of the chain. */
+  readonly claimsTrustedTo?: number;
+  readonly confirmations?: number;
+  /** The last confirmed block of Bitcoin that was read. */
+  readonly bitcoinHeight?: number;
+  /** The script that deposits must pay, in hex. */
+  readonly depositScript?: string;
+}
+
+interface Progress {
+  /** The last block in the books. */
+  readonly height: number;
+  readonly hash: string;
+  /** The highest block of Bitcoin that any of them needs. */
+  readonly needed: number;
+  readonly trustedTo?: number;
+}
+
+/** Blocks that change nothing in the books are noted only now and then. */
+const NOTED_EVERY = 256;
+const READING = "it is reading Bitcoin's blocks";
+
+export class Checker {
+  readonly #options: CheckerOptions;
+  readonly #books: Store;
+  readonly #rules: CreditRules;
+  readonly #rollup: Rollup;
+  readonly #pause: Pause;
+  #progress: Progress = { height: 0, hash: "", needed: 0 };
+  #checks: Checks | undefined;
+  #deficit: Deficit | undefined;
+  /** Why the books may lack blocks of Bitcoin. */
+  #kind: string | undefined = "it has not asked its Bitcoin node yet";
+  #held: BlockHeld | undefined;
+  #updating: Promise<void> | undefined;
+
+  constructor(options: CheckerOptions) {
+    const { isRequired = false, testCoins = 0n, node, records, pause = () => setImmediate() } = options;
+    this.#options = options;
+    this.#books = booksIn(records);
+    this.#rollup = rollupOf(node.chain);
+    this.#pause = pause;
+    const scripts = options.scriptOf ?? ((address, chain) => scriptOf(address, networkOf(chain)));
+    this.#rules = { isRequired, testGwei: testCoins * 10n ** 9n, scriptOf: scripts };
+  }
+
+  /** Enters the blocks that the chain has got without this checker. Call it before all else. */
+  async resume(): Promise<void> {
+    const { chain } = this.#options.node;
+    const found = this.#books.get(names.progress);
+    if (found) this.#progress = decodeJson(found);
+    // The books may be ahead of the chain after a crash, or lack blocks that are pruned by now.
+    if (found && toHex(chain.reader.hashAt(BigInt(this.#progress.height)) ?? EMPTY) !== this.#progress.hash)
+      await this.forget();
+    this.#checks = checksIn(this.#books);
+    const first = Math.max(this.#progress.height + 1, Number(firstHeight(chain)));
+    for (let height = BigInt(first); height <= chain.head.number; height++) {
+      const block = chain.reader.block(chain.reader.hashAt(height) ?? EMPTY);
+      if (block && markOf(block.header).claim) this.#progress = { ...this.#progress, trustedTo: Number(height) };
+      if (block) this.#enter(block, this.#draftOf(block));
+      if (height % 64n === 0n) await this.#pause();
+    }
+    this.#compare();
+  }
+
+  /** Removes all of the checker's records. */
+  async forget(): Promise<void> {
+    this.#books.write([[names.progress, encodeJson({ height: 0, hash: "forgetting" })]]);
+    for (; ; await this.#pause()) {
+      const rows = [...this.#books.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);
+      if (rows.length === 0) break;
+      this.#books.write(rows.map(([name]) => [name, undefined]));
+    }
+    this.#books.write([[names.progress, undefined]]);
+    this.#progress = { height: 0, hash: "", needed: 0 };
+  }
+
+  /** Reads Bitcoin up to its tip. Trouble with the Bitcoin node goes into the status. */
+  update(): Promise<void> {
+    this.#updating ??= this.#read().finally(() => {
+      this.#updating = undefined;
+    });
+    return this.#updating;
+  }
+
+  async #read(): Promise<void> {
+    const checks = this.#checks;
+    if (!checks) return;
+    const { bitcoin: whole, node } = this.#options;
+    const bitcoin = confirmed(whole, checks.confirmations);
+    const options = { books: this.#books, checks, bitcoin, chainId: node.chain.reader.chainId, pause: this.#pause };
+    try {
+      const found = `${(await whole.tip()).chain} ${await whole.hashAt(0)}`;
+      if (found !== checks.chain)
+        throw new BitcoinError("foreign", `its Bitcoin node has the chain ${found}, not ${checks.chain}`);
+      while (await readNext(options)) this.#compare();
+      const needed = Math.max(heightRead(this.#books), checks.from - 1);
+      this.#kind = (await bitcoin.tip()).height < needed ? lacks(needed, checks) : undefined;
+    } catch (error) {
+      if (!(error instanceof BitcoinError)) throw error;
+      this.#kind = error.message;
+    }
+  }
+
+  /**
+   * Throws `BlockHeld` if the block can't follow the chain's head now. Otherwise returns the function to call once the
+   * chain has it, without waiting for anything in between.
+   */
+  admit(block: Block, options: AdmitOptions = {}): () => void {
+    const draft = this.#draftOf(block);
+    this.#held = this.#objectionTo(block, draft, options);
+    if (this.#held) throw this.#held;
+    return () => this.#enter(block, draft);
+  }
+
+  #objectionTo(block: Block, draft: Draft, options: AdmitOptions): BlockHeld | undefined {
+    const { header } = block;
+    const checks = draft.size > 0 ? checksIn(draft) : this.#checks;
+    const name = `Block ${header.number}`;
+    const needed = checks ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
+    if (this.#checks && (this.#kind === READING || (needed > 0 && needed > heightRead(this.#books))))
+      return new BlockHeld("missing", `${name} waits: ${this.#kind ?? lacks(needed, this.#checks)}`);
+    const deficit = draft.size > 0 ? deficitOf(draft, this.#numbers(checks)) : this.#deficit;
+    if (deficit) return new BlockHeld("invalid", `${name} is refused: ${this.#tell(deficit)}`);
+    if (!this.#checks) return undefined;
+    const fault = this.#faultOf(block);
+    if (fault) return new BlockHeld("invalid", `${name} is refused: it ${fault}.`);
+    const overdue = this.#overdue(options.minedAt);
+    const isExcused = (forced: Forced) =>
+      header.timestamp <= forced.time ||
+      areEqual(markOf(header).claim ?? EMPTY, forced.claim) ||
+      options.isClaimed?.(forced.claim);
+    if (!overdue || isExcused(overdue)) return undefined;
+    return new BlockHeld("invalid", `${name} is refused: ${leftOut(overdue)}`, overdue.claim);
+  }
+
+  /** What is wrong with the block's claim. */
+  #faultOf({ header, transactions }: Block): string | undefined {
+    const { node } = this.#options;
+    // With a lower limit, forced transactions would no longer fit.
+    if (header.gasLimit !== node.chain.head.gasLimit) return "changes the gas limit";
+    const { claim } = markOf(header);
+    // Any other claim is for a block that Bitcoin has undone, or repeats one.
+    if (!claim || !isWaiting(this.#books, claim)) return undefined;
+    const { claim: next, raw } = firstForced(this.#books) as Forced;
+    if (!areEqual(claim, next)) return `skips the forced transaction ${toHex(keccak256(raw))}`;
+    if (areEqual(transactions[0]?.encoded ?? EMPTY, raw) || fateOf(node, raw, header.timestamp) === "drop")
+      return undefined;
+    return `drops the forced transaction ${toHex(keccak256(raw))}, which it must not`;
+  }
+
+  #overdue(minedAt = Number.POSITIVE_INFINITY): Forced | undefined {
+    const first = this.#checks && firstForced(this.#books);
+    if (!first) return undefined;
+    const height = Math.min(heightRead(this.#books), minedAt - (this.#checks?.confirmations ?? 1));
+    return first.due <= height ? first : undefined;
+  }
+
+  #draftOf({ withdrawals = [] }: Block): Draft {
+    const draft = new Draft(this.#books);
+    for (const credit of withdrawals) enterCredit(draft, this.#rules, credit, this.#firstKnown);
+    return draft;
+  }
+
+  #enter({ header }: Block, draft: Draft): void {
+    const { reader } = this.#options.node.chain;
+    for (const made of this.#rollup.withdrawalsAt(header.number)) enterWithdrawal(draft, this.#rules, made);
+    const changes = [...draft.takePart(), ...(this.#checks ? afterClaim(header) : [])];
+    const height = Number(header.number);
+    if (changes.length === 0 && height % NOTED_EVERY !== 0) return;
+    const needed = Math.max(this.#progress.needed, this.#checks ? neededHeight(header) : 0);
+    this.#progress = { ...this.#progress, height, hash: toHex(reader.hashAt(header.number) ?? EMPTY), needed };
+    this.#books.write([...changes, [names.progress, encodeJson(this.#progress)]]);
+    if (!this.#checks) {
+      this.#checks = checksIn(this.#books);
+      if (this.#checks) this.#kind = READING;
+    }
+    // While old blocks are entered, the state has withdrawals that the books lack.
+    if (header.number === this.#rollup.head()) this.#compare();
+  }
+
+  #compare(): void {
+    const draft = new Draft(this.#books);
+    this.#deficit = deficitOf(draft, this.#numbers(this.#checks));
+    if (draft.size > 0) this.#books.write(draft.takePart());
+  }
+
+  get #firstKnown(): bigint {
+    return firstWithdrawal(this.#books) ?? this.#rollup.count();
+  }
+
+  #numbers(checks: Checks | undefined) {
+    const [known, open] = [this.#firstKnown, BigInt(checks?.withdrawal ?? 0)];
+    return { first: known > open ? known : open, end: this.#rollup.count() };
+  }
+
+  #tell({ gwei, example }: Deficit): string {
+    const basis = this.#checks ? `up to its block ${heightRead(this.#books)}` : "and the checks are not on";
+    return `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
+  }
+
+  /** What is wrong with the blocks that the chain has already, apart from deadlines. */
+  get objection(): BlockHeld | undefined {
+    const [checks, deficit] = [this.#checks, this.#deficit];
+    if (!deficit) return undefined;
+    if (checks && (this.#kind === READING || heightRead(this.#books) < this.#progress.needed))
+      return new BlockHeld(
+        "missing",
+        `Credits are not checked yet: ${this.#kind ?? lacks(this.#progress.needed, checks)}`,
+      );
+    return new BlockHeld("invalid", `The chain is refused: ${this.#tell(deficit)}`);
+  }
+
+  /** Why the books may lack blocks of Bitcoin. Undefined if they had all at the last update, or the checks are off. */
+  get kind(): string | undefined {
+    return this.#checks && this.#kind;
+  }
+
+  /** Why the last block that was offered is not taken. */
+  get held(): BlockHeld | undefined {
+    return this.#held;
+  }
+
+  get status(): CheckStatus {
+    const [checks, { trustedTo }] = [this.#checks, this.#progress];
+    return {
+      ...this.#verdict(),
+      uncheckedSatoshis: inSatoshis(amountIn(this.#books, names.unchecked)),
+      ...(trustedTo !== undefined && { claimsTrustedTo: trustedTo }),
+      ...(checks && {
+        confirmations: checks.confirmations,
+        bitcoinHeight: heightRead(this.#books),
+        depositScript: toHex(depositScript(this.#books, checks)),
+      }),
+    };
+  }
+
+  #verdict(): Pick<CheckStatus, "state" | "reason"> {
+    const held = this.objection ?? this.#held;
+    if (held) return { state: held.code === "invalid" ? "refused" : "waiting", reason: held.message };
+    if (!this.#checks) return { state: "off", reason: "no block that this node has seen switches the checks on" };
+    if (this.#kind !== undefined) return { state: "waiting", reason: this.#kind };
+    const overdue = this.#overdue();
+    return overdue ? { state: "waiting", reason: leftOut(overdue) } : { state: "checked" };
+  }
+}
+
+const inSatoshis = (gwei: bigint): number => Number(gwei) / Number(GWEI_PER_SATOSHI);
+
+const lacks = (height: number, { confirmations }: Checks): string =>
+  `this node's Bitcoin node lacks block ${height} with ${confirmations} confirmations`;
+
+const leftOut = ({ raw, height, due }: Forced): string =>
+  `the chain leaves out the forced transaction ${toHex(keccak256(raw))} of Bitcoin's block ${height}, which was due at block ${due}. It goes on once the sequencers have dealt with it.`;

@@ -1,0 +1,19 @@
+import { setImmediate } from "node:timers/promises";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { Checker, type CheckerOptions } from "./checker.ts";
+
+/** Opens a checker whose work ends when the signal aborts. Undefined if that happens before it has entered the chain's blocks. */
+export async function resumeChecker(
+  options: CheckerOptions & { readonly bitcoin: Bitcoin },
+  signal: AbortSignal,
+): Promise<Checker | undefined> {
+  const pause = () => setImmediate(undefined, { signal });
+  const checker = new Checker({ ...options, bitcoin: options.bitcoin.until(signal), pause });
+  try {
+    await checker.resume();
+    return checker;
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,67 @@
+/** `mojave-node force`: writes a signed transaction to Bitcoin, from where the sequencers must take it. */
+import { type Bytes, decodeTransaction, fromHex, toChecksumAddress, toHex } from "@coracle/evm";
+import { Command } from "commander";
+import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress } from "../bitcoin/access.ts";
+import { connectBitcoin } from "../bitcoin/client.ts";
+import { rpcOf } from "../bitcoin/rpc.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import { objectionTo } from "../forced/envelope.ts";
+import { DEADLINE_BLOCKS } from "../forced/queue.ts";
+import { sendForced } from "../forced/send.ts";
+import { readNetwork } from "../network/network.ts";
+import { addOptions, integer, type OptionRow } from "../options/table.ts";
+
+interface Settings extends BitcoinSettings {
+  readonly network?: string;
+  readonly feeRate?: number;
+}
+
+const OPTIONS: readonly OptionRow[] = [
+  { flags: "--network <name|file>", env: "ETHREX_NETWORK", help: "the rollup's genesis (default: testnet)" },
+  ...BITCOIN_OPTIONS,
+  {
+    flags: "--fee-rate <satoshis>",
+    help: "the fee on Bitcoin for each virtual byte (default: the Bitcoin node's estimate)",
+    parse: integer(1, 10_000),
+  },
+];
+
+export const forceCommand = (): Command =>
+  addOptions(new Command("force").exitOverride(), OPTIONS)
+    .description("write a signed transaction to Bitcoin, so that the sequencers must include it")
+    .argument("<transaction>", "in hex, as `cast mktx` prints it")
+    .addHelpText("after", "\nThe Bitcoin node's wallet pays. To name one, end --bitcoin.url with /wallet/NAME.")
+    // The node command has some of the same options and receives them, so read those too.
+    .action((text: string, _: Settings, command: Command) => force(text, command.optsWithGlobals<Settings>()));
+
+async function force(text: string, settings: Settings): Promise<void> {
+  const address = bitcoinAddress(settings);
+  if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+  const { raw, sender, hash } = read(text, (await readNetwork(settings.network)).chainId);
+  const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), feeRate: settings.feeRate };
+  const { reveal, fee } = await sendForced(options, raw);
+  process.stdout.write(
+    `transaction ${toHex(hash)} of ${toChecksumAddress(sender)}\n` +
+      `sent to Bitcoin as ${reveal}, for ${fee} satoshis\n` +
+      `If the rollup has its checks on, it must include it within ${DEADLINE_BLOCKS} blocks of Bitcoin after its confirmations.\n` +
+      "It is dropped if its nonce is not the next one then, or its sender can't pay.\n",
+  );
+}
+
+function read(text: string, chainId: bigint): { raw: Bytes; sender: Bytes; hash: Bytes } {
+  let objection: string | undefined;
+  try {
+    const raw = fromHex(text);
+    objection = objectionTo(raw, chainId);
+    if (objection === undefined) {
+      const { sender, hash } = decodeTransaction(raw);
+      return { raw, sender, hash };
+    }
+  } catch (error) {
+    objection = `can't be read: ${messageOf(error)}`;
+  }
+  throw new MojaveError(
+    "usage",
+    `Nothing was sent: chain ${chainId} would ignore this transaction, which ${objection}`,
+  );
+}

@@ -1,0 +1,70 @@
+/**
+ * A forced transaction on Bitcoin. Like a commitment, it is in a script that a transaction's first input reveals:
+ *
+ *     <key> OP_CHECKSIG OP_0 OP_IF "mojave forced" <piece> ... OP_ENDIF
+ *
+ * The pieces together are a signed transaction of the rollup. Its own signature says who sends it and its chain id for
+ * which rollup, so it does not matter who has paid for the script.
+ */
+import { type Bytes, decodeTransaction, EvmError, type Transaction } from "@coracle/evm";
+import { Script } from "@scure/btc-signer";
+
+export const FORCED_MARKER: Bytes = Buffer.from("mojave forced");
+export const MAX_FORCED_BYTES = 16_384;
+/** A forced transaction needs no tip, so its gas is nearly free. This bounds what it takes from one block. */
+export const MAX_FORCED_GAS = 5_000_000n;
+/**
+ * The lowest `maxFeePerGas`, in wei. Blocks stay empty while the base fee is above that of the next forced transaction.
+ * Keeping it above this one burns 650 coins a day, so nobody can empty the blocks of a rollup in ordinary use.
+ */
+export const MIN_FORCED_FEE_CAP = 100_000_000n;
+
+const PIECE_BYTES = 520;
+const MAX_SCRIPT_BYTES = 2 * MAX_FORCED_BYTES;
+
+export function forcedScript(raw: Bytes, key: Bytes): Bytes {
+  const pieces = Array.from({ length: Math.ceil(raw.length / PIECE_BYTES) }, (_, index) =>
+    raw.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES),
+  );
+  return Script.encode([key, "CHECKSIG", 0, "IF", FORCED_MARKER, ...pieces, "ENDIF"]);
+}
+
+/** The bytes that an input reveals in such a script. Undefined if it reveals none, whatever it contains. */
+export function forcedIn(witness: readonly Bytes[]): Bytes | undefined {
+  const script = witness.length === 3 ? witness[1] : undefined;
+  if (!script || script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(FORCED_MARKER) < 0) return undefined;
+  const [, check, zero, branch, marker, ...pieces] = decoded(script);
+  const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && pieces.pop() === "ENDIF";
+  if (!isOurs || !isBytes(marker) || !Buffer.from(marker).equals(FORCED_MARKER)) return undefined;
+  return pieces.every(isBytes) ? Uint8Array.from(Buffer.concat(pieces)) : undefined;
+}
+
+const isBytes = (item: unknown): item is Bytes => item instanceof Uint8Array;
+
+function decoded(script: Bytes): readonly unknown[] {
+  try {
+    return Script.decode(script);
+  } catch {
+    return [];
+  }
+}
+
+const RULES: readonly (readonly [objection: string, holds: (transaction: Transaction, chainId: bigint) => boolean])[] =
+  [
+    ["is not signed for this rollup's chain id", (transaction, chainId) => transaction.chainId === chainId],
+    ["has blobs", ({ type }) => type !== 3],
+    [`has a gas limit above ${MAX_FORCED_GAS}`, ({ gasLimit }) => gasLimit <= MAX_FORCED_GAS],
+    [`has a maxFeePerGas below ${MIN_FORCED_FEE_CAP} wei`, ({ maxFeePerGas }) => maxFeePerGas >= MIN_FORCED_FEE_CAP],
+  ];
+
+/** Why these bytes don't count as a forced transaction, whatever the rollup's state is. Undefined if they do. */
+export function objectionTo(raw: Bytes, chainId: bigint): string | undefined {
+  if (raw.length > MAX_FORCED_BYTES) return `has more than ${MAX_FORCED_BYTES} bytes`;
+  try {
+    const transaction = decodeTransaction(raw);
+    return RULES.find(([, holds]) => !holds(transaction, chainId))?.[0];
+  } catch (error) {
+    if (error instanceof EvmError) return `can't be read: ${error.message}`;
+    throw error;
+  }
+}

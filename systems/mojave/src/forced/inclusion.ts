@@ -1,0 +1,53 @@
+/** What a block must do with the next forced transaction. The leader and the nodes decide that by the same function. */
+import {
+  type BlockTemplate,
+  type Bytes,
+  type ChainNode,
+  decodeTransaction,
+  EvmError,
+  type Transaction,
+} from "@coracle/evm";
+import { decodeTrail } from "../bitcoin/follow.ts";
+import { type BitcoinMark, epochData } from "../leader/epoch.ts";
+import { checksIn } from "../records/checks.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { firstForced } from "./queue.ts";
+
+/**
+ * Whether the transaction can be the first of the next block. That depends on its sender's account alone: no
+ * transaction comes before it that could fill the block, and it needs no tip. A sequencer can raise the base fee, so
+ * that only postpones it.
+ */
+export function fateOf(node: ChainNode, raw: Bytes, timestamp?: bigint): "include" | "drop" | "postpone" {
+  const transaction = decodeTransaction(raw);
+  if (transaction.maxFeePerGas < node.poolHead.baseFee) return "postpone";
+  try {
+    node.build({ ...(timestamp !== undefined && { timestamp }), transactions: [transaction] });
+    return "include";
+  } catch (error) {
+    if (error instanceof EvmError && error.code === "invalid-block") return "drop";
+    throw error;
+  }
+}
+
+type Plan = Pick<BlockTemplate, "extraData" | "first" | "maxBytes">;
+
+/** The part of the leader's next block that Bitcoin decides. It overrides the same fields of the template. */
+export function planBlock(
+  node: ChainNode,
+  records: Records,
+  epoch: number,
+  { timestamp, withdrawals = [] }: Partial<BlockTemplate>,
+): Plan {
+  const read =
+    withdrawals.some(({ amount }) => amount > 0n) && checksIn(records) && records.get(recordNames.bridgeTrail);
+  const mark: BitcoinMark | undefined = read ? { height: decodeTrail(read)[0].height } : undefined;
+  const forced = firstForced(records);
+  if (!forced) return { extraData: epochData(epoch, mark) };
+  const fate = fateOf(node, forced.raw, timestamp);
+  // Each empty block lowers the base fee by an eighth.
+  if (fate === "postpone") return { extraData: epochData(epoch, mark), maxBytes: 0 };
+  const first: readonly Transaction[] = fate === "include" ? [decodeTransaction(forced.raw)] : [];
+  return { extraData: epochData(epoch, { height: mark?.height ?? 0, claim: forced.claim }), first };
+}

@@ -1,0 +1,54 @@
+/** The leader's task that copies forced transactions from Bitcoin to the records, where the next blocks find them. */
+import { setImmediate } from "node:timers/promises";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { confirmed, decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";
+import { Draft, type Pause } from "../bridge/ledger.ts";
+import type { LeaderTask, Term } from "../leader/task.ts";
+import { wait } from "../leader/wait.ts";
+import { checksIn } from "../records/checks.ts";
+import { freeCredit, nextCredit } from "../records/credits.ts";
+import { recordNames } from "../records/names.ts";
+import { onSameChain } from "../settlement/same-chain.ts";
+import { addForced, findForced, undoForced } from "./queue.ts";
+
+export interface ReadContext extends Pick<Term, "records" | "record"> {
+  readonly bitcoin: Source;
+  readonly chainId: bigint;
+  readonly pause: Pause;
+}
+
+/** Reads the next confirmed block, or undoes blocks. Resolves with false if there is nothing to do. */
+export async function readForced({ records, record, bitcoin, chainId, pause }: ReadContext): Promise<boolean> {
+  const checks = checksIn(records);
+  const known = records.get(recordNames.forcedTrail);
+  // No block may claim a transaction before the notice is in the chain.
+  if (!checks || (!known && nextCredit(records) < freeCredit(records))) return false;
+  const source = confirmed(bitcoin, checks.confirmations);
+  const step = await nextBlocks(source, known ? decodeTrail(known) : await startTrail(source, checks.from), 1);
+  if (step.undoneAbove === undefined && step.blocks.length === 0) return false;
+  const draft = new Draft(records);
+  if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, pause);
+  for (const block of step.blocks)
+    if (block.height >= checks.from) addForced(draft, block, await findForced(block, chainId, pause));
+  await record([...draft.takePart(), [recordNames.forcedTrail, encodeTrail(step.trail)]]);
+  return true;
+}
+
+/** Runs beside the bridge, so that no trouble with payouts makes the sequencers miss a deadline. */
+export const createForcedTask = (given: Bitcoin, everyMs = 5_000): LeaderTask => ({
+  name: "forced transactions",
+  isVital: false,
+  async run(term, onWorking) {
+    const { records, record, chain, signal } = term;
+    const pause = () => setImmediate(undefined, { signal });
+    const context = { records, record, pause, bitcoin: onSameChain(given, term), chainId: chain.reader.chainId };
+    try {
+      for (; !signal.aborted; await wait(everyMs, signal)) {
+        while (await readForced(context));
+        onWorking?.();
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  },
+});

@@ -1,0 +1,89 @@
+/**
+ * Searches the blocks that a node has not executed yet for the claim of an overdue transaction. A node that catches up
+ * meets many blocks that were made before the claim, and must tell them from those of sequencers that censor.
+ *
+ * The blocks that were searched are pinned by their hashes. So sequencers can't show one branch and continue another.
+ */
+import { areEqual, type Bytes, decodeHeader, EMPTY, type Hash, keccak256, splitRlpList, toHex } from "@coracle/evm";
+import { MojaveError, OtherBranch } from "../errors.ts";
+import type { SealedBlock } from "../feed/protocol.ts";
+import { markOf } from "../leader/epoch.ts";
+
+/** Blocks of 48 days, and claims of more forced transactions than become due in a week. */
+const MAX_BLOCKS = 1n << 22n;
+const MAX_CLAIMS = 1 << 17;
+const PINNED_EVERY = 16n;
+
+interface Position {
+  readonly height: bigint;
+  readonly hash: Hash;
+}
+
+export interface LookaheadOptions {
+  readonly head: () => Position;
+  /** Throws `invalid` unless the sequencers have sealed this hash. */
+  readonly requireSeal: (height: bigint, hash: Hash, seal: Bytes) => void;
+}
+
+export class Lookahead {
+  readonly #options: LookaheadOptions;
+  readonly #pins = new Map<bigint, Hash>();
+  /** The heights of the blocks that have them. */
+  readonly #claims = new Map<string, bigint>();
+  #last: Position | undefined;
+
+  constructor(options: LookaheadOptions) {
+    this.#options = options;
+  }
+
+  readonly isClaimed = (claim: Bytes): boolean => (this.#claims.get(toHex(claim)) ?? 0n) > this.#options.head().height;
+
+  /** Resolves with whether a later block has the claim. `fetch` returns blocks from a height on, if there are any. */
+  async find(claim: Bytes, fetch: (from: bigint) => Promise<readonly SealedBlock[]>): Promise<boolean> {
+    while (!this.isClaimed(claim)) {
+      const end = this.#end();
+      if (end.height - this.#options.head().height >= MAX_BLOCKS || this.#claims.size >= MAX_CLAIMS) return false;
+      const blocks = await fetch(end.height + 1n);
+      if (blocks.length === 0) return this.isClaimed(claim);
+      // Another source may have been quicker.
+      if (this.#end().height === end.height) this.#take(end, blocks);
+    }
+    return true;
+  }
+
+  /** Throws `OtherBranch` if another block was searched at this height. */
+  require(height: bigint, hash: Hash): void {
+    const pinned = this.#pins.get(height);
+    if (pinned && !areEqual(pinned, hash))
+      throw new OtherBranch(`The sequencers have signed two blocks ${height}: ${toHex(pinned)} and ${toHex(hash)}.`);
+  }
+
+  /** Call this once the chain has the block. */
+  pass(height: bigint, claim: Bytes | undefined): void {
+    this.#pins.delete(height);
+    if (claim) this.#claims.delete(toHex(claim));
+  }
+
+  #end(): Position {
+    const head = this.#options.head();
+    return this.#last && this.#last.height > head.height ? this.#last : head;
+  }
+
+  #take(end: Position, blocks: readonly SealedBlock[]): void {
+    let last = end;
+    const found = blocks.map(({ block }) => {
+      const encoded = splitRlpList(block)[0] ?? EMPTY;
+      const header = decodeHeader(encoded);
+      if (!areEqual(header.parentHash, last.hash))
+        throw new MojaveError("invalid", `Block ${last.height + 1n} has another parent than the block before it.`);
+      last = { height: last.height + 1n, hash: keccak256(encoded) };
+      return { ...last, claim: markOf(header).claim };
+    });
+    this.#options.requireSeal(last.height, last.hash, blocks.at(-1)?.seal ?? EMPTY);
+    for (const { height, hash, claim } of found) {
+      if (claim || height % PINNED_EVERY === 0n) this.#pins.set(height, hash);
+      if (claim) this.#claims.set(toHex(claim), height);
+    }
+    this.#last = last;
+  }
+}

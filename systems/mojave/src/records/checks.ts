@@ -1,0 +1,71 @@
+/**
+ * The notice with which the sequencers switch the checks on (`checks/checker.ts`). It tells nodes what they can't find
+ * on Bitcoin by themselves, and holds from its block on, for good.
+ *
+ * It travels as credits of nothing, 20 bytes in each account. So it reaches nodes, Bitcoin and backups like any block,
+ * and older programs execute it without harm. The bytes are a length (2 bytes), that much JSON, and zeros.
+ */
+import { type Address, concat, EMPTY, toInteger, toWord } from "@coracle/evm";
+import { recordNames } from "./names.ts";
+import type { NamedValue, Records } from "./records.ts";
+
+export interface Checks {
+  /** The name and the genesis hash of the chain of Bitcoin, with a space between them. */
+  readonly chain: string;
+  /** The first block of Bitcoin that the bridge has read, and the bridge's script at that time, in hex. */
+  readonly start: number;
+  readonly script: string;
+  /** The first block of Bitcoin whose deposits and forced transactions count. */
+  readonly from: number;
+  readonly confirmations: number;
+  /** All withdrawals before this one had ended. */
+  readonly withdrawal: number;
+}
+
+const PIECE_BYTES = 20;
+const MAX_BYTES = 600;
+const MAX_HEIGHT = 2 ** 31;
+
+/** The accounts of the credits that carry the notice. */
+export function noticePieces(checks: Checks): readonly Address[] {
+  const text = Buffer.from(JSON.stringify(checks));
+  const bytes = Buffer.alloc(Math.ceil((2 + text.length) / PIECE_BYTES) * PIECE_BYTES);
+  text.copy(bytes, bytes.writeUInt16BE(text.length));
+  return Array.from({ length: bytes.length / PIECE_BYTES }, (_, index) =>
+    Uint8Array.from(bytes.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES)),
+  );
+}
+
+/** Adds the next piece to the record. Nothing that follows a complete notice changes it. */
+export function withPiece(records: Records, piece: Address): NamedValue {
+  const known = records.get(recordNames.checks) ?? EMPTY;
+  return [recordNames.checks, known.length < MAX_BYTES ? concat(known, piece) : known];
+}
+
+/** Undefined unless the records have a complete and valid notice. */
+export function checksIn(records: Records): Checks | undefined {
+  const found = records.get(recordNames.checks);
+  const end = 2 + Number(toInteger(found?.subarray(0, 2) ?? EMPTY));
+  if (!found || found.length < end) return undefined;
+  try {
+    const checks: Checks = JSON.parse(Buffer.from(found.subarray(2, end)).toString());
+    return isValid(checks) ? checks : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isWithin = (value: number, min: number, max: number): boolean =>
+  Number.isInteger(value) && value >= min && value <= max;
+
+const isValid = ({ chain, start, script, from, confirmations, withdrawal }: Checks): boolean =>
+  typeof chain === "string" &&
+  typeof script === "string" &&
+  /^0x([0-9a-f]{2})+$/.test(script) &&
+  isWithin(start, 0, from) &&
+  isWithin(from, 0, MAX_HEIGHT) &&
+  isWithin(confirmations, 1, 144) &&
+  isWithin(withdrawal, 0, Number.MAX_SAFE_INTEGER);
+
+/** The account of the credit of nothing that comes before a return, and names its withdrawal. */
+export const labelOf = (withdrawal: bigint): Address => toWord(withdrawal).slice(-PIECE_BYTES);

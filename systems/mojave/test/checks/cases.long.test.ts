@@ -1,0 +1,151 @@
+/** What the simulation does not reach: the beginning of the checks, their rare cases, and a sequencer's tricks with fees. */
+import { addressOfKey, EMPTY, fromHex, keccak256, signTransaction, toHex } from "@coracle/evm";
+import { Random } from "@coracle/sim";
+import { expect, it, onTestFinished } from "vitest";
+import { parseOutpoint } from "../../src/bitcoin/block.ts";
+import { MOVE, markerFields } from "../../src/bridge/marker.ts";
+import { OtherBranch } from "../../src/errors.ts";
+import { firstForced } from "../../src/forced/queue.ts";
+import { epochData } from "../../src/leader/epoch.ts";
+import { checksIn } from "../../src/records/checks.ts";
+import { nextCredit, origins } from "../../src/records/credits.ts";
+import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
+import { encode, Network } from "../bridge/sim/bitcoin.ts";
+import { openRollup, USER_KEY } from "../support/rollup.ts";
+import { Reader } from "./sim/readers.ts";
+import { CONFIRMATIONS, force, named, OWN, Sequencer, sealed } from "./sim/sequencer.ts";
+
+const USER = addressOfKey(USER_KEY);
+
+async function opened(isNew: boolean) {
+  const rollup = await openRollup(isNew);
+  onTestFinished(() => rollup[Symbol.asyncDispose]());
+  return rollup;
+}
+
+async function fixture(checksFrom = 1) {
+  const network = new Network(new Random(1));
+  const sequencer = new Sequencer(await opened(true), network);
+  sequencer.rollup.records.write([policyChange({ ...DEFAULT_POLICY, checksFrom })]);
+  const confirm = (count = CONFIRMATIONS) => Array.from({ length: count }, () => network.mine());
+  const step = async () => {
+    confirm();
+    await sequencer.work();
+    return sequencer.mine();
+  };
+  await step();
+  return {
+    ...{ network, sequencer, confirm, step },
+    reader: async (settings = {}) => new Reader(await opened(false), network).start(settings),
+    deposit: (amount: bigint, script = OWN) => network.pay([{ amount, script }, named(USER)]),
+    /** A block with a credit that the bridge has not made. */
+    crediting: (satoshis: bigint) => {
+      const index = nextCredit(sequencer.rollup.records);
+      return { withdrawals: [{ index, validatorIndex: origins.bitcoin, address: USER, amount: satoshis * 10n }] };
+    },
+  };
+}
+
+const transfer = (maxFeePerGas: bigint) => {
+  const gas = { gasLimit: 21_000n, maxFeePerGas, maxPriorityFeePerGas: 0n };
+  return signTransaction({ type: 2, chainId: 1729n, nonce: 0n, to: USER, value: 1n, data: EMPTY, ...gas }, USER_KEY)
+    .encoded;
+};
+
+it("a running rollup switches the checks on at a height, and its earlier deposits can't be credited again", async () => {
+  const { sequencer, step, deposit, reader, crediting } = await fixture(4);
+  deposit(50_000n);
+  await step();
+  await step();
+  const node = await reader();
+  expect(await node.follow(sequencer.blocks)).toBeUndefined();
+  expect(node.checker.status).toMatchObject({ state: "off", uncheckedSatoshis: 50_000 });
+  expect(sequencer.blocks.map(({ header }) => toHex(header.extraData))).toEqual(["0x01", "0x01", "0x01"]);
+
+  deposit(60_000n);
+  await step();
+  await step();
+  expect(await node.follow(sequencer.blocks)).toBeUndefined();
+  expect(sequencer.blocks[4].withdrawals).toMatchObject([{ amount: 600_000n }]);
+  expect(node.checker.status).toMatchObject({ state: "checked", uncheckedSatoshis: 50_000, depositScript: toHex(OWN) });
+  const again = sequencer.build(crediting(50_000n)).block;
+  expect((await node.follow([...sequencer.blocks, again]))?.message).toContain("50000 satoshis for");
+
+  const strict = await reader({ isRequired: true });
+  expect((await strict.follow(sequencer.blocks))?.message).toContain("the checks are not on");
+  expect(strict.height).toBe(1);
+});
+
+it("after a handover, only the new script takes deposits", async () => {
+  const { network, sequencer, step, confirm, deposit, reader, crediting } = await fixture();
+  const next = fromHex(`0x5120${"cc".repeat(32)}`);
+  const { txid, index } = parseOutpoint(`${deposit(50_000n).id}:0`);
+  await step();
+  const { lockTime, sequence } = markerFields({ first: MOVE, detail: 0 });
+  const inputs = [{ txid: Buffer.from(txid, "hex"), index, sequence }];
+  expect(network.send(encode({ inputs, outputs: [{ amount: 49_000n, script: next }], lockTime }))).toBeUndefined();
+  deposit(11_000n);
+  deposit(12_000n, next);
+  confirm();
+  const node = await reader();
+  const after = (satoshis: bigint) => node.follow([...sequencer.blocks, sequencer.build(crediting(satoshis)).block]);
+  expect((await after(11_000n))?.code).toBe("invalid");
+  expect(await after(12_000n)).toBeUndefined();
+  expect(node.checker.status.depositScript).toBe(toHex(next));
+});
+
+it("a node that had no Bitcoin node finds an old mint, and says which claims it has not checked", async () => {
+  const { network, sequencer, step, reader, crediting } = await fixture();
+  force(network, transfer(10n ** 10n));
+  await step();
+  sequencer.mine(crediting(5n));
+  const node = await reader();
+  for (const block of sequencer.blocks) node.rollup.chain.import(block);
+  await node.start();
+  expect(node.checker.status.state).not.toBe("checked");
+  await node.checker.update();
+  expect(node.checker.status).toMatchObject({ state: "refused", claimsTrustedTo: 2 });
+  expect((await node.follow([...sequencer.blocks, sequencer.mine()]))?.code).toBe("invalid");
+});
+
+it("a node waits while its Bitcoin node has another chain", async () => {
+  const { sequencer, step, deposit } = await fixture();
+  deposit(50_000n);
+  await step();
+  const other = new Network(new Random(2));
+  const node = await new Reader(await opened(false), other).start();
+  const held = await node.follow(sequencer.blocks);
+  expect([held?.code, node.height, node.checker.status.state]).toEqual(["missing", 1, "waiting"]);
+  expect(held?.message).toContain(checksIn(sequencer.rollup.records)?.chain);
+});
+
+it("a high base fee postpones a forced transaction, and is no reason to drop it", async () => {
+  const { network, sequencer, step, reader } = await fixture();
+  const raw = transfer(10n ** 8n);
+  force(network, raw);
+  await step();
+  const { node, chain, records } = sequencer.rollup;
+  expect(node.poolHead.baseFee).toBeGreaterThan(10n ** 8n);
+  const follower = await reader();
+  const dropping = sequencer.build({ extraData: epochData(1, { height: 0, claim: firstForced(records)?.claim }) });
+  expect((await follower.follow([...sequencer.blocks, dropping.block]))?.message).toContain("drops the forced");
+  // The same nonce, from the pool. It must not get in first.
+  sequencer.rollup.send();
+  while (firstForced(records)) sequencer.mine();
+  expect(chain.reader.position(keccak256(raw))).toBeDefined();
+  expect(await follower.follow(sequencer.blocks)).toBeUndefined();
+});
+
+it("sequencers can't show a branch with the claim, and continue one without it", async () => {
+  const { network, sequencer, step, confirm, reader } = await fixture();
+  force(network, transfer(10n ** 10n));
+  confirm(40);
+  const node = await reader();
+  sequencer.mine({});
+  const censoring = sequencer.build({}).block;
+  await step();
+  const held = await node.follow(sequencer.blocks.slice(0, 2));
+  await node.blocks.investigate(held, async (from) => sequencer.blocks.slice(Number(from) - 1).map(sealed));
+  node.blocks.add(2n, sealed(sequencer.blocks[1]));
+  expect(() => node.blocks.add(3n, sealed(censoring))).toThrow(OtherBranch);
+});

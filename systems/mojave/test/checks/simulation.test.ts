@@ -1,0 +1,53 @@
+/** `SIM_FROM=17 SIM_SEEDS=1 npx vitest run systems/mojave/test/checks/simulation.test.ts` replays a seed. */
+import { isQuickRun, seedCount } from "@coracle/testing";
+import { loadBroken } from "@coracle/testing/broken";
+import { describe, expect, it } from "vitest";
+import { run } from "./sim/world.ts";
+
+const FROM = Number(process.env.SIM_FROM ?? 1);
+
+it("nodes follow honest sequencers under faults, and none that mint or censor", { timeout: 3_600_000 }, async () => {
+  for (let seed = FROM; seed < FROM + seedCount(5); seed++) {
+    const { problem, history } = await run(seed);
+    expect(problem, `replay with SIM_FROM=${seed}\n${history.join("\n")}`).toBeUndefined();
+  }
+});
+
+describe.skipIf(isQuickRun)("the simulation finds a version that is broken on purpose", () => {
+  // Few seeds show some of the faults, so such a row says at which one to begin.
+  it.each<[string, string, string, string, number?]>([
+    ["counts unconfirmed deposits", "checks/checker", "confirmed(whole, checks.confirmations)", "confirmed(whole, 1)"],
+    [
+      "takes a deposit for many credits",
+      "checks/credits",
+      "addTo(draft, names.credited(kindOf(address, amount)), amount);",
+      "draft.set(names.credited(kindOf(address, amount)), fromInteger(amount));",
+    ],
+    ["lets any gift cover a credit", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
+    ["returns what was paid", "checks/credits", "addTo(draft, names.returned(script), amount);", ""],
+    ["returns twice", "checks/credits", "made.isReturned ||", ""],
+    [
+      "keeps deposits that Bitcoin has undone",
+      "checks/bitcoin",
+      "await undoAbove(draft, step.undoneAbove, pause);",
+      ";",
+      1,
+    ],
+    [
+      "calls a lagging node's deposit a mint",
+      "checks/checker",
+      "needed > 0 && needed > heightRead(this.#books)",
+      "false",
+    ],
+    ["believes a dropped transaction", "checks/checker", 'fateOf(node, raw, header.timestamp) === "drop"', "true"],
+    ["has a later deadline", "checks/checker", "first.due <= height", "first.due < height"],
+    ["stops sequencers that were down", "node/lookahead", "if (claim) this.#claims.set(toHex(claim), height);", "", 1],
+    ["derives without checks", "rebuild/derive", "return checker?.admit(block, options);", "return undefined;"],
+  ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
+    const world = new URL("./sim/world.ts", import.meta.url);
+    const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/${file}.ts`, from, to }]);
+    let seed = first;
+    while (seed < first + 8 && (await broken.run(seed)).problem === undefined) seed++;
+    expect(seed).toBeLessThan(first + 8);
+  });
+});

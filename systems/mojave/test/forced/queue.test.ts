@@ -1,0 +1,88 @@
+import { EMPTY, signTransaction } from "@coracle/evm";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { Draft } from "../../src/bridge/ledger.ts";
+import { forcedIn, forcedScript, objectionTo } from "../../src/forced/envelope.ts";
+import { addForced, afterClaim, firstForced } from "../../src/forced/queue.ts";
+import { epochData, epochOf, markOf } from "../../src/leader/epoch.ts";
+import { checksIn, noticePieces, withPiece } from "../../src/records/checks.ts";
+import { memoryRecords } from "../support/records.ts";
+
+const KEY = new Uint8Array(32).fill(5);
+const gas = { gasLimit: 5_000_000n, maxFeePerGas: 10n ** 8n, maxPriorityFeePerGas: 0n };
+const signed = (fields = {}) =>
+  signTransaction(
+    { type: 2, chainId: 7n, nonce: 0n, to: KEY.slice(12), value: 0n, data: EMPTY, ...gas, ...fields },
+    KEY,
+  ).encoded;
+const witnessOf = (script: Uint8Array) => [new Uint8Array(64), script, new Uint8Array(33)];
+
+it("spam delays the deadlines of later transactions, and pushes none out", () => {
+  const records = memoryRecords();
+  for (const [height, count] of [
+    [100, 300],
+    [101, 1],
+    [110, 1],
+  ]) {
+    const draft = new Draft(records);
+    addForced(
+      draft,
+      { height, hash: "ab".repeat(32), previous: "", bytes: Buffer.alloc(80) },
+      Array(count).fill(signed()),
+    );
+    records.write(draft.takePart());
+  }
+  const dues: number[] = [];
+  for (let next = firstForced(records); next; next = firstForced(records)) {
+    dues.push(next.due);
+    records.write(afterClaim({ number: 1n, extraData: epochData(1, { height: 0, claim: next.claim }) }));
+  }
+  expect(dues).toEqual([...Array(128).fill(136), ...Array(128).fill(137), ...Array(45).fill(138), 146]);
+});
+
+it.each([
+  [{}, undefined],
+  [{ chainId: 8n }, "chain id"],
+  [{ gasLimit: 5_000_001n }, "gas limit"],
+  [{ maxFeePerGas: 10n ** 8n - 1n }, "maxFeePerGas"],
+  [{ data: new Uint8Array(16_384) }, "16384 bytes"],
+])("a forced transaction is bounded: %#", (fields, objection) => {
+  expect(objectionTo(signed(fields), 7n)).toEqual(objection && expect.stringContaining(objection));
+});
+
+it("a script gives back its bytes", () => {
+  const holds = (raw) => void expect(forcedIn(witnessOf(forcedScript(raw, KEY)))).toEqual(raw);
+  fc.assert(fc.property(fc.uint8Array({ minLength: 100, maxLength: 2_000, size: "max" }), holds), { numRuns: 30 });
+});
+
+it("no bytes on Bitcoin make a reader throw", () => {
+  const script = forcedScript(signed(), KEY);
+  const change = fc.tuple(fc.nat(script.length - 1), fc.nat(255));
+  fc.assert(
+    fc.property(fc.array(change, { maxLength: 3 }), (changes) => {
+      const raw = forcedIn(witnessOf(changes.reduce((bytes, [at, byte]) => bytes.with(at, byte), script)));
+      expect(["string", "undefined"]).toContain(typeof objectionTo(raw ?? EMPTY, 7n));
+    }),
+    { numRuns: 1_000 },
+  );
+});
+
+it("a block keeps its epoch beside what it says about Bitcoin", () => {
+  for (const mark of [{ height: 900_000 }, { height: 0, claim: new Uint8Array(22).fill(1) }]) {
+    const header = { number: 1n, extraData: epochData(300, mark) };
+    expect([epochOf(header), markOf(header)]).toEqual([300, mark]);
+  }
+});
+
+it("a notice counts once it is complete and valid, and nothing changes it afterwards", () => {
+  const checks = { chain: "main 00", start: 5, script: "0x51", from: 9, confirmations: 6, withdrawal: 0 };
+  const read = (pieces) => {
+    const records = memoryRecords();
+    for (const piece of pieces) records.write([withPiece(records, piece)]);
+    return checksIn(records);
+  };
+  expect(read(noticePieces(checks).slice(0, -1))).toBeUndefined();
+  expect(read([...noticePieces(checks), ...noticePieces({ ...checks, confirmations: 1 })])).toEqual(checks);
+  for (const wrong of [null, { ...checks, confirmations: 0 }, { ...checks, script: "0x5" }, { ...checks, start: 10 }])
+    expect(read(noticePieces(wrong))).toBeUndefined();
+});
