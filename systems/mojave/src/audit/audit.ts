@@ -1,5 +1,5 @@
 /**
- * Audits the bridge from the two chains. The records supply the bridge's key, the height on Bitcoin at which it began,
+ * Audits the bridge from the two chains. The records supply the bridge's first address, the height on Bitcoin at which it began,
  * and the transfer that each credit claims to end. Those claims are checked against the blocks.
  */
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
@@ -9,6 +9,9 @@ import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import { decodeTrail } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
+import { ownScript } from "../bridge/vaults.ts";
+import { custodyIn } from "../custody/record.ts";
+import { parseCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -40,7 +43,10 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
   const bitcoin = onSameChain(given, { records, signal: new AbortController().signal, record: async () => undefined });
   const read = async () => ({ ...beginningIn(records), tip: await bitcoin.tip(), rollup: readRollup(view, records) });
   const { key, start, tip, rollup } = await read().finally(() => view.close());
-  const { script } = taprootOf(bitcoinKey(key, "deposits"), tip.chain);
+  const custody = custodyIn(records);
+  const { script } = custody
+    ? parseCustody(custody, tip.chain).vaults[0]
+    : taprootOf(bitcoinKey(key, "deposits"), tip.chain);
   try {
     const report = audit(booksOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
     const early = await depositsUpTo(start, () => unspent(script));
@@ -50,7 +56,7 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
     return { ...report, isClean, differences, ...(unchecked.length > 0 && { unchecked }) };
   } catch (error) {
     if (!isPruned(error)) throw error;
-    return withoutTransfers(rollup, sumOf(await unspent(script)), start);
+    return withoutTransfers(rollup, sumOf(await unspent(ownScript(records, script))), start);
   }
 }
 

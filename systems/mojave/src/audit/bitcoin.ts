@@ -5,7 +5,7 @@
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
-import { markerIn } from "../bridge/marker.ts";
+import { markerIn, moveIn } from "../bridge/marker.ts";
 import { DUST } from "../bridge/payout.ts";
 import { MojaveError } from "../errors.ts";
 
@@ -45,7 +45,7 @@ const OP_RETURN = 0x6a;
 /** OP_RETURN, and a push of 20 bytes. */
 const ACCOUNT = /^0x6a14[0-9a-f]{40}$/;
 
-/** Reads the blocks from a height up to `tip`. `own` is the script that pays the bridge. */
+/** Reads the blocks from a height up to `tip`. `own` is the script with which the bridge began. */
 export async function readBitcoin(
   bitcoin: Bitcoin,
   own: Bytes,
@@ -74,7 +74,9 @@ class Reading {
   readonly payments: Payment[] = [];
   readonly mergeFees = new Map<string, bigint>();
   readonly coins = new Map<string, bigint>();
-  readonly #own: Bytes;
+  /** The coins that were in a vault when the next one began to take deposits. */
+  readonly #left = new Set<string>();
+  #own: Bytes;
 
   constructor(own: Bytes) {
     this.#own = own;
@@ -108,12 +110,19 @@ class Reading {
     this.deposits.push({ id, to: named && others.length === 0 ? `0x${named.slice(-40)}` : "", satoshis });
   }
 
+  #follow(vault: Bytes): void {
+    if (areEqual(vault, this.#own)) return;
+    for (const outpoint of this.coins.keys()) this.#left.add(outpoint);
+    this.#own = vault;
+  }
+
   /** In a payout, the change comes after the payments, and they bear equal shares of the fee. */
   #spend(transaction: BitcoinTransaction): void {
     const { id, inputs, outputs } = transaction;
     const spent = inputs.map(({ txid, index }) => `${txid}:${index}`).filter((outpoint) => this.coins.has(outpoint));
     const had = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
     for (const outpoint of spent) this.coins.delete(outpoint);
+    if (spent.some((outpoint) => !this.#left.has(outpoint))) this.#follow(moveIn(transaction)?.script ?? this.#own);
     const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
     const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#own);
     // The payments fill a smaller change up to this amount.
