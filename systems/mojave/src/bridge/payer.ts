@@ -38,7 +38,16 @@ import { type Claim, KEY_INPUT_SIZE, MAX_PAYMENTS, type Planned, plan, planMerge
 import { problemChange, problemIn, report } from "./problems.ts";
 import { dueFrom, dueIn, end, type IndexedWithdrawal, type Obstacle, putDue, takeUp, withdrawalIn } from "./queue.ts";
 import { Signing } from "./signing.ts";
-import { headIn, type LineOrder, laterScripts, lineOrder, ownScript, type Vault, vaultWith } from "./vaults.ts";
+import {
+  firstForSigners,
+  headIn,
+  type LineOrder,
+  laterScripts,
+  lineOrder,
+  ownScript,
+  type Vault,
+  vaultWith,
+} from "./vaults.ts";
 
 /** The fee is estimated for confirmation within this many blocks, since payouts are not urgent. */
 const WITHIN_BLOCKS = 6;
@@ -273,7 +282,13 @@ export class Payer {
     const isOwn = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
     // A payment to a vault that was signed before the coins moved there has lost its head to the move.
     const isCircular = isOwn && (this.#vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
-    return { ...withdrawal, ...(isCircular && { script: EMPTY }), mergeFees: mergeFeesOf(records, withdrawal) };
+    // After restoring a backup from before the first move, a new withdrawal can get a number that signers never pay.
+    const isPassed = this.#vault?.quorum && withdrawal.number < firstForSigners(records);
+    return {
+      ...withdrawal,
+      ...((isCircular || isPassed) && { script: EMPTY }),
+      mergeFees: mergeFeesOf(records, withdrawal),
+    };
   }
 
   async #coinOrder(records: Records): Promise<LineOrder> {

@@ -10,7 +10,7 @@ import { moveIn } from "./marker.ts";
 import { forgetSpending, takeSpending } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
 import { reopen } from "./queue.ts";
-import { continuesLine, headIn, laterScripts, undoVaults } from "./vaults.ts";
+import { continuesLine, headIn, isAt, laterScripts, undoVaults } from "./vaults.ts";
 
 /** The inputs and outputs between two pauses. */
 const SLICE = 500;
@@ -43,11 +43,12 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes,
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
-    const next = spent.length > 0 ? moveIn(transaction)?.script : undefined;
-    const isHandover = next !== undefined && !areEqual(next, own);
+    const move = spent.some((coin) => isAt(coin, own, first)) ? moveIn(transaction) : undefined;
+    const isHandover = move !== undefined && !areEqual(move.script, own);
     if (isHandover) {
+      if (earlier.length === 0) draft.set(recordNames.firstForSigners, Buffer.from(String(move.firstWithdrawal)));
       earlier.push(own);
-      own = next;
+      own = move.script;
       draft.set(recordNames.vault(BigInt(height)), own);
     }
     const received = receivedIn(transaction, own);

@@ -2,7 +2,7 @@
  * Where the bridge keeps its coins. At each point of Bitcoin's chain exactly one vault takes deposits: the first, until a
  * move names the next (`marker.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
  */
-import { areEqual, type Bytes } from "@coracle/evm";
+import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { Coin, CoinOrder } from "./coins.ts";
@@ -55,12 +55,19 @@ export interface Holdings {
 export const vaultWith = (vaults: readonly Vault[], script: Bytes): Vault | undefined =>
   vaults.find((vault) => areEqual(vault.script, script));
 
+/** `first` is the script with which the bridge began. */
+export const isAt = (coin: Coin, script: Bytes, first: Bytes): boolean => areEqual(coin.script ?? first, script);
+
 /** The scripts of the vaults after the first, oldest first. */
 export const laterScripts = (records: Records): readonly Bytes[] =>
   Array.from(records.list("vault/"), ([, script]) => script);
 
 /** The script that takes deposits now. `first` is the one with which the bridge began. */
 export const ownScript = (records: Records, first: Bytes): Bytes => laterScripts(records).at(-1) ?? first;
+
+/** Signers take all withdrawals below this number for ended: the move from the sequencers' key has said so. */
+export const firstForSigners = (records: Records): bigint =>
+  BigInt(Buffer.from(records.get(recordNames.firstForSigners) ?? EMPTY).toString());
 
 export function headIn(records: Records): string | undefined {
   for (const [, head] of records.list("head/", { isReversed: true, limit: 1 })) return Buffer.from(head).toString();
@@ -92,7 +99,7 @@ export interface LineOrder extends CoinOrder {
  */
 export function lineOrder({ coins, own, head }: Holdings, first: Bytes): LineOrder {
   const sorted = coins.toSorted(largestFirst);
-  const isOwn = ({ script = first }: Coin) => areEqual(script, own);
+  const isOwn = (coin: Coin) => isAt(coin, own, first);
   const [current, left] = [sorted.filter(isOwn), sorted.filter((coin) => !isOwn(coin))];
   const oldest = () => current.reduce((a, b) => (isOlder(b, a) ? b : a), current[0] as Coin);
   const anchor = head === undefined ? oldest() : current.find(({ outpoint }) => outpoint === head);

@@ -3,6 +3,7 @@ import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { Pause } from "../bridge/ledger.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { wait } from "../leader/wait.ts";
 import type { Input } from "./inputs.ts";
 import type { RemoteSigner, SignRequest } from "./protocol.ts";
 
@@ -17,6 +18,7 @@ export interface Collecting {
 export type Signatures = ReadonlyMap<string, readonly (Bytes | undefined)[]>;
 
 const MAX_REASON_LENGTH = 200;
+const RETRY_MS = 1_000;
 
 /** Rejects with `refused`, and each signer's reason, if too few sign in time. */
 export async function collect(
@@ -34,13 +36,20 @@ export async function collect(
   const signal = AbortSignal.any([options.signal, done.signal]);
   const ended = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
   const reasons = new Map(signers.map((signer) => [signer, `no answer within ${timeoutMs} ms`]));
+  const unanswered = new Set(signers);
+  // While one is silent, another that was only behind gets further chances.
   const ask = async (signer: RemoteSigner) => {
-    try {
-      signatures.set(...(await verified(await signer.sign(request, signal), inputs, { ...options, signal })));
-      reasons.set(signer, "has signed");
-      if (isComplete()) done.abort();
-    } catch (error) {
-      if (!signal.aborted) reasons.set(signer, printable(messageOf(error)));
+    for (let hasSigned = false; !hasSigned && !signal.aborted; ) {
+      try {
+        signatures.set(...(await verified(await signer.sign(request, signal), inputs, { ...options, signal })));
+        reasons.set(signer, "has signed");
+        hasSigned = true;
+      } catch (error) {
+        if (!signal.aborted) reasons.set(signer, printable(messageOf(error)));
+      }
+      unanswered.delete(signer);
+      if (isComplete() || unanswered.size === 0) done.abort();
+      else if (!hasSigned) await wait(RETRY_MS, signal);
     }
   };
   const timer = setTimeout(() => done.abort(), timeoutMs);

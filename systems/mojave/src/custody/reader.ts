@@ -8,7 +8,7 @@ import { lateDepositsIn } from "../bridge/late.ts";
 import { type Marker, markerIn, moveIn } from "../bridge/marker.ts";
 import type { LateDeposit } from "../bridge/moves.ts";
 import { type Payment, paymentsIn } from "../bridge/payments.ts";
-import { continuesLine } from "../bridge/vaults.ts";
+import { continuesLine, isAt } from "../bridge/vaults.ts";
 
 export interface Deposit {
   readonly id: string;
@@ -73,6 +73,8 @@ export class VaultState {
     const [move, vault] = [moveIn(transaction), this.scripts.length - 1];
     const isHandover = move !== undefined && !areEqual(move.script, this.own);
     for (const { outpoint } of spent) this.coins.delete(outpoint);
+    // Who has the keys of an earlier vault can take what is left there, but has no say.
+    if (!spent.some((coin) => isAt(coin, this.own, this.own))) return;
     if (isHandover || continuesLine(this.head, spent)) this.head = outpointOf({ txid: id, index: outputs.length - 1 });
     if (isHandover && vault === 0) this.firstWithdrawal = move.firstWithdrawal;
     if (isHandover) this.scripts.push(move.script);

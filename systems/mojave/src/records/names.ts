@@ -51,6 +51,8 @@ export const recordNames = {
   custody: "custody",
   /** The script of a vault, by the height of Bitcoin at which it began to take deposits (`bridge/vaults.ts`). */
   vault: numbered("vault"),
+  /** The first withdrawal that is the signers' to pay, in decimal digits. */
+  firstForSigners: "first-for-signers",
   /** The coin that the next payout of a vault spends, by the height of its block. */
   head: numbered("head"),
   /** A payment to an earlier vault, by `ID:INDEX` (`bridge/late.ts`). */

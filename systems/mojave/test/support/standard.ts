@@ -1,5 +1,5 @@
 /**
- * The rules of Bitcoin Core's default policy that the committer's transactions could break: `IsStandardTx`,
+ * The rules of Bitcoin Core's default policy that our transactions could break: `IsStandardTx`,
  * `IsWitnessStandard` and `GetDustThreshold` of src/policy/policy.cpp, with the limits of policy.h. Where versions differ,
  * the stricter rule is here.
  */
@@ -15,7 +15,10 @@ const TAPROOT_DUST = 330n;
 const ANCESTOR_LIMIT = 25;
 const ANCESTOR_SIZE_LIMIT = 101_000;
 
+const OPCODES = ["CHECKSIG", "CHECKSIGADD", "NUMEQUAL", "IF", "ENDIF"];
+
 const isTaproot = (script: Uint8Array) => script.length === 34 && script[0] === 0x51 && script[1] === 32;
+const isKeyHash = (script: Uint8Array) => script.length === 22 && script[0] === 0 && script[1] === 20;
 const isData = (script: Uint8Array) =>
   script[0] === 0x6a && script.length <= MAX_OP_RETURN_RELAY && script[1] === script.length - 2;
 
@@ -24,7 +27,9 @@ function isStandardWitness(witness: readonly Uint8Array[]): boolean {
   if (witness.length === 1) return true;
   const [control, script, ...stack] = witness.toReversed();
   const isAllowed = (item) =>
-    item instanceof Uint8Array ? item.length <= MAX_SCRIPT_ELEMENT_SIZE : [0, "CHECKSIG", "IF", "ENDIF"].includes(item);
+    item instanceof Uint8Array
+      ? item.length <= MAX_SCRIPT_ELEMENT_SIZE
+      : Number.isInteger(item) || OPCODES.includes(item);
   return (
     (control[0] & 0xfe) === 0xc0 &&
     stack.every(({ length }) => length <= MAX_STANDARD_TAPSCRIPT_STACK_ITEM_SIZE) &&
@@ -45,7 +50,7 @@ export function refusalsOf(chain: readonly Uint8Array[]): readonly string[] {
       "tx-size": 3 * base + raw.length <= MAX_STANDARD_TX_WEIGHT,
       "tx-size-small": base >= MIN_STANDARD_TX_NONWITNESS_SIZE,
       "scriptsig-size": inputs.every(({ finalScriptSig }) => finalScriptSig.length === 0),
-      scriptpubkey: outputs.every(({ script }) => isTaproot(script) || isData(script)),
+      scriptpubkey: outputs.every(({ script }) => isTaproot(script) || isKeyHash(script) || isData(script)),
       "multi-op-return": outputs.filter(({ script }) => isData(script)).length <= 1,
       dust: outputs.every(({ script, amount }) => (isData(script) ? amount === 0n : amount >= TAPROOT_DUST)),
       "bad-witness-nonstandard": witnesses.every(isStandardWitness),

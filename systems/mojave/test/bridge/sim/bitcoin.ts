@@ -28,6 +28,7 @@ interface Block extends BitcoinBlock {
 /** Stands for the standard weight, so that a few coins reach it. */
 export const MAX_INPUTS = 4;
 const DUST = 294n;
+const OP_RETURN = 0x6a;
 
 export interface Fields {
   readonly inputs: readonly { readonly txid: Bytes; readonly index: number; readonly sequence: number }[];
@@ -96,13 +97,18 @@ export class Network {
     const sent = this.#parse(raw);
     if (this.#isKnown(sent)) return undefined;
     if (sent.inputs.length > MAX_INPUTS) return "tx-size";
-    if (sent.outputs.some(({ value }) => value < DUST)) return "dust";
+    if (sent.outputs.some(({ value, script }) => value < DUST && script[0] !== OP_RETURN)) return "dust";
     const pool = this.#possible([...this.#withoutConflicts(sent), sent]);
     if (!pool.includes(sent)) return "bad-txns-inputs-missingorspent";
     const replaced = this.pool.filter((other) => !pool.includes(other)).reduce((sum, { fee }) => sum + fee, 0n);
     if (sent.fee < replaced + BigInt(sent.size)) return "insufficient fee";
     this.pool = pool;
     return undefined;
+  }
+
+  /** Somebody has a transaction, and does not send it yet. */
+  keep(raw: Bytes): Sent {
+    return this.#parse(raw);
   }
 
   /** A miner takes a transaction that somebody has kept, whatever the mempool has instead. */

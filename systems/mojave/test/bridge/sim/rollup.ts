@@ -1,5 +1,5 @@
 /** A model of the rollup: one user's balance, the contract's withdrawals, and blocks that pay out the records' credits. */
-import { fromInteger, toHex } from "@coracle/evm";
+import { areEqual, fromInteger, toHex } from "@coracle/evm";
 import { adoptCredits } from "../../../src/bridge/rebuilt.ts";
 import type { MadeWithdrawal, Rollup } from "../../../src/bridge/rollup.ts";
 import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/records/credits.ts";
@@ -38,12 +38,17 @@ export class RollupModel implements Rollup {
 
   mine(): void {
     this.height++;
-    for (const { index, amount } of creditsDue(this.records)) {
-      this.balance += amount / GWEI_PER_SATOSHI;
+    for (const { index, address, amount } of creditsDue(this.records)) {
+      if (areEqual(address, ACCOUNT)) this.balance += amount / GWEI_PER_SATOSHI;
       this.credits = [...this.credits, creditIn(this.records, index) as Credit];
       this.records.write([[recordNames.nextCredit, fromInteger(index + 1n)]]);
     }
     this.#remember();
+  }
+
+  /** The chain up to this height. */
+  at(height: bigint) {
+    return this.#history.findLast((block) => block.height <= height);
   }
 
   /** All disks are lost, and Bitcoin has the blocks up to this height. Of the records, only those of `kept` stay. */

@@ -2,10 +2,10 @@
 import type { Books, Entry, Payout } from "@coracle/bridge";
 import type { Loss } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
-import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, type Withdrawal } from "../../../src/bridge/withdrawals.ts";
 import { origins } from "../../../src/records/credits.ts";
 import type { Network, Sent } from "./bitcoin.ts";
-import { ACCOUNT, type RollupModel } from "./rollup.ts";
+import type { RollupModel } from "./rollup.ts";
 
 /** For which withdrawals a transaction was signed. Whether it pays them is checked against its outputs. */
 export interface Purpose {
@@ -17,6 +17,7 @@ export interface Purpose {
 export interface Facts {
   readonly network: Network;
   readonly rollup: RollupModel;
+  /** The script with which the bridge began. */
   readonly own: Bytes;
   /** By the id of the transaction. */
   readonly purposes: ReadonlyMap<string, Purpose>;
@@ -40,7 +41,7 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
       .filter((credit) => credit.origin === origin)
       .map(({ source, to, gwei }) => ({ id: source, to: toHex(to), amount: gwei * 10n ** 9n }));
   const [credits, returns] = [credited(origins.bitcoin), credited(origins.returned)];
-  const deposits = mined.filter(({ spends }) => spends.length === 0).map((sent) => depositOf(sent, own));
+  const { deposits, held } = coinsOf(mined, own);
   for (const { id, amount } of credits)
     if (confirmed.has(id) && !deposits.some((deposit) => deposit.id === id))
       losses.push({ direction: "deposit", id, amount });
@@ -70,9 +71,26 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
     to,
     amount: (satoshis - (mergeFees.get(String(number)) ?? 0n)) * WEI,
   }));
-  const held = valueFor(own, [...network.tip.coins.values()]);
   const circulating = rollup.balance * WEI;
-  return { books: { deposits, credits, withdrawals, payouts, returns, held, circulating, unbacked: 0n }, losses };
+  // A gift is owed to nobody, even before its credit, so a move may spend it.
+  const isOwed = ({ to }: Entry) => to !== toHex(WITHDRAWALS_ADDRESS);
+  const inward = { deposits: deposits.filter(isOwed), credits: credits.filter(isOwed) };
+  return { books: { ...inward, withdrawals, payouts, returns, held, circulating, unbacked: 0n }, losses };
+}
+
+/** A transaction of the bridge with one output says where its coins are from then on. */
+function coinsOf(mined: readonly Sent[], first: Bytes): Pick<Books, "deposits" | "held"> {
+  const [deposits, coins] = [[] as Entry[], new Map<string, bigint>()];
+  let own = first;
+  for (const sent of mined) {
+    const { id, spends, outputs } = sent;
+    const isOwn = spends.filter((outpoint) => coins.delete(outpoint)).length > 0;
+    if (isOwn && outputs.length === 1) own = outputs[0]?.script as Bytes;
+    for (const [index, { script, value }] of outputs.entries())
+      if (areEqual(script, own)) coins.set(`${id}:${index}`, value);
+    if (!isOwn && valueFor(own, outputs) > 0n) deposits.push(depositOf(sent, own));
+  }
+  return { deposits, held: [...coins.values()].reduce((sum, value) => sum + value, 0n) * WEI };
 }
 
 const valueFor = (own: Bytes, outputs: Sent["outputs"]): bigint =>
@@ -80,7 +98,7 @@ const valueFor = (own: Bytes, outputs: Sent["outputs"]): bigint =>
 
 const depositOf = ({ id, outputs }: Sent, own: Bytes): Entry => ({
   id,
-  to: outputs.some(({ value }) => value === 0n) ? toHex(ACCOUNT) : "",
+  to: outputs.flatMap(({ value, script }) => (value === 0n ? toHex(script.subarray(2)) : [])).join(),
   amount: valueFor(own, outputs),
 });
 

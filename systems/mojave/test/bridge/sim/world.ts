@@ -13,12 +13,14 @@ import { bridgeHealth } from "../../../src/bridge/health.ts";
 import { decodeJson, encodeJson } from "../../../src/bridge/ledger.ts";
 import type { Planned } from "../../../src/bridge/plan.ts";
 import { findTransfers } from "../../../src/bridge/transfers.ts";
+import { ownScript } from "../../../src/bridge/vaults.ts";
 import { fieldsOf, type Wallet } from "../../../src/bridge/wallet.ts";
 import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import type { RecordChange } from "../../../src/records/records.ts";
 import { onSameChain } from "../../../src/settlement/same-chain.ts";
 import { encode, MAX_INPUTS, Network } from "./bitcoin.ts";
+import { CustodyModel } from "./custody.ts";
 import { coinsAfterUndoing } from "./released.ts";
 import { ACCOUNT, RollupModel } from "./rollup.ts";
 import { type Purpose, truthOf } from "./truth.ts";
@@ -54,6 +56,7 @@ class World implements BridgeWorld {
   /** No fork reaches below this height, where the first deposit is. */
   #floor = 0;
   #truth: ReturnType<typeof truthOf> | undefined;
+  #custody: CustodyModel | undefined;
 
   constructor(random: Random) {
     this.#random = random;
@@ -140,6 +143,21 @@ class World implements BridgeWorld {
     return Object.assign(this, { faults: { ...others, rebuild, "rebuild again": rebuild } });
   }
 
+  /** Call it before `begin`. Earlier versions know no signers, so they don't lead. */
+  withSigners(beginsWithKey: boolean): CustodyModel {
+    const { upgrade: _, "deeply forked under an earlier version": __, ...others } = this.faults;
+    const custody = new CustodyModel(
+      {
+        ...{ network: this.#network, rollup: this.#rollup, encode: (planned) => this.#wallet.sign(planned) },
+        ...{ confirmations: CONFIRMATIONS, maxFeeRate: MAX_FEE_RATE },
+      },
+      beginsWithKey,
+    );
+    this.#custody = custody;
+    Object.assign(this, { faults: { ...others, ...custody.faults(() => this.#elect()) } });
+    return custody;
+  }
+
   /**
    * The second law also holds while fees stay high: a withdrawal that can pay them ends, although the payout of one that
    * can't was sent before it, leaders change, or a restore has erased that payout. Resolves with what is wrong.
@@ -175,7 +193,8 @@ class World implements BridgeWorld {
       [whole(random, 2, 7), 20_000],
       [3, 700],
     ]) as [number, number];
-    const coins = Array.from({ length: count }, () => ({ amount: BigInt(whole(random, 330, max)), script: OWN }));
+    const script = ownScript(this.#rollup.records, OWN);
+    const coins = Array.from({ length: count }, () => ({ amount: BigInt(whole(random, 330, max)), script }));
     this.#network.pay(random.chance(0.07) ? coins : [...coins, NAMED]);
   }
 
@@ -196,9 +215,11 @@ class World implements BridgeWorld {
   async step(random: Random): Promise<void> {
     for (let count = random.pick([0, 1, 1, 2]); count > 0; count--) this.#network.mine();
     if (!this.#is.unsettled && random.chance(0.7)) this.#rollup.settled = this.#rollup.height;
+    await this.#custody?.signers.step(random);
     await this.#work();
     this.#rollup.mine();
     if (random.chance(0.1)) this.#restore = this.#rollup.backUp();
+    this.#custody?.operate(random, this.health());
     this.#noteConfirmed();
     this.#truth = undefined;
   }
@@ -238,7 +259,7 @@ class World implements BridgeWorld {
 
   #fork(depth: number): void {
     this.#noteConfirmed();
-    const possible = Math.min(depth, this.#network.chain.length - this.#floor);
+    const possible = Math.min(depth, this.#network.chain.length - Math.max(this.#floor, this.#custody?.floor ?? 0));
     if (possible > 0) this.#network.fork(possible);
   }
 
@@ -281,6 +302,7 @@ class World implements BridgeWorld {
       ...{ confirmations: CONFIRMATIONS, maxFeeRate: MAX_FEE_RATE, maxInputs: MAX_INPUTS },
       bitcoin: onSameChain(this.#node(), { records, record, signal }),
       settled: () => rollup.settled,
+      vaults: this.#custody?.signers.vaults,
     });
   }
 
@@ -292,7 +314,7 @@ class World implements BridgeWorld {
       const raw = encode(fieldsOf(planned));
       const { id } = readTransaction(raw);
       if (!this.#purposes.has(id))
-        this.#purposes.set(id, { withdrawals: (planned as Planned).claims, isForgotten: false });
+        this.#purposes.set(id, { withdrawals: (planned as Planned).claims ?? [], isForgotten: false });
       return raw;
     },
   };
@@ -336,4 +358,15 @@ export async function run(seed: number) {
 export async function runWithRebuilds(seed: number) {
   const world = await new World(new Random(-seed)).begin();
   return simulate(() => world.withRebuilds(), { seed });
+}
+
+/** Every third run begins with the sequencers' key, and every second has rebuilds in the place of restores. */
+export async function runWithSigners(seed: number) {
+  const random = new Random(-seed);
+  const world = new World(random.fork());
+  const custody = world.withSigners(seed % 3 === 0);
+  await world.begin();
+  const result = await simulate(() => (seed % 2 === 0 ? world.withRebuilds() : world), { seed });
+  const problems = result.problems.length > 0 ? result.problems : await custody.finish(world, random);
+  return { ...result, problems, moves: custody.moves };
 }
