@@ -36,9 +36,9 @@ it("libraries repeat their commands and keep their subscriptions, though the Ser
       return () => count;
     });
     const handOver = async () => {
-      const send = { host: HOST, port: portOf(first), timeoutMs: 15_000 };
+      const address = { host: HOST, port: portOf(first), timeoutMs: 15_000 };
       // A busy successor may leave the Lease to the third member.
-      if ((await group.primary()).id === first.id) await callOnce(send, "FAILOVER").catch(() => undefined);
+      if ((await group.primary()).id === first.id) await callOnce(address, "FAILOVER").catch(() => undefined);
       return (await group.primary()).id;
     };
     await expect.poll(handOver, SOON).not.toBe(first.id);

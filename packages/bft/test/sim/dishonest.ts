@@ -37,9 +37,9 @@ export class Dishonest {
     const random = this.#random;
     if (this.manner === "silent") return random.chance(0.7) ? [] : [{ message, delayMs: 0 }];
     if (this.manner === "late") return [{ message, delayMs: random.between(0, 150) }];
-    const onBroadcast =
+    const forged =
       this.manner === "lying" && random.chance(0.3) ? this.#lie(message, chain) : this.#contradict(message, chain);
-    return [{ message: onBroadcast, delayMs: 0 }];
+    return [{ message: forged, delayMs: 0 }];
   }
 
   #remember(message: Message, chain: ChainState): void {

@@ -181,19 +181,19 @@ class Run implements World {
 
   /** Checks that an honest key never signs two different messages for the same height, round and step. */
   #checkSigned(id: string, message: Message): void {
-    const onBroadcast =
+    const signed =
       message.type === "vote" && message.vote.validator === id
         ? { ...message.vote, step: message.vote.type }
         : message.type === "proposal"
           ? { ...message.proposal, step: "proposal" }
           : undefined;
     // Proposals are also relayed by other nodes, which did not sign them.
-    if (!onBroadcast || (message.type === "proposal" && !onBroadcast.signature.startsWith(id.slice(0, 2)))) return;
-    const place = `${id.slice(0, 2)} ${onBroadcast.height}/${onBroadcast.round} ${onBroadcast.step}`;
+    if (!signed || (message.type === "proposal" && !signed.signature.startsWith(id.slice(0, 2)))) return;
+    const place = `${id.slice(0, 2)} ${signed.height}/${signed.round} ${signed.step}`;
     const before = this.#signed.get(place);
-    if (before !== undefined && before !== onBroadcast.signature) this.#problem(`signed twice: ${place}`);
-    this.#signed.set(place, onBroadcast.signature);
-    if (onBroadcast.step === "proposal") this.#rounds = Math.max(this.#rounds, onBroadcast.round);
+    if (before !== undefined && before !== signed.signature) this.#problem(`signed twice: ${place}`);
+    this.#signed.set(place, signed.signature);
+    if (signed.step === "proposal") this.#rounds = Math.max(this.#rounds, signed.round);
   }
 
   decided(node: SimNode, height: number, hash: string): void {

@@ -37,7 +37,7 @@ function start() {
   const lines = [];
   createInterface({ input: child.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
   child.stderr.pipe(process.stderr);
-  const told = async (text) => {
+  const logged = async (text) => {
     await expect.poll(() => lines.map(({ msg }) => msg), { timeout: 60_000 }).toContain(text);
     return lines.find(({ msg }) => msg === text);
   };
@@ -45,15 +45,15 @@ function start() {
     child.kill("SIGTERM");
     return (await once(child, "exit"))[0];
   };
-  return { lines, onBroadcast: told, stop };
+  return { lines, logged, stop };
 }
 
 const textOf = async (port, path) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
 
 it("makes blocks, shows metrics, stops when it is told to, and goes on where it was", async () => {
   const first = start();
-  await first.onBroadcast("block committed");
-  const { port } = await first.onBroadcast("CometBFT's RPC is served");
+  await first.logged("block committed");
+  const { port } = await first.logged("CometBFT's RPC is served");
   expect(JSON.parse(await textOf(port, "/status")).result.sync_info.catching_up).toBe(false);
   const metrics = first.lines.filter(({ msg }) => msg === "metrics are served");
   expect(metrics.map(({ path }) => path)).toEqual(["/metrics", "/debug/metrics/prometheus"]);
@@ -69,6 +69,6 @@ it("makes blocks, shows metrics, stops when it is told to, and goes on where it 
   expect(first.lines.at(-1).msg).toBe("stopped");
 
   const second = start();
-  expect((await second.onBroadcast("block committed")).height).toBe(last + 1);
+  expect((await second.logged("block committed")).height).toBe(last + 1);
   expect(await second.stop()).toBe(0);
 }, 180_000);
