@@ -110,7 +110,7 @@ describe.each(folders)("%s", (folder) => {
     }
   });
 
-  it("has a policy for every pod, so that it works where everything else is denied", () => {
+  it("has a policy forevery pod, so that it works where everything else is denied", () => {
     for (const { metadata } of pods) {
       const own = policies.filter(({ spec }) => matches(spec.podSelector, metadata.labels));
       expect(own, JSON.stringify(metadata.labels)).toHaveLength(1);

@@ -10,7 +10,7 @@ const commands = readdirSync(join(root, "systems")).flatMap((system) => {
   return Object.values(bin).map((file) => join("systems", system, String(file)));
 });
 
-it.each([...commands, "packages/cli/dist/main.js"])("%s ends quietly when its reader has enough", async (file) => {
+it.each([...commands, "packages/cli/dist/main.js"])("%s ends quietly when its reader closes the pipe", async (file) => {
   // `true` has ended long before the program writes.
   const { stderr } = await promisify(execFile)("sh", [
     "-c",

@@ -52,7 +52,7 @@ const offenders = (isOffender: (file: SourceFile) => boolean): string[] =>
   sources.filter(isOffender).map(({ path }) => path);
 
 describe("imports", () => {
-  it("follow the directions of the house", () => {
+  it("go only to the packages that are allowed", () => {
     const wrong = sources.flatMap((file) =>
       importsOf(file)
         .filter((name) => name.startsWith("@coracle/") && name.split("/")[1] !== "base")
@@ -97,7 +97,7 @@ describe("imports", () => {
 });
 
 describe("sources", () => {
-  it("stay below the longest length that a reader can hold", () => {
+  it("have at most 400 lines", () => {
     expect(offenders(({ path, text }) => text.split("\n").length > MAX_FILE && !tooLong.includes(path))).toEqual([]);
   });
 
@@ -105,7 +105,7 @@ describe("sources", () => {
     expect(offenders(({ text }) => /\bnew Error\(/.test(text))).toEqual([]);
   });
 
-  it("leave nothing open", () => {
+  it("have no TODO or similar marker", () => {
     expect(offenders(({ text }) => /\b(TODO|FIXME|XXX|HACK)\b|not implemented/i.test(text))).toEqual([]);
   });
 

@@ -6,7 +6,7 @@ const env = { POD_NAMESPACE: "shop", SERVICE_NAME: "store.shop.svc.cluster.local
 const query = (headers, { method = "GET", ...options } = {}) =>
   requestGuard({ env, ...options })({ method, headers })?.status;
 
-describe("the name that a request is addressed to", () => {
+describe("the Host header", () => {
   test.each([
     "127.0.0.1:8080",
     "[::1]:8080",
@@ -30,11 +30,11 @@ describe("the name that a request is addressed to", () => {
     "localhost.evil.example",
     "store.shop.example",
     "1.2.3.4.5",
-  ])("%s is not", (host) => {
+  ])("%s is refused", (host) => {
     expect(query({ host })).toBe(421);
   });
 
-  test("is told with what to set", () => {
+  test("is refused with a hint at the setting that allows it", () => {
     const refusal = requestGuard({ env })({ headers: { host: "shop.example.com:80" } });
     expect(refusal).toEqual({
       status: 421,
@@ -56,12 +56,12 @@ describe("the name that a request is addressed to", () => {
     );
   });
 
-  test("HTTP/2 names it elsewhere", () => {
+  test("is read from :authority in HTTP/2", () => {
     expect(query({ ":authority": "evil.example" })).toBe(421);
   });
 });
 
-describe("the page that sent a request", () => {
+describe("the Origin header", () => {
   const host = "127.0.0.1:8080";
 
   test.each([
@@ -92,7 +92,7 @@ describe("the page that sent a request", () => {
       "a frame on another port",
       { "sec-fetch-site": "same-site", "sec-fetch-mode": "navigate", "sec-fetch-dest": "iframe" },
     ],
-  ])("%s is not", (_, headers) => {
+  ])("%s is refused", (_, headers) => {
     expect(query({ host, ...headers })).toBe(403);
   });
 
@@ -102,7 +102,7 @@ describe("the page that sent a request", () => {
     expect(query({ host: "localhost:443", origin: "http://localhost" })).toBe(403);
   });
 
-  test.each(["https://shop.example.com/", "*"])("ALLOWED_ORIGINS=%s lets it", (ALLOWED_ORIGINS) => {
+  test.each(["https://shop.example.com/", "*"])("ALLOWED_ORIGINS=%s allows it", (ALLOWED_ORIGINS) => {
     expect(query({ host, origin: "https://shop.example.com" }, { env: { ALLOWED_ORIGINS } })).toBeUndefined();
   });
 });

@@ -21,7 +21,7 @@ it.each([
   ['{"key": "secret"', "no valid JSON"],
   ["", "no valid JSON: it ends too early"],
   ["[1,,2]", "no valid JSON"],
-])("says where %j is wrong, and none of it", (json, message) => {
+])("reports the position of the error in %j, without quoting the content", (json, message) => {
   expect(() => parseJson(json)).toThrow(message);
   expect(() => parseJson(json)).not.toThrow("secret");
 });

@@ -41,7 +41,7 @@ it("gives up a job that hangs, but not one that takes longer and makes progress"
   expect(await slow).toBe(1);
 });
 
-it("tells why a job has no answer, and does the next one on a new thread", async () => {
+it("reports why a job has no answer, and does the next one on a new thread", async () => {
   const thread = jobThread();
   expect(await thread.call("throw new RangeError('too deep')")).toMatchObject({ message: "too deep" });
   expect(await thread.call("process.exit()")).toMatchObject({ code: "ended" });

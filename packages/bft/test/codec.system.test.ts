@@ -41,11 +41,11 @@ const messages: readonly Message[] = [
 ];
 
 describe("messages", () => {
-  it.each(messages)("come back as they were: $type", (message) => {
+  it.each(messages)("survive a round trip: $type", (message) => {
     expect(decodeMessage(encodeMessage(message))).toEqual(message);
   });
 
-  it("that were changed or cut are refused, or are messages still", () => {
+  it("that were altered or truncated are refused, or still decode to valid messages", () => {
     const change = fc.record({
       which: fc.nat(messages.length - 1),
       at: fc.nat(),

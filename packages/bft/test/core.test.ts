@@ -117,7 +117,7 @@ const votesIn = ({ sends }: Batch): readonly Vote[] =>
   sends.flatMap(({ message }) => (message.type === "vote" ? [message.vote] : []));
 
 describe("a vote", () => {
-  it("comes with the state that must be durable before it leaves", () => {
+  it("is emitted with the sign state that must be durable before it is sent", () => {
     const batch = new Trial().listen().lock();
     const [vote] = votesIn(batch);
     expect(vote).toMatchObject({ type: "precommit", round: 0, validator: own });
@@ -127,7 +127,7 @@ describe("a vote", () => {
     });
   });
 
-  it("is for nothing where the application refuses the block", () => {
+  it("is nil if the application rejects the block", () => {
     const trial = new Trial().listen();
     const proposed = blockOf(0, 1);
     expect(trial.hear(proposalOf(0, proposed)).process).toHaveLength(1);
@@ -138,7 +138,7 @@ describe("a vote", () => {
   it.each([
     ["from the future", NOW + 100],
     ["long past", NOW - 1000],
-  ])("is for nothing where the block's time is %s", (_, time) => {
+  ])("is nil if the block's time is %s", (_, time) => {
     const trial = new Trial().listen();
     const proposed = blockOf(0, 1, time);
     trial.hear(proposalOf(0, proposed));
@@ -184,7 +184,7 @@ describe("a lock", () => {
     expect(nextRound(trial)).toMatchObject([{ type: "prevote", round: 1, hash: blockOf(1, 2).hash }]);
   });
 
-  it("is not there without prevotes of two thirds", () => {
+  it("is not taken without prevotes from two thirds", () => {
     const trial = new Trial().listen();
     const proposed = blockOf(0, 1);
     trial.hear(proposalOf(0, proposed));
@@ -216,7 +216,7 @@ describe("the pause after a block", () => {
   });
 });
 
-describe("an extension that is not sound", () => {
+describe("an invalid vote extension", () => {
   const decide = (extension: Vote["extension"]) => {
     const trial = new Trial().listen();
     const { hash } = blockOf(0, 1);
@@ -246,7 +246,7 @@ describe("an extension that is not sound", () => {
   });
 });
 
-describe("a sign state that is not the newest", () => {
+describe("an outdated sign state", () => {
   it("keeps a validator whose key the chain has seen from signing, until a person allows it", () => {
     const trial = new Trial({ lastSeenSigning: 0 });
     const refused = trial.step({ type: "timeout", timer: { height: 1, round: 0, step: "propose" } });
@@ -264,7 +264,7 @@ describe("a sign state that is not the newest", () => {
     expect([votesIn(prevote), prevote.refusal]).toEqual([[], undefined]);
   });
 
-  it("is feared after each start where a person wants that", () => {
+  it("is assumed after each start if the operator configures that", () => {
     const signed = { height: 9, round: 0, step: 3, text: "", signature: "" };
     const durable = { signed, votes: [], locked: undefined, valid: undefined };
     const chain = { ...genesis, height: 9 };
@@ -273,14 +273,14 @@ describe("a sign state that is not the newest", () => {
     expect([maySign(9), maySign(7), maySign(6)]).toEqual([false, false, true]);
   });
 
-  it("shows by a vote of this key that comes from elsewhere", () => {
+  it("is detected when a vote by this key arrives from elsewhere", () => {
     const trial = new Trial().listen();
     expect(trial.core.maySign).toBe(true);
     trial.hear({ type: "vote", vote: voteOf(own, "precommit", 0, undefined) });
     expect(trial.core.maySign).toBe(false);
   });
 
-  it("never signs something else at the same place after a restart", () => {
+  it("never signs two different messages for one height, round and step, even after a restart", () => {
     const { save } = new Trial().listen().lock();
     const trial = new Trial({ durable: save }).listen();
     expect(votesIn(trial.step({ type: "timeout", timer: { height: 1, round: 0, step: "prevote" } }))).toEqual([]);

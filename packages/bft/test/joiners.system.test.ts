@@ -7,7 +7,7 @@ import { IDLE_MS, Joiners, MAX_HELD_BLOCKS } from "../src/driver/joiners.ts";
 import { SnapshotSource } from "../src/driver/snapshots.ts";
 import type { Application, StoredBlock } from "../src/types.ts";
 
-it("the blocks after a snapshot outlast its transfer, and are dropped once the node has fetched them", async () => {
+it("the blocks after a snapshot survive its transfer, and are dropped once the node has fetched them", async () => {
   const dir = await mkdtemp(join(tmpdir(), "bft-joiners-"));
   const store = await BlockStore.open(dir, 1, 2, 1024);
   onTestFinished(async () => {

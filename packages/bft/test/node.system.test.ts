@@ -87,7 +87,7 @@ async function startAll(count: number) {
 const reach = (node: Bft, height: number) => expect.poll(() => node.status().height).toBeGreaterThanOrEqual(height);
 
 describe("four validators", () => {
-  it("agree, go on with three, halt with two, and go on when the third returns", async () => {
+  it("agree, continue with three, halt with two, and continue when the third returns", async () => {
     const nodes = await startAll(4);
     for (const { node } of nodes) await reach(node, 3);
     const [first, second, third, fourth] = nodes as [
@@ -114,7 +114,7 @@ describe("four validators", () => {
     expect(back.application.heights[0]).toBeGreaterThan(1n);
   });
 
-  it("take in one that was away, and one that only follows", async () => {
+  it("let a validator that was down catch up, and a non-voting node follow", async () => {
     const nodes = await startAll(3);
     await reach(nodes[0]?.node as Bft, 12);
     const follower = await start(
@@ -171,7 +171,7 @@ describe("a node that joins late", () => {
     expect(await joined.node.block(2)).toBeUndefined();
   });
 
-  it("refuses one that they do not, and does not go on with half a state", async () => {
+  it("refuses a snapshot that they do not vouch for, and does not run on a partial state", async () => {
     const source = await start(0, [], { ...alone, application: new Archive() });
     await reach(source.node, 3);
     const stranger = { trust: { height: 2, hash: "00" }, timeoutMs: 500 };
@@ -193,7 +193,7 @@ describe("a single validator", () => {
     genesis: { chainId: "alone", validators: [{ publicKey: validatorKeys[0]?.publicKey as string, power: 1 }] },
   };
 
-  it("goes on after a restart, and tells the application the last block again", async () => {
+  it("continues after a restart, and tells the application the last block again", async () => {
     const before = await start(0, [], alone);
     await reach(before.node, 3);
     await before.node.stop();
@@ -237,7 +237,7 @@ describe("a single validator", () => {
   });
 });
 
-it("is refused a folder in use, a peer that is none, and an unknown option", async () => {
+it("refuses a folder in use, an invalid peer address, and an unknown option", async () => {
   await start(0, []);
   await expect(start(0, [])).rejects.toMatchObject({ code: "locked" });
   await expect(start(1, ["somewhere:26656"])).rejects.toMatchObject({ code: "invalid" });

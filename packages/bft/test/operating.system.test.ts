@@ -47,7 +47,7 @@ async function start(name, options = {}) {
 const addressOf = (name, node) => `${nodeIdOf(keyOf(name.length + 10).publicKey)}@127.0.0.1:${node.port}`;
 
 describe("a node that is told to halt", () => {
-  it("stops after that block, hands it to others, and goes on when it is started without", async () => {
+  it("stops after that block, hands it to others, and continues when it is started without", async () => {
     const first = await start("first", { halt: { height: 3 } });
     await expect.poll(() => first.status().isHalted).toBe(true);
     const follower = await start("follower", { validatorKey: undefined, peers: [addressOf("first", first)] });
@@ -65,7 +65,7 @@ describe("a node that is told to halt", () => {
     await expect.poll(() => again.status().height).toBeGreaterThan(3);
   });
 
-  it("takes the time of a block too", async () => {
+  it("can halt at a block time too", async () => {
     const blocks = [];
     const node = await start("first", { halt: { time: Date.now() }, onBlock: (decided) => blocks.push(decided) });
     await expect.poll(() => node.status().isHalted).toBe(true);
@@ -73,7 +73,7 @@ describe("a node that is told to halt", () => {
   });
 });
 
-it("tells peers that are down from a network that is", async () => {
+it("distinguishes peers that are down from a network outage", async () => {
   const other = await start("second", { validatorKey: undefined });
   const node = await start("first", { peers: [addressOf("first", other), addressOf("second", other)] });
   await expect.poll(() => node.status().peers).toHaveLength(1);

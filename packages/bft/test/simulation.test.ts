@@ -30,7 +30,7 @@ function expectKept(seed: number, { problems, faults }: RunResult): void {
 }
 
 describe("the promises hold under faults and lies", () => {
-  it("for every seed", { timeout: 3_600_000 }, () => {
+  it("forevery seed", { timeout: 3_600_000 }, () => {
     let halted = 0;
     const sum = { heights: 0, rounds: 0, evidence: 0, dishonest: 0 };
     for (const seed of seeds) {
@@ -48,7 +48,7 @@ describe("the promises hold under faults and lies", () => {
     expect(sum.dishonest).toBeGreaterThan(seeds.length);
   });
 
-  it("a run is the same each time", () => {
+  it("a run is deterministic for its seed", () => {
     expect(run({ seed: 5, liar })).toEqual(run({ seed: 5, liar }));
   });
 });

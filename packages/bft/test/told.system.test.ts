@@ -8,7 +8,7 @@ const texts = async (bundle: Uint8Array): Promise<string[]> => {
 };
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-it("what is told in one turn goes together, in order", async () => {
+it("broadcasts of one turn are sent as one batch, in order", async () => {
   const bundles: Uint8Array[] = [];
   const telling = new BroadcastBatcher((bundle) => bundles.push(bundle));
   const all = Array.from({ length: 100 }, (_, index) => `item ${index}`);
@@ -22,7 +22,7 @@ it("what is told in one turn goes together, in order", async () => {
   expect(await texts(bundles[1])).toEqual(["later", ""]);
 });
 
-it("bundles have a bound, and what is longer is not told", async () => {
+it("batches have a size limit, and a longer message is not sent", async () => {
   const sizes: number[] = [];
   const telling = new BroadcastBatcher((bundle) => sizes.push(bundle.length));
   for (let index = 0; index < 3; index++) telling.add(Buffer.alloc(MAX_BROADCAST_BYTES / 2));
@@ -32,7 +32,7 @@ it("bundles have a bound, and what is longer is not told", async () => {
   expect(sizes).toEqual(Array(3).fill(MAX_BROADCAST_BYTES / 2 + 4));
 });
 
-it("bundles that end early, or are too long, are refused", async () => {
+it("batches that are truncated or too long are refused", async () => {
   const bundle = encodeBatch([Buffer.from("one"), Buffer.from("two")]);
   for (const length of [1, 5, 9, bundle.length - 1])
     await expect(texts(bundle.subarray(0, length))).rejects.toThrow("malformed");

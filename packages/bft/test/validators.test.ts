@@ -22,7 +22,7 @@ describe("the rotation", () => {
     expect(turns.some((proposer, i) => proposer === turns[i + 1] && proposer === turns[i + 2])).toBe(false);
   });
 
-  it("goes on in the rounds of a height where the next height would", () => {
+  it("continues across the rounds of a height as it would across heights", () => {
     const set = createValidators([a, b, c].map((publicKey) => ({ publicKey, power: 1 })));
     expect(new Rotation(set).proposerOf(1)).toBe(new Rotation(rotate(set).set).proposerOf(0));
   });

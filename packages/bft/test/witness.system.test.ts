@@ -46,7 +46,7 @@ async function start(name: string): Promise<Bft> {
   return node;
 }
 
-it("a witness hears every signature, and shows two of one key at one place", async () => {
+it("the monitor sees every signature, and reports two by one key for the same height, round and type", async () => {
   const first = await start("first");
   await expect.poll(() => witness.heard.get(validatorKey.publicKey) ?? 0).toBeGreaterThan(5);
   const blocks = await witness.decided(peer, 1, first.status().height);

@@ -15,7 +15,7 @@ const BOOKS = {
   unbacked: 0n,
 };
 
-it("transfers that are under way are owed, and no difference", () => {
+it("pending transfers count as owed, not as a discrepancy", () => {
   expect(audit(BOOKS)).toMatchObject({ isClean: true, waiting: 2, owed: "12", shortfall: "0", differences: [] });
   expect(auditText(audit(BOOKS))).toMatch(/^Both chains agree/);
 });
@@ -48,7 +48,7 @@ it("amounts are exact", () => {
   ]);
 });
 
-it("a recipient can't give orders to the terminal", () => {
+it("a recipient can't inject terminal escape codes", () => {
   const text = transferText({ id: "1", direction: "withdrawal", state: "returned", amount: "1", to: "\u001b[2J\nx" });
   expect(text).toContain("\\u{1b}[2J\\u{a}x");
 });

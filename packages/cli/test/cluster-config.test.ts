@@ -30,7 +30,7 @@ it.each([
   });
 });
 
-it("is not passed over when it can't be read", async () => {
+it("is not ignored when it can't be read", async () => {
   await mkdir(path);
   await expect(readClusterConfig(path)).rejects.toMatchObject({
     name: "CliError",

@@ -59,7 +59,7 @@ const good: ClusterFacts = {
   apiPorts: [6444],
 };
 
-it("says nothing of a cluster that has all, and nothing of what it may not read", () => {
+it("reports nothing for a healthy cluster, nor for what it may not read", () => {
   expect(judge(clusterRules, good)).toEqual([]);
   const unread = { storageClasses: undefined, nodes: undefined, controllers: undefined, hasLoadBalancer: undefined };
   expect(judge(clusterRules, { ...good, ...unread, ingressClasses: undefined, dnsEndpoints: undefined })).toEqual([]);
@@ -71,7 +71,7 @@ const running = (image: string, imagePullPolicy?: string) => {
 };
 
 it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/mojave-sequencer:latest"])(
-  "says that %s would come from Docker Hub",
+  "reports that %s would come from Docker Hub",
   (image) => {
     const systems = running(image);
     const warning = { level: "warning", means: expect.stringContaining("Docker Hub") };

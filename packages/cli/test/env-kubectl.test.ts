@@ -17,7 +17,7 @@ const put = (name: string): void => {
 it("is the release that the embedded cluster follows", () =>
   expect(serverVersion.gitVersion).toBe(`${KUBECTL_RELEASE}+coracle`));
 
-it("says how to get kubectl on this system, in lines that a shell skips, until it is there", () => {
+it("reports how to get kubectl on this system, in lines that a shell skips, until it is there", () => {
   const linux = { path: "/none", platform: "linux", arch: "x64" };
   const lines = kubectlAdvice(dir, linux)?.split("\n") ?? [];
   expect(lines.every((line) => line.startsWith("#"))).toBe(true);

@@ -27,7 +27,7 @@ describe("the folder of Coracle's files", () => {
     );
   });
 
-  it.skipIf(process.platform !== "linux")("where no folder can be made is refused too, not tried for ever", () => {
+  it.skipIf(process.platform !== "linux")("where no folder can be made is refused too, not tried forever", () => {
     expect(() => openHome(homeIn("/proc/no/such"))).toThrow("Set CORACLE_HOME");
   });
 });

@@ -78,7 +78,7 @@ describe("readManifests", () => {
     ["no objects", "# empty\n", /holds no Kubernetes objects/],
     ["broken YAML", "a: [1\n", /broken\.yaml: [\s\S]*line \d+[\s\S]*Nothing was applied/],
     ["something else", "hello: world\n", /without apiVersion, kind, metadata\.name/],
-  ])("says what is wrong with %s", async (_, text, message) => {
+  ])("reports what is wrong with %s", async (_, text, message) => {
     const path = join(dir, "broken.yaml");
     if (text !== undefined) await writeFile(path, text);
     await expect(readManifests(path)).rejects.toThrow(message);

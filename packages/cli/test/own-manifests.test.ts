@@ -34,7 +34,7 @@ it.each([
   ["all IPv6 addresses", listener("0".repeat(32)), true],
   ["each pod's address", listener("01100A7F") + listener("02100A7F"), false],
   ["another port", listener("00000000", "1F41"), false],
-])("tells whether replicas share a socket, with listeners on %s", (_, table, isShared) => {
+])("reports whether replicas share a socket, with listeners on %s", (_, table, isShared) => {
   expect(sharedSocket(replicas, table)?.includes("port 8000 for the pods web-1, web-2") ?? false).toBe(isShared);
   expect(sharedSocket(replicas.slice(1), table)).toBeUndefined();
 });

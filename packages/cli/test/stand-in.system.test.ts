@@ -25,7 +25,7 @@ function run(line: string) {
   return runStandIn(program, standIns[program]!, args, home, (text) => void notes.push(text));
 }
 
-it("says which options have no effect, with and without a value of their own", async () => {
+it("reports which options have no effect, with and without a value of their own", async () => {
   await run("minikube addons enable ingress --memory 4g --force");
   expect(notes).toEqual(["no effect here: --memory, --force"]);
 });

@@ -52,7 +52,7 @@ it.each(["SIGINT", "SIGKILL"])("%s ends the pods of a temporary cluster, and rem
   await expect.poll(host.files).toEqual([]);
 });
 
-it("an error in one of the cluster's parts is logged, and the program goes on", async () => {
+it("an error in one of the cluster's parts is logged, and the program continues", async () => {
   // Without this folder, the cluster can't write the file that tells pods about a policy.
   const { code, stdout, stderr } = await runHost(`
     const { readdirSync, rmSync } = await import("node:fs");

@@ -29,7 +29,7 @@ afterEach(async () => {
   await Promise.all(clusters.splice(0).map((cluster) => cluster.stop()));
 });
 
-describe("the example of the front page", () => {
+describe("the example in the package comment", () => {
   it("is the one that is compiled", () => {
     const [, block = ""] = /```ts\n([\s\S]*?) \* ```/.exec(read("../src/index.ts")) ?? [];
     const [, compiled = ""] = /\n\n([\s\S]+)$/.exec(read("./example.ts")) ?? [];
@@ -106,7 +106,7 @@ async function addressOf(cluster: Cluster): Promise<string> {
 const textAt = async (url: string): Promise<string> => await (await fetch(url)).text();
 
 describe("several clusters in one process", () => {
-  it("know nothing of each other, and outlive each other", async () => {
+  it("are isolated, and each survives the end of the others", async () => {
     const [one, two] = await Promise.all([start(), start()]);
     expect(one.url).not.toBe(two.url);
     const service = {

@@ -70,7 +70,7 @@ describe("a load", () => {
     expect(await drilled(Number.POSITIVE_INFINITY)).toMatchObject({ lost: [], isLinearizable: true });
   });
 
-  it("finds registers out that forget", async () => {
+  it("detects registers that lose writes", async () => {
     const verdict = await drilled(10);
     expect(verdict.lostWrites[0]).toMatchObject({ key: verdict.lost[0], input: { op: "set" }, found: null });
     expect(verdict.lost.length).toBeGreaterThan(3);
@@ -221,7 +221,7 @@ describe("a report", () => {
       expect(show({ ...report, gaveUp: "Waited in vain." })).toContain("as far as the drill got");
   });
 
-  it("says if a killed leader came back before another member took over", () => {
+  it("reports if a killed leader came back before another member took over", () => {
     for (const show of [summaryOf, pageOf]) {
       const tells = (newLeader: string | undefined) =>
         show({ ...report, faults: report.faults.map((fault) => ({ ...fault, newLeader })) }).includes("a restart");

@@ -52,7 +52,7 @@ const run = (...names: (keyof typeof scenarios)[]) =>
   });
 
 describe("scenarios", () => {
-  it("go on after one that can't be run here, and name it with the reason", async () => {
+  it("continue after one that can't be run here, and name it with the reason", async () => {
     const report = await run("impossible", "good");
     expect(report.broken).toEqual([]);
     expect(report.results).toMatchObject([
@@ -76,7 +76,7 @@ describe("scenarios", () => {
     expect(scenarioSummary(report)).toMatch(/1 promises broken\n.*bad +BROKEN/s);
   });
 
-  it("tell what was finished when one never comes to its end, and run none after it", async () => {
+  it("report what was finished when one never comes to its end, and run none after it", async () => {
     const report = await run("good", "stuck", "bad");
     expect(report.results.map(({ scenario }) => scenario)).toEqual(["good", "stuck"]);
     expect(report.broken).toEqual([expect.stringMatching(/^stuck: Waited .* in vain for what never comes/)]);

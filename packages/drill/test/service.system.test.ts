@@ -73,7 +73,7 @@ it("waits for a slow service: when it reads back, and once it has seen how slow"
   expect(await twoClients()).toEqual(["done", "done"]);
 });
 
-it("says what a module or its settings lack", () => {
+it("reports what a module or its settings lack", () => {
   const read = async () => null;
   expect(() => serviceDrill({ ...settings, client: { read } })).toThrow("must export read and write");
   expect(() => serviceDrill({ ...settings, leader: undefined, client: "http" })).toThrow("Say who leads");

@@ -85,7 +85,7 @@ it("takes percentiles by the nearest rank", () => {
   expect([percentile(values, 0.5), percentile(values, 0.99), percentile([], 0.5)]).toEqual([10, 20, 0]);
 });
 
-it("notices that a leader who should be cut off goes on, and takes no other silence for it", () => {
+it("notices a leader that keeps running although it should be cut off, and mistakes no other silence for that", () => {
   const writes = (from: number, to: number) => Array.from({ length: (to - from) / 100 }, (_, n) => from + n * 100);
   expect(goesOn(writes(0, 31_000), 1000, 31_000)).toBe(true);
   // It is too early to tell; writes have stopped; or another member led for a while.

@@ -7,13 +7,13 @@ import { example } from "./example.ts";
 
 const read = (path: string): Promise<string> => readFile(new URL(path, import.meta.url), "utf8");
 
-it("shows what is compiled", async () => {
+it("the README's example is the one that is compiled", async () => {
   const [, shown] = /```ts\n([\s\S]*?)```/.exec(await read("../README.md")) ?? [];
   const [, compiled] = /\n\n([\s\S]+)$/.exec(await read("./example.ts")) ?? [];
   expect(shown).toBe(compiled?.replace("../src/index.ts", "@coracle/evm"));
 });
 
-it("works", async () => {
+it("the README's example runs", async () => {
   const dir = await mkdtemp(join(tmpdir(), "evm-example-"));
   try {
     expect(await example(dir)).toBe(1n);

@@ -85,7 +85,7 @@ describe("RLP", () => {
     expect(() => encodeRlp(-1)).toThrow("negative");
   });
 
-  it("splits what stands in a row", () => {
+  it("splits concatenated items", () => {
     expect([...splitRlp(fromHex("0x83646f67c001"))].map(toHex)).toEqual(["0x83646f67", "0xc0", "0x01"]);
     expect(splitRlpList(fromHex("0xc3010203"), 3).length).toBe(3);
     expect(() => splitRlpList(fromHex("0xc3010203"), 2)).toThrow("at most 2 items");

@@ -130,7 +130,7 @@ describe("errors", () => {
     await expect(kube.get(pods, "half", { timeoutMs: 30 })).rejects.toMatchObject({ code: "timeout" });
   });
 
-  test("a caller who gives up is told so", async () => {
+  test("a caller that aborts gets an abort error", async () => {
     const { kube } = await connect(() => abort.abort(new Error("changed my mind")));
     const abort = new AbortController();
     await expect(kube.get(pods, "p", { signal: abort.signal })).rejects.toMatchObject({ code: "aborted" });

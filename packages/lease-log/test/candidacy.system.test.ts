@@ -67,7 +67,7 @@ it("reports of members that left are forgotten", () => {
 });
 
 describe("with a record", () => {
-  it("a member that holds everything may, above every epoch that it has seen", () => {
+  it("a member with all entries may become candidate, with an epoch above all that it has seen", () => {
     expect(ask(record(["a", "b"]))).toEqual({ epochAbove: 4 });
   });
 
@@ -76,11 +76,11 @@ describe("with a record", () => {
     ["whose disk is empty", record(["a", "b"]), { meta: BLANK }, /disk is empty/],
     ["whose disk is incomplete", record(["a", "b"]), { meta: { ...META, isComplete: false } }, /not hold all/],
     ["whose disk is another cluster's", record(["a"], { dataId: "E" }), {}, /another cluster/],
-  ])("not one %s", (_, observed, more, why) => {
+  ])("a member may not become candidate %s", (_, observed, more, why) => {
     expect(ask(observed, more)).toMatchObject(abstains(why));
   });
 
-  it("in async, the one that holds the most", () => {
+  it("in async mode, the member with the most entries becomes candidate", () => {
     const config = { mode: "async" as const };
     const ahead = report({ last: { epoch: 4, index: 11 } });
     expect(ask(record(["a", "b"]), { config, reports: { b: ahead } })).toMatchObject(abstains(/b holds more/));
@@ -88,7 +88,7 @@ describe("with a record", () => {
     expect(ask(record(["a"]), { config, reports: { b: ahead } })).toEqual({ epochAbove: 4 });
   });
 
-  it("a node that wrote the record to start, and crashed before its first write, may go on", () => {
+  it("a node that wrote the record to start, and crashed before its first write, may continue", () => {
     expect(ask(record(["a"], { dataId: "F" }), { meta: BLANK })).toEqual({ epochAbove: 0 });
   });
 });
@@ -174,13 +174,13 @@ describe("a Lease that was put back to an older state", () => {
     ["this disk has seen a newer epoch", { epochSeen: 5 }, {}],
     ["another's disk has seen a newer state", {}, { c: report(seen) }],
     ["another's disk, of an earlier version, has seen a newer epoch", {}, { c: report({ epochSeen: 5 }) }],
-  ])("is not believed when %s", (_, meta, reports) => {
+  ])("is not trusted when %s", (_, meta, reports) => {
     const given = { meta: { ...META, ...meta }, reports };
     expect(ask(leaseAt(6), given)).toMatchObject(abstains(/put back to an older state, and b, .* does not answer/));
     expect(ask(leaseAt(0, ["a", "b"], 6), given)).toEqual({ epochAbove: META.epochSeen + (meta.epochSeen ? 1 : 0) });
   });
 
-  it("is believed in the state that was seen last, and in a newer one", () => {
+  it("is trusted in the state that was seen last, and in a newer one", () => {
     for (const renewal of [7, 8])
       expect(ask(leaseAt(renewal), { meta: { ...META, ...seen } })).toEqual({ epochAbove: 4 });
   });
@@ -219,7 +219,7 @@ describe("a Lease that was put back to an older state", () => {
     expect(node.core.candidacy(leaseAt(5), node.now)).toMatchObject(abstains(/does not answer/));
   });
 
-  it("is told to the disk from time to time, and at once when it leaves this node out", () => {
+  it("is persisted periodically, and at once when it excludes this node", () => {
     const node = new Stepper();
     expect(node.step({ type: "lease", observed: leaseAt(8), isKept: false }).note).toBeUndefined();
     expect(node.step({ type: "lease", observed: leaseAt(9), isKept: true }).note?.lease).toEqual({

@@ -10,7 +10,7 @@ const number = fc.nat(2 ** 31);
 const commands = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 12 });
 
 describe("messages", () => {
-  it("come back as they were sent", () => {
+  it("survive a round trip", () => {
     const append: fc.Arbitrary<Append> = fc.record({
       type: fc.constant("append" as const),
       epoch: number,

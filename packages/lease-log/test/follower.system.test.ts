@@ -8,7 +8,7 @@ const acks = (batch: ReturnType<Stepper["step"]>) =>
   batch.sends.flatMap(({ message }) => (message.type === "ack" ? [message] : []));
 
 describe("epochs", () => {
-  it("whoever has seen a newer one refuses the older, and keeps following the newer", () => {
+  it("a member that has seen a newer epoch refuses the older one, and keeps following the newer", () => {
     const node = new Stepper();
     node.probe("b", 6);
     for (const batch of [node.probe("c", 5), node.append("c", 5, PREV, 1)]) {
@@ -26,7 +26,7 @@ describe("epochs", () => {
     expect(batch.sends).toMatchObject([{ message: { type: "refuse" } }]);
   });
 
-  it("a newer one ends an older one's primary", () => {
+  it("a newer epoch deposes the primary of an older one", () => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     expect(node.probe("b", 6)).toMatchObject({ lost: expect.stringMatching(/epoch 6/), meta: { epochSeen: 6 } });
@@ -106,7 +106,7 @@ describe("entries", () => {
     expect(node.step({ type: "snapshot-offered", from: "b", epoch: 6 }).install).toBe(true);
   });
 
-  it("what is applied never goes: the primary is told the state, and sends a snapshot", () => {
+  it("applied entries are never truncated: the follower reports its state, and the primary sends a snapshot", () => {
     const node = new Stepper({ applied: 10 });
     node.probe("b", 6);
     const batch = node.append("b", 6, { epoch: 4, index: 9 }, 2, 11);
@@ -133,7 +133,7 @@ describe("entries", () => {
   });
 });
 
-it("a state is as current as the primary's word, once all that was committed then is applied", () => {
+it("a state is as current as the primary's last message, once all that was committed then is applied", () => {
   const node = new Stepper();
   node.probe("b", 6);
   node.heartbeat("b", 6, { commit: 10, echo: 900 });
@@ -205,7 +205,7 @@ describe("failsafe", () => {
     for (const end = node.now + ms; node.now < end; node.step({ type: "tick" })) node.now += 50;
   }
 
-  it("who confirms does not take the Lease for as long as was asked, unless its holder lets it go", () => {
+  it("a member that confirms does not take the Lease for the requested time, unless its holder releases it", () => {
     const node = new Stepper();
     node.probe("b", 6);
     const batch = node.heartbeat("b", 6, { until: 77 });
@@ -221,7 +221,7 @@ describe("failsafe", () => {
     expect(freed.core.candidacy({ ...held, holder: undefined }, freed.now)).toEqual({ epochAbove: 6 });
   });
 
-  it("who may be taking the Lease itself does not confirm", () => {
+  it("a member that may be taking the Lease itself does not confirm", () => {
     const node = new Stepper();
     stayAwake(node, 2000);
     node.probe("b", 6);

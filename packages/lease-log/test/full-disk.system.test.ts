@@ -82,7 +82,7 @@ describe("a primary", () => {
     expect(wants(node, 2)).toBe(1);
   });
 
-  it("goes on with the log of one that commits count on", () => {
+  it("continues with the log of one that commits count on", () => {
     const node = new Stepper();
     node.lead(5, ["a", "c"]);
     expect(wants(node, 1)).toBe(0);

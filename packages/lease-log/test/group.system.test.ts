@@ -42,7 +42,7 @@ describe("a group of three in sync mode", () => {
   });
 
   it.each(["sync", "async"] as const)(
-    "goes on at once when a %s primary stops that may not let its Lease go",
+    "continues at once when a %s primary stops that may not let its Lease go",
     async (mode) => {
       group = await Group.open(["a", "b", "c"], { mode });
       const { id, arbiter } = await group.primaryWith(3);
@@ -82,7 +82,7 @@ describe("a group of three in sync mode", () => {
     await Promise.all(writes);
   });
 
-  it("hands over on request, while writes go on", async () => {
+  it("hands over on request, while writes continue", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     const to = primary.id === "a" ? "b" : "a";
@@ -107,7 +107,7 @@ describe("a group of three in sync mode", () => {
     expect(last.machine.list).toEqual(["one", "two"]);
   });
 
-  it("goes on while the Kubernetes API is away, and promotes nobody", async () => {
+  it("continues while the Kubernetes API is unavailable, and promotes nobody", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     group.lease.isAway = true;
@@ -122,7 +122,7 @@ describe("a group of three in sync mode", () => {
     expect(primary.machine.list).toHaveLength(21);
   });
 
-  it("stops while the API is away when a member does not confirm", async () => {
+  it("stops while the API is unavailable when a member does not confirm", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     const silent = primary.id === "a" ? "b" : "a";
@@ -281,7 +281,7 @@ describe("a Lease that is put back to an older state", () => {
   }
   const all = Array.from({ length: 100 }, (_, i) => `w${i}`);
 
-  it("is written anew by its holder, which goes on", async () => {
+  it("is written anew by its holder, which continues", async () => {
     const { primary, saved } = await leaveBehind();
     const { epoch } = primary.log.status();
     group.lease.record = saved;
@@ -291,7 +291,7 @@ describe("a Lease that is put back to an older state", () => {
     await primary.log.propose(bytes("more"));
   });
 
-  it("does not make a primary of who was left behind, whoever is down", async () => {
+  it("does not let a stale member become primary, whichever members are down", async () => {
     const { primary, behind, other, saved } = await leaveBehind();
     await group.crash(primary.id);
     await group.crash(other);
@@ -311,7 +311,7 @@ describe("a Lease that is put back to an older state", () => {
   });
 
   it.each([false, true])(
-    "lets the rest go on once the operator gives up a disk; back with an empty one: %s",
+    "lets the rest continue once the operator gives up a disk; back with an empty one: %s",
     async (isBack) => {
       const { primary, behind, other, saved } = await leaveBehind();
       await group.crash(primary.id);

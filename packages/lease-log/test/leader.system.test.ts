@@ -32,7 +32,7 @@ function pass(node: Stepper, ms: number): void {
 const canReadAt = (node: Stepper): boolean => node.core.canRead({ now: node.now, termLeftMs: node.termLeftMs }, 11);
 
 describe("a commit", () => {
-  it("waits for everyone in sync and for the own disk", () => {
+  it("waits foreveryone in sync and for the own disk", () => {
     const node = leading();
     expect(node.ack("b", 5, 11).applyTo).toBeUndefined();
     expect(node.ack("c", 5, 11).applyTo).toBe(11);
@@ -120,7 +120,7 @@ describe("authority", () => {
     expect(node.core.canRead({ ...at, termLeftMs: 0 }, 11)).toBe(false);
   });
 
-  it("is looked at before anything else", () => {
+  it("is checked before anything else", () => {
     const node = opened();
     pass(node, 5000);
     node.termLeftMs = 0;
@@ -209,7 +209,7 @@ describe("authority", () => {
     expect(node.core.canRead({ now: node.now, termLeftMs: 0 }, 11)).toBe(false);
   });
 
-  it("is given up to whoever has seen a newer epoch", () => {
+  it("is given up when a member has seen a newer epoch", () => {
     const node = opened();
     const { lost, stepDown } = node.receive("b", { type: "refuse", reason: "epoch", epoch: 6 });
     expect([lost, stepDown?.reason]).toEqual(["b has seen epoch 6", "b has seen epoch 6"]);
@@ -236,7 +236,7 @@ describe("a replica", () => {
     expect(node.state("b", 5, 8).feeds).toMatchObject([{ to: "b", after: { epoch: 4, index: 8 }, through: 11 }]);
   });
 
-  it("is not taken for fed by what was sent in an older session", () => {
+  it("does not count as having received what was sent in an older session", () => {
     const node = opened(["a", "b"]);
     node.step({ type: "peer-up", id: "b" });
     expect(node.state("b", 5, 11, { session: 2 }).feeds).toHaveLength(1);
@@ -393,7 +393,7 @@ describe("the in-sync set", () => {
     expect(see({})).toEqual({ epoch: 5, version: version + 2, members });
   });
 
-  it("takes in who holds every commit, and waits for it from before the write on", () => {
+  it("adds a member that has every commit, and waits for it even before the record is written", () => {
     const node = new Stepper();
     node.lead(5, ["a"]);
     node.step({ type: "durable", index: 11 });
@@ -411,7 +411,7 @@ describe("the in-sync set", () => {
     expect(node.ack("b", 5, 13).applyTo).toBe(13);
   });
 
-  it("takes in nobody before it holds the opening entry: what came before may have been acknowledged by an earlier primary", () => {
+  it("adds no member before it has the opening entry, since an earlier primary may have acknowledged what came before", () => {
     const node = new Stepper();
     node.lead(5, ["a", "c"]);
     node.step({ type: "durable", index: 11 });
@@ -436,7 +436,7 @@ describe("the in-sync set", () => {
     expect(node.step({ type: "tick" })).toMatchObject({ lost: undefined, applyTo: 12 });
   });
 
-  it("takes in nobody whose disk does not hold all yet", () => {
+  it("adds no member whose disk is not yet complete", () => {
     const node = new Stepper();
     node.lead(5, ["a"]);
     node.step({ type: "durable", index: 11 });
@@ -447,7 +447,7 @@ describe("the in-sync set", () => {
     expect(node.step({ type: "tick" }).record).toMatchObject({ members: ["a", "b"] });
   });
 
-  it("leaves out who holds another cluster's data, until that disk was emptied", () => {
+  it("excludes a member with another cluster's data, until that disk was emptied", () => {
     const node = new Stepper();
     node.lead(5, ["a"]);
     node.step({ type: "durable", index: 11 });

@@ -78,7 +78,7 @@ describe("a replica whose primary is silent", () => {
     expect(node.core.mayTakeEarly(lease, node.now)).toBe(false);
   });
 
-  it("listens first when it got no processor itself", () => {
+  it("waits for messages first if it was starved of CPU itself", () => {
     const node = follower();
     const lease = promised(["a", "b", "c"]);
     node.now += 5000;
@@ -89,7 +89,7 @@ describe("a replica whose primary is silent", () => {
     expect(node.core.mayTakeEarly(lease, node.now)).toBe(true);
   });
 
-  it("waits longer than the primary was silent before and was well, and forgets that in time", () => {
+  it("extends its timeout after a healthy primary was silent for long, and shortens it again over time", () => {
     const node = follower();
     const lease = promised(["a", "b", "c"]);
     const hear = () => node.heartbeat("b", 5, { until: node.now + 800, forMs: PROMISE_MS });

@@ -47,7 +47,7 @@ describe("the promises hold under faults", () => {
     for (const kind of KINDS) expect(problemsOf(kind, run({ seed, ...kind.options })), kind.name).toEqual([]);
   });
 
-  it("a run is the same each time", () => {
+  it("a run is deterministic for its seed", () => {
     expect(run({ seed: 5 })).toEqual(run({ seed: 5 }));
   });
 });

@@ -52,7 +52,7 @@ async function start(applied: Position, freshDataId = "unused") {
 }
 
 describe("a first boot", () => {
-  it("notes the name that it would give its data, and keeps to it", async () => {
+  it("persists the cluster id that it proposes, and keeps it", async () => {
     const { meta } = await start(NOWHERE, "first");
     expect(meta).toMatchObject({ dataId: undefined, freshDataId: "first", isComplete: false });
     expect((await start(NOWHERE, "second")).meta.freshDataId).toBe("first");
@@ -143,7 +143,7 @@ describe("a log that does not meet the state", () => {
     { name: "shorter than the state", first: 1, records: entry(4), applied: { epoch: 4, index: 2 } },
     { name: "of another epoch than the state", first: 1, records: entry(4), applied: { epoch: 3, index: 1 } },
     { name: "beginning behind the state", first: 10, records: entry(4), applied: { epoch: 4, index: 9 } },
-  ])("that is $name: it starts anew at the state, and counts for nothing, after another start as well", async (row) => {
+  ])("that is $name: it starts over at the state, and counts for nothing, after another start as well", async (row) => {
     const { first, records, applied } = row;
     await writeMeta(metaPath(), META);
     await writeLog(first, records);

@@ -66,7 +66,7 @@ test("a secret comes from the environment or a file, never from a flag or the co
   expect(() => load([], {}, file("b.json", { dataDir: "x", password: "p" }))).toThrow(/PASSWORD_FILE/);
 });
 
-test("everything that is wrong is said at once, with the nearest word", () => {
+test("all invalid settings are reported at once, with the closest valid name", () => {
   const path = file("c.json", { prot: 1 });
   let message = "";
   try {

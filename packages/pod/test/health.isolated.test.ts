@@ -18,7 +18,7 @@ async function serve() {
   return { server, get };
 }
 
-test("is well while every check passes, and names the reasons when not", async () => {
+test("is healthy while every check passes, and otherwise names the reasons", async () => {
   const { server, get } = await serve();
   const remove = server.ready("disk", () => "full");
   server.ready("peers", () => undefined);
@@ -53,7 +53,7 @@ test("serves metrics, its own and the system's", async () => {
   expect(body).toContain("process_resident_memory_bytes");
 });
 
-test("a web page that borrows the address reads no metrics, and a probe may name any host", async () => {
+test("a web page can't read metrics by DNS rebinding, and a probe may name any host", async () => {
   const { server } = await serve();
   const get = (path: string) =>
     new Promise((resolve, reject) => {

@@ -14,7 +14,7 @@ test("comes from what the manifest injects", () => {
   expect(podIdentity({ ...env, POD_NAMESPACE: "other" }).namespace).toBe("other");
 });
 
-test("is sensible outside of Kubernetes, and new for every process", () => {
+test("is sensible outside of Kubernetes, and new forevery process", () => {
   const here = podIdentity({ HOSTNAME: "laptop" });
   expect(here).toMatchObject({ name: "laptop", namespace: "default", ordinal: undefined, inKubernetes: false });
   expect(podIdentity({}).incarnation).not.toBe(here.incarnation);

@@ -48,7 +48,7 @@ test("the user's own values stay; empty ones and published defaults are filled i
   expect((await keptSecret({ kube, name: "keys", make, isUnset })).admin).toMatch(/^[0-9a-f]{16}$/);
 });
 
-test("without the Secret it says what brings it along", async () => {
+test("if the Secret is missing, the error says how to create it", async () => {
   await expect(keptSecret({ kube: api(undefined).kube, name: "keys", make })).rejects.toMatchObject({
     code: "config",
     message: expect.stringContaining("apply the system's manifests"),

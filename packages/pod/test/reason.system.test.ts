@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { PodError } from "../src/errors.ts";
 import { reasonOf } from "../src/reason.ts";
 
-it("says who has the port that a program wants, and what to do", async () => {
+it("reports who has the port that a program wants, and what to do", async () => {
   const [first, second] = [createServer(), createServer()];
   await once(first.listen(0, "127.0.0.1"), "listening");
   try {

@@ -42,7 +42,7 @@ test("clears a stale label, sets it with a term, removes it with its end", async
   expect(labels()).toHaveLength(3);
 });
 
-test("tries again, and writes only the latest wish", async () => {
+test("retries, and writes only the latest wanted value", async () => {
   const { keeper, lead, labels } = setup(2);
   lead(true);
   await until(() => labels().includes("master"), "set");
@@ -51,7 +51,7 @@ test("tries again, and writes only the latest wish", async () => {
   expect(labels()).toEqual(["master", null]);
 });
 
-test("takes the word from a pod that leads no more, and leaves it to one that has begun to", async () => {
+test("removes the label from a former leader, and leaves it on a new one", async () => {
   const written: [string, unknown][] = [];
   const patch = async (_: unknown, name: string, body: unknown) => {
     if (name === "pod-2") throw new KubeError("conflict", "it has changed");
@@ -79,7 +79,7 @@ test("takes the word from a pod that leads no more, and leaves it to one that ha
   await keeper.stop();
 });
 
-test("has another word while the leader is idle, and leaves the leaders of other groups alone", async () => {
+test("uses another label value while the leader is idle, and leaves the leaders of other groups alone", async () => {
   const written: [string, unknown][] = [];
   const patch = async (_: unknown, name: string, body: { metadata: { labels: { role: unknown } } }) =>
     void written.push([name, body.metadata.labels.role]);

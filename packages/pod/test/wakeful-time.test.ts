@@ -31,7 +31,7 @@ test("the time for which the machine was suspended counts", () => {
   expect(Math.abs(now() - before - 62_003)).toBeLessThanOrEqual(10);
 });
 
-test("a wall clock that is set, or drifts, changes nothing, and looks at the clock are cheap", () => {
+test("is unaffected by a wall clock that is set or drifts, and is cheap to read", () => {
   const { state, now } = machine();
   const before = now();
   for (const change of [3_600_000, -7_200_000, 60, -60]) {
@@ -47,7 +47,7 @@ test("a wall clock that is set, or drifts, changes nothing, and looks at the clo
   expect(state.looks - looks).toBeLessThan(40);
 });
 
-test("a term is over at the first look after the machine was suspended", () => {
+test("a term is expired at the first check after the machine was suspended", () => {
   const { now, suspend } = machine();
   const term = new LiveTerm(4, now() + 10_000, { ...manualClock(), now }, () => undefined);
   expect(term.isValid()).toBe(true);

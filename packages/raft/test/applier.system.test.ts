@@ -46,7 +46,7 @@ function open(log: readonly LogEntry[]) {
   return { machine, applier, results, failures };
 }
 
-it("a state machine that takes its time is asked for nothing else meanwhile, and nobody is answered before", async () => {
+it("a slow state machine gets no other call meanwhile, and no proposal is answered before it is done", async () => {
   const { machine, applier, results } = open([command(1, "a"), command(2, "b"), command(3, "c")]);
   applier.advance(2);
   applier.advance(3);

@@ -16,7 +16,7 @@ const entries = fc
   .map(([first, list]) => list.map(([term, what], i) => ({ index: first + i, term, ...what })));
 
 describe("entries", () => {
-  it("come back as they were written", () => {
+  it("survive a round trip", () => {
     fc.assert(
       fc.property(entries, (list) => {
         expect(decodeEntries(encodeEntries(list, 3), 3, list[0]?.index ?? 0)).toEqual(list);
@@ -26,7 +26,7 @@ describe("entries", () => {
 });
 
 describe("messages", () => {
-  it("come back as they were sent", () => {
+  it("survive a round trip", () => {
     const flags = { isPre: fc.boolean(), isTransfer: fc.boolean() };
     const message: fc.Arbitrary<Message> = fc.oneof(
       fc.record({ type: fc.constant("vote" as const), term: number, lastIndex: number, lastTerm: number, ...flags }),
@@ -69,7 +69,7 @@ describe("messages", () => {
     );
   });
 
-  it("that make no sense are refused with a typed error", () => {
+  it("that are invalid are refused with a typed error", () => {
     const append = encodeMessage({
       type: "append",
       term: 1,
@@ -92,7 +92,7 @@ describe("messages", () => {
     );
   });
 
-  it("are of these bytes and no others: whatever bytes are read are written the same again, or refused", () => {
+  it("have one encoding: any bytes that decode are encoded the same again", () => {
     const some = fc.tuple(fc.nat(11), fc.uint8Array({ maxLength: 40 }));
     fc.assert(
       fc.property(some, ([kind, rest]) => {

@@ -36,7 +36,7 @@ describe("5.2: elections", () => {
     }
   });
 
-  it("are held by who won the pre-vote, and won with a majority; the winner opens its term with an entry", () => {
+  it("are started by the winner of the pre-vote, and won with a majority; the winner opens its term with an entry", () => {
     const group = new Cores("abcde");
     group.tick("a", 10);
     group.settle(({ to, from }) => "de".includes(to) || "de".includes(from));
@@ -45,7 +45,7 @@ describe("5.2: elections", () => {
     expect(group.terms("b")).toEqual([1, 2]);
   });
 
-  it("are lost without one", () => {
+  it("are lost without a majority", () => {
     const group = new Cores("abcde");
     group.tick("a", 10);
     group.settle(({ from }) => from !== "a" && from !== "b");
@@ -72,7 +72,7 @@ describe("5.2: elections", () => {
     expect(group.get("a").role).toBe("candidate");
   });
 
-  it("count a voter's first answer, and none to a question of before", () => {
+  it("count a voter's first answer, and ignore answers to earlier requests", () => {
     const group = new Cores("abcde");
     const answer = { type: "vote-reply", term: 2, isPre: true, isGranted: true } as const;
     group.tick("a", 10);
@@ -93,7 +93,7 @@ describe("5.2: elections", () => {
     expect(group.get("a").role).toBe("follower");
   });
 
-  it("have no votes to give where the term's leader is known", () => {
+  it("get no vote from a member that knows the term's leader", () => {
     const group = new Cores("abc");
     group.elect("a", ({ to, message }) => to === "c" && message.type === "vote");
     expect([group.get("c").leader, group.get("c").state.vote]).toEqual(["a", undefined]);
@@ -126,7 +126,7 @@ describe("5.4.1: who may win", () => {
 });
 
 describe("thesis 9.6: pre-vote", () => {
-  it("changes no term, neither the asker's nor the asked one's", () => {
+  it("changes neither the candidate's term nor the voter's", () => {
     const group = new Cores("abc");
     group.tick("a", 10);
     const answers = group.say("a", "b", { ...vote, isPre: true, term: 2 });
@@ -134,7 +134,7 @@ describe("thesis 9.6: pre-vote", () => {
     expect([group.get("a").term, group.get("b").term]).toEqual([1, 1]);
   });
 
-  it("who was cut off for long comes back without disturbing", () => {
+  it("a member that was cut off for long rejoins without disrupting the leader", () => {
     const group = new Cores("abc");
     const leader = group.elect("a");
     group.tick("c", 500);
@@ -145,7 +145,7 @@ describe("thesis 9.6: pre-vote", () => {
     expect([leader.isLeading, leader.term]).toEqual([true, 2]);
   });
 
-  it("carries terms all the same: who is behind learns of a later one from the refusal", () => {
+  it("still carries terms: a member that is behind learns a later one from the rejection", () => {
     const group = new Cores("abc");
     group.say("c", "b", { ...vote, term: 7, isTransfer: true, lastIndex: 0, lastTerm: 0 });
     group.tick("a", 10);
@@ -167,7 +167,7 @@ describe("thesis 9.6: pre-vote", () => {
 });
 
 describe("thesis 4.2.3: stickiness", () => {
-  it("who hears a leader answers no candidate, until the shortest timeout has passed", () => {
+  it("a member that hears the leader ignores candidates until the minimum election timeout has passed", () => {
     const group = new Cores("abc");
     group.elect("a");
     const ask = { ...vote, term: 9, lastIndex: 9, lastTerm: 9 };
@@ -178,7 +178,7 @@ describe("thesis 4.2.3: stickiness", () => {
     expect(group.say("b", "c", { ...ask, isPre: true })).toMatchObject([{ isGranted: true }]);
   });
 
-  it("loyalty comes back with the next word of the leader", () => {
+  it("stickiness resumes with the leader's next message", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.step("c", { type: "peer-down", id: "a" });
@@ -186,7 +186,7 @@ describe("thesis 4.2.3: stickiness", () => {
     expect(group.say("b", "c", { ...vote, term: 3, lastIndex: 9, lastTerm: 9 })).toEqual([]);
   });
 
-  it("a leader is loyal to itself, however long its election took", () => {
+  it("a leader ignores candidates, however long its election took", () => {
     const group = new Cores("abc", { random: () => 0.99 });
     group.tick("a", 19);
     group.settle(({ message }) => message.type === "vote" && !message.isPre);
@@ -196,7 +196,7 @@ describe("thesis 4.2.3: stickiness", () => {
     expect(group.get("a").isLeading).toBe(true);
   });
 
-  it("an election that the leader asked for is no disturbance", () => {
+  it("an election that the leader requested is not ignored", () => {
     const group = new Cores("abc");
     group.elect("a");
     expect(group.say("b", "c", { ...vote, term: 3, isTransfer: true, lastIndex: 2, lastTerm: 2 })).toMatchObject([
@@ -204,7 +204,7 @@ describe("thesis 4.2.3: stickiness", () => {
     ]);
   });
 
-  it("the end of the connection to the leader ends patience, not the majority's loyalty", () => {
+  it("a closed connection to the leader ends the election timeout, but not the majority's stickiness", () => {
     const group = new Cores("abcde");
     const leader = group.elect("a");
     group.step("b", { type: "peer-down", id: "a" });
@@ -297,7 +297,7 @@ describe("thesis 6.2: check-quorum", () => {
 });
 
 describe("thesis 3.10: leadership transfer", () => {
-  it("brings the heir up to date first, then tells it, and takes no proposals meanwhile", () => {
+  it("brings the target up to date first, then tells it to campaign, and accepts no proposals meanwhile", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.slow.add("b");
@@ -313,7 +313,7 @@ describe("thesis 3.10: leadership transfer", () => {
     expect([group.get("b").isLeading, group.get("a").leader, group.get("b").term]).toEqual([true, "b", 3]);
   });
 
-  it("is given up after a timeout, and proposals go on", () => {
+  it("is given up after a timeout, and proposals continue", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.step("a", { type: "transfer", to: "b" });
@@ -327,7 +327,7 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(group.propose("a", "y").accepted).toBeDefined();
   });
 
-  it("tells the heir once: a second election would disturb the first", () => {
+  it("tells the target only once: a second election would disturb the first", () => {
     const group = new Cores("abc");
     group.elect("a");
     for (let asked = 0; asked < 2; asked++) group.step("a", { type: "transfer", to: "b" });

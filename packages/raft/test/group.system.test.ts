@@ -49,7 +49,7 @@ describe("a group of three", () => {
     for (const other of others) expect(other).toEqual(first);
   });
 
-  it("goes on without its leader, hides that from who proposes, and takes the old one back", async () => {
+  it("continues without its leader, transparently to proposers, and lets the old leader rejoin", async () => {
     const three = await open(3);
     const leader = await three.leader();
     const [one, two] = await three.followers();
@@ -105,7 +105,7 @@ const converged = (group: Group) =>
 describe("snapshots", () => {
   const limits = { snapshotEntries: 60, retainEntries: 5, segmentBytes: 4096 };
 
-  it("bring back who was away for long, and are found again after a restart of all", async () => {
+  it("bring a member up to date that was down for long, and are found again after a restart of all", async () => {
     const three = await open(3, { limits });
     const [away = 0, stays = 0] = await three.followers();
     await three.crash(away);
@@ -226,7 +226,7 @@ describe("membership", () => {
     expect(await three.get(4).raft.propose(bytes("after"))).toBe(31);
   });
 
-  it("refuses what would lose the quorum, and says so at who asked", async () => {
+  it("refuses a change that would lose the quorum, and reports that at the member that was asked", async () => {
     const three = await open(3);
     const [gone = 0, asked = 0] = await three.followers();
     await three.crash(gone);
@@ -309,7 +309,7 @@ describe("leadership", () => {
     }
   });
 
-  it("tells who listens about every change, the current state first", async () => {
+  it("notifies subscribers of every change, beginning with the current state", async () => {
     const three = await open(3);
     const leader = await three.leader();
     const seen: (string | undefined)[] = [];
@@ -372,7 +372,7 @@ describe("connections", () => {
 });
 
 describe("a full disk", () => {
-  it("moves leadership away, loses nothing, and its member goes on once there is room", {
+  it("moves leadership away, loses nothing, and its member continues once there is room", {
     timeout: 60_000,
   }, async (context) => {
     const disk = await mkdtemp(join(tmpdir(), "raft-full-"));

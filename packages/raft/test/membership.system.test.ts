@@ -102,7 +102,7 @@ describe("guards against the loss of the quorum", () => {
     expect(change(group, { kind: "remove", id: "b" }).accepted).toBeDefined();
   });
 
-  it("count who was silent for a timeout as out of reach", () => {
+  it("count a member that was silent for a timeout as unreachable", () => {
     const group = new Cores("abcd");
     group.elect("a");
     for (let i = 0; i < 14; i++) {
@@ -125,7 +125,7 @@ describe("guards against the loss of the quorum", () => {
     expect(change(group, wish).refused?.code).toBe("invalid");
   });
 
-  it("take a wish that is fulfilled already for done", () => {
+  it("treat a change that is already in effect as done", () => {
     const group = withLearner();
     const { last } = group.get("a");
     expect(change(group, learner("d")).accepted).toEqual({ index: 3, term: 2 });
@@ -135,7 +135,7 @@ describe("guards against the loss of the quorum", () => {
 });
 
 describe("thesis 4.2.2: removal", () => {
-  it("a leader that is removed leads until that is committed, without counting itself, and names its heir", () => {
+  it("a removed leader leads until its removal is committed, without counting itself, and then transfers leadership", () => {
     const group = new Cores("abc");
     group.elect("a");
     change(group, { kind: "remove", id: "a" });
@@ -168,7 +168,7 @@ describe("thesis 4.2.2: removal", () => {
     });
   });
 
-  it("who alone holds its own removal may campaign for it", () => {
+  it("a member that alone has the entry of its own removal may campaign to commit it", () => {
     const group = new Cores("ab");
     group.elect("a");
     change(group, { kind: "remove", id: "a" });

@@ -186,7 +186,7 @@ describe("7: snapshots", () => {
     return group;
   }
 
-  it("go to a follower that lacks what is forgotten, and appends go on behind them", () => {
+  it("go to a follower that lacks what is forgotten, and appends continue behind them", () => {
     const group = withCompactedLog();
     group.tick("a", 4);
     group.settle();
@@ -223,7 +223,7 @@ describe("7: snapshots", () => {
     expect(group.batches.get("a")?.flatMap(({ snapshots }) => snapshots)).toEqual(["c", "c"]);
   });
 
-  it("end what was being written: it says nothing about what comes behind them", () => {
+  it("supersede pending writes, whose completion says nothing about later entries", () => {
     const group = new Cores("abc");
     group.slow.add("c");
     const entries = [entry(2, 2), entry(3, 2), entry(4, 2), entry(5, 2)];
@@ -235,7 +235,7 @@ describe("7: snapshots", () => {
     expect(group.get("c").state.durable).toBe(3);
   });
 
-  it("keep what follows on a log that they are on, and are no news where it is committed", () => {
+  it("keep the later entries of a matching log, and are ignored if already committed", () => {
     const group = new Cores("abc");
     group.add("c", logOf(1, 1, 1, 1), 1);
     const meta = { index: 3, term: 1, membership: FIRST.membership };
@@ -274,7 +274,7 @@ describe("8: reads (ReadIndex, thesis 6.4)", () => {
     expect(group.get("a").state.leading?.round).toBe(2);
   });
 
-  it("are not served by who was deposed, and are bounded", () => {
+  it("are not served by a deposed leader, and are bounded", () => {
     const group = new Cores("abc");
     group.elect("a");
     for (const id of [1, 2, 3]) group.step("a", { type: "read", id });

@@ -18,7 +18,7 @@ function expectKept(seed: number, { problems, faults }: RunResult): void {
 }
 
 describe("the promises hold under faults", () => {
-  it("for every seed", { timeout: 3_600_000 }, () => {
+  it("forevery seed", { timeout: 3_600_000 }, () => {
     const sum = { acknowledged: 0, reads: 0, terms: 0, memberships: 0, snapshots: 0 };
     for (const seed of seeds) {
       const result = run({ seed, catchUpEntries: [0, 20, 1000][seed % 3] as number });
@@ -34,7 +34,7 @@ describe("the promises hold under faults", () => {
     expect(sum.snapshots).toBeGreaterThan(seeds.length);
   });
 
-  it("a run is the same each time", () => {
+  it("a run is deterministic for its seed", () => {
     expect(run({ seed: 5 })).toEqual(run({ seed: 5 }));
   });
 });

@@ -68,7 +68,7 @@ describe("the log", () => {
     expect(entries.map(({ index, term }) => `${index}/${term}`)).toEqual(["1/1", "2/2"]);
   });
 
-  it("begins anew behind a snapshot that was taken in", async () => {
+  it("starts over behind a snapshot that was taken in", async () => {
     const write = async (storage: Storage) => {
       await storage.append({ term: 1, vote: undefined }, undefined, [entry(1, 1), entry(2, 1)]);
       await storage.append({ term: 4, vote: undefined }, snapshotAt(9, 4), [entry(10, 4)]);
@@ -84,7 +84,7 @@ describe("the log", () => {
     expect([hardState, entries, isCut]).toEqual([{ term: 5, vote: undefined }, [], true]);
   });
 
-  it("says what is missing when it begins after the snapshot's end", async () => {
+  it("reports what is missing when it begins after the snapshot's end", async () => {
     const write = async (storage: Storage) => {
       await storage.append({ term: 4, vote: undefined }, snapshotAt(9, 4), []);
       await storage.append(undefined, undefined, [entry(10, 4)]);
@@ -122,7 +122,7 @@ describe("a snapshot", () => {
     await expect(SnapshotStore.open(dir, "red")).rejects.toMatchObject({ code: "wrong-cluster" });
   });
 
-  it("that came in damaged is removed, so that the next attempt begins anew", async () => {
+  it("that came in damaged is removed, so that the next attempt starts over", async () => {
     const store = await SnapshotStore.open(dir, "blue");
     const { path } = await store.incoming("1-1-5-aa", 100);
     await store.receive(path, chunksOf("wrong"));
@@ -206,7 +206,7 @@ describe("a member's folder", () => {
     expect(last).toBeGreaterThanOrEqual(6);
   });
 
-  it("makes no sense with options that make none", async () => {
+  it("is refused with invalid options", async () => {
     await expect(open({ id: "pod-1" })).rejects.toMatchObject({ code: "invalid" });
     await expect(open({ bootstrap: [] })).rejects.toMatchObject({ code: "invalid" });
     await expect(open({ limits: { maxReads: -1 } })).rejects.toMatchObject({ code: "invalid" });

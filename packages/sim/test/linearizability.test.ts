@@ -57,7 +57,7 @@ describe("histories known to be bad", () => {
     expect(check(history).isLinearizable).toBe(false);
   });
 
-  it("are told by their shortest beginning", () => {
+  it("are reported by their shortest failing prefix", () => {
     const history = [
       write("1", 0, 1),
       read(undefined, 2, 3),

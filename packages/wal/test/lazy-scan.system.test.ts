@@ -48,7 +48,7 @@ it("a missing segment is found when its records are read", async () => {
 it.each([
   ["a truncation", 2, async () => {}],
   ["a crash in the creation of the next one", 4, () => writeFile(files[4], "")],
-])("appends go on in an old segment after %s", async (_, kept, prepare) => {
+])("appends continue in an old segment after %s", async (_, kept, prepare) => {
   await prepare();
   wal = await open(1 << 20);
   await wal.truncateAfter(kept);

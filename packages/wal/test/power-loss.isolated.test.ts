@@ -56,7 +56,7 @@ async function expectWithin(image: Image, { first, records, least: min }: Bounds
   await rm(left, { recursive: true });
 }
 
-describe("the power goes", () => {
+describe("power loss", () => {
   it.each([1, 2, 3])("at any moment of appends, truncations, drops and restarts (seed %i)", async (seed) => {
     const random = new Random(seed);
     disk.watch(dir);
@@ -93,7 +93,7 @@ describe("the power goes", () => {
     await wal.close();
   });
 
-  it("and what a torn end held does not come back behind what was written over it", async () => {
+  it("does not bring back a torn tail's bytes behind what overwrote them", async () => {
     const first = await openWal({ dir });
     await first.append([Buffer.from("kept")]);
     await first.append(["lost 1", "lost 2", "lost 3"].map((text) => Buffer.from(text)));
@@ -116,7 +116,7 @@ describe("the power goes", () => {
 });
 
 describe("a write", () => {
-  it("that takes a part of the bytes goes on with the rest", async () => {
+  it("that takes a part of the bytes continues with the rest", async () => {
     disk.watch(dir);
     const wal = await openWal({ dir });
     disk.faults = ["half", "half", "half", "half"];

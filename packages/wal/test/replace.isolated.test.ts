@@ -33,7 +33,7 @@ async function leftIn(image: Image): Promise<string | undefined> {
   return readFile(join(left, "file"), "utf8").catch(() => undefined);
 }
 
-it("is there as the one before or the new one whenever the power goes, and as the new one once it is written", async () => {
+it("after a power loss the file is the old or the new one, and the new one once the write has returned", async () => {
   disk.watch(join(root, "own"));
   const texts = [undefined, "first", "the second", "3rd", "the fourth one"];
   for (const [i, text] of texts.slice(1).entries()) {

@@ -74,7 +74,7 @@ describe("append and read", () => {
 });
 
 describe("truncation and compaction", () => {
-  it("truncates within and across segments, and goes on from there", async () => {
+  it("truncates within and across segments, and continues from there", async () => {
     const wal = await open({ segmentBytes: 100 });
     for (let i = 1; i <= 20; i++) await wal.append([text(`record ${i}`)]);
     expect((await segments()).length).toBeGreaterThan(3);
@@ -184,7 +184,7 @@ describe("recovery", () => {
     }
   });
 
-  it("refuses an acknowledged record that stands in another's place", async () => {
+  it("refuses an acknowledged record at the wrong index", async () => {
     await withRecords("same 1", "same 2", "same 3");
     const [name] = (await segments()) as [string];
     const bytes = await readFile(join(dir, name));
@@ -265,7 +265,7 @@ describe("recovery", () => {
 });
 
 describe("a log that is cut as short as can be", () => {
-  it("keeps the newest record only, and goes on after a reopen", async () => {
+  it("keeps the newest record only, and continues after a reopen", async () => {
     const wal = await open();
     for (const record of ["a", "b", "c"]) await wal.append([text(record)]);
     await wal.roll();

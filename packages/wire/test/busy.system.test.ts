@@ -60,7 +60,7 @@ async function pair(limits: WireOptions["limits"] = {}) {
   return { seen, secrets, block: (secret = "old") => a.postMessage(secret), goOn };
 }
 
-it("says that it is busy, and keeps its connection for longer than a silent peer would", async () => {
+it("reports that it is busy, and keeps its connection for longer than a silent peer would", async () => {
   const { seen, block, goOn } = await pair({ idleMs: 1500 });
   block();
   // They come at least 20 ms apart.

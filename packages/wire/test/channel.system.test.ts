@@ -166,8 +166,8 @@ async function listen(server: Server): Promise<void> {
   things.push({ stop });
 }
 
-describe("who is between two members", () => {
-  it("can't have TLS with each of them", async () => {
+describe("a man in the middle", () => {
+  it("can't terminate TLS towards both members", async () => {
     const [a, b] = [await member("a"), await member("b")];
     const server = createServer((near) => {
       acceptChannel(near, undefined, async ({ socket }) => {
@@ -218,7 +218,7 @@ describe("who is between two members", () => {
   it.each([
     ["passing on what they say plainly", (text: string) => text, /both speak TLS, but something between them/],
     ["hiding that they can", (text: string) => text.replace(',"tls":true', ""), /has a different secret/],
-  ])("can't make them speak plainly by %s", async (_, change, reason) => {
+  ])("can't downgrade them to plain text by %s", async (_, change, reason) => {
     const [a, b] = [await member("a"), await member("b")];
     lead(a, "b", await downgrade(b, change));
     await expect.poll(() => a.downs).toContainEqual(expect.stringMatching(reason));
@@ -298,7 +298,7 @@ describe("the acceptor", () => {
     dialled?.socket.destroy();
   });
 
-  it("bounds those who begin TLS and don't go on, in number and time", async () => {
+  it("limits stalled TLS handshakes, in number and time", async () => {
     const b = await member("b", { limits: { maxHandshakes: 3, handshakeMs: 1000 } });
     const half = Buffer.from("160301020001", "hex");
     const sockets = Array.from({ length: 10 }, () => {

@@ -77,7 +77,7 @@ describe("a key of one's own", () => {
     expect(() => meet(dialling, accepting)).toThrow(/its id is its own/);
   });
 
-  it("refuses who offers no proof", () => {
+  it("refuses a peer that offers no proof", () => {
     const acceptor = beginAccepting(helloOf(b.id), identityOf(b));
     expect(() => acceptor(frame(beginDialling(helloOf(a.id), b.id, undefined).first))).toThrow(/not proven/);
   });
@@ -104,7 +104,7 @@ describe("the handshake", () => {
     expect(() => shake(a, b)).toThrow(message);
   });
 
-  it("lets in who has no secret where that is allowed, but not who has a wrong one", () => {
+  it("accepts a peer without a secret where that is allowed, but not one with a wrong secret", () => {
     const lenient = { ...knows(OLD), isRequired: () => false };
     const unproven = { a: { id: "b", isProven: false }, b: { id: "a", isProven: false } };
     expect(shake(undefined, lenient).known).toEqual(unproven);
@@ -210,7 +210,7 @@ describe("an endpoint with a secret", () => {
     expect(refusals).toHaveLength(1);
   });
 
-  it("hears nothing more from whom it has refused", async () => {
+  it("ignores further messages from a refused peer", async () => {
     const heard: string[] = [];
     const note = (from: string) => void heard.push(from);
     const b = await endpoint("b", undefined, { up: note, message: note });
@@ -225,7 +225,7 @@ describe("an endpoint with a secret", () => {
     expect(heard).toEqual([]);
   });
 
-  it("gives strangers a bounded place, and members theirs", async () => {
+  it("limits unauthenticated connections, and keeps room for members", async () => {
     const b = await endpoint("b", knows(OLD), {}, { maxHandshakes: 3 });
     const silent: Socket[] = [];
     for (let n = 0; n < 10; n++) silent.push((await stranger(b)).socket);
@@ -235,7 +235,7 @@ describe("an endpoint with a secret", () => {
     await expect.poll(() => a.isConnected("b")).toBe(true);
   });
 
-  it("cuts off who has not proven himself, once that is required, and lets him in no more", async () => {
+  it("disconnects an unauthenticated peer once proof is required, and does not let it back in", async () => {
     let isRequired = false;
     const proven: unknown[] = [];
     const proof = { ...knows(OLD), isRequired: () => isRequired, dialled: (...seen: unknown[]) => proven.push(seen) };

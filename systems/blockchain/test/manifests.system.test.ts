@@ -54,7 +54,7 @@ const guideOrder = [
 ];
 
 describe("the manifests", () => {
-  it("have the original's files, applied in its order", () => {
+  it("have the expected files, in the order in which they are applied", () => {
     expect(files).toEqual(expect.arrayContaining(guideOrder));
     const { resources } = parse(read("Kustomization"));
     // These claims only hold data of older installations. No pod uses them.
@@ -104,7 +104,7 @@ describe("the manifests", () => {
     expect([...initContainers, ...containers].filter(mountsToken).map(({ name }) => name)).toEqual(["api-keys"]);
   });
 
-  it("probe what the original probes", () => {
+  it("probe the expected endpoints", () => {
     const [miner, webserver] = sets.map(nodeOf);
     for (const probe of ["livenessProbe", "readinessProbe"]) expect(miner[probe].tcpSocket.port).toBe(2001);
     expect(webserver.livenessProbe.httpGet.path).toBe("/api/health/live");
@@ -116,7 +116,7 @@ describe("the manifests", () => {
     ]);
   });
 
-  it("scale as the original's", () => {
+  it("scale within the expected bounds", () => {
     expect(find("HorizontalPodAutoscaler", "webserver-hpa").spec).toMatchObject({
       minReplicas: 1,
       maxReplicas: 10,

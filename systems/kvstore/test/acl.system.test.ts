@@ -62,7 +62,7 @@ it("can't read another stream by way of a group that is called streams", async (
   expect(await user.sendLine("xreadgroup group streams s1 streams other >")).toEqual([DENIED_KEY]);
 });
 
-it("hears of the right that came furthest, if none is enough", async () => {
+it("gets the most specific denial if no selector allows the command", async () => {
   const { admin, user } = await withUser("several", "+mget ~key (+mget ~key ~other) (+sort ~list %R~*)");
   await admin.sendLine("acl log reset");
   expect(await user.sendLine("mget key other more")).toEqual([DENIED_KEY]);

@@ -27,7 +27,7 @@ describe("proof", () => {
     expect(isProofRequired(secret, record)).toBe(isRequired);
   });
 
-  it("is missing of every member below the highest, there or not", () => {
+  it("counts as missing for every member below the highest ordinal, present or not", () => {
     const missing = (shown: string[], ...proven: string[]) =>
       unprovenMembers("kv", shown, (name) => proven.includes(name));
     expect(missing(["kv-0", "kv-1", "kv-2"], "kv-1", "kv-2")).toEqual(["kv-0"]);

@@ -53,7 +53,7 @@ function become(next: typeof stage): void {
 it.each([
   ["serve", ":1"],
   ["moved", MOVED],
-] as const)("a write waits while reads and other slots go on, until its route is %s", async (end, answer) => {
+] as const)("a write waits while reads and other slots continue, until its route is %s", async (end, answer) => {
   become("frozen");
   const written = run("incr b", "incr a", "incr b");
   await until(async () => (await run("get b"))[0] === "$1 1");

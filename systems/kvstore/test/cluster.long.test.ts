@@ -50,7 +50,9 @@ it("ioredis counts every write once while the store grows and shrinks", { timeou
   }
 });
 
-it("those who wait, watch, cache or listen learn that their slot has left", { timeout: TIMEOUT_MS }, async () => {
+it("clients that block, watch, track or subscribe learn that their slot has moved", {
+  timeout: TIMEOUT_MS,
+}, async () => {
   await using sharded = await Sharded.create({ shards: 2, wanted: 1 });
   await sharded.balanced();
   const [source, target] = [await sharded.primary(0), await sharded.primary(1)];

@@ -118,7 +118,7 @@ describe("a script", () => {
 });
 
 describe("CLUSTER", () => {
-  it("tells the slots and nodes", async () => {
+  it("reports the slots and nodes", async () => {
     const ids = await Promise.all(ports.map(async (port) => (await send(port, ["cluster", "myid"]))[0]?.slice(4)));
     const node = (i: number): string => `*4 [$9 ${HOST}, :${ports[i]}, $40 ${ids[i]}, *0]`;
     const [slots, shards, nodes, info, server] = await runCommands(

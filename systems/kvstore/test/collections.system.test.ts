@@ -53,7 +53,7 @@ const fields = (store: Store, key: string) =>
 const partsOf = (store: Store) => [...store.reader().parts.range({})].filter(({ key }) => key.readUIntBE(0, 6) > 0);
 
 describe("a large hash", () => {
-  it("is what a small one would be, in memory, in the tree and after a start", async () => {
+  it("behaves like a small one, in memory, in the tree and after a restart", async () => {
     const store = await open("a");
     expect(fill(store, "h", 1000)).toBe(1000);
     expect(run(store, operation("edit", "hincrby", "h", "f7", "5"))).toBe(12n);

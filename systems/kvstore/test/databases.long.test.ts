@@ -114,7 +114,7 @@ describe.skipIf(!redis74())("answers as Redis does:", () => {
   });
 });
 
-it("removes the expired keys of all databases, and tells of them", async () => {
+it("removes the expired keys of all databases, and reports them", async () => {
   await using own = await startSolo();
   using listener = await Line.open(own.server.port);
   await run(

@@ -77,7 +77,7 @@ it("filled by kvstore itself takes removals to the last key, also after a crash,
   await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
 });
 
-it("that is almost all taken by a data file with free pages goes on taking writes", {
+it("that is almost all taken by a data file with free pages continues taking writes", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -97,7 +97,7 @@ it("that is almost all taken by a data file with free pages goes on taking write
   for (let i = 0; i < 40; i++) await accepted(`new:${i}`);
 });
 
-it("met without warning makes writes wait or be refused, never lost, and they go on once there is room", {
+it("a disk that fills without warning makes writes wait or fail, never get lost, and they resume once there is room", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -130,7 +130,7 @@ it("met without warning makes writes wait or be refused, never lost, and they go
   expect(await again.call("GET", "refused")).toBeNull();
 });
 
-it("met by the data file first is what the status gives for the reason that writes are refused", {
+it("if the data file hits the full disk first, the status gives that as the reason for refused writes", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -147,7 +147,7 @@ it("met by the data file first is what the status gives for the reason that writ
   expect((await readStatus(target(port))).blocked).toBeUndefined();
 });
 
-it("under one of three: it stops counting, writes go on with the others, and it catches up", {
+it("a full disk under one of three members drops it from the in-sync set, writes continue, and it catches up", {
   timeout: 120_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -180,7 +180,7 @@ it("under one of three: it stops counting, writes go on with the others, and it 
   }
 });
 
-it("much smaller than the others': its member comes back by itself once the data fits again", {
+it("a member with a much smaller disk rejoins by itself once the data fits again", {
   timeout: 120_000,
 }, async (context) => {
   if (!isMounted) return context.skip();

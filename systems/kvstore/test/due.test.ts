@@ -35,7 +35,7 @@ describe("keys by their expiry", () => {
     }
   });
 
-  it("set again and again take no room for each time", () => {
+  it("that are set repeatedly do not accumulate entries", () => {
     const { due, set } = dueOver(new Map());
     for (let i = 0; i < 100_000; i++) set("same", i);
     expect(due.positions).toBeLessThan(200);

@@ -222,7 +222,7 @@ describe("eviction", () => {
     ]);
   });
 
-  it("leaves all members with the same keys, and goes on after a failover", async () => {
+  it("leaves all members with the same keys, and continues after a failover", async () => {
     await using group = await Group.create("--maxmemory", "64kb", "--maxmemory-policy", "allkeys-lru");
     group.leaseMs = 30_000;
     for (const id of ["kv-0", "kv-1", "kv-2"]) await group.start(id);

@@ -51,7 +51,7 @@ beforeEach(() => run("flushall | config resetstat"));
 afterAll(() => solo[Symbol.asyncDispose]());
 
 describe.each(FORMS)("in a %s hash", (_, value) => {
-  it("a field is gone at its time for every command, before it is removed", async () => {
+  it("a field is gone at its time forevery command, before it is removed", async () => {
     await run(`hset h a 1 b ${value} | hpexpire h 1500 fields 1 a | rpush keys h`);
     await pass(1499);
     expect(await run("httl h fields 3 a b c | hpttl h fields 1 a | hlen h")).toEqual([

@@ -114,7 +114,7 @@ describe("writes", () => {
     expect(await send(solo.server.port, ["restore", "k", "0", payload.toString("latin1")])).toEqual([REFUSED]);
   });
 
-  it("to the new content of a replacement have the same limit", async () => {
+  it("to a staged restore have the same limit", async () => {
     await using solo = await startSolo({ workLimits });
     await using client = await open(solo.server.port);
     const [id] = (await client.call("replacement", "begin")) as [Uint8Array];

@@ -31,7 +31,7 @@ describe("before the log-in", () => {
     expect(await talk(solo.server.port, sent)).toBe(answer);
   });
 
-  it("the longest log-in passes, and what follows it in the same packet has the bounds of users", async () => {
+  it("the longest login is accepted, and what follows it in the same packet has the limits of logged-in clients", async () => {
     const long = "p".repeat(16_000);
     await using solo = await startSolo({ password: long });
     const hello = resp("HELLO", "2", "AUTH", "default", long, "SETNAME", "me");
@@ -39,12 +39,12 @@ describe("before the log-in", () => {
     expect(await talk(solo.server.port, Buffer.concat([hello, exists, QUIT]))).toMatch(/role\r\n.*:0\r\n\+OK\r\n$/s);
   });
 
-  it("nobody stays for long", async () => {
+  it("an unauthenticated connection times out", async () => {
     await using solo = await startSolo({ password, loginTimeoutMs: 1 });
     expect(await talk(solo.server.port)).toBe("");
   });
 
-  it("strangers give way to others when all places are taken, users do not", async () => {
+  it("unauthenticated clients are evicted when the connection limit is reached, logged-in ones are not", async () => {
     await using solo = await startSolo({ password, maxClients: 1 });
     const { port } = solo.server;
     const stranger = talk(port);
@@ -73,7 +73,7 @@ describe("after the log-in", () => {
     expect(parser.pendingBytes).toBeGreaterThan(999 * 100);
   });
 
-  it("who holds the most is cut off when all hold too much together", async () => {
+  it("the client that holds the most memory is disconnected when the total is too high", async () => {
     await using solo = await startSolo({ maxInputBytes: 100_000 });
     const { port } = solo.server;
     const open = `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$90000\r\n`;
@@ -92,10 +92,10 @@ describe("after the log-in", () => {
   });
 });
 
-describe("the intake", () => {
+describe("the input budget", () => {
   const holder = (heldBytes: number) => ({ heldBytes, destroy: vi.fn() });
 
-  it("never cuts off the only one, and forgets who is gone", () => {
+  it("never disconnects the only client, and forgets clients that have left", () => {
     const inputBudget = new InputBudget(100);
     const [alone, second] = [holder(1000), holder(1)];
     expect(inputBudget.review(alone)).toBeUndefined();

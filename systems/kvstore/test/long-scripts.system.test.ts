@@ -96,7 +96,7 @@ describe("an endless script", () => {
     expect(await runner.eval(ENDLESS, 0).catch(failure)).toBe("MOVED 0 kvstore-2.kv.example:5555");
   });
 
-  it("may write to the server's log all the time, and others go on", async () => {
+  it("may write to the server's log all the time, and others continue", async () => {
     let lines = 0;
     const logger = { info: () => {}, error: () => {}, warn: () => void lines++ };
     await using other = await startSolo({ logger });

@@ -102,7 +102,7 @@ it("moves a short command that turns out to be long, and keeps its place in a pi
   expect(attempt).toHaveBeenCalledTimes(1);
 });
 
-it("refuses one that exceeds a limit, and goes on with the pipeline", async () => {
+it("refuses one that exceeds a limit, and continues with the pipeline", async () => {
   await run(["sadd", "set", ...keys(6000)]);
   expect(await run(["sunionstore", "union", "set"], ["incr", "n"], ["exists", "union"])).toEqual([
     expect.stringMatching(/^-ERR the command needs more than 10000 steps/),

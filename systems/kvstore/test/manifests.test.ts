@@ -28,7 +28,7 @@ const pod = set.spec.template.spec;
 const container = pod.containers[0];
 
 describe("the manifests", () => {
-  it("have the original's files", () => {
+  it("have the expected files", () => {
     const originals = [
       "namespace",
       "configmap",

@@ -68,7 +68,7 @@ it("tells lag in entries, bytes and seconds, and how long commits took", async (
   expect(text).toMatch(/kvstore_promotions_total 1/);
 });
 
-it("tells of slots, and labels all metrics with the shard, only if there are shards", async () => {
+it("reports slots, and labels all metrics with the shard, only if there are shards", async () => {
   expect((await exported()).text).not.toMatch(/^kvstore_slots|shard="/m);
   const { text } = await exported(2);
   expect(text).toContain('kvstore_slots_to_move{shard="0"} 7');

@@ -86,7 +86,7 @@ it("stays without shards while another database has keys, and says so", async ()
   await expect(client.call("SET", "key", "value")).rejects.toThrow(/database 0/);
 });
 
-it("moves no slots to a full disk, nor while they are held, and goes on afterwards", async () => {
+it("moves no slots to a full disk, nor while they are held, and continues afterwards", async () => {
   await using store = await Sharded.create({ shards: 1, wanted: 1 });
   const first = await store.primary(0);
   const full = await store.addShard(1);

@@ -7,7 +7,7 @@ import { passwordsFrom } from "../src/server/passwords.ts";
 import { send } from "./support/beside.ts";
 import { startSolo } from "./support/solo-server.ts";
 
-it("changes by way of both, and does not open the store when the file goes", async () => {
+it("a password is rotated by allowing both for a while, and the store stays protected if the file disappears", async () => {
   const dir = await mkdtemp(join(tmpdir(), "kvstore-passwords-"));
   const file = join(dir, "password");
   await using solo = await startSolo({ passwords: passwordsFrom(file, []) });

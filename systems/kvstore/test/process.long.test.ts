@@ -100,7 +100,7 @@ describe("a server", () => {
     await expect(startProcess(data)).rejects.toThrow(/exited with 1.*is damaged.*restore the last backup/s);
   });
 
-  it("tells of damage inside the data file that ends it again and again without a word", async () => {
+  it("reports damage in the data file that repeatedly crashed it without a message", async () => {
     const first = await start();
     const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, "v".repeat(200)]).flat();
     await callOnce(target(first.port), "MSET", ...pairs);
@@ -115,7 +115,7 @@ describe("a server", () => {
     expect(words.at(-1)).toMatch(/exited with 1.*is damaged: .*move this member's whole data folder away/s);
   }, 60_000);
 
-  it("refuses settings that make no sense, naming each", async () => {
+  it("refuses settings that are invalid, naming each", async () => {
     await expect(startProcess(data, "--replication-mode", "maybe", "--max-clients", "x")).rejects.toThrow(
       /exited with 2.*replication-mode.*max-clients/s,
     );
@@ -139,7 +139,7 @@ describe("the command line", () => {
     expect(run("status")[0]).toMatch(/role +primary/);
   });
 
-  it("says what is wrong", () => {
+  it("reports what is wrong", () => {
     expect(kvstore("read", "a", "--port", "1")).toMatchObject({
       status: 3,
       stderr: expect.stringContaining("Can't reach a kvstore at 127.0.0.1:1"),

@@ -97,7 +97,7 @@ describe.skipIf(!hasRedis)("beside a real Redis", () => {
   });
 });
 
-describe("a well-used client", () => {
+describe("a popular client library", () => {
   it("may lock for 28,000 years, and the lock lasts until the latest time that can be stored", async () => {
     await using solo = await startSolo();
     const client = new Redis({ port: solo.server.port, host: "127.0.0.1", lazyConnect: true });

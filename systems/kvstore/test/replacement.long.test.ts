@@ -134,7 +134,7 @@ function toOperation(what, id, parts, step) {
   return what.finish ? finish(id, parts) : what;
 }
 
-it.each([1, 3])("reads as a map does, whatever happens in between (seed %i)", async (seed) => {
+it.each([1, 3])("reads like a plain map, whatever happens in between (seed %i)", async (seed) => {
   const pick = numbers(seed);
   const [twin, log, ids] = [new Twin(), [], ["none"]];
   let [store, name, epoch, swaps] = [await open("0"), "0", 1, 0];
@@ -205,7 +205,7 @@ it("shows nothing before the last step, and then everything: values of any bytes
   expect(feed(store, operation("reap", "10"))).toEqual([1]);
 });
 
-it("removes what does not count any more bit by bit, and gives its room to what follows", async () => {
+it("removes the replaced data incrementally, and reuses its space", async () => {
   const store = await open("swept", 1);
   const many = (text) =>
     Array.from({ length: 30_000 }, (_, n) => [

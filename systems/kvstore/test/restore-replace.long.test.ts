@@ -90,7 +90,7 @@ describe("on one server", () => {
     await expect.poll(() => solo.store.staged, SOON).toBeUndefined();
   });
 
-  it("says that the outcome is not known when the answer to the last step is lost for good", async () => {
+  it("reports that the outcome is not known when the answer to the last step is lost for good", async () => {
     await using solo = await startSolo();
     const { file } = await backup({ target: at(solo.server.port), dir, keep: 3 });
     const answers = {
@@ -114,7 +114,7 @@ describe("on one server", () => {
     server.close();
   });
 
-  it("brings back nothing at all, too", async () => {
+  it("restores an empty backup too", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const { file } = await backup({ target, dir, keep: 3 });
@@ -167,7 +167,7 @@ describe("on one server", () => {
     expect([String(end), new Set([...seen, ...rest].map(String)).size]).toEqual(["0", 52]);
   });
 
-  it("refuses what makes no sense, and forgets what a client has sent that goes away", async () => {
+  it("refuses invalid input, and forgets what a client has sent that goes away", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const client = await Client.open(target);
@@ -193,7 +193,7 @@ describe("on one server", () => {
 describe("on three members", () => {
   const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
 
-  it("leaves all as it was when its process is killed; who joins in the middle has what the others have", {
+  it("changes nothing when its process is killed; a member that joins midway has the same data as the others", {
     timeout: 120_000,
   }, async () => {
     await using group = await Group.create();

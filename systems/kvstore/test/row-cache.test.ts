@@ -88,7 +88,7 @@ describe("rows that are changed often", () => {
 });
 
 describe("rows whose length changes in place", () => {
-  it.each([1, 2])("are what a buffer would be, and take no more memory with each change (seed %i)", (seed) => {
+  it.each([1, 2])("behave like a plain buffer, and take no more memory with each change (seed %i)", (seed) => {
     const random = new Random(seed);
     const log = new RowLog();
     const wanted = new Map<string, Buffer>();

@@ -332,7 +332,7 @@ describe("a script", () => {
     expect(output).toEqual([["a script warns", { text: "low on 5" }]]);
   });
 
-  it("sees what others of the same moment did, and is seen by them", async () => {
+  it("sees the writes of other commands in the same batch, and they see its writes", async () => {
     const add = evaluate("return redis.call('incrby', KEYS[1], ARGV[1])", "1", "sum", "1");
     await here(["del", "sum"]);
     const clients = Array.from({ length: 20 }, () => here(add, ["incr", "sum"], add));
@@ -357,7 +357,7 @@ describe("a script", () => {
     expect(watched.at(-1)).toBe("$1 4");
   });
 
-  it("finds nothing of what JavaScript has", async () => {
+  it("can't reach anything of JavaScript", async () => {
     const tries = ["constructor", "__proto__", "prototype", "toString"].map((name) =>
       evaluate(`local t = {} return {t.${name} == nil, ('x').${name} == nil, redis.${name} == nil}`),
     );

@@ -136,7 +136,7 @@ it("tells subscribers of a new primary, and of members that go", async () => {
   expect(await member.call("PING")).toBe("pong ");
 });
 
-it("answers strangers if it has no password of its own, but fails over only for who has the store's", async () => {
+it("answers unauthenticated clients if it has no password of its own, but fails over only with the store's password", async () => {
   const switchover = vi.fn(async () => undefined);
   await using member = await start({ storePasswords: () => ["store"] }, { switchover });
   expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
@@ -149,7 +149,7 @@ it("answers strangers if it has no password of its own, but fails over only for 
   await expect(member.call("SENTINEL", "failover", "mymaster")).rejects.toThrow("NOGOODSLAVE nobody is in sync");
 });
 
-it("answers nothing before its own password, and lets strangers give way to who has it", async () => {
+it("answers nothing before its own password is given, and evicts unauthenticated clients for those that have it", async () => {
   await using member = await start({ passwords: () => ["own"], maxClients: 2 });
   for (const words of [ADDRESS, ["SUBSCRIBE", "x"], ["INFO"], ["HELLO", "2"]])
     await expect(member.call(...words)).rejects.toThrow(/^NOAUTH/);

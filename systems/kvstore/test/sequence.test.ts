@@ -11,7 +11,7 @@ const item = (random: Random, number: number) =>
   Buffer.from(`${number}${"x".repeat(random.chance(0.02) ? 3000 : random.int(30))}`);
 
 describe("a sequence", () => {
-  it.each([1, 2])("is what an array would be, whatever is added and removed (seed %i)", (seed) => {
+  it.each([1, 2])("behaves like an array, whatever is added and removed (seed %i)", (seed) => {
     const random = new Random(seed);
     const parts = new MemoryParts();
     const sequence = new Sequence(newSpread(parts), undefined, 0, false);
@@ -41,7 +41,7 @@ describe("a sequence", () => {
     expect(parts.rows.size).toBe(1);
   });
 
-  it.each([3])("keeps an order, and tells places in it (seed %i)", (seed) => {
+  it.each([3])("keeps its order, and returns the rank of an item (seed %i)", (seed) => {
     const random = new Random(seed);
     const spread = newSpread(new MemoryParts());
     const sequence = new Sequence(spread, undefined, 0, true);

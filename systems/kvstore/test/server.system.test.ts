@@ -15,7 +15,7 @@ afterEach(() => solo[Symbol.asyncDispose]());
 
 const send = (...pieces: (string | Uint8Array)[]) => talk(solo.server.port, ...pieces, resp("QUIT"));
 
-describe("the original's verbs over telnet", () => {
+describe("the legacy commands over telnet", () => {
   const lines = (...typed: string[]) => talk(solo.server.port, `${typed.join("\r\n")}\r\n`, "QUIT\r\n");
 
   it("answer in plain lines", async () => {
@@ -40,7 +40,7 @@ describe("the original's verbs over telnet", () => {
     expect(solo.store.reader().get(Buffer.from("k"))?.subarray(1).toString()).toBe("one\ntwo\\n\t");
   });
 
-  it("leave Redis' verbs to Redis' answers", async () => {
+  it("answer Redis' commands as Redis does", async () => {
     expect(await lines('SET k "two words\\x21"', "GET k", "", "PING")).toBe(
       "+OK\r\n$10\r\ntwo words!\r\n+PONG\r\n+OK\r\n",
     );
@@ -160,7 +160,7 @@ describe("broken input", () => {
 });
 
 describe("a client", () => {
-  it("is ended by CLIENT KILL, and not the asker", async () => {
+  it("is disconnected by CLIENT KILL, and the caller is not", async () => {
     const { connect } = await import("node:net");
     const victim = connect({ port: solo.server.port, host: "127.0.0.1" });
     const ended = new Promise((resolve) => victim.once("close", resolve));
@@ -178,7 +178,7 @@ describe("a client", () => {
     for (const name of numbers) expect(line).toMatch(new RegExp(`\\b${name}=-?\\d+ `));
   });
 
-  it("that asks is ended after its answer, if it is meant too", async () => {
+  it("that sends CLIENT KILL is disconnected after its reply, if it matches too", async () => {
     expect(await send(resp("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no"), resp("PING"))).toBe(":1\r\n");
   });
 });
@@ -260,7 +260,7 @@ describe("connections", () => {
     expect(await ended).toBe("+PONG\r\n");
   });
 
-  it("to a primary that is one no more get no old answers, though replicas may give some", async () => {
+  it("to a deposed primary get no stale answers, though replicas may give some", async () => {
     await using old = await startSolo({}, { reads: "stale" });
     const talked = talk(old.server.port, resp("SET", "a", "1"), resp("BLPOP", "list", "0"), resp("GET", "a"));
     await expect.poll(() => old.server.stats.commands).toBe(2);

@@ -4,7 +4,7 @@ import { SETTINGS } from "../src/node/settings.ts";
 
 const load = (env: Record<string, string>) => loadConfig(SETTINGS, { argv: [], env });
 
-it("all settings forgive the same: blanks around them, letter case, and words for true and false", () => {
+it("all settings tolerate surrounding blanks, any letter case, and words for true and false", () => {
   const settings = load({
     MIN_IN_SYNC: "2 ",
     REPLICATION_MODE: " Sync\n",
@@ -23,7 +23,7 @@ it("all settings forgive the same: blanks around them, letter case, and words fo
   });
 });
 
-it("what means nothing is refused, each by its name", () => {
+it("invalid values are refused, each with its setting's name", () => {
   const wrong = { MIN_IN_SYNC: "two", REPLICATION_MODE: "both", REPLICATION_ENABLED: "maybe", PORT: "5555x" };
   for (const [name, text] of Object.entries(wrong)) expect(() => load({ [name]: text })).toThrow(name);
   // Blanks may be part of a password.

@@ -31,7 +31,7 @@ describe("a pod starts", () => {
   const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
   const unsharded = { layout: undefined, data: data(0, 1, 2) };
 
-  it("in the one group without shards, also while the API is away", () => {
+  it("in the one group without shards, also while the API is unavailable", () => {
     for (const lease of [unsharded, undefined]) expect(placed({ lease })).toEqual({ kind: "start", shard: 0 });
   });
 
@@ -147,7 +147,7 @@ it("gives a Lease that was made anew no number of pods until all slots are accou
   expect(annotationsOf(layout)).not.toHaveProperty(["coracle.dev/min-replicas"]);
 });
 
-it("reports pods that were scaled away, and settings that are ignored", () => {
+it("reports pods that were scaled down, and settings that are ignored", () => {
   const facts = { set: "kv", layout, isCoordinator: true, minReplicas: 6, groups: [] };
   const problemsOf = (shards: string, members: string) =>
     reportOf({ ...facts, settings: parseShardSettings(shards, members), waitsFor: undefined, progress: undefined })

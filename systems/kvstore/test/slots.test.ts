@@ -87,7 +87,7 @@ it("ends a freeze in time, however promptly each of its endless batches is store
   expect(verdicts).toEqual(["wait", "wait", "wait", "wait", "wait", "overrun"]);
 });
 
-it("says that shard 0 has lost its data only if another shard has a record", () => {
+it("reports that shard 0 has lost its data only if another shard has a record", () => {
   const statuses = new Statuses(() => 0);
   statuses.hear(statusOf(0, undefined));
   expect(progressOf("store", statuses, 1, [0]).waitsFor).toEqual([]);

@@ -200,7 +200,7 @@ describe("snapshots", () => {
   const fill = (count: number) =>
     apply(...Array.from({ length: count }, (_, i) => set(`key${i}`, `value${i}`.repeat(20))));
 
-  it("copy the state of one moment while writes go on, and restore it in chunks of any size", async () => {
+  it("copy the state of one moment while writes continue, and restore it in chunks of any size", async () => {
     fill(5000);
     apply(set("soon", "x", now + 100));
     const { at, chunks } = await store.snapshot();

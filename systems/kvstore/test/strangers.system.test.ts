@@ -49,14 +49,14 @@ async function members(secret?: typeof proof) {
   return { group, replica, epoch: replica.log.status().epoch };
 }
 
-it("without a secret a stranger deposes the primary, which is why there is one", async () => {
+it("without a secret an outsider can depose the primary, which is why there is one", async () => {
   const { replica, epoch } = await members();
   const { wire } = await stranger(replica.replicationPort);
   await expect.poll(() => wire.send("kvstore-0", DEPOSE), { timeout: 10_000 }).toBe(true);
   await expect.poll(() => replica.log.status(), { timeout: 10_000 }).not.toMatchObject({ role: "primary", epoch });
 });
 
-it("with one he is refused with the reason, and nothing he says is heard", async () => {
+it("with a secret an outsider is refused with the reason, and its messages are ignored", async () => {
   const { group, replica, epoch } = await members(proof);
   const { wire, heard } = await stranger(replica.replicationPort);
   await expect.poll(() => heard.length).toBeGreaterThan(2);

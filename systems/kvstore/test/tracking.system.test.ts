@@ -123,7 +123,7 @@ it("a client that said QUIT is gone, even if it keeps its side of the connection
 });
 
 describe("keys that are remembered for clients", () => {
-  it("are no more than the setting says; who read the others is told", async () => {
+  it("are limited by the setting; clients that read the dropped ones get an invalidation", async () => {
     using reader = await Line.open(solo.server.port);
     await reader.sendLine("config set tracking-table-max-keys 2");
     await reader.sendLine("hello 3");

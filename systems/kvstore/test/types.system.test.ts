@@ -168,7 +168,7 @@ describe.each(TYPES)("a $name", (type) => {
     expect(await talkOver(remove("k", "pad7"))).toBe("*-1");
   });
 
-  it.each([1])("answers alike packed and in parts", async (seed) => {
+  it.each([1])("answers identically packed and in parts", async (seed) => {
     const random = new Random(seed);
     const pick = () => String(random.int(30));
     const commands: Words[] = [];
@@ -217,7 +217,7 @@ describe("members taken at random", () => {
   });
 });
 
-it("what could change something and doesn't, makes no log entry", async () => {
+it("a write command that changes nothing makes no log entry", async () => {
   await send(["rpush", "o", 2, 1], ["geoadd", "p", 1, 1, "a"], ["set", "b", "x"]);
   const before = solo.log.entries;
   const replies = await send(

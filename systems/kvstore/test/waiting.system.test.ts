@@ -66,7 +66,7 @@ describe("channels", () => {
     await expect.poll(() => seen).toEqual(["1", "2"]);
   });
 
-  it("tell of changes to keys once that is asked for", async () => {
+  it("report changes to keys once that is asked for", async () => {
     const [listener, writer] = [client(), client()];
     const got: string[] = [];
     listener.on("pmessage", (_, channel, message) => got.push(`${channel.slice(channel.indexOf(":") + 1)} ${message}`));
@@ -86,8 +86,8 @@ describe("channels", () => {
   });
 });
 
-describe("who waits", () => {
-  it("gets what comes, who came first first, each item once", async () => {
+describe("a blocked client", () => {
+  it("is served first come, first served, each item once", async () => {
     const waiters = Array.from({ length: 5 }, client);
     const got: string[] = [];
     const done = [];
@@ -130,7 +130,7 @@ describe("who waits", () => {
     expect(await answers).toEqual([["y", "i"], ["z", "m", "1"], [["s", [["5-0", ["f", "v"]]]]]]);
   });
 
-  it("passes over keys that get a value of another type", async () => {
+  it("skips keys that get a value of another type", async () => {
     const [list, scores, moving, sender] = [client(), client(), client(), client()];
     const answers = Promise.all([
       list.blpop("a", "b", 0),
@@ -171,7 +171,7 @@ describe("who waits", () => {
     expect(await answer).toMatchObject({ message: reason });
   });
 
-  it("has it once the one who wrote it has an answer, along a chain too", async () => {
+  it("has its item by the time the writer gets its reply, also along a chain", async () => {
     const [first, second, third, sender] = [client(), client(), client(), client()];
     const moved = [first.blmove("a", "b", "RIGHT", "LEFT", 0)];
     await waiting(1);

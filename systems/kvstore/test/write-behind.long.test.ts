@@ -149,7 +149,7 @@ describe("changes in memory", () => {
     expect(store.reader().size).toBe(1);
   });
 
-  it("never outgrow their bound: who applies faster than the tree takes it waits for the tree", async () => {
+  it("never exceed their limit: applying waits if the tree falls behind", async () => {
     const store = await open("fast");
     const big = storedValue(Buffer.alloc(1024 * 1024, "x"));
     // All in one turn of the event loop, so the store hears from the writing thread only if it waits for it.

@@ -21,7 +21,7 @@ const all = [...core, ...complete];
 const find = (kind, name) => all.find((object) => object.kind === kind && object.metadata.name === name);
 const kubectl = program("kubectl");
 
-it("has the files and objects that people know", () => {
+it("has the expected files and objects", () => {
   const files = ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer", "deploy.sequencer"];
   expect(filesIn("").sort()).toEqual([...files, "deploy.node", "networkpolicy"].map((name) => `${name}.yaml`).sort());
   const names = core.map(({ kind, metadata }) => `${kind} ${metadata.name}`);

@@ -76,7 +76,7 @@ it("closes its folder to other users", async () => {
   expect(await openToOthers(group.dirOf("w-0"))).toEqual([]);
 }, 60_000);
 
-it("hands over when the leader is told to stop, and goes on", async () => {
+it("hands over when the leader is told to stop, and continues", async () => {
   const group = groupIn("a");
   await group.startAll();
   const { leader } = await group.status();

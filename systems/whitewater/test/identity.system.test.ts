@@ -40,7 +40,7 @@ it.each([
   ["[fd00::9]:8090", "[fd00::9]:8090"],
   // Kubernetes leaves these variables unexpanded if the Service does not exist.
   ["$(RING_MEMBERS_SERVICE_HOST):$(RING_MEMBERS_SERVICE_PORT)", undefined],
-])("takes %s as the place to meet: %s", (rendezvous, found) => {
+])("takes %s as the rendezvous address: %s", (rendezvous, found) => {
   expect(selfOf({ ...settings, rendezvous }, env).rendezvous).toBe(found);
 });
 

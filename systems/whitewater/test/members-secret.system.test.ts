@@ -53,7 +53,7 @@ it("is made by the first pod, and known to all", async () => {
   expect(b.admission.seals.isGood(undefined, "asker", "who are you?")).toBe(false);
 });
 
-it("comes from the mounted file while the API is away", async () => {
+it("comes from the mounted file while the API is unavailable", async () => {
   const away = { get: () => new Promise(() => {}) } as unknown as Pick<KubeClient, "get" | "replace">;
   const file = join(dir, "secret");
   await writeFile(file, "what only members know");

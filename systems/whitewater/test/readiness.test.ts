@@ -26,21 +26,21 @@ const reasonFor = (change: Partial<RaftStatus>, isVoter = true) =>
 
 const learner = { role: "learner", committed: { members: [member(true)], removed: [] } } as const;
 
-it("is a member with a leader and almost everything that is committed", () => {
+it("a member is ready if it has a leader and almost all committed entries", () => {
   expect(reasonFor({})).toBeUndefined();
   expect(reasonFor({ leader: undefined })).toMatch(/no leader/);
   expect(reasonFor({ appliedIndex: 4 })).toMatch(/6 committed entries/);
   expect(reasonFor({ role: "removed" })).toMatch(/removed/);
 });
 
-it("is no learner that is to vote, until its promotion is committed", () => {
+it("a learner that is to vote is not ready until its promotion is committed", () => {
   expect(reasonFor(learner)).toMatch(/not promoted/);
   // Its own log may have the promotion already, which may still be undone.
   expect(reasonFor({ ...learner, role: "follower" })).toMatch(/not promoted/);
   expect(reasonFor(learner, false)).toBeUndefined();
 });
 
-it("is a learner that the leader does not promote, as while MAX_VOTERS is being raised", () => {
+it("a learner that the leader does not promote is ready, as while MAX_VOTERS is being raised", () => {
   let [now, change]: [number, Partial<RaftStatus>] = [0, { committed: { members: [], removed: [] } }];
   const check = readiness({
     member: () => ({ raft: { status: () => status(change) } }),

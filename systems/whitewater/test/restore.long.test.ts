@@ -58,7 +58,7 @@ it.each(["etcd", "whitewater"])("brings back keys with their revisions, from a f
   expect(next).toBe(modRevision + 4);
 });
 
-it("brings back nothing at all, too", async () => {
+it("restores an empty backup too", async () => {
   const file = join(dir, "empty");
   await save(target(), file);
   await put("a", "later");
@@ -86,7 +86,7 @@ it("changes nothing when a member refuses a part, and says so", async () => {
   }
 }, 60_000);
 
-it("goes on when the leader is killed in the middle", async () => {
+it("continues when the leader is killed in the middle", async () => {
   const file = join(dir, "killed");
   for (let n = 0; n < 8; n++) await put(`key-${n}`, "x".repeat(900_000));
   await save(target(), file);
@@ -122,7 +122,7 @@ it("leaves all as it was when its client dies in the middle, and can be run agai
   await expect(sendRequest(target(), finish)).rejects.toMatchObject({ code: "replacement-gone" });
 });
 
-it("tells that the outcome is not known when the answer to the last step is lost for good", async () => {
+it("reports that the outcome is not known when the answer to the last step is lost for good", async () => {
   const file = join(dir, "unknown");
   await save(target(), file);
   const answers = { "POST /v1/restore?copy": { id: "0123456789abcdef", partBytes: 1000, isCopy: true } };

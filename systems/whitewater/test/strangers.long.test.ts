@@ -56,7 +56,7 @@ async function wish(address: string, headers: Record<string, string> = {}): Prom
   return answer.status;
 }
 
-it("members with a secret from the first moment refuse a stranger, who says nothing to anybody", async () => {
+it("members that have a secret from the start refuse an outsider, whose messages reach nobody", async () => {
   await writeFile(secretFile, "what only members know");
   await group.startAll();
   for (const said of await stranger()) expect(said).toMatch(/refused this one: .*have not proven/);
@@ -65,7 +65,7 @@ it("members with a secret from the first moment refuse a stranger, who says noth
   expect(["w-0", "w-1", "w-2"].filter((name) => existsSync(join(group.dirOf(name), "members-proof")))).toHaveLength(3);
 }, 120_000);
 
-it("members that get one later go on together, and shut strangers out once each has proven itself", async () => {
+it("members that get one later continue together, and shut strangers out once each has proven itself", async () => {
   await group.startAll();
   expect(await stranger()).toEqual(["let in"]);
   await wire?.stop();

@@ -15,7 +15,7 @@ function stopClock() {
   onTestFinished(() => void vi.useRealTimers());
 }
 
-it("tells every line of a log once, also if several have the same time", async () => {
+it("reports every line of a log once, also if several have the same time", async () => {
   const line = (second, text) => `2026-01-01T00:00:0${second}.000000000Z ${text}\n`;
   const before = line(1, "one") + line(1, "two");
   const answers = [before, before + line(2, "three")];
@@ -48,7 +48,7 @@ it("reads a later drill's record from its beginning, even if the file has the sa
   await expect.poll(() => rows).toEqual({ drill: { title: "kill" }, "mark/0": null });
 });
 
-it("asks one question at a time while the API is away, none after the end, and forgets trouble that has passed", async () => {
+it("sends one request at a time while the API is down, none after stopping, and clears a problem that has passed", async () => {
   stopClock();
   let interrupt: (error: Error) => void;
   const silent = { stop: () => undefined, [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) };

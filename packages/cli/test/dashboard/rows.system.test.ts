@@ -33,7 +33,7 @@ describe("a pod that is not ready", () => {
       { conditions: [{ type: "PodScheduled", status: "False", message: "0/1 nodes fit" }] },
       "waits for a node: 0/1 nodes fit",
     ],
-  ])("says why (%#)", (status, expected) => {
+  ])("reports why (%#)", (status, expected) => {
     expect(whyNotReady(pod("store-0", status))).toBe(expected);
   });
 

@@ -29,7 +29,7 @@ const post = (path, body, headers = {}) =>
     ...headers,
   });
 
-it("serves the page to everybody on this machine, with a policy that lets nothing else in", async () => {
+it("serves the page to all local clients, with a strict content security policy", async () => {
   const { status, headers } = await ask("/");
   expect([status, headers["content-type"]]).toEqual([200, "text/html; charset=utf-8"]);
   expect(headers["content-security-policy"]).toMatch(/^default-src 'none'; script-src 'self';.*frame-ancestors 'none'/);
@@ -60,7 +60,7 @@ it("passes on what its page asks for, and why something was refused", async () =
   expect(refused).toMatchObject({ status: 409, text: '{"message":"There is no such pod."}' });
 });
 
-it("refuses what no page sends", async () => {
+it("refuses requests that the page would never send", async () => {
   const nameless = { action: "kill", namespace: "shop", pod: "" };
   for (const body of ["{", "x".repeat(5_000), nameless]) expect((await post("/api/faults", body)).status).toBe(409);
   for (const body of [{}, { name: "" }]) expect((await post("/api/faults/end", body)).status).toBe(409);

@@ -110,7 +110,7 @@ describe.runIf(required)("the guide's commands", () => {
     { line: "kubectl logs -n blockchain webserver-1 -f", shows: [/\S/], code: null },
   ]);
 
-  it("a container that was killed has its last words in --previous, and comes back under the same name", async () => {
+  it("a killed container's last output is in --previous, and it restarts under the same name", async () => {
     await coracle.ok("coracle fault add kill namespace=blockchain pods=miner-1");
     await poll(
       () => coracle.ok("kubectl get pods -n blockchain miner-1 --no-headers"),
@@ -172,7 +172,7 @@ describe.runIf(required)("the guide's commands", () => {
     },
   ]);
 
-  it("Redis away: requests are counted by each webserver, which says so, until it is back", async () => {
+  it("Redis unavailable: requests are counted by each webserver, which says so, until it is back", async () => {
     const mode = async (): Promise<string | undefined> => {
       const question = "curl -si http://localhost:8080/api/v1/blockchain";
       const { stdout } = await coracle.sh(`kubectl exec -n blockchain webserver-0 -c blockchain-node -- ${question}`);

@@ -70,7 +70,7 @@ describe("coracle up blockchain", () => {
 });
 
 describe("the API's keys", () => {
-  it("are random ones in the Secret, which every webserver takes; what was in print opens none of them", async () => {
+  it("are random keys in the Secret, which every webserver accepts; published default keys are refused", async () => {
     const kube = createClient(await fromKubeconfig([join(coracle.home, "kubeconfig")]));
     const { data = {} } = await kube.get(resources.secrets, "blockchain-secrets", { namespace: "blockchain" });
     const { items } = await kube.list(resources.pods, { namespace: "blockchain", labelSelector: "app=webserver" });
@@ -103,7 +103,7 @@ describe("coracle status blockchain", () => {
 });
 
 describe("coracle logs blockchain", () => {
-  it("prints what all nodes have to say", async () => {
+  it("prints the logs of all nodes", async () => {
     const text = await coracle.ok("coracle logs blockchain", { env });
     for (const pod of ["miner-0", "miner-1", "webserver-0", "webserver-1"]) expect(text).toContain(pod);
     expect(text).toContain("mined a block");

@@ -52,7 +52,7 @@ it.each([
     (pid: number) => ({ ...record, pid, identity: { ...identityOf(pid), startTicks: "1" } }),
   ],
   ["that names no process", () => ({ ...record, pid: -1 })],
-])("leaves a stranger alone whom a record names %s", async (_, recordOf) => {
+])("does not signal an unrelated process that a record names %s", async (_, recordOf) => {
   const pid = stranger.pid as number;
   await writeFile(recordFile(), JSON.stringify(recordOf(pid)));
   expect(await coracle.ok("coracle cluster stop")).toBe("No cluster runs here.\n");

@@ -97,7 +97,7 @@ describe("coracle drill kvstore", () => {
     expectKept(await drill(SHORT_SECONDS, faults), faults);
   });
 
-  it("goes on while the API is wrong for longer than the Lease lasts", async () => {
+  it("continues while the API is wrong for longer than the Lease lasts", async () => {
     const faults = ["api-away", "api-hang", "api-conflict", "api-gone", "api-lost-answer"];
     const report = await drill(LONG_SECONDS, faults);
     expectKept(report, faults);
@@ -105,7 +105,7 @@ describe("coracle drill kvstore", () => {
     expect(silent.map(({ newLeader }) => newLeader)).toEqual([undefined, undefined]);
   });
 
-  it("goes on while watches end, and while DNS, a clock or a disk is wrong", async () => {
+  it("continues while watches end, and while DNS, a clock or a disk is wrong", async () => {
     const faults = ["watch-drop", "dns-away", "clock-forward", "clock-back", "disk-full", "disk-slow"];
     expectKept(await drill(SHORT_SECONDS, faults), faults);
   });
@@ -135,7 +135,7 @@ describe("coracle drill kvstore", () => {
     expect(report.broken[0]).toMatch(/Acknowledged writes are lost on \d+ keys/);
   });
 
-  it("says what is wrong with its options", async () => {
+  it("reports invalid options", async () => {
     expect(await coracle.sh("coracle drill kvstore --fault flood")).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("There is no fault flood. Faults: kill"),

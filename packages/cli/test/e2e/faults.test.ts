@@ -30,7 +30,7 @@ it("adds, lists and clears faults", async () => {
   expect(JSON.parse(await coracle.ok("coracle fault list --json"))).toEqual([]);
 });
 
-it("says why nothing was injected, and leaves nothing behind", async () => {
+it("reports why nothing was injected, and leaves nothing behind", async () => {
   const refused = await coracle.sh("coracle fault add pause pods=nobody");
   expect(refused).toMatchObject({ code: 1, stdout: "" });
   expect(refused.stderr).toMatch(/^The fault was not injected: None of these pods runs/);

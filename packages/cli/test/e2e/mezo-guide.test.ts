@@ -46,7 +46,7 @@ const type = (lines: string) =>
 
 describe.runIf(required)("the guides of mezo", () => {
   it(
-    "found a chain, look at it, upgrade it, add and remove a validator, replace a disk",
+    "create a chain, inspect it, upgrade it, add and remove a validator, replace a disk",
     async () => {
       const output = await type(await commandsOf("operating-mezo.md"));
       expect(output).toMatch(/configmap\/mezo-genesis-config created[\s\S]*secret\/mezo-node-4-keystore created/);

@@ -83,7 +83,7 @@ describe.runIf(kubectl)("coracle up mezo", () => {
   });
 
   it(
-    "shows lines that work, and goes on without the validator that they delete",
+    "prints commands that work, and continues without the validator that they delete",
     async () => {
       expect(await typeHints(coracle, "mezo")).toMatch(/Lock 1: 1 tBTC for 0x1000/);
       await pay(1n);
@@ -101,7 +101,7 @@ describe.runIf(kubectl)("coracle up mezo", () => {
   );
 
   it(
-    "goes on under a drill, and takes one validator back out of a backup",
+    "continues under a drill, and takes one validator back out of a backup",
     async () => {
       const drill = `coracle drill mezo --fault pause --hold 12 --clients 2 --seed 1 --out ${coracle.home}/drills --json`;
       const { results, broken } = JSON.parse(await coracle.ok(drill, { timeoutMs: TIMEOUT_MS }));

@@ -47,7 +47,7 @@ describe.runIf(kubectl)("the guide's commands", () => {
     { line: "kubectl get lease sequencer-leader -n 1sixtech -o yaml", shows: [/holderIdentity: mojave-sequencer-dep/] },
   ]);
 
-  it("fail-over: another pod goes on with the next block", async () => {
+  it("failover: another pod continues with the next block", async () => {
     const before = await type(`
       LEADER_POD=$(kubectl get lease sequencer-leader -n 1sixtech -o jsonpath='{.spec.holderIdentity}')
       echo "Current leader pod: $LEADER_POD"

@@ -44,7 +44,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     expect(await ask("eth_chainId")).toBe("0x6c1");
   });
 
-  it("shows lines that work: one pays, and one deletes the leader", async () => {
+  it("prints commands that work: one pays, and one deletes the leader", async () => {
     expect(await typeHints(coracle, "mojave")).toMatch(/^10 coins for 0x1000/m);
     await expect.poll(() => ask("eth_getBalance", WALLET, "latest"), SOON).toBe(TEN_COINS);
   });

@@ -75,7 +75,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
   });
 
   it(
-    "shows lines that reach it as they stand",
+    "prints commands that reach it unchanged",
     async () => {
       expect(await typeHints(coracle, "whitewater")).toMatch(/ACTIVE\n(whitewater-\d .* yes\n){5}/);
       await pods.voting(0, 1, 2, 3, 4);
@@ -165,7 +165,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
 describe.runIf(kubectl)("discovery by the Kubernetes API", () => {
   beforeAll(clear, 200_000);
 
-  it("comes up, may read what the guide grants, and goes on while the API hangs, forgets its history and drops watches", async () => {
+  it("comes up, may read what the guide grants, and continues while the API hangs, forgets its history and drops watches", async () => {
     await up("kubernetes-api");
     await pods.voting(0, 1, 2, 3, 4);
     const can = "kubectl auth can-i list pods --as=system:serviceaccount:default:whitewater";
@@ -174,7 +174,7 @@ describe.runIf(kubectl)("discovery by the Kubernetes API", () => {
     await drill(["api-away", "api-hang", "api-gone", "watch-drop"], 2);
   }, 500_000);
 
-  it("removes members that are scaled away at once, down to one, and takes them in again with their old disks", async () => {
+  it("removes members that are scaled down at once, down to one, and takes them in again with their old disks", async () => {
     await pods.put("kept", "here");
     await scale(2);
     await pods.voting(0, 1);

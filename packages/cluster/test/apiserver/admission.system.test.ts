@@ -85,7 +85,7 @@ const patchOf = (...operations: ApiObject[]) => ({
 });
 
 describe("a validating webhook", () => {
-  it("is told who wants what, and its refusal is the answer", async () => {
+  it("receives the user and the request, and its denial is returned to the client", async () => {
     await register("Validating");
     answer = () => ({ allowed: false, status: { code: 403, reason: "Forbidden", message: "not on Fridays" } });
     const { status, body } = await post(configMaps, map("a", { k: "v" }));
@@ -146,7 +146,7 @@ describe("a validating webhook", () => {
     expect(asked[2]?.userInfo.username).toBe("system:serviceaccount:kube-system:some-controller");
   });
 
-  it("is asked again when the object changed while it thought", async () => {
+  it("is called again if the object changed during the call", async () => {
     await register("Validating");
     await post(configMaps, map("a", { n: "0" }));
     const adding = async () => {
@@ -158,7 +158,7 @@ describe("a validating webhook", () => {
     expect(fixture.registry.get("configmaps", "default", "a")?.data).toEqual({ n: "5" });
   });
 
-  it("is passed over where it says so, and missed where it doesn't", async () => {
+  it("is skipped on failure if its policy says so, and otherwise fails the request", async () => {
     const clientConfig = { service: { name: "nobody", namespace: "default" } };
     await register("Validating", { clientConfig, failurePolicy: "Ignore" });
     expect((await post(configMaps, map("a"))).status).toBe(201);
@@ -184,7 +184,7 @@ describe("a validating webhook", () => {
     expect(asked.map(({ name }) => name)).toEqual(["big"]);
   });
 
-  it("answers for another request to no avail", async () => {
+  it("has no effect with an answer for another request", async () => {
     await register("Validating");
     answer = () => ({ uid: "another", allowed: true });
     const { status, body } = await post(configMaps, map("a"));
@@ -213,7 +213,7 @@ describe("a mutating webhook", () => {
     expect([status, body.message]).toEqual([422, expect.stringContaining("data[bad/key]: Invalid value")]);
   });
 
-  it("with a patch that does not apply is at fault itself", async () => {
+  it("is blamed for a patch that does not apply", async () => {
     await register("Mutating");
     answer = () => patchOf({ op: "remove", path: "/nothing" });
     expect((await post(configMaps, map("a"))).status).toBe(500);
@@ -302,7 +302,7 @@ describe("a policy", () => {
     ]);
   });
 
-  it("is not an expression: the condition of a webhook that is refused with it", async () => {
+  it("a webhook whose match condition is not an expression is refused", async () => {
     const webhook = {
       name: "a.x.io",
       sideEffects: "None",

@@ -73,11 +73,11 @@ const setAvailable = (status: string) =>
 
 const path = "/apis/pets.example/v1/namespaces/default/cats/tom?pretty=a%2Fb";
 
-it("is not asked before it is available", async () => {
+it("receives no requests before it is available", async () => {
   expect(await call("GET", path)).toMatchObject({ status: 503, body: { reason: "ServiceUnavailable" } });
 });
 
-it("learns who asks, and only from this server", async () => {
+it("receives the caller's identity, and only from this server", async () => {
   await setAvailable("True");
   const headers = {
     "x-remote-user": "forged",

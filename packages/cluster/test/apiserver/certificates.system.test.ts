@@ -74,7 +74,7 @@ describe("certificate signing requests", () => {
       outgoing.end(JSON.stringify({ apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" }));
     });
 
-  it("signs what was approved, and knows its holder", async () => {
+  it("signs an approved request, and authenticates the certificate's holder", async () => {
     const created = await client("POST", requests, { body: asking("jane", jane, { username: "somebody else" }) });
     expect(created.body.spec.username).toBe("kubernetes-admin");
     expect((await approve(created.body)).status).toBe(200);
@@ -82,7 +82,7 @@ describe("certificate signing requests", () => {
     expect(review.status.userInfo).toEqual({ username: "jane", groups: ["devs", "system:authenticated"] });
   });
 
-  it("leaves what others sign to them, and what was asked as it is", async () => {
+  it("leaves requests for other signers alone, and does not alter a request", async () => {
     const { body } = await client("POST", requests, { body: asking("other", jane, { signerName: "example.com/x" }) });
     const changed = { ...body, spec: { ...body.spec, signerName } };
     expect((await client("PUT", `${requests}/other`, { body: changed })).body.spec.signerName).toBe("example.com/x");
@@ -118,7 +118,7 @@ describe("certificate signing requests", () => {
     expect(answer.body.message).toContain(`user not permitted to approve requests with signerName "${signerName}"`);
   });
 
-  it("reads any bytes without failing, and takes nothing for signed that was not", () => {
+  it("parses any bytes without crashing, and never accepts an unsigned request", () => {
     const bytes = Buffer.from(jane.split("\n").slice(1, -1).join(""), "base64");
     for (let at = 0; at < bytes.length; at += 1) {
       const broken = Buffer.from(bytes);

@@ -26,7 +26,7 @@ it.each([
   [730 * day, "2y"],
   [740 * day, "2y10d"],
   [10 * 365 * day, "10y"],
-])("says %i ms as %s", (ms, text) => {
+])("formats %i ms as %s", (ms, text) => {
   expect(humanDuration(ms)).toBe(text);
 });
 

@@ -12,7 +12,7 @@ afterAll(() => fixture.stop());
 
 const text = async (path: string) => (await client("GET", path)).text;
 
-it("tells check by check how the server is, in short and at length", async () => {
+it("reports each health check, in short and verbose form", async () => {
   expect(await text("/livez")).toBe("ok");
   expect((await text("/readyz?verbose")).split("\n")).toEqual([
     "[+]ping ok",
@@ -92,7 +92,7 @@ it.each([
   expect(row.slice(0, cells.length)).toEqual(cells);
 });
 
-it("refuses fields that stand twice, if it is asked to look", async () => {
+it("refuses duplicate fields if field validation is requested", async () => {
   const body = '{"metadata": {"name": "twice"}, "data": {"a": "1", "a": "2"}}';
   const path = "/api/v1/namespaces/default/configmaps";
   const strict = await client("POST", `${path}?fieldValidation=Strict`, { body });

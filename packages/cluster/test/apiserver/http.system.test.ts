@@ -73,7 +73,7 @@ describe("verbs", () => {
     expect((await call("GET", path)).body.items).toEqual([]);
   });
 
-  it("compresses long lists for those who take it", async () => {
+  it("compresses long lists for clients that accept it", async () => {
     await newMap({ long: "x".repeat(200_000) });
     const response = await call.open(maps, { headers: { "accept-encoding": "gzip" } });
     expect(response.headers["content-encoding"]).toBe("gzip");
@@ -89,8 +89,8 @@ describe("verbs", () => {
   });
 });
 
-describe("who may ask", () => {
-  it("nobody without a token, except for health and version", async () => {
+describe("authentication", () => {
+  it("requires a token, except for health and version", async () => {
     expect((await call("GET", "/api", { token: null })).body).toMatchObject({ code: 401, reason: "Unauthorized" });
     expect((await call("GET", "/api", { token: "wrong" })).body).toMatchObject({ code: 401, message: "Unauthorized" });
     expect((await call("GET", "/healthz", { token: "wrong" })).status).toBe(401);
@@ -104,7 +104,7 @@ describe("who may ask", () => {
     expect(status).toBe(401);
   });
 
-  it("an empty bearer token is nobody's", async () => {
+  it("refuses an empty bearer token", async () => {
     const { status } = await call("GET", "/api", { token: null, headers: { authorization: "Bearer " } });
     expect(status).toBe(401);
   });
@@ -129,7 +129,7 @@ describe("who may ask", () => {
     expect((await call("GET", "/metrics", { token })).body.message).toContain('cannot get path "/metrics"');
   });
 
-  it("an impersonator is whom it says, if it may", async () => {
+  it("allows impersonation only with permission", async () => {
     const headers = { "impersonate-user": "jane", "impersonate-group": ["dev", "ops"] };
     const review = await call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", { headers, body: {} });
     expect(review.status).toBe(201); // system:authenticated may ask for its own identity.
@@ -377,7 +377,7 @@ describe("forms", () => {
     expect(Object.keys(body).sort()).toEqual(["apiVersion", "kind", "metadata"]);
   });
 
-  it("JSON for those who would like protobuf", async () => {
+  it("answers with JSON if the client prefers protobuf", async () => {
     const { path } = await newMap();
     const { headers } = await call("GET", path, { headers: { accept: "application/vnd.kubernetes.protobuf" } });
     expect(headers["content-type"]).toBe("application/json");

@@ -116,7 +116,7 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
     );
   });
 
-  it("applies on the server, and names those it would take fields from", async () => {
+  it("applies server-side, and names the managers of conflicting fields", async () => {
     const map = (value: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ssa}\ndata: {k: ${value}}\n`;
     expect(await ok("apply --server-side -f -", { stdin: map("a") })).toBe("configmap/ssa serverside-applied\n");
     const other = await kubectl("apply --server-side --field-manager=other -f -", { stdin: map("b") });

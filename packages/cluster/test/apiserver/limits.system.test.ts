@@ -40,7 +40,7 @@ async function answerTo(socket: TLSSocket, ...texts: string[]): Promise<string> 
 
 const authorized = () => `Authorization: Bearer ${fixture.pki.adminToken}\r\n`;
 
-describe("the server bears", () => {
+describe("the server withstands", () => {
   it("a head that is too long", async () => {
     const flood = Array.from({ length: 2000 }, (_, index) => `X-Flood-${index}: ${"x".repeat(60)}\r\n`).join("");
     expect(await answerTo(await dial(), `GET /api HTTP/1.1\r\nHost: a\r\n${flood}\r\n`)).toMatch(/^HTTP\/1\.1 431 /);
@@ -68,7 +68,7 @@ describe("the server bears", () => {
   });
 });
 
-describe("paths that lead elsewhere", () => {
+describe("path traversal", () => {
   it.each([
     "/api/v1/namespaces/default/configmaps/..%2f..%2fsecrets",
     "/api/v1/namespaces/default/pods/%00/log",

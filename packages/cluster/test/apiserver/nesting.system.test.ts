@@ -91,7 +91,7 @@ describe("YAML", () => {
   it.each([
     ["YAML", "metadata: {name: m}\ndata:\n  a: b\n  a: c\n", 'key "a" already set in map'],
     ["JSON", '{"metadata":{"name":"m"},"data":{"a":"b","a":"c"}}', 'key "data.a" already set in map'],
-  ])("with a key that stands twice is refused, in %s", async (_what, body, message) => {
+  ])("with a duplicate key is refused, in %s", async (_what, body, message) => {
     const answer = await send("POST", "", yaml, body);
     expect(answer.status).toBe(400);
     expect(answer.body.message).toContain(message);

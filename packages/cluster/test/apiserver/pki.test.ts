@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dir, { recursive: true }));
 
-it("issues a certificate for every name of the API server, signed by the cluster's authority", async () => {
+it("issues a certificate forevery name of the API server, signed by the cluster's authority", async () => {
   const pki = await openPki({ addresses: ["127.9.0.1"] });
   const certificate = new X509Certificate(pki.certificatePem);
   const authority = new X509Certificate(pki.caPem);

@@ -55,7 +55,7 @@ describe("log", () => {
     expect([status, text, headers["content-type"]]).toEqual([200, "one\ntwo\n", "text/plain"]);
   });
 
-  it("goes on while the client stays, and no longer", async () => {
+  it("streams until the client disconnects", async () => {
     const response = await call.open(`${pods}/p/log?follow=true`);
     const line = new Promise((resolve) => response.once("data", (chunk) => resolve(String(chunk))));
     follow.log.write("later\n");

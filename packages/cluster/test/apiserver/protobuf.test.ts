@@ -210,7 +210,7 @@ describe("decodeProtobuf", () => {
     expect(() => decodeProtobuf(body)).toThrow(WireError);
   });
 
-  it("throws nothing but WireError at whatever comes", () => {
+  it("throws only WireError, whatever the input", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const head = encode([

@@ -145,7 +145,7 @@ describe("the authorizer", () => {
     await expect(everywhere).rejects.toThrow("subjects[0].namespace: Required value");
   });
 
-  it("says which role is missing", async () => {
+  it("reports which role is missing", async () => {
     await bind({ kind: "User", name: "jane", apiGroup: rbacGroup }, "ClusterRole", "gone");
     const { reason } = rbac.decide(jane, ask());
     expect(reason).toBe('RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found');
@@ -167,7 +167,7 @@ describe("the authorizer", () => {
     stop();
   });
 
-  it("nobody grants what they lack", async () => {
+  it("prevents privilege escalation: nobody grants rights that they lack", async () => {
     await bind({ kind: "User", name: "jane", apiGroup: rbacGroup }, "Role", "r");
     const write = { group: rbacGroup, resource: "roles", namespace: "a", name: "new" };
     checkEscalation(rbac, jane, write, { rules: [rule({})] });

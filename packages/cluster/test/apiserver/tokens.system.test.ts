@@ -36,7 +36,7 @@ describe("service-account tokens", () => {
     });
   });
 
-  it("end with their time", async () => {
+  it("expire", async () => {
     const { token } = await tokens.issueToken({ ...account, expirationSeconds: 600 });
     now += 599_999;
     expect(tokens.authenticate(token)).toBeDefined();
@@ -44,7 +44,7 @@ describe("service-account tokens", () => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
-  it("end with their account, and do not come back with its namesake", async () => {
+  it("become invalid with their account, even if one of the same name is created", async () => {
     const { token } = await tokens.issueToken(account);
     await registry.delete("serviceaccounts", "default", "robot");
     expect(tokens.authenticate(token)).toBeUndefined();
@@ -52,7 +52,7 @@ describe("service-account tokens", () => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
-  it("end with their pod", async () => {
+  it("become invalid with their pod", async () => {
     await registry.create("pods", {
       metadata: { name: "p", namespace: "default" },
       spec: { containers: [{ name: "c", image: "i" }] },
@@ -80,7 +80,7 @@ describe("forgeries", () => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
-  it("a changed payload is nobody's", async () => {
+  it("a changed payload is refused", async () => {
     const { token } = await tokens.issueToken(account);
     const [header, payload = "", signature] = token.split(".");
     const claims = JSON.parse(Buffer.from(payload, "base64url").toString());

@@ -30,7 +30,7 @@ async function take(path: string, count: number, headers: Record<string, string>
 }
 
 describe("watch", () => {
-  it("tells what is there and then every change", async () => {
+  it("sends the existing objects and then every change", async () => {
     const first = await create("w1");
     const response = await call.open(`${maps}?watch=1&labelSelector=watched%3Dw1`);
     const lines = watchLines(response);
@@ -64,7 +64,7 @@ describe("watch", () => {
     await small.stop();
   });
 
-  it("marks the end of what is there when asked", async () => {
+  it("marks the end of the initial events on request", async () => {
     const query =
       "watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&labelSelector=watched%3Dnone";
     const [line] = await take(`${maps}?${query}`, 1);
@@ -74,7 +74,7 @@ describe("watch", () => {
     });
   });
 
-  it("ends after its time with a bookmark", async () => {
+  it("ends at its timeout with a bookmark", async () => {
     const response = await call.open(
       `${maps}?watch=1&timeoutSeconds=5&allowWatchBookmarks=true&labelSelector=watched%3Dnone`,
     );

@@ -61,7 +61,7 @@ describe("measure", () => {
     expect(measure(metric, samples, replicas, nowMs)).toMatchObject({ replicas: expected });
   });
 
-  it("says what is missing", () => {
+  it("reports what is missing", () => {
     expect(measure(cpu(50), [sample(undefined)], 1, nowMs)).toEqual({
       failure:
         "failed to get cpu utilization: unable to get metrics for resource cpu: no metrics returned from resource metrics API",
@@ -193,7 +193,7 @@ describe("HorizontalPodAutoscaler", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("goes to its bounds at once, whatever is measured", async () => {
+  it("scales into its bounds at once, whatever is measured", async () => {
     const world = await openWorld();
     const sized = { ...scaler, spec: { ...scaler.spec, minReplicas: 3 } };
     await world.apply(statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }), sized);
@@ -212,7 +212,7 @@ describe("HorizontalPodAutoscaler", () => {
     );
   });
 
-  it("says that there are no metrics", async () => {
+  it("reports that there are no metrics", async () => {
     const world = await openWorld();
     await world.apply(statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }), scaler);
     const { status } = world.object("horizontalpodautoscalers.autoscaling", "default", "web");

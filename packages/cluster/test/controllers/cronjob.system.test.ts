@@ -82,7 +82,7 @@ describe("CronJob", () => {
     expect(jobs(world)).toEqual([nameAt("2026-01-01T00:15:00Z")]);
   });
 
-  it("lets times pass that are longer ago than startingDeadlineSeconds", async () => {
+  it("skips scheduled times older than startingDeadlineSeconds", async () => {
     const world = await openWorld();
     await world.apply(cronJob({ suspend: true, startingDeadlineSeconds: 60 }));
     await world.advance(17 * minute);

@@ -75,7 +75,7 @@ describe("events", () => {
     expect(about(world)).toEqual([]);
   });
 
-  it("stay for an hour, too, when they tell of what was long ago", async () => {
+  it("stay for an hour, too, when they report what was long ago", async () => {
     const { world, created } = await openRecorder();
     const { namespace = "", name, uid } = created.metadata;
     const event = {

@@ -46,7 +46,7 @@ describe("Job policies", () => {
     ]);
   });
 
-  it("does not keep its namespace from going, where it would replace pods at once", async () => {
+  it("does not block its namespace's deletion by replacing pods", async () => {
     const world = await openWorld();
     await world.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } });
     const it = job({ ...indexed, completions: 10, backoffLimitPerIndex: 1 });

@@ -170,7 +170,7 @@ describe("Job", () => {
     expect(world.podNames()).toEqual([]);
   });
 
-  it("lets the pods that it leaves behind go", async () => {
+  it("releases the pods that it orphans", async () => {
     const world = await openWorld();
     await world.apply(job());
     await world.registry.delete("jobs.batch", "default", "work", { propagationPolicy: "Orphan" });

@@ -11,7 +11,7 @@ const taintKeys = (world: World, name: string) =>
   (node(world, name).spec?.taints ?? []).map(({ key, effect }) => `${key}:${effect}`);
 
 describe("node lifecycle", () => {
-  it("leaves nodes alone that are heard of", async () => {
+  it("leaves nodes alone that send heartbeats", async () => {
     const world = await openWorld();
     await world.advance(120_000);
     expect(readinessOf(node(world, "node-1"))).toBe("True");
@@ -47,7 +47,7 @@ describe("node lifecycle", () => {
     expect(world.events("web-0")).toContain("TaintManagerEviction: Marking for deletion Pod default/web-0");
   });
 
-  it("takes everything back when the node is heard of again", async () => {
+  it("reverts everything when the node reports again", async () => {
     const world = await openWorld({ nodes: ["a"] });
     await world.apply(pod("p"));
     await world.advance(20_000);

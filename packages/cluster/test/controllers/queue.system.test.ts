@@ -18,7 +18,7 @@ describe("WorkQueue", () => {
     expect(taken).toEqual(["a", "b"]);
   });
 
-  it("takes a key again that was added while in hand, never twice at once", async () => {
+  it("processes a key again that was added during its processing, never twice at once", async () => {
     let inHand = 0;
     const seen: number[] = [];
     const { queue } = openQueue(async (key) => {
@@ -34,7 +34,7 @@ describe("WorkQueue", () => {
     expect(seen).toEqual([1, 1]);
   });
 
-  it("has no more in hand than its concurrency", async () => {
+  it("processes no more keys at once than its concurrency", async () => {
     let inHand = 0;
     let max = 0;
     const { queue } = openQueue(async () => {

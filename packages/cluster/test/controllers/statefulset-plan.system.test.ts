@@ -120,7 +120,7 @@ describe("planStatefulSet", () => {
     expect(planStatefulSet(sight).againInMs).toBe(5_000);
   });
 
-  it("does nothing for a set on its way out", () => {
+  it("does nothing for a set that is being deleted", () => {
     const set = { ...statefulSet("web"), metadata: { name: "web", deletionTimestamp: "2026-01-01T00:00:00Z" } };
     expect(planStatefulSet({ set, pods: [], currentRevision: "a", updateRevision: "a", now })).toEqual({ actions: [] });
   });

@@ -50,7 +50,7 @@ describe("StatefulSet", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("leaves a place empty for a moment, so that whoever waits for a deletion sees it", async () => {
+  it("delays a replacement briefly, so that clients that wait for the deletion see it", async () => {
     const world = await openWorld({ vacancyMs: 250 });
     await world.apply(statefulSet("web"));
     await world.registry.delete("pods", "default", "web-1", { gracePeriodSeconds: 0 });

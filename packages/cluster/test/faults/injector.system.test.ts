@@ -94,7 +94,7 @@ async function changeOf(isWanted: (fault: Fault, type: string) => boolean): Prom
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("faults of a cluster that crashed are removed, and what it left paused goes on", async () => {
+test("faults of a cluster that crashed are removed, and what it left paused continues", async () => {
   const spec = { kind: "pause", pods: ["a"] } as const;
   await registry.create(FAULT_RESOURCE, {
     apiVersion: FAULT_API_VERSION,

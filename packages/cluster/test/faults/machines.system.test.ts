@@ -16,7 +16,7 @@ it.each([
   [{ pods: ["kvstore-0"] }, "in the namespace default. To reach kvstore/kvstore-0, set namespace=kvstore."],
   [{ pods: ["stopped"] }, "in the namespace default. See: kubectl get pods --all-namespaces"],
   [{ pods: ["nobody"] }, "in the namespace default. See: kubectl get pods --all-namespaces"],
-])("says where the pods are if it finds none of %o", (target, told) =>
+])("reports where the pods are if it finds none of %o", (target, told) =>
   expect(() => pause(target, world)).toThrow(`None of these pods runs ${told}`),
 );
 

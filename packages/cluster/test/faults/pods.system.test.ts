@@ -131,7 +131,7 @@ test.each(["net", "tls"] as const)(
   },
 );
 
-test("a peer learns only after the partition that a connection was given up, and an attempt to connect goes on", async () => {
+test("a peer learns only after the partition that a connection was given up, and an attempt to connect continues", async () => {
   const { bothSaw } = await connectOutside("net");
   const id = await isolateFirst();
   await first.run(`kept.socket.write("never"); await require("events").once(kept.socket.destroy(), "close");
@@ -228,7 +228,7 @@ test("clock-skew by a rate lets time run faster", async () => {
   await cluster.faults.clear(id);
 });
 
-test("faults that nobody can suffer, or that make no sense, are refused and leave nothing behind", async () => {
+test("faults that match no pod, or are invalid, are refused and leave nothing behind", async () => {
   await expect(cluster.faults.add({ kind: "pause", pods: ["nobody"] })).rejects.toMatchObject({ code: "no-target" });
   await expect(cluster.faults.add({ kind: "network-delay", pods: ["first"], delayMs: 0 })).rejects.toThrow(
     "spec.delayMs: Invalid value: 0: must be a whole number from 1 to 600000",

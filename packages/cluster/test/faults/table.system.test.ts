@@ -107,7 +107,7 @@ describe("what a pod reads", () => {
     ]);
   });
 
-  test("faults of one pod are joined, and nothing is nothing", () => {
+  test("faults of one pod are merged, and no faults give an empty result", () => {
     expect(joined([{}, {}])).toEqual({});
     expect(joined([{ network: [{ delayMs: 1 }] }, { network: [{ delayMs: 2 }] }])).toEqual({
       network: [{ delayMs: 1 }, { delayMs: 2 }],

@@ -39,7 +39,7 @@ describe.each(isolationLevels)("limits with isolation %s", (level) => {
     await fixture.registry.delete("pods", "default", "orphans");
   });
 
-  it("so is the largest container of a pod that exceeds the limit for all of them", async () => {
+  it("the largest container of a pod that exceeds the pod's limit is killed too", async () => {
     const [{ resources, ...main }] = eater(200);
     const small = { ...main, name: "small", command: ["node", "-e", "setInterval(() => {}, 1000)"] };
     await fixture.run("crowd", { resources, containers: [main, small] });

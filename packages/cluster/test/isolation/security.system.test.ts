@@ -12,7 +12,7 @@ const container = sh("main", "true");
 const program = { command: [], user: 0 };
 const metadata = { name: "pod", namespace: "default", uid: "1" };
 
-describe("the user wanted", () => {
+describe("runAsUser", () => {
   it("is the container's before the pod's, and none when nobody asks", () => {
     const spec = { containers: [], securityContext: { runAsUser: 1000, fsGroup: 2000, supplementalGroups: [4000] } };
     expect(wantedUser({ metadata, spec }, container, program)).toEqual({ uid: 1000, gid: 0, groups: [0, 4000, 2000] });

@@ -101,7 +101,7 @@ describe("nginx's configuration", () => {
     expect(at("/healthz/x")?.answer?.status).toBe(200);
   });
 
-  it("bears any text", () => {
+  it("parses any text without crashing", () => {
     for (const broken of ["", "}", "server {", "server { location", '"', "server { listen ; }"])
       expect(() => parseNginx(broken)).not.toThrow();
   });

@@ -27,7 +27,7 @@ const marked = (value: string, script: string) => ({ ...sh("main", script), env:
 const busy = "while :; do sleep 0.05; done";
 
 describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation %s", (isolation) => {
-  it("reaches a process that could not be written down", async () => {
+  it("kills a process that could not be recorded", async () => {
     const name = `unwritten-${isolation}-${process.pid}`;
     const startLimitMs = 29_999;
     let starts = 0;
@@ -56,7 +56,7 @@ describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation 
     expect(withVariable(name)).toEqual([]);
   });
 
-  it("reaches what left its process group, forks all the time and starts one program after the other", async () => {
+  it("kills a process that left its group, forks constantly and keeps starting new programs", async () => {
     const name = `restless-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     // While a process replaces its program, /proc does not show its environment, and so not whose process it is.
@@ -72,7 +72,7 @@ describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation 
     for (let look = 0; look < 20; look++) expect(withVariable(name)).toEqual([]);
   });
 
-  it("reaches pods that a start takes up meanwhile", async () => {
+  it("kills pods that a concurrent start adopts", async () => {
     const name = `early-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     // With another policy, the disconnected kubelet would start the container again.

@@ -12,7 +12,7 @@ import { textOf } from "./cluster-fixture.ts";
 const start = Date.parse("2026-01-01T00:00:00Z");
 
 describe("LogTimes", () => {
-  it("gives a byte the time of the first note that includes it", () => {
+  it("gives a byte the time of the first sample that includes it", () => {
     const times = new LogTimes();
     times.note(10, 100);
     times.note(20, 200);
@@ -92,7 +92,7 @@ describe("readLog", () => {
     expect(getEventListeners(signal, "abort")).toEqual([]);
   });
 
-  it("moves a large file away, bounded, and loses no place for those who follow", async () => {
+  it("rotates a large file, within a bound, and followers keep their position", async () => {
     const following = readLog(log, { follow: true }, now, new AbortController().signal);
     const lines = Array.from({ length: 12 }, (_, index) => `line ${index} ${"x".repeat(20)}\n`);
     for (const [index, line] of lines.entries()) {

@@ -129,7 +129,7 @@ describe("images", () => {
     expect(resolveImage("coracle/kvstore", options).path).toMatch(/^\/opt\/kvstore\/bin:.*:\/applets$/);
   });
 
-  it("says how to map what maps to nothing", () => {
+  it("reports how to map what maps to nothing", () => {
     expect(() => resolveImage("acme/tool:3", options)).toThrow(/`images` in the cluster's config file/);
     expect(() => resolveImage("Bad Image", options)).toThrow("invalid reference format");
   });

@@ -193,7 +193,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     );
   });
 
-  it("waits for a config map that is missing, and goes on when it appears", async () => {
+  it("waits for a config map that is missing, and continues when it appears", async () => {
     const ref = { configMapKeyRef: { name: "later", key: "x" } };
     await fixture.run("waiting", { containers: [{ ...sh("main", forever), env: [{ name: "X", valueFrom: ref }] }] });
     const pod = await fixture.until(
@@ -334,7 +334,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     await removed("shell");
   });
 
-  it("tells of an unknown image, and how to map it", async () => {
+  it("reports an unknown image, and how to map it", async () => {
     await fixture.run("ghost", { containers: [{ name: "main", image: "ghcr.io/nobody/ghost:1" }] });
     const pod = await fixture.until("ghost", (each) => statusOf(each)?.state?.waiting?.reason === "ImagePullBackOff");
     expect(pod.status?.phase).toBe("Pending");

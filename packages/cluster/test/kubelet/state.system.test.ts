@@ -230,7 +230,7 @@ describe("probes", () => {
     expect(answers).toEqual([false, true, true, true, false, true]);
   });
 
-  it("asks startup first, the others after it", () => {
+  it("runs the startup probe before the others", () => {
     const main = named("main", { startupProbe: probe, livenessProbe: probe, readinessProbe: probe });
     const machine = new Machine({ containers: [main] }).prepare().start();
     expect(machine.actions).toEqual(["probe main startup"]);

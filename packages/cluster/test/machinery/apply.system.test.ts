@@ -56,7 +56,7 @@ describe("apply", () => {
     expect((await apply("configmaps", data({ x: "1" }))).object).toBe(first.object);
   });
 
-  it("takes away what its author no longer names", async () => {
+  it("removes fields that their manager no longer lists", async () => {
     await apply("configmaps", data({ x: "1", y: "2" }));
     const { object } = await apply("configmaps", data({ y: "2" }));
     expect(object.data).toEqual({ y: "2" });

@@ -22,7 +22,7 @@ describe("an expression", () => {
     ["has(self.a) && self.a.b == {'c': [1]}", { a: { b: { c: [1] } } }, true],
     ["url(self).getQuery()['19999'] == ['']", `https://a/?${numbers.join("&")}`, true],
     ["self.startsWith('(?i)') || self.matches('(?i)^B')", "banana", true],
-  ])("%s costs less than it may", (expression, self, value) => {
+  ])("%s stays within the cost limit", (expression, self, value) => {
     expect(evaluate(expression, self)).toEqual(value);
   });
 

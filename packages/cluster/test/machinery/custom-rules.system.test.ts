@@ -96,13 +96,13 @@ describe("rules in CEL", () => {
     expect(refusal.message).not.toContain("never told");
   });
 
-  it("let pass what keeps them, numbers of both sorts included", async () => {
+  it("accept values that satisfy them, both integers and floats", async () => {
     const rules = [{ rule: "self.draught < 2.5 && self.seats + 1 == 3 && !has(self.name)" }];
     await registry.create(crds, definition(rules, { draught: { type: "number" } }) as never);
     await registry.create("boats.sea.example", boat({ draught: 2, seats: 2 }));
   });
 
-  it("about a change hold from the second write on", async () => {
+  it("that compare with the old value apply from the second write on", async () => {
     await registry.create(crds, definition([{ rule: "self.name == oldSelf.name", message: "keep the name" }]) as never);
     await registry.create("boats.sea.example", boat({ name: "a", seats: 1 }));
     await registry.modify("boats.sea.example", "default", "b", (draft) => void Object.assign(draft.spec, { seats: 2 }));
@@ -111,7 +111,7 @@ describe("rules in CEL", () => {
     ).rejects.toThrow("keep the name");
   });
 
-  it("are read when they are defined", async () => {
+  it("are parsed when they are defined", async () => {
     await expect(registry.create(crds, definition([{ rule: "self.(" }]) as never)).rejects.toThrow(
       'spec.versions[0].schema.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: "self.(": compilation failed',
     );

@@ -71,7 +71,7 @@ describe("a registry in a folder", () => {
     return configMap(name, data);
   }
 
-  it("goes on with the next version", async () => {
+  it("continues with the next version", async () => {
     const registry = await open();
     const { metadata } = await registry.create("configmaps", configMap("a"));
     const again = await reopen(registry);
@@ -109,7 +109,7 @@ describe("a registry in a folder", () => {
     draft.data = { k: `${draft.data?.k}${text}` };
   };
 
-  it("forgets a torn record at the end of the log, which nobody was told of", async () => {
+  it("drops a torn record at the end of the log that was never acknowledged", async () => {
     const registry = await open();
     await registry.create("configmaps", configMap("a"));
     const before = contents(registry);

@@ -39,7 +39,7 @@ const fillDisk = () => spawnSync("dd", ["if=/dev/zero", `of=${join(disk, "filler
 const refused = { reason: "InsufficientStorage", code: 507, message: expect.stringMatching(/nearly full.*Deletions/) };
 const names = (from: ApiRegistry) => from.list("configmaps").map(({ metadata }) => metadata.name);
 
-it("takes deletions and small changes when others have filled the disk, refuses the rest, and goes on once there is room", {
+it("takes deletions and small changes when others have filled the disk, refuses the rest, and continues once there is room", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -77,7 +77,7 @@ it("takes deletions and small changes when others have filled the disk, refuses 
   expect(again.get("pods", "default", "ends")?.metadata.annotations?.i?.trim()).toBe("999");
 });
 
-it("filled by the state itself takes deletions, also after a restart, and then as much again", {
+it("when the state itself filled the disk, accepts deletions, also after a restart, and then new writes", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -118,7 +118,7 @@ it("filled by the state itself takes deletions, also after a restart, and then a
   await expect.poll(() => create("last", 1)).toBe(true);
 });
 
-it("refuses in the end what waits for room, and goes on as if it had never been asked", {
+it("finally refuses a write that waits for space, and leaves no trace of it", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();

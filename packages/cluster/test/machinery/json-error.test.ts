@@ -44,6 +44,6 @@ it.each([
   ['{"a": 1, "b": {"a": 2}}', []],
   ['{"a": 1, "b": [{"c": 1, "d": "c", "c": {}}], "a": [1]}', ["b[0].c", "a"]],
   ['{"a\\u0062": 1, "ab": 2}', ["ab"]],
-])("finds the fields that stand twice in %s", (text, paths) => {
+])("finds the duplicate fields in %s", (text, paths) => {
   expect(duplicateFields(text)).toEqual(paths);
 });

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { invalid } from "../../src/machinery/validation/field-error.ts";
 import { newErrors } from "../../src/machinery/write/new-errors.ts";
 
-it("lets an object keep the faults that it was stored with, but have no other", () => {
+it("lets a stored object keep its existing validation errors, but get no new ones", () => {
   const validate = (object) =>
     Object.entries(object).flatMap(([field, value]) => (value === "good" ? [] : [invalid(field, value, "is bad")]));
   const fields = (object, old) => newErrors(validate, object, () => old).map(({ field }) => field);

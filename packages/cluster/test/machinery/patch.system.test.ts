@@ -163,7 +163,7 @@ describe("strategic merge patch", () => {
     expect(patch(old, { metadata: { labels: { $patch: "delete" } } })).toEqual({ metadata: { labels: {} } });
   });
 
-  it("orders by $setElementOrder and leaves strangers in their place", () => {
+  it("orders by $setElementOrder and leaves unlisted items where they are", () => {
     const old = deployment({ name: "x" }, { name: "b" }, { name: "a" });
     const change = {
       spec: {

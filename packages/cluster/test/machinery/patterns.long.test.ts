@@ -100,7 +100,7 @@ describe("patterns of custom resources", () => {
 describe("a schema", () => {
   const numbers = Array.from({ length: 100_000 }, (_, i) => i);
 
-  it("is not compared with an object for ever", () => {
+  it("is not compared with an object forever", () => {
     const items = { type: "integer", enum: numbers };
     const list = numbers.map(() => 99_999);
     expect(violations({ list }, { type: "object", properties: { list: { type: "array", items } } })).toEqual([
@@ -108,7 +108,7 @@ describe("a schema", () => {
     ]);
   });
 
-  it("tells the first hundred errors", () => {
+  it("reports the first hundred errors", () => {
     const errors = violations(
       { list: numbers },
       { properties: { list: { type: "array", items: { type: "string" } } } },

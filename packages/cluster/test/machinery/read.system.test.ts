@@ -28,7 +28,7 @@ describe("a page", () => {
     expect(names({ namespace: "default" })).toEqual(["a", "b"]);
   });
 
-  it("goes on where the last one ended, showing the same version", async () => {
+  it("continues where the last one ended, showing the same version", async () => {
     await createAll("a", "b", "c", "d", "e");
     const resource = descriptor(registry, "configmaps");
     const first = registry.page(resource, { namespace: "default", limit: 2 });

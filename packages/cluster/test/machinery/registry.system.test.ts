@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 
 describe("create", () => {
-  it("fills in what only the server says", async () => {
+  it("fills in the server-generated fields", async () => {
     const created = await registry.create("configmaps", configMap("a", { k: "v" }));
     expect(created).toMatchObject({ apiVersion: "v1", kind: "ConfigMap", data: { k: "v" } });
     expect(created.metadata).toMatchObject({
@@ -192,7 +192,7 @@ describe("delete", () => {
 });
 
 describe("subscribe", () => {
-  it("tells what is there, then every change in order", async () => {
+  it("emits the existing objects, then every change in order", async () => {
     await registry.create("configmaps", configMap("a"));
     const seen: string[] = [];
     const stop = registry.subscribe("configmaps", ({ type, object }) => seen.push(`${type} ${object.metadata.name}`));
@@ -204,7 +204,7 @@ describe("subscribe", () => {
     expect(seen).toEqual(["ADDED a", "ADDED b", "MODIFIED b", "DELETED a"]);
   });
 
-  it("keeps the order for everybody when a listener writes", async () => {
+  it("keeps the order foreverybody when a listener writes", async () => {
     const seen: string[] = [];
     let echo: Promise<unknown> | undefined;
     registry.subscribe("configmaps", ({ object }) => {

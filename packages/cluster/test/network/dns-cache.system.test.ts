@@ -38,7 +38,7 @@ test("a name that was asked for too early is denied to everybody for 30 s", () =
   expect(ask()).toMatchObject({ rcode: rcodes.noError, answers: [{ data: "127.9.16.1", ttl: 30 }] });
 });
 
-test("an old address is told until its time is over, in the spelling of each question", () => {
+test("a cached address is served until its TTL ends, in the letter case of each query", () => {
   const { clock, ask, move } = open();
   move("127.9.16.1");
   clock.advance(1000);

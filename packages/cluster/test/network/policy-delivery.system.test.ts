@@ -68,7 +68,7 @@ test("without a policy there is no file and nothing to do, whatever pods come", 
   await expect(table()).rejects.toMatchObject({ code: "ENOENT" });
 });
 
-test("many changes are one delivery, the later the more pods there are; heartbeats are none", async () => {
+test("many changes are batched into one delivery, with a delay that grows with the pods; heartbeats cause none", async () => {
   isolate("db");
   deliver();
   for (let index = 0; index < 100; index++) registry.put("pods", podNamed(index, `127.9.16.${index}`));

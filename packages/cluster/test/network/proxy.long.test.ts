@@ -136,7 +136,7 @@ describe("TCP", () => {
     await refusal(ip);
   });
 
-  test("goes on to the next endpoint when one refuses", async () => {
+  test("continues to the next endpoint when one refuses", async () => {
     const dead = plan.pods.at(5);
     const ip = publish("dead", [{ address: dead }, { address: await pod(0) }]);
     for (let i = 0; i < 3; i++) {
@@ -351,7 +351,7 @@ describe("UDP", () => {
     expect(await ask(client, clusterIP)).toEqual({ answer: `pod-3 hears ${plan.pods.at(60)}`, from: clusterIP });
   });
 
-  test("a client goes on with the next endpoint when its own is gone", async () => {
+  test("a client continues with the next endpoint when its own is gone", async () => {
     const [a, b] = [await udpPod(3), await udpPod(4)];
     const clusterIP = publishUdp("udp-moves", [a]);
     const client = await bound(plan.pods.at(61));

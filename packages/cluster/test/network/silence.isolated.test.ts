@@ -30,7 +30,7 @@ test.each([
   expect(done).toEqual([how]);
 });
 
-test("an idle connection without keep-alive waits for ever", () => {
+test("an idle connection without keep-alive waits forever", () => {
   const { done } = silent();
   vi.advanceTimersByTime(3_600_000);
   expect(done).toEqual([]);

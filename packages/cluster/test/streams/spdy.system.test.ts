@@ -186,7 +186,7 @@ describe("connections", () => {
     for (const [index, echo] of (await Promise.all(echoes)).entries()) expect(echo.equals(payloads[index]!)).toBe(true);
   });
 
-  test("a stream nobody reads stops the sender, and its bytes arrive when it is read", async () => {
+  test("an unread stream blocks the sender, and its bytes arrive when it is read", async () => {
     const { client, server } = await connections();
     const accepted = once(server, "stream") as Promise<[SpdyStream]>;
     const stream = client.open({});

@@ -45,7 +45,7 @@ describe("a header", () => {
     expect(toHex(hashHeader(genesis))).toBe("0xd4e56740f876aef8c010b86a40d5f56745a118d0906a34e69aec8c0db1cb8fa3");
   });
 
-  it("comes back as it was, with the fields of its fork", () => {
+  it("survives a round trip, with the fields of its fork", () => {
     for (const header of [genesis, prague]) expect(decodeHeader(encodeHeader(header))).toEqual(header);
   });
 
@@ -61,7 +61,7 @@ const transactions = Object.values(signed).map(({ raw }) => decodeTransaction(fr
 const block = { header: prague, transactions, ommers: [genesis], withdrawals: [withdrawal] };
 
 describe("a block", () => {
-  it("comes back as it was", () => {
+  it("survives a round trip", () => {
     const encoded = encodeBlock(block);
     const back = decodeBlock(encoded);
     expect(back).toEqual(block);
@@ -92,7 +92,7 @@ describe("a receipt", () => {
     { type: 0, status: 1 },
     { type: 0, stateRoot: of(32, 9) },
     { type: 2, status: 0 },
-  ])("comes back as it was", (outcome) => {
+  ])("survives a round trip", (outcome) => {
     const receipt = { ...outcome, cumulativeGasUsed: 21_000n, logsBloom: bloomOf(logs), logs };
     expect(decodeReceipt(encodeReceipt(receipt))).toEqual(receipt);
   });

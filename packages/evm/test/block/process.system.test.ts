@@ -112,13 +112,13 @@ describe("ommers", () => {
   const blockOf = (hash) => blocks.find(({ header }) => toHex(hashHeader(header)) === toHex(hash));
   const check = (ommers) => validateOmmers({ header: third, transactions: [], ommers }, mined, blockOf);
 
-  it("may stand beside the last blocks, once each", () => {
+  it("are accepted as siblings of recent blocks, once each", () => {
     check([beside]);
     expect(() => check([beside, beside])).toThrow("which the chain has already");
     expect(() => check([second])).toThrow("which the chain has already");
   });
 
-  it("are refused elsewhere, and in crowds", () => {
+  it("are refused at other heights, and if there are too many", () => {
     expect(() => check([child(second, { extraData: of(1) })])).toThrow("does not stand beside");
     expect(() => check([child(beside)])).toThrow("does not stand beside");
     expect(() => check([beside, beside, beside])).toThrow("at most 2");

@@ -67,7 +67,7 @@ describe("a header", () => {
     expect(() => validateHeader({ ...next, ...change }, parent, osaka)).toThrow(objection);
   });
 
-  it("is refused where mining begins again", () => {
+  it("is refused if it returns to proof of work", () => {
     const { withdrawalsRoot, excessBlobGas, blobGasUsed, parentBeaconBlockRoot, requestsHash, ...mined } = next;
     expect(() => validateHeader({ ...mined, difficulty: 131_072n }, parent, osaka)).toThrow("though its parent is not");
   });
@@ -97,7 +97,7 @@ describe("the difficulty of the next block", () => {
     expect(nextDifficulty(withOmmers, before.timestamp + 8n, rules("byzantium"))).toBe(2_050_000n);
   });
 
-  it("has the bomb, until forks set it back", () => {
+  it("includes the difficulty bomb, as delayed by each fork", () => {
     const late = { ...before, number: 499_999n };
     expect(nextDifficulty(late, late.timestamp + 12n, rules("frontier"))).toBe(2_049_008n);
     expect(nextDifficulty(late, late.timestamp + 8n, rules("byzantium"))).toBe(2_049_000n);

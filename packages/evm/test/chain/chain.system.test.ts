@@ -117,7 +117,7 @@ describe("a chain", () => {
     expect((await pending()).block).toMatchObject({ header: { number: 2n }, transactions: [] });
   });
 
-  it("refuses transactions in geth's words", async () => {
+  it("refuses transactions with geth's messages", async () => {
     const node = new ChainNode(await open(), { now: () => 1_000_000 });
     const submit = (fields: Parameters<typeof transfer>[2]) => () => node.submit(transfer(alice!, 0, fields).encoded);
     expect(submit({ chainId: 8n })).toThrow("invalid sender: invalid chain id for signer: have 8 want 7");

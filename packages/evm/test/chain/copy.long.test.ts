@@ -55,7 +55,7 @@ const expectSame = (chain: Chain) => {
   for (const { address } of accounts) expect(chain.state.account(address)).toEqual(source.state.account(address));
 };
 
-it("a chain from a copy has all blocks, receipts and transactions, and goes on", async () => {
+it("a chain from a copy has all blocks, receipts and transactions, and continues", async () => {
   const chain = await chainAt("copy");
   await chain.restore(pieces(itemsOf()));
   expectSame(chain);
@@ -68,7 +68,7 @@ it("a chain from a copy has all blocks, receipts and transactions, and goes on",
   expectSame(await chainAt("copy"));
 });
 
-it("is written by another thread while blocks go on, and needs only the newest blocks", async () => {
+it("is written by another thread while blocks continue, and needs only the newest blocks", async () => {
   const file = join(place.path, "file");
   const writing = writeCopy({ dir: home.path, file, blocks: 3 });
   mineTransfers(source, 1);

@@ -25,7 +25,7 @@ async function importUntilKilled(dir: string, files: readonly string[], last: nu
   expect(said).not.toContain("done");
 }
 
-it("is whole after a kill in the middle of an import, and goes on from there", async () => {
+it("is whole after a kill in the middle of an import, and continues from there", async () => {
   const { path, remove } = folder();
   try {
     const source = await openChain({ dir: join(path, "source"), genesis, isTemporary: true });

@@ -5,7 +5,7 @@ import { openChain } from "../../src/chain/open.ts";
 import { ChainStore } from "../../src/chain/store.ts";
 import { folder, genesis, mineTransfers } from "./support.ts";
 
-it("who is told of changes sees a block's receipts and its height at the same moment", async () => {
+it("with manual refresh, a reader sees a block's receipts and its height together", async () => {
   const { path, remove } = folder();
   const chain = await openChain({ dir: path, genesis, isTemporary: true });
   const reader = new ChainStore(join(path, "blocks"), { isReadOnly: true, manualRefresh: true });

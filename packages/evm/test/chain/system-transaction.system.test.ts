@@ -45,7 +45,7 @@ async function open(options = {}) {
 }
 const balance = (node, { address }) => node.chain.state.account(address).balance;
 
-it("comes before all others and pays no fee; who checks the block finds the same", async () => {
+it("comes first and pays no fee; validating the block gives the same result", async () => {
   const [node, other] = [await open(), await open()];
   node.submit(transfer(alice, 0).encoded);
   for (const timestamp of [2_000n, 2_001n]) {
@@ -130,7 +130,7 @@ it("is shown by JSON-RPC like any other, and can be traced", async () => {
   expect(reward[0].map(BigInt)).toEqual([0n, gwei]);
 });
 
-it("tells to the last wei what a block has burnt", async () => {
+it("reports exactly how much wei a block has burnt", async () => {
   const node = await open();
   const create = (nonce, code) =>
     signTransaction(

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { TimeShare } from "../../src/chain/time-share.ts";
 
-it("lets callers have their part of a thread, one after the other", async () => {
+it("gives callers a limited share of a thread's time, in turn", async () => {
   let time = 0;
   const share = new TimeShare({
     part: 0.1,

@@ -21,7 +21,7 @@ async function run(...parameters: string[]) {
   return { code, errors };
 }
 
-it("says what is wrong with a command line", async () => {
+it("reports what is wrong with a command line", async () => {
   const [none, both, number] = await Promise.all([
     run("node"),
     run("node", "--dev", "--genesis", "x"),

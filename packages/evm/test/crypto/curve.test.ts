@@ -20,7 +20,7 @@ it("gives the same by its native binding and by WebAssembly", () => {
   );
 });
 
-it("finds nobody behind numbers that no signature has", () => {
+it("recovers no signer from invalid signature values", () => {
   const hash = new Uint8Array(32).fill(1);
   const signature = sign(hash, hash);
   expect(recoverAddress(hash, signature)).toHaveLength(20);

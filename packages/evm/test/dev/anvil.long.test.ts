@@ -67,7 +67,7 @@ it("a snapshot and the start can be returned to after any number of blocks", asy
   expect([await ask(url, "eth_blockNumber"), await ask(url, "eth_getCode", contract)]).toEqual(["0x0", "0x"]);
 }, 180_000);
 
-it("a chain goes on from its file, also in anvil and back", async () => {
+it("a chain continues from its file, also in anvil and back", async () => {
   const dir = folder();
   onTestFinished(dir.remove);
   const ours = () => startChain("--state", dir.path);

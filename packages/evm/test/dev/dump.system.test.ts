@@ -37,7 +37,7 @@ async function used() {
   return { ...source, hashes };
 }
 
-it("another chain goes on from a dump with its accounts, blocks and logs, and can undo that", async () => {
+it("another chain continues from a dump with its accounts, blocks and logs, and can undo that", async () => {
   const [source, target] = [await used(), await start(900)];
   const own = await target.send(0, { value: 5n });
   await target.call("anvil_setStorageAt", contract, "0x2", "0x8");

@@ -116,7 +116,7 @@ describe("a development chain", () => {
     await expect(call("anvil_reorg", 1, [["0x", 1]])).rejects.toThrow("one of the 1 new ones");
   });
 
-  it("sends for anybody what nobody signed", async () => {
+  it("sends unsigned transactions for any account", async () => {
     const stranger = fromHex(`0x${"78".repeat(20)}`);
     await call("anvil_setBalance", toHex(stranger), "0xde0b6b3a7640000");
     const hash = fromHex(

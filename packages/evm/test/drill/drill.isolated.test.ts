@@ -25,7 +25,7 @@ function fakePeer(name, hashes) {
   });
 }
 
-describe("the chronicle", () => {
+describe("the chain history", () => {
   it("begins with the newest block, and notices one that does not follow", async () => {
     const peer = fakePeer("a", ["1", "2", "3"].map(hash));
     const history = new ChainHistory();
@@ -37,7 +37,7 @@ describe("the chronicle", () => {
     expect(history.problems).toEqual([`block 3 follows ${hash("4")}, and block 2 is ${hash("3")}`]);
   });
 
-  it("says who shows other blocks than were seen", async () => {
+  it("names peers whose blocks differ from the recorded ones", async () => {
     const [one, other] = [
       ["1", "2", "3"],
       ["1", "2", "9"],

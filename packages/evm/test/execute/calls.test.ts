@@ -29,7 +29,7 @@ it("give the same whether or not others were made before them on the same block"
   );
 });
 
-it("begin anew after a transaction, and on another state", () => {
+it("start over after a transaction, and on another state", () => {
   const machine = createMachine({ precompiles });
   // A state whose contract returns the value of slot 0.
   const holding = (value: string) => {

@@ -40,7 +40,7 @@ describe("in old forks", () => {
 });
 
 describe("a transaction", () => {
-  it("moves value, and pays the sender's gas to the block's producer and the fire", () => {
+  it("transfers value, pays the tip to the block's producer, and burns the base fee", () => {
     const { machine } = machineWith({});
     const to = address("70");
     const result = machine.transact(transaction({ to, value: 5n }));
@@ -93,7 +93,7 @@ describe("a transaction", () => {
     expect(machine.changes().accounts.flatMap(({ storage }) => storage)).toEqual([]);
   });
 
-  it("lets an account run another one's code, and says whose gas came back", () => {
+  it("lets an account delegate to another one's code, and reports the gas refund", () => {
     const { machine } = machineWith({ c0de: counter }, { fork: "prague" });
     const authority = address("a0");
     const authorization = { chainId: 1n, address: contract, nonce: 0n, authority };
@@ -106,7 +106,7 @@ describe("a transaction", () => {
 });
 
 describe("a block", () => {
-  it("drops what came after a checkpoint, and goes on as if it had never been", () => {
+  it("drops what came after a checkpoint, and continues as if it had never been", () => {
     const { machine } = machineWith({ c0de: counter });
     machine.transact(transaction());
     const before = machine.changes();
@@ -174,7 +174,7 @@ describe("the hash of an earlier block", () => {
 });
 
 describe("a call", () => {
-  it("sees what it is told to assume, and changes nothing", () => {
+  it("sees state overrides, and changes nothing", () => {
     const { machine } = machineWith(
       { c0de: `${counter}5f54${returnWord}` },
       { storage: { "0x0": "0x5", "0x1": "0x6" } },

@@ -40,7 +40,7 @@ describe("the fork schedule", () => {
     expect(schedule.rules(20n, 600n).blobs).toEqual({ target: 10, max: 15, baseFeeUpdateFraction: 8_346_193 });
   });
 
-  it("believes a header's difficulty rather than its clock", () => {
+  it("goes by a header's difficulty rather than its timestamp", () => {
     expect(schedule.rulesOf({ number: 13n, timestamp: 250n, difficulty: 131_072n }).fork).toBe("london");
     expect(schedule.rulesOf({ number: 10n, timestamp: 100n, difficulty: 0n }).fork).toBe("paris");
   });
@@ -56,7 +56,7 @@ describe("the fork schedule", () => {
     [{ ...config, byzantiumBlock: undefined }, /without byzantium/],
     [{ ...config, londonBlock: "soon" }, /londonBlock .* whole number/],
     [{ ...config, blobSchedule: { cancun: { target: 3, max: 2, baseFeeUpdateFraction: 1 } } }, /max >= target/],
-  ])("refuses a genesis file that makes no sense", (wrong, message) => {
+  ])("refuses a genesis file that is invalid", (wrong, message) => {
     expect(() => ForkSchedule.from(wrong)).toThrow(message);
   });
 

@@ -90,7 +90,7 @@ it("after a write has failed, nothing overtakes it, and it is tried again", asyn
   expect(written).toEqual(["first", "second"]);
 });
 
-it("a chain goes on while its disk hangs, and other threads hear of its blocks once they can read them", async () => {
+it("a chain continues while its disk hangs, and other threads hear of its blocks once they can read them", async () => {
   const [dir, queue] = [join(place.path, "chain"), new WriteQueue()];
   const chain = await openChain({ dir, genesis, queue, history: 2 });
   const stored = () => {

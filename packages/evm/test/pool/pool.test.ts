@@ -48,7 +48,7 @@ describe("a pool", () => {
     expect(pool.nextNonce(address(1))).toBe(3n);
   });
 
-  it("refuses in geth's words", () => {
+  it("refuses with geth's messages", () => {
     const state = accounts(1_000_000_000n);
     state.set(address(9), { nonce: 7n });
     const pool = fresh({ minimumTip: 1n, perSender: 2 }, state);

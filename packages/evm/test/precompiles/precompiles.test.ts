@@ -30,7 +30,7 @@ it("fail where the gas does not suffice", () => {
 });
 
 describe("hashes and signatures", () => {
-  it("are those of nothing", () => {
+  it("of empty input are the known hashes", () => {
     expect(outputOf(0x02, of(0))).toBe("0xe3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
     expect(outputOf(0x03, of(0))).toBe("0x0000000000000000000000009c1185a5c5e9fc54612808977ee8f548b2258d31");
     expect(run(0x04, of(3, 5))).toEqual({ gasUsed: 18n, output: of(3, 5) });

@@ -105,7 +105,7 @@ describe("accounts of this node", () => {
     expect(await ask("txpool_status")).toEqual({ pending: "0x1", queued: "0x0" });
   });
 
-  it("sign messages, whose signer can be told", async () => {
+  it("sign messages whose signer can be recovered", async () => {
     const signature = await ask("personal_sign", "0x1234", from, "a password");
     expect(await ask("personal_ecRecover", "0x1234", signature)).toBe(from);
     expect(await ask("personal_ecRecover", "0x1235", signature)).not.toBe(from);
@@ -123,7 +123,7 @@ describe("a node without keys", () => {
     ["eth_sign", from, "0x12"],
     ["eth_signTypedData_v4", from, mail],
     ["personal_sendTransaction", { from, to }, "a password"],
-  ])("refuses %s in geth's words", async (method, ...parameters) => {
+  ])("refuses %s with geth's messages", async (method, ...parameters) => {
     await expect(refused(method, ...parameters)).rejects.toMatchObject({ code: -32000, message: "unknown account" });
   });
 
@@ -136,8 +136,8 @@ describe("a node without keys", () => {
   });
 });
 
-describe("what a chain adds", () => {
-  it("can ask for all that callers can", async () => {
+describe("a chain's own methods", () => {
+  it("can call every method that clients can", async () => {
     const own = askerOf({
       network: { peerCount: async () => 4, syncing: async () => undefined },
       methods: {

@@ -12,7 +12,7 @@ function answerTo(claims, { alg = "HS256", by = secret, scheme = "Bearer" } = {}
   return bearerGuard(secret, () => NOW * 1000)({ headers: { authorization: `${scheme} ${token}` } });
 }
 
-it("lets in who has made a token within the last minute", () => {
+it("accepts a token that was issued within the last minute", () => {
   for (const iat of [NOW - 59, NOW, NOW + 59]) expect(answerTo({ iat })).toBeUndefined();
   expect(answerTo({ iat: NOW, exp: NOW + 1 })).toBeUndefined();
 });

@@ -148,7 +148,7 @@ function open(limits: Partial<RpcLimits> = {}) {
 }
 
 describe("the table of methods", () => {
-  it("has a bound for every row", () => {
+  it("has a bound forevery row", () => {
     const bounded = { ...SMALL, ...ONE_BLOCK, ...RECENT_BLOCKS, ...COUNTED, ...BYTES, ...FILTERS, ...TIME };
     expect(Object.keys(bounded).sort()).toEqual(Object.keys(methods).sort());
   });

@@ -25,7 +25,7 @@ describe("requests", () => {
     expect(await ask(request("fail"))).toEqual({ jsonrpc: "2.0", id: 1, error });
   });
 
-  it("that are none are refused", async () => {
+  it("that are invalid are refused", async () => {
     expect((await ask("{")).error.code).toBe(-32700);
     expect((await ask({ id: 5, method: "a" })).error).toEqual({ code: -32600, message: "invalid request" });
     expect((await ask({ jsonrpc: "2.0", id: {}, method: "a" })).id).toBeNull();

@@ -20,7 +20,7 @@ function start(chain = new FakeChain()) {
 }
 
 describe("filters", () => {
-  it("tell what came since the last question", () => {
+  it("return the changes since the last poll", () => {
     const { chain, filters } = start();
     const id = filters.add({ type: "blocks" });
     const hashes = [chain.extend(), chain.extend()].map(toHex);
@@ -62,10 +62,10 @@ describe("filters", () => {
   });
 });
 
-describe("news that nobody reads", () => {
+describe("events that nobody polls", () => {
   const hashes = Array.from({ length: 10 }, (_, i) => new Uint8Array(32).fill(i));
 
-  it("are forgotten, and who comes back too late is told", () => {
+  it("are dropped, and a client that polls too late gets an error", () => {
     const news = new News(20);
     const early = news.end;
     news.add(hashes);
@@ -97,7 +97,7 @@ describe("searching logs", () => {
   const search = (query) => searchLogs(chain as never, logQuery.read(query), limits);
   const all = { fromBlock: "earliest", toBlock: "latest" };
 
-  it("finds by address and by topics at their place", async () => {
+  it("finds by address and by topic position", async () => {
     expect((await search({ ...all, address: contract(1) })).length).toBe(3);
     expect((await search({ ...all, topics: [word(1)] })).length).toBe(2);
     expect((await search({ ...all, topics: [[word(1), word(3)]] })).length).toBe(3);
@@ -105,7 +105,7 @@ describe("searching logs", () => {
     expect(await search({})).toMatchObject([{ topics: [word(3)] }]);
   });
 
-  it("refuses ranges that make no sense, or are too long", async () => {
+  it("refuses ranges that are invalid, or are too long", async () => {
     await expect(search({ fromBlock: "0x2", toBlock: "0x1" })).rejects.toThrow("invalid block range params");
     await expect(search({ fromBlock: "0x2", toBlock: "0x9" })).rejects.toThrow("extends beyond current head block");
     await expect(search({ blockHash: word(1) })).rejects.toThrow("unknown block");
@@ -190,7 +190,7 @@ describe("subscriptions", () => {
     await expect.poll(() => dismissed).toEqual([true]);
   });
 
-  it("end the connection when the node has fallen behind, since others have the news", () => {
+  it("end the connection when the node has fallen behind, so that the client uses another node", () => {
     const chain = new FakeChain();
     const subscriptions = new Subscriptions({ subscribe: chain.subscribe } as never, { subscriptionCap: 1 });
     const { client, dismissed } = connect();
@@ -199,7 +199,7 @@ describe("subscriptions", () => {
     expect(dismissed).toEqual([true]);
   });
 
-  it("of the same thing are made once for all", async () => {
+  it("with the same parameters share their work", async () => {
     const chain = new FakeChain();
     const subscriptions = new Subscriptions({ subscribe: chain.subscribe } as never, { subscriptionCap: 2 });
     const clients = [connect(), connect(), connect()];
@@ -214,7 +214,7 @@ describe("subscriptions", () => {
     expect(sent).toEqual([]);
   });
 
-  it("end with their clients where news come faster than they can be read", () => {
+  it("end, and disconnect their clients, if events come faster than they can be read", () => {
     const chain = new FakeChain();
     const subscriptions = new Subscriptions({ subscribe: chain.subscribe } as never, { subscriptionCap: 2 });
     const { client, dismissed } = connect();

@@ -82,7 +82,7 @@ describe("HTTP", () => {
     expect([headers["x-block-height"], headers["access-control-expose-headers"]]).toEqual(["7", "x-block-height"]);
   });
 
-  it("lets in only who has a token, where a port has a secret", async () => {
+  it("requires a token if the port has a secret", async () => {
     const jwtSecret = randomBytes(32);
     const server = await start({ jwtSecret });
     const authorized = (claims = {}, secret = jwtSecret) => ({ authorization: `Bearer ${tokenOf(claims, secret)}` });
@@ -116,7 +116,7 @@ describe("HTTP", () => {
     expect((await send(named, { host: "node.example" })).status).toBe(200);
   });
 
-  it("lets pages of this machine and of friends read answers", async () => {
+  it("allows cross-origin reads from local and listed origins", async () => {
     const server = await start({ access: { origins: ["https://wallet.example"] } });
     const allowed = async (origin) =>
       (await send(server, { origin }, "", "OPTIONS")).headers["access-control-allow-origin"];
@@ -180,14 +180,14 @@ describe("connections", () => {
     ]);
   });
 
-  it("are refused what can be read in two ways", async () => {
+  it("refuse ambiguous requests", async () => {
     const server = await start();
     await talk(server, [post("a", "content-length: 1\r\n")], "400 Bad Request");
     await talk(server, [post("a", "transfer-encoding: chunked\r\n")], "400 Bad Request");
     await talk(server, [post("a").replace("host", "h\x00st")], "400 Bad Request");
   });
 
-  it("end when they say nothing, and with their caller", async () => {
+  it("end when idle, and when their client disconnects", async () => {
     const server = await start({ limits: { httpTimeoutMs: 50, httpIdleTimeoutMs: 50 } });
     for (const text of ["", post("a")]) {
       const socket = connectTcp({ port: server.port, host: "127.0.0.1" });

@@ -89,7 +89,7 @@ describe("calls", () => {
     );
   });
 
-  it("tell why they reverted", async () => {
+  it("report why they reverted", async () => {
     const reason = concat(
       fromHex("0x08c379a0"),
       fromHex(word(32)),
@@ -141,7 +141,7 @@ describe("calls", () => {
 describe("traces", () => {
   const hash = toHex(transaction.hash);
 
-  it("tell every instruction, with what storage held", async () => {
+  it("report every instruction, with what storage held", async () => {
     const { gas, failed, structLogs } = await ask("debug_traceTransaction", hash);
     const receipt = await ask("eth_getTransactionReceipt", hash);
     expect([`0x${gas.toString(16)}`, failed]).toEqual([receipt.gasUsed, false]);
@@ -150,7 +150,7 @@ describe("traces", () => {
     expect(structLogs.find(({ op }) => op === "SSTORE").storage).toEqual({ [word(0)]: word(1) });
   });
 
-  it("tell the tree of calls, with logs, and why one failed", async () => {
+  it("report the tree of calls, with logs, and why one failed", async () => {
     const tracer = { tracer: "callTracer", tracerConfig: { withLog: true } };
     const trace = await ask("debug_traceCall", { from: sender, to: greedy }, "latest", tracer);
     expect(trace).toMatchObject({ type: "CALL", from: sender, to: greedy, value: "0x0" });
@@ -161,7 +161,7 @@ describe("traces", () => {
     expect(failed).toMatchObject({ error: "execution reverted", output: "0x12" });
   });
 
-  it("tell the state before, and what changed", async () => {
+  it("report the state before, and what changed", async () => {
     const before = await ask("debug_traceTransaction", hash, { tracer: "prestateTracer" });
     expect(before[counter].storage).toEqual({ [word(0)]: word(0) });
     expect(before[sender]).toEqual({ balance: "0xde0b6b3a7640000" });
@@ -184,7 +184,7 @@ describe("methods", () => {
     await expect(ask("eth_subscribe", "newHeads")).rejects.toThrow("notifications not supported");
   });
 
-  it("fill in what a transaction lacks, for who signs it himself", async () => {
+  it("fill in a transaction's missing fields, for a caller that signs it", async () => {
     const { raw, tx } = await ask("eth_fillTransaction", { from: sender, to: counter });
     expect(tx).toMatchObject({ from: sender, nonce: "0x1", type: "0x2", chainId: "0x539", r: "0x0" });
     expect(Number(tx.gas)).toBeGreaterThan(21_000);

@@ -50,7 +50,7 @@ describe("parameters", () => {
     [blockNumber, "2", "hex string without 0x prefix"],
     [blockNumber, "0xffffffffffffffff", "block number larger than int64"],
     [blockId, {}, "must specify either BlockHash or BlockNumber"],
-  ])("that make no sense are refused in geth's words", (parameter, value, message) => {
+  ])("that are invalid are refused with geth's messages", (parameter, value, message) => {
     expect(complaint(parameter, value)).toBe(`invalid argument 0: ${message}`);
   });
 

@@ -48,7 +48,7 @@ describe("JSON-RPC on a thread of its own", () => {
     socket.terminate();
   });
 
-  it("says why it can't begin", async () => {
+  it("reports why it can't start", async () => {
     const { server } = await start();
     await expect(start({ http: { port: server.http!.port } })).rejects.toThrow("EADDRINUSE");
     await expect(start({}, { error: "no store" })).rejects.toThrow("JSON-RPC can't be served: no store");

@@ -103,7 +103,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     ]);
   });
 
-  it("begins anew after a program that knows no archives has written", async () => {
+  it("starts over after a program that knows no archives has written", async () => {
     const { backend, chain, storeWith, grow, expectFrom } = await open(4);
     const store = storeWith(ALL);
     grow(store, 20);

@@ -69,7 +69,7 @@ it("shows whole blocks to other threads", async () => {
   expect(seen.filter(({ number, balances }) => balances.length !== 1 || balances[0] !== number)).toEqual([]);
 });
 
-it("keeps one view until it is told of commits, where it asked to be told", async () => {
+it("with manual refresh, keeps its view until refresh is called", async () => {
   const dir = await folder();
   const writer = opened({ dir });
   const commit = (number: bigint) => {

@@ -14,7 +14,7 @@ const signed = Array.from({ length: 300 }, (_, i) => {
 const signers = signed.map((_, i) => addressOfKey(keyOf(i)));
 const nobody = { hash: new Uint8Array(32), signature: { r: 0n, s: 1n, yParity: 0 } };
 
-describe("who signed", () => {
+describe("sender recovery", () => {
   it("is found for few and for many, with whatever threads there are", () => {
     expect(recoverAddresses(signed.slice(0, 2))).toEqual(signers.slice(0, 2));
     // The first batch starts the threads, which then help with the others.
@@ -36,7 +36,7 @@ describe("senders of a block", () => {
   const make = (i) => signTransaction({ ...fields, ...fees, nonce: BigInt(i) }, keyOf(i));
   const again = (transaction) => decodeTransaction(transaction.encoded);
 
-  it("are taken from who knows them, and found where nobody does", () => {
+  it("come from the cache if it has them, and are recovered otherwise", () => {
     const transactions = Array.from({ length: 40 }, (_, i) => again(make(i)));
     const asked: string[] = [];
     const known = (hash) => {
@@ -50,7 +50,7 @@ describe("senders of a block", () => {
     expect(asked).toHaveLength(40);
   });
 
-  it("are named where nobody can have signed", () => {
+  it("are reported if a signature is invalid", () => {
     const forged = decodeTransaction(
       Uint8Array.from(Buffer.from(Buffer.from(make(1).encoded).toString("hex").slice(0, -64) + "f".repeat(64), "hex")),
     );

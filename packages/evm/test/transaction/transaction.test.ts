@@ -148,7 +148,7 @@ describe("a blob transaction with its sidecar", () => {
   });
 });
 
-describe("what a chain takes", () => {
+describe("a chain's accepted transactions", () => {
   const check = (raw: string, rules) => checkTransaction(decodeTransaction(fromHex(raw)), rules);
   it.each([
     ["accessList", "istanbul", "berlin"],
@@ -161,13 +161,13 @@ describe("what a chain takes", () => {
     check(raw, ForkSchedule.all(7n, since).rules(1n, 1n));
   });
 
-  it("is meant for it, or for any", () => {
+  it("are those for its chain id, or for any", () => {
     const rules = ForkSchedule.all(8n).rules(1n, 1n);
     expect(() => check(signed.protected.raw, rules)).toThrow("invalid chain id for signer: have 7 want 8");
     check(signed.legacy.raw, rules);
   });
 
-  it("is signed with the lower s since Homestead", () => {
+  it("have the low s value since Homestead", () => {
     const items = [...decodeRlp(fromHex(signed.legacy.raw))];
     const order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
     const high = encodeRlp([...items.slice(0, 6), 27, items[7], order - BigInt(toHex(items[8]))]);

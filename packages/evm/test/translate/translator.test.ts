@@ -42,7 +42,7 @@ it("translates a contract that has used much gas, while others get their turn", 
   expect(run(50_000)).toEqual(first);
 });
 
-it("leaves a contract that is made to be hard to the interpreter", () => {
+it("leaves an adversarial contract to the interpreter", () => {
   const codes = {
     // Every byte is a jump destination.
     c0de: "5b".repeat(24_576),

@@ -14,7 +14,7 @@ const itemsFor = (length) =>
 const entries = (pairs) => pairs.map(([key, value]) => [Buffer.from(key).toString("hex"), text(value)]);
 
 describe("the root of a trie", () => {
-  it("is the known one where there is nothing", () => {
+  it("of an empty trie is the known constant", () => {
     expect(toHex(trieRoot([]))).toBe("0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421");
   });
 

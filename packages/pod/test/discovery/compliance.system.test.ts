@@ -47,7 +47,7 @@ describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
     expect(seen.filter((set, index) => set === seen[index - 1])).toEqual([]);
   });
 
-  test("keeps the last set while the source is away, and goes on when it is back", async () => {
+  test("keeps the last set while the source is unavailable, and continues when it is back", async () => {
     await pass("the first set", () => current() === "pod-0,pod-1");
     await rig.away();
     const before = rig.discovery.staleMs();

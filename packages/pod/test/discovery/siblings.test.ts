@@ -60,7 +60,7 @@ test("the records are denied for long, and a pod is found by its name all the sa
   await discovery.stop();
 });
 
-test("who waits for a pod that is slow finds the next one, and asks for no name twice in half a minute", async () => {
+test("while waiting for a slow pod, finds the next one, and looks up no name twice in half a minute", async () => {
   const { clock, resolver, asked, publish } = dns();
   const discovery = discover({ env: { ...env("pod-2", "10.0.0.3"), ...byDns }, port: 8090, clock, resolver });
   publish("pod-1", "10.0.0.2");

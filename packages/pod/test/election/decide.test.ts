@@ -124,19 +124,19 @@ test.each<[string, View, number, string, number?]>([
 describe("observing", () => {
   const first = seen(takenBy(other));
 
-  test("a renewal prolongs the holder's word, by the duration the holder recorded", () => {
+  test("a renewal extends the holder's Lease by the duration that the holder recorded", () => {
     const lease = renewed({ ...takenBy(other), spec: { ...takenBy(other).spec, leaseDurationSeconds: 40 } }, wallMs);
     expect(observe(first, lease, 5000, 15_000)).toMatchObject({ seenAt: 5000, expiresAt: 45_000 });
   });
 
-  test("an annotation by somebody else does not", () => {
+  test("an annotation by another client does not extend it", () => {
     const touched = { ...takenBy(other), metadata: { annotations: { hello: "world" }, resourceVersion: "9" } };
     const next = observe(first, touched, 5000, 15_000);
     expect(next).toMatchObject({ seenAt: 1000, expiresAt: 16_000 });
     expect(next.record.annotations).toEqual({ hello: "world" });
   });
 
-  test("the last word of a holder whose Lease was deleted still counts", () => {
+  test("the last renewal of a holder whose Lease was deleted still counts", () => {
     expect(observe(first, undefined, 5000, 15_000)).toMatchObject({ expiresAt: 16_000, record: { epoch: 0 } });
   });
 

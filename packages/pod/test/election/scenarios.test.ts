@@ -100,7 +100,7 @@ test("a leader that stops in order is followed as soon as the news gets around",
   expect(took).toBeLessThan(timing.retryPeriodMs / 10);
 });
 
-test("a stopped process finds its term over at its first look, and takes no more part in it", async () => {
+test("a process that was paused finds its term expired at its first check, and stops acting on it", async () => {
   const { pods, run, leader } = setup(["a", "b"]);
   await startAll(pods);
   await run(5_000);
@@ -127,7 +127,7 @@ test("a promise to hold back is kept, and ends", async () => {
   expect(leader()?.name).toBe("a");
 });
 
-test("a leader whose Lease is put back to an older state writes the present one again, and goes on", async () => {
+test("a leader whose Lease is put back to an older state writes the present one again, and continues", async () => {
   const { server, pods, run, leader } = setup(["a", "b", "c"]);
   await startAll(pods);
   await run(5_000);

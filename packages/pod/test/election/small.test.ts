@@ -60,7 +60,7 @@ describe("a term", () => {
     expect(reasons).toHaveLength(1);
   });
 
-  test("is over at the first look after its process was stopped, before any timer runs", () => {
+  test("is expired at the first check after its process was paused, before any timer runs", () => {
     const clock = manualClock();
     const term = new LiveTerm(4, 100, clock, () => undefined);
     clock.jump(5000);

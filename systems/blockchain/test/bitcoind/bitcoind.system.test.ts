@@ -50,7 +50,7 @@ describe("the program bitcoind", () => {
     expect(existsSync(join(datadir, "regtest/.cookie"))).toBe(false);
   });
 
-  it("goes on in the background, says why it can't, and runs commands for blocks and payments", async () => {
+  it("continues in the background, says why it can't, and runs commands for blocks and payments", async () => {
     const [folder, told] = [join(datadir, "regtest"), join(datadir, "told")];
     const read = (path: string): string => readFileSync(path, "utf8");
     const argv = [`-datadir=${datadir}`, "-regtest", "-bind=127.0.0.1", "-port=0", "-rpcport=0", "-debug"];

@@ -50,7 +50,7 @@ afterEach(async () => {
 });
 
 describe("the tip", () => {
-  it("outlasts a crash, except on the way to a far better one that peers have", async () => {
+  it("survives a crash, except while catching up with a far better chain", async () => {
     // The files as the end of the process would leave them.
     const heightAfterCrash = async (): Promise<number> => {
       const copy = `${dir}-copy`;
@@ -86,7 +86,7 @@ describe("the tip", () => {
     expect(chain.tips().map(({ height }) => height)).toEqual([2, 3, 3]);
   });
 
-  it("takes reorganisations of hundreds of blocks, and tells of each block in order", async () => {
+  it("takes reorganisations of hundreds of blocks, and reports each block in order", async () => {
     const short = makeLine(genesis, 300);
     await addAll(short);
     const events: ChainEvent[] = [];
@@ -138,7 +138,7 @@ describe("the tip", () => {
     expect(chain.tip.chainTransactionCount).toBe(21);
   });
 
-  it("can be invalidated and reconsidered, which outlasts a restart", async () => {
+  it("can be invalidated and reconsidered, which survives a restart", async () => {
     const line = makeLine(genesis, 5);
     await addAll(line);
     await chain.invalidate(hashOf(line[2]!));
@@ -177,7 +177,7 @@ describe("what is refused", () => {
     expect(await chain.addHeaders([makeBlock(bad).header])).toMatchObject({ reason: "bad-prevblk" });
   });
 
-  it("does not hold an altered copy against the block", async () => {
+  it("does not mark a block invalid because of an altered copy", async () => {
     const block = makeBlock(genesis);
     const altered = { ...block, transactions: [...block.transactions, block.transactions[0]!] };
     expect(await chain.addBlock(altered)).toMatchObject({ ok: false, fault: "mutated" });
@@ -197,7 +197,7 @@ describe("what is refused", () => {
     expect(await chain.addBlock(makeBlock(line[0]!), { requested: false })).toMatchObject({ ok: true });
   });
 
-  it("a coinbase that has been before and is not all spent (BIP 30)", async () => {
+  it("a duplicate of an earlier coinbase that is not fully spent (BIP 30)", async () => {
     const line = makeLine(genesis, 2);
     await addAll(line);
     const { header } = makeBlock(line[1]!);
@@ -264,7 +264,7 @@ describe("the disk", () => {
     return database;
   };
 
-  it("that fills up stops the chain, not the reads, and it goes on where it was", async () => {
+  it("that fills up stops the chain, not the reads, and it continues where it was", async () => {
     const database = await faulty();
     const line = makeLine(genesis, 6);
     await addAll(line.slice(0, 3));
@@ -294,7 +294,7 @@ describe("the disk", () => {
     expect(states).toEqual(["disk-full", "running"]);
   });
 
-  it("fails nobody for good who needs the database while it is opened again", async () => {
+  it("does not permanently fail callers that need the database while it is reopened", async () => {
     const database = await faulty();
     const [block] = makeLine(genesis, 1);
     await addAll([block!]);
@@ -329,7 +329,7 @@ describe("the disk", () => {
     expect(isTip(better)).toBe(true);
   });
 
-  it("that has a block after all which it seemed to refuse does not confuse the chain", async () => {
+  it("that stored a block although it reported a failure does not confuse the chain", async () => {
     const database = await faulty();
     const line = makeLine(genesis, 4);
     await addAll(line.slice(0, 2));
@@ -360,7 +360,7 @@ describe("the disk", () => {
 });
 
 describe("a database", () => {
-  it("is one process's", async () => {
+  it("can be opened by only one process", async () => {
     await expect(open()).rejects.toMatchObject({ code: "locked" });
   });
 

@@ -87,7 +87,7 @@ async function expectWhole(whole: NodeChain, line: readonly Block[]): Promise<vo
   expect(await whole.coinStats()).toMatchObject({ entry: tip, coinCount: tip.height - spent });
 }
 
-it("that is small is used but for an eighth, and a wallet's file on it stays whole", async (context) => {
+it("a small disk is used up to seven eighths, and a wallet's file on it stays intact", async (context) => {
   if (!isMounted) return context.skip();
   chain = await openChain(base());
   const line = makeLine(genesis, 3);
@@ -139,7 +139,7 @@ it("is noticed by the reserve before a write fails", async (context) => {
   await expectWhole(chain, [...line, ...large]);
 });
 
-it("met without warning stops the chain at a whole block; it goes on once there is room, and after a restart", {
+it("met without warning stops the chain at a whole block; it continues once there is room, and after a restart", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();

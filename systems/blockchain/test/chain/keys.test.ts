@@ -20,7 +20,7 @@ test.each([
   expect(key.toString("hex")).toBe(expected);
 });
 
-test("outpoints and places are read back from where keys have them", () => {
+test("outpoints and positions are decoded from keys", () => {
   for (const key of [keys.coinKey(outpoint), keys.scriptCoinKey(name, outpoint)]) {
     expect(keys.outpointAtEnd(key)).toEqual({ hash, index: 0x0102fffe });
   }

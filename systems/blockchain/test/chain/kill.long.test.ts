@@ -39,7 +39,7 @@ async function workAndDie(write: number, changeGuard: string, program = "line-wr
   return last ? Number(last.split(" ")[1]) : 0;
 }
 
-it("is whole after every kill, at whatever write, and has lost nothing that was said", {
+it("is consistent after a kill at any write, and has lost nothing that was acknowledged", {
   timeout: 120_000,
 }, async () => {
   const random = new Random(5);

@@ -65,7 +65,7 @@ function line(): [Block, Block, Block] {
   return [first, second, third];
 }
 
-test("a block's inputs are looked at while those of the block before are, once, and connected in order", async () => {
+test("a block's inputs are checked once, in parallel with the previous block's, and blocks are connected in order", async () => {
   const [first, second, third] = line();
   const heights: number[] = [];
   chain.subscribe(({ height }) => heights.push(height));
@@ -126,7 +126,7 @@ test.each([
   expect(await taken).toMatchObject({ ok: true });
 });
 
-test("a block without work in its header costs no work", async () => {
+test("a block without valid proof of work is not validated further", async () => {
   const [first, second] = line();
   const worthless = { ...second, header: { ...second.header, nonce: BAD_NONCE } };
   const results = [first, worthless].map((block) => chain.addBlock(block));
@@ -172,7 +172,7 @@ test("a stored block is looked at while the one before is being connected, read 
   expect(rules.asked.map(idOf)).toEqual([first, second, third].map(idOf));
 });
 
-test("a stored block that follows an invalid one is looked at for nothing", async () => {
+test("the result for a stored block that follows an invalid one is discarded", async () => {
   const [first, second, third] = line();
   await chain.addHeaders([first, second, third].map(({ header }) => header));
   for (const block of [third, second]) await chain.addBlock(block);

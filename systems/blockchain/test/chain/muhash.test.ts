@@ -21,6 +21,6 @@ it("gives the set of Bitcoin Core's unit test its hash, in any order", () => {
   expect(hashText(muHashDigest([out, element(1), element(0)].reduce(muHashProduct)))).toBe(expected);
 });
 
-it("of nothing is that of one, and takes the prime for zero", () => {
+it("of the empty set is the hash of one, and the prime counts as zero", () => {
   expect(muHashDigest(MU_HASH_PRIME + 1n)).toEqual(muHashDigest(1n));
 });

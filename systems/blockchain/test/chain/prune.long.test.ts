@@ -108,7 +108,7 @@ describe("pruning", () => {
     expect((await chain.scriptHistory(scriptOf(0))).items[0]).toMatchObject({ height: 6 });
   });
 
-  it("waits for who needs the blocks", async () => {
+  it("waits for readers that still need the blocks", async () => {
     await grow(BLOCKS_TO_KEEP + 9);
     let from = 4;
     const release = chain.holdBlocks({ neededFrom: () => from });

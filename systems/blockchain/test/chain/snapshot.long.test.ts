@@ -187,7 +187,7 @@ describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
     await expect.poll(() => again.state, { timeout: 20_000 }).toMatchObject({ message: expect.stringMatching(says) });
   });
 
-  it("goes on after a kill at any write", async () => {
+  it("continues after a kill at any write", async () => {
     const wanted = await everything(old);
     await close(old);
     const here = fileURLToPath(new URL(".", import.meta.url));
@@ -258,7 +258,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
     expect(await views.view(chain.at(1)!)).toMatchObject({ size_bytes: blockTotalSize(line[0]!) });
   });
 
-  it("goes on while too much else waits for its turn", async () => {
+  it("continues while too much else waits for its turn", async () => {
     const chain = await started();
     // Lets the first look end.
     await chain.prefer(chain.tip.hash);
@@ -287,7 +287,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
       expect(chain.scriptSummary(scriptOf(owner)).balance).toBe(old.scriptSummary(scriptOf(owner)).balance);
   });
 
-  it("checks old blocks only while the disk has room, and goes on by itself", async () => {
+  it("checks old blocks only while the disk has room, and continues by itself", async () => {
     const clock = new TestClock();
     const database = new FaultyDatabase(await openDatabase({ dir: join(home, "new") }));
     const chain = await open("new", { snapshotHash: hash, clock, open: async () => database });

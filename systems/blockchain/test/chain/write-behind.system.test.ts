@@ -41,8 +41,8 @@ async function scanned(range) {
   return rows;
 }
 
-describe("a write that can wait", () => {
-  it("is read at once, and reaches the disk with the next that can't", async () => {
+describe("a deferred write", () => {
+  it("is readable at once, and reaches the disk with the next immediate write", async () => {
     await database.write([put("a", "1"), put("b", "1")], now);
     await database.write([put("a", "2"), del("b"), put("c", "2")], later);
     expect(await onDisk("a", "b", "c")).toEqual(["1", "1", undefined]);
@@ -76,7 +76,7 @@ describe("a write that can wait", () => {
     }
   });
 
-  it("does not wait for ever", async () => {
+  it("does not wait forever", async () => {
     await database.write([put("a", "1")], later);
     clock.advance(1_000);
     await expect.poll(() => onDisk("a")).toEqual(["1"]);
@@ -94,13 +94,13 @@ describe("a write that can wait", () => {
     expect(await onDisk("a")).toEqual(["1"]);
   });
 
-  it("does not wait once much does", async () => {
+  it("is flushed once many writes are pending", async () => {
     const large = "x".repeat(2 ** 20);
     for (let n = 0; n < 5; n++) await database.write([put(`${n}`, large)], later);
     expect((await onDisk("0", "3", "4")).map((value) => value?.length)).toEqual([2 ** 20, 2 ** 20, undefined]);
   });
 
-  it("outlasts a full disk, unlike one that was refused", async () => {
+  it("survives a full disk, unlike one that was refused", async () => {
     await database.write([put("a", "1"), put("b", "1")], later);
     disk.failWrites = new Error("ENOSPC");
     await expect(database.write([put("b", "2")], now)).rejects.toThrow("ENOSPC");

@@ -76,7 +76,7 @@ describe("a block", () => {
     ["no reserved value", withReserved([]), "bad-witness-nonce-size"],
     ["a short reserved value", withReserved([Buffer.alloc(31)]), "bad-witness-nonce-size"],
     ["two reserved values", withReserved([Buffer.alloc(32), Buffer.alloc(32)]), "bad-witness-nonce-size"],
-  ] as const)("with %s is answered so", (_, block, reason) => {
+  ] as const)("with %s gets the expected result", (_, block, reason) => {
     expect(check(block)).toBe(reason);
   });
 
@@ -87,7 +87,7 @@ describe("a block", () => {
     expect(check(block)).toBe("bad-blk-weight");
   });
 
-  test("is not condemned for what anyone could have altered", () => {
+  test("is not marked invalid for what anyone could have altered", () => {
     const others = [spend, second];
     const block = withOthers(...others);
     expect(blame({ ...block, transactions: [...block.transactions, second] })).toBe("mutated");

@@ -33,12 +33,12 @@ describe("checkHeader", () => {
     expect(reasonOf(changes)).toBe(reason);
   });
 
-  test("wants the work that is claimed", () => {
+  test("requires the proof of work that the header claims", () => {
     expect(checkWork(regtest, { ...good, bits: 0x1d00ffff })?.reason).toBe("high-hash");
     expect(checkWork(devnet, good)?.reason).toBe("high-hash");
   });
 
-  test("does not hold a fast clock against the sender for ever", () => {
+  test("does not reject a header from the future permanently", () => {
     expect(checkHeaderOn(regtest, { ...good, time: now + 7201 }, parent, now)?.blame).toBe("future");
     expect(checkHeaderOn(regtest, { ...good, version: 1 }, parent, now)?.blame).toBe("header");
   });

@@ -57,7 +57,7 @@ describe("checkSpend", () => {
     return typeof result === "number" ? result : result.reason;
   };
 
-  test("is the fee", () => {
+  test("returns the fee", () => {
     expect(outcome(paying(900, 50), coin(600), coin(400))).toBe(50);
   });
 

@@ -96,7 +96,7 @@ describe("a verifier", () => {
 });
 
 describe("the cache of valid scripts", () => {
-  test("knows fewer flags by more, not more by fewer, and forgets the oldest", () => {
+  test("a script that is valid under more flags counts as valid under fewer, not the reverse, and the oldest entry is evicted", () => {
     const cache = new ScriptCache(2);
     const [a, b, c] = [1, 2, 3].map((n) => transactionOf({ lockTime: n })) as [Transaction, Transaction, Transaction];
     cache.add(a, consensusFlags);

@@ -102,7 +102,7 @@ it("wants a checksum where the caller does", () => {
   expect(parseDescriptor(text, regtest, { requireChecksum: true }).text()).toBe(text);
 });
 
-it("tells where keys come from", () => {
+it("reports where keys come from", () => {
   const { publicly } = taken.find(({ publicly }) => publicly.startsWith("wpkh([ffffffff/13']"));
   const { keys } = parseDescriptor(publicly, mainPrefixes).expand(5);
   expect(keys).toMatchObject([{ fingerprint: Buffer.from("ffffffff", "hex"), path: [13 + 2 ** 31, 1, 2, 5] }]);

@@ -24,7 +24,7 @@ function line(from: Spend, length: number, fee: number, start = 50 * COIN): Tran
 const blockAt = async ({ chain }: TestNode, height: number) => (await chain.block(chain.at(height)!))!;
 
 describe("acceptance", () => {
-  it("says why not in Bitcoin Core's words", async () => {
+  it("gives Bitcoin Core's reject reasons", async () => {
     await using node = await TestNode.open();
     const [a, b] = await node.ripe(2);
     const [green] = await node.mine(1);
@@ -134,7 +134,7 @@ describe("replacement", () => {
     expect(reasonOf(mempool.accept(pay(b!, 50 * COIN, 30 * COIN)))).toBe("txn-mempool-conflict");
   });
 
-  it("may be had for all transactions, or for none", async () => {
+  it("can be enabled for all transactions, or for none", async () => {
     for (const [replacement, expected] of [
       ["all", "accepted"],
       ["none", "txn-mempool-conflict"],
@@ -157,7 +157,7 @@ describe("replacement", () => {
     expect(reasonOf(node.mempool.accept(child(9000)))).toBe("txn-mempool-conflict");
   });
 
-  it("evicts no more than so many", async () => {
+  it("evicts a limited number of transactions", async () => {
     await using node = await TestNode.open({ policy: { maxReplaced: 2 } });
     const [a] = await node.ripe(1);
     for (const tx of line(a!, 3, 1000)) node.mempool.accept(tx);
@@ -252,7 +252,7 @@ describe("reorganisations", () => {
     );
   });
 
-  it("take away what spends a coinbase that is not ripe any more", async () => {
+  it("remove spends of a coinbase that is no longer mature", async () => {
     await using node = await TestNode.open();
     const [young] = await node.mine(1);
     await node.mine(MATURITY - 1, 0);
@@ -331,7 +331,7 @@ describe("the file", () => {
 });
 
 describe("fee estimates", () => {
-  it("say nothing while too little is known, then what has been enough", async () => {
+  it("give no estimate with too little data, and then the rate that has sufficed", async () => {
     await using node = await TestNode.open();
     expect(node.mempool.estimateFee(6)).toMatchObject({ feeRate: undefined });
     let coins = await node.ripe(30);

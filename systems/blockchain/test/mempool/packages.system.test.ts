@@ -20,7 +20,7 @@ describe("packages", { timeout: 60_000 }, () => {
   });
   afterAll(() => shared.rpc[Symbol.asyncDispose]());
 
-  it("are refused as a whole if they are none", () => {
+  it("are refused as a whole if they are not valid packages", () => {
     const [a, b, c] = shared.coins;
     const parent = pay([a], 49e8);
     const child = pay([outputOf(parent, 0, 1)], 48e8);
@@ -56,7 +56,7 @@ describe("packages", { timeout: 60_000 }, () => {
     expect(rpc.node.mempool.size).toBe(0);
   });
 
-  it("leave something to say of the others only if a script is wrong", async () => {
+  it("have results for the other transactions only if a script failed", async () => {
     const { rpc, coins } = shared;
     const good = pay([coins[5]], 50e8 - 1000);
     const fees = { base: 0.00001 };

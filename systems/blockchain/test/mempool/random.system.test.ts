@@ -149,7 +149,7 @@ describe("a random history of the pool", () => {
     }
   });
 
-  it("had all in it", () => {
+  it("covered every kind of event", () => {
     expect(seen.accepted).toBeGreaterThan(60);
     expect(seen.replaced).toBeGreaterThan(0);
     expect(seen.returned).toBeGreaterThan(0);

@@ -56,7 +56,7 @@ describe("a transaction that is submitted", () => {
     expect([scripts.here, scripts.ahead]).toEqual([[tx], []]);
   });
 
-  it("without its witness is refused, and nobody to blame for it", async () => {
+  it("without its witness is refused, and no peer is punished for it", async () => {
     await using node = await TestNode.open();
     const [coin] = await node.ripe(1);
     const tx = small(coin!);

@@ -175,7 +175,7 @@ describe("a miner", () => {
     expect([await countOf(3_992_000), await countOf(3_992_001)]).toEqual([1, 0]);
   });
 
-  it("mines in the background, begins anew on another tip, and waits for what its policy says", async () => {
+  it("mines in the background, starts over on another tip, and waits for what its policy says", async () => {
     await using node = await TestNode.open({
       miner: { script: scriptOf(3), cpuShare: 1, policy: { kind: "transactions", atLeast: 1 } },
     });

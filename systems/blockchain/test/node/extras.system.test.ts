@@ -104,7 +104,7 @@ it("offers no filters that it does not have", async () => {
   await expect(open({ PEERBLOCKFILTERS: "1" })).rejects.toMatchObject({ code: "bad-config" });
 });
 
-it("says what it publishes, and leaves out what it can't", async () => {
+it("reports what it publishes, and leaves out what it can't", async () => {
   const call = await open({ ZMQPUBRAWBLOCK: "tcp://127.0.0.1:*,nonsense", ZMQPUBRAWBLOCKHWM: "7" });
   const address = expect.stringMatching(/^tcp:\/\/127\.0\.0\.1:\d+$/);
   expect(await call("getzmqnotifications")).toEqual([{ type: "pubrawblock", address, hwm: 7 }]);

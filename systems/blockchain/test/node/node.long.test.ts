@@ -198,7 +198,7 @@ describe("a node", { timeout: 120_000 }, () => {
     expect(secret.descriptors.every(({ desc }) => desc.includes("]tprv"))).toBe(true);
   });
 
-  it("hands out templates, takes the blocks made of them, and says why it takes others not", async () => {
+  it("hands out templates, accepts the blocks made from them, and says why it rejects others", async () => {
     const node = await open();
     const template = await node.call<Record<string, never>>("getblocktemplate", { rules: ["segwit"] });
     expect(template).toMatchObject({ height: 1, coinbasevalue: 50e8, transactions: [], bits: "207fffff" });
@@ -216,7 +216,7 @@ describe("a node", { timeout: 120_000 }, () => {
     await expect(node.call("sendrawtransaction", "00")).rejects.toThrow("TX decode failed");
   });
 
-  it("can be asked by name, and by nobody without the key", async () => {
+  it("accepts named parameters, and refuses callers without the key", async () => {
     const node = await open(["--rpc-user", "ann"]);
     const status = await nodeStatus(node.call);
     expect(status).toMatchObject({ network: "regtest", height: 0, peers: 0, syncing: false, mining: false });

@@ -14,7 +14,7 @@ function bufferBytes(): number {
   return process.memoryUsage().arrayBuffers;
 }
 
-test("a hash kept out of the hundreds that pass holds about a kilobyte, not a slab of eight", () => {
+test("a retained hash holds about 1 KB of memory, not an 8 KB slab", () => {
   const before = Buffer.poolSize;
   try {
     shareLessMemory();

@@ -6,7 +6,7 @@ import { readiness } from "../../src/node/health.ts";
 import { miningPolicy, miningSetting, noMining } from "../../src/node/mining.ts";
 
 describe("startnode", () => {
-  it("says in the original's words what settings say", () => {
+  it("maps its options to the node's settings", () => {
     expect(startNodeFlags(["yes", "no", "a:1", "b", "--", "addr"])).toEqual([
       "--node-is-miner",
       "--no-node-is-web-server",
@@ -47,7 +47,7 @@ describe("addresses", () => {
 });
 
 describe("mining", () => {
-  it("goes on always on devnet and on demand on regtest, unless told otherwise", () => {
+  it("continues always on devnet and on demand on regtest, unless told otherwise", () => {
     const interval = { miningIntervalSeconds: 5 };
     expect(miningPolicy({ ...interval, miningWhen: "default" }, "devnet")).toEqual({ kind: "always" });
     expect(miningPolicy({ ...interval, miningWhen: "default" }, "regtest")).toBeUndefined();

@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 
 describe("a steady clock", () => {
-  it("goes on from where it was while the wall clock is an hour ahead, and agrees with it again afterwards", () => {
+  it("continues from where it was while the wall clock is an hour ahead, and agrees with it again afterwards", () => {
     const steady = steadyClock(clock);
     wall += HOUR;
     pass(10_000);

@@ -79,7 +79,7 @@ describe.skipIf(path === undefined)("with bcoin", { timeout: BOUND_MS * 2 }, () 
     expect(node.mempool.has(hash)).toBe(false);
   });
 
-  it("it fetches ours with what is spent in it, and we go on together", async () => {
+  it("it fetches ours with what is spent in it, and we continue together", async () => {
     const node = await openNode();
     const first = makeBlock(node.chain.tip);
     await node.chain.addBlock(first);

@@ -134,7 +134,7 @@ describe("a block put together", () => {
     expect(begun instanceof Reconstruction && begun.missing).toHaveLength(20);
   });
 
-  it("cannot be where two of its ids are the same, or its places are not its own", () => {
+  it("fails if two of its short ids are equal, or its indexes are invalid", () => {
     const body = compactBlock(block, 1n)!;
     const shortIds = [body.shortIds[1]!, ...body.shortIds.slice(1)];
     expect(Reconstruction.begin({ ...body, shortIds }, [])).toBe("ambiguous");
@@ -144,7 +144,7 @@ describe("a block put together", () => {
   });
 });
 
-describe("a compact block that comes", () => {
+describe("a received compact block", () => {
   it("is taken at once when the mempool has all of it, and its sender may send the next one so", async () => {
     const { node, txs, block, raw } = await ready(5);
     for (const tx of txs) expect(node.mempool.accept(tx).ok).toBe(true);
@@ -192,7 +192,7 @@ describe("a compact block that comes", () => {
     await until(() => askedForWhole(raw), "getdata of whole blocks");
   });
 
-  it("that was let lie by its sender comes from another", async () => {
+  it("whose sender stalls is fetched from another peer", async () => {
     const { node, block, raw } = await ready(2);
     raw.send(compact(block));
     await raw.expect("getblocktxn");
@@ -292,7 +292,7 @@ describe("a compact block that is asked for", () => {
     expect((await raw.expect("inv")).items).toEqual([{ type: 2, hash: tip.hash }]);
   });
 
-  it("is sent unasked to who wants that, once it is known to have the parent", async () => {
+  it("is sent unrequested to peers in high-bandwidth mode, once they are known to have the parent", async () => {
     const { node, raw } = await ready(1);
     raw.send({ command: "sendcmpct", announce: true, version: 2n });
     raw.send({ command: "headers", headers: [node.chain.header(node.chain.tip)] });
@@ -304,7 +304,7 @@ describe("a compact block that is asked for", () => {
     expect(blockHash(header)).toEqual(tip.hash);
   });
 
-  it("for a place that the block does not have ends the connection", async () => {
+  it("with an index that the block does not have ends the connection", async () => {
     const { node, raw } = await ready(1);
     raw.send({ command: "getblocktxn", hash: node.chain.tip.hash, indexes: [1] });
     await until(() => raw.isClosed, "the end");

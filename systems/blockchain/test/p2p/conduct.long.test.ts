@@ -38,7 +38,7 @@ async function pair(): Promise<readonly [TestNode, TestNode]> {
 }
 
 describe("a block that was invalidated by hand", () => {
-  it("does not keep out the peers that go on from it, and all agree again when it is reconsidered", async () => {
+  it("does not keep out the peers that continue from it, and all agree again when it is reconsidered", async () => {
     const [doubting, honest] = await pair();
     const { hash } = doubting.chain.at(3)!;
     await doubting.chain.invalidate(hash);

@@ -202,7 +202,7 @@ describe("an encrypted channel", () => {
     expect(failure(() => b.receive(a.take())).message).toContain("changed on the way");
   });
 
-  it("passes over decoys and types that it does not know", () => {
+  it("skips decoys and types that it does not know", () => {
     const b = accepting();
     const { keys, sealer } = byHand(b);
     const decoy = { isDecoy: true };
@@ -282,7 +282,7 @@ describe("a peer that speaks v1", () => {
     expect(pair().map(({ channel }) => channel.seemsV1Only)).toEqual([false, false]);
   });
 
-  it("is sent so little that it does not understand that bcoin does not ban this node", () => {
+  it("is sent so few bytes that it can't parse that bcoin does not ban this node", () => {
     for (let i = 0; i < 20; i++) expect(Math.floor(dialling().take().length / 24)).toBeLessThan(10);
   });
 });

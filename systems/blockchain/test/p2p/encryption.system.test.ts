@@ -135,7 +135,7 @@ describe("a peer that encrypts", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(true);
   });
 
-  it("and stops in the middle of the key exchange is let go", async () => {
+  it("and stops in the middle of the key exchange is disconnected", async () => {
     const node = await nodes.add([], { timing: { handshakeMs: 200 } });
     const transport = await nodes.net.wiring("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
     transport.write(randomBytes(63));

@@ -98,7 +98,7 @@ describe("a flood of headers", () => {
     await servesOn(node);
   });
 
-  it("whose line has a gap is refused as no line", async () => {
+  it("with a gap in the chain is refused as non-continuous", async () => {
     const node = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
     const genesis = node.chain.genesis;
@@ -109,7 +109,7 @@ describe("a flood of headers", () => {
 });
 
 describe("blocks", () => {
-  it("without a known parent are not kept, and who goes on sending them is let go", async () => {
+  it("without a known parent are not kept, and a peer that keeps sending them is disconnected", async () => {
     const node = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
     for (const block of makeLine({ hash: Buffer.alloc(32, 7), height: 5, time: 1_700_000_000 }, 60))
@@ -119,7 +119,7 @@ describe("blocks", () => {
     await servesOn(node);
   });
 
-  it("altered on the way cost the sender its place, and not the block its own", async () => {
+  it("altered in transit get the sender disconnected, and do not mark the block invalid", async () => {
     const node = await nodes.add();
     await extend(node.chain, 1);
     const block = makeBlock(node.chain.tip);
@@ -253,7 +253,7 @@ describe("transactions", () => {
     expect((await raw.expect("getdata")).items.map(({ hash }) => hash)).toEqual([other.hash]);
   });
 
-  it("that nobody has time to check are let be, and so is who sends them", async () => {
+  it("that exceed the capacity for checking are ignored, and their sender is not punished", async () => {
     let asked = 0;
     const submit = async (): Promise<never> => {
       asked++;

@@ -130,7 +130,7 @@ describe("nodes", () => {
 });
 
 describe("a hostile peer", () => {
-  it("that sends nonsense is let go; others go on", async () => {
+  it("that sends nonsense is disconnected; others continue", async () => {
     const a = await nodes.add();
     const b = await nodes.add([a.host]);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
@@ -190,7 +190,7 @@ describe("a hostile peer", () => {
     expect(a.network.totals().messagesRefused).toBe(1);
   });
 
-  it("that floods with headers which connect to nothing is let go", async () => {
+  it("that floods with headers which connect to nothing is disconnected", async () => {
     const a = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
     const stray = makeLine({ hash: Buffer.alloc(32, 7), height: 5, time: 1_700_000_000 }, 1);

@@ -47,7 +47,7 @@ describe("header sync", () => {
     expect(sync.answered(1, true, 5110)).toBe(true);
   });
 
-  it("goes on with another when the one that is followed stops", () => {
+  it("continues with another when the one that is followed stops", () => {
     const sync = new HeaderSync(timing);
     sync.add(1);
     sync.add(2);
@@ -95,7 +95,7 @@ describe("block downloads", () => {
     expect(downloads.late(400)).toEqual([{ peer: 1, keys: ["b1"], isGivenUp: true }]);
   });
 
-  it("never find anybody late who owes nothing", () => {
+  it("never count a peer as late that has no request pending", () => {
     const downloads = new BlockDownloads(timing);
     downloads.plan(wanted.slice(0, 1), [all(1)], 0);
     downloads.received("b0", 1, 10);
@@ -124,7 +124,7 @@ describe("transaction requests", () => {
     expect(requests.announced(item("c"), 1)).toBe(true);
   });
 
-  it("go on without a peer that left", () => {
+  it("continue without a peer that left", () => {
     const requests = new TransactionRequests();
     requests.announced(item("a"), 1);
     requests.announced(item("a"), 2);

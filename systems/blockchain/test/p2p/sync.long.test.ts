@@ -207,7 +207,7 @@ describe("the chain is fetched", () => {
   });
 });
 
-it("all places for outbound peers taken by nodes with an old chain do not keep a node from a better one", async () => {
+it("outbound slots that are all taken by nodes with an old chain do not keep a node from a better one", async () => {
   let nowMs = 0;
   const clock = { now: () => nowMs, wall: () => Date.now() };
   const [stale, better] = [await nodes.add(), await nodes.add()];

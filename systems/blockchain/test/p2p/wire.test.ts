@@ -100,7 +100,7 @@ describe("messages", () => {
     expect(ping.subarray(24).toString("hex")).toBe("0807060504030201");
   });
 
-  it("of unknown commands are passed over", () => {
+  it("of unknown commands are skipped", () => {
     expect(decodeMessage({ command: "merkleblock", payload: Buffer.alloc(3) })).toBeUndefined();
     expect(decodeMessage({ command: "constructor", payload: Buffer.alloc(3) })).toBeUndefined();
   });
@@ -127,7 +127,7 @@ describe("messages", () => {
     );
   });
 
-  it("with places beyond any block are malformed", () => {
+  it("with indexes beyond any block are malformed", () => {
     const payload = Buffer.concat([hash(5), Buffer.from("02fdffff00", "hex")]);
     expect(failure(() => decodeMessage({ command: "getblocktxn", payload })).code).toBe("malformed");
   });

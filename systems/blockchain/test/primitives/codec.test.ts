@@ -92,7 +92,7 @@ describe("transactions", () => {
     );
   });
 
-  test("amid other bytes are, to who asks, what a copy made of their parts is", () => {
+  test("embedded in other bytes equal a copy built from their parts", () => {
     fc.assert(
       fc.property(transaction, fc.nat(80), (tx, before) => {
         const bytes = Buffer.concat([Buffer.alloc(before, 7), encodeTransaction(tx), Buffer.alloc(9, 8)]);

@@ -43,7 +43,7 @@ async function busyNode() {
 }
 
 describe("the tables", () => {
-  it("name a bound for every row, and none for a method that is gone", () => {
+  it("name a bound forevery row, and none for a method that is gone", () => {
     expect(methods.map(({ name }) => name).sort()).toEqual(Object.keys(METHOD_BOUNDS).sort());
     const known: readonly Bound[] = ["fixed", "request", "ledger", "scan", ...createLanes().keys()];
     const rows = [
@@ -208,7 +208,7 @@ describe("a request", () => {
     await expect(rpc("createpsbt", [], Array(32_259).fill({ data: "" }))).rejects.toThrow("no block has room");
   });
 
-  it("that waits leaves places for others", async () => {
+  it("that waits leaves capacity for others", async () => {
     const { invoke, node, call: rpc } = await busyNode();
     const height = node.chain.tip.height + 1;
     const waiting = Array.from({ length: 48 }, () =>

@@ -73,7 +73,7 @@ describe("methods for the chain", { timeout: 60_000 }, () => {
     expect(await call("verifychain")).toBe(true);
   });
 
-  it("tells which rules hold, and how far the coins are", async () => {
+  it("reports which rules hold, and how far the coins are", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
     await node.mine(2);

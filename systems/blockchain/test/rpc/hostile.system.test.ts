@@ -61,7 +61,7 @@ async function dial({ port }: Served, text = ""): Promise<Socket> {
 }
 
 describe("JSON-RPC", () => {
-  it("runs nothing for those whose key is wrong, however wrong", async () => {
+  it("runs nothing for a caller with a wrong key", async () => {
     const server = await serve();
     const wrong = [
       "",
@@ -101,7 +101,7 @@ describe("JSON-RPC", () => {
     },
   );
 
-  it("takes no body beyond its bound, told or not, and no batch beyond its", async () => {
+  it("refuses a body or a batch above its limit, whether or not the length is declared", async () => {
     const server = await serve();
     const large = "x".repeat(10 * 1024 * 1024 + 1);
     // The server doesn't read the rest of the body, so the client may lose the connection before it gets the answer.
@@ -119,14 +119,14 @@ describe("JSON-RPC", () => {
     expect(((await batch.json()) as unknown[]).length).toBe(1000);
   });
 
-  it("is deaf to nesting, and goes on", async () => {
+  it("refuses deep nesting, and keeps serving", async () => {
     const server = await serve();
     for (const body of ["[".repeat(100_000), `{"a":`.repeat(50_000), "[[[[]]]]", "null", '"x"', "\u0000", ""])
       expect((await server.ask(body)).status).toBeGreaterThanOrEqual(200);
     expect(await (await server.ask(call("a"))).json()).toMatchObject({ result: "a" });
   });
 
-  it("refuses calls beyond those that may run at once, and frees the place of a caller that hangs up", async () => {
+  it("refuses calls beyond the concurrency limit, and frees the slot of a caller that disconnects", async () => {
     const server = await serve();
     const abort = new AbortController();
     const { signal } = abort;
@@ -141,7 +141,7 @@ describe("JSON-RPC", () => {
     await expect.poll(async () => (await server.ask(call("a"))).status, { timeout: 15_000 }).toBe(200);
   });
 
-  it("keeps its places free of those who ask REST without a password", async () => {
+  it("does not let unauthenticated REST requests take its slots", async () => {
     const server = await serve();
     const abort = new AbortController();
     const ask = (path: string) => fetch(`http://127.0.0.1:${server.port}/rest/${path}`, { signal: abort.signal });
@@ -154,7 +154,7 @@ describe("JSON-RPC", () => {
     await Promise.all(stuck);
   });
 
-  it("gives those with a password a place, however many read REST and stay connected", async () => {
+  it("serves authenticated callers, however many REST clients stay connected", async () => {
     const server = await serve();
     const keptAlive = (head: string) => `${head} HTTP/1.1\r\nHost: x\r\n`;
     const body = call("a");
@@ -197,7 +197,7 @@ describe("JSON-RPC", () => {
     expect(await Promise.all(slow.map(isWhole))).toEqual([false, true]);
   });
 
-  it("serves others while many say something half and wait", async () => {
+  it("serves others while many clients send half a request and wait", async () => {
     const server = await serve();
     for (let i = 0; i < 100; i++) await dial(server, "POST / HTTP/1.1\r\nHost: x\r\nAuthor");
     expect((await server.ask(call("a"))).status).toBe(200);

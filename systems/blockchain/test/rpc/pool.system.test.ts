@@ -5,7 +5,7 @@ import { encodeTransaction } from "../../src/primitives/transaction.ts";
 import { outputOf, spend } from "../chain/support/node.ts";
 import { openRpc } from "./support/node.ts";
 
-it("tells what spends outputs, and what was prioritised", { timeout: 60_000 }, async () => {
+it("reports what spends outputs, and what was prioritised", { timeout: 60_000 }, async () => {
   await using rpc = await openRpc();
   const { call, node } = rpc;
   const [coin, other] = await node.ripe(2);

@@ -164,7 +164,7 @@ it("keeps small amounts readable for the command line, and difficulties exact", 
   expect(jsonText(JSON.parse(text, smallCoins))).toBe("[0.00000001,-0.00000099,0.0000282,4.656542373906925e-10,0]");
 });
 
-it("passes null on to a method that tells it from nothing", async () => {
+it("passes null to a method that distinguishes it from a missing parameter", async () => {
   const invoke = createInvoke(
     {} as unknown as RpcContext,
     controlMethods(() => []),

@@ -66,7 +66,7 @@ describe("PSBTs", { timeout: 60_000 }, () => {
     }
   });
 
-  it("tell what is missing", async () => {
+  it("report what is missing", async () => {
     await using rpc = await openRpc();
     const { call } = rpc;
     const hash = /^[0-9a-f]{40}$/;
@@ -126,7 +126,7 @@ describe("PSBTs", { timeout: 60_000 }, () => {
       "cHNidP8BAKOro2MDAwMDA5ggCAAA////CQAtAAD+///1AAAAAAAAAAAAAAAQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAJAAAAAAAAAAAAAAAAAAAAAAAAAD+///1Zm9ybmV3nWx1Y2vmelLmegAAAAAAAAAAAAAAAAAAAAMKAwMDAwMDAwMDAwMACvMBA3FkAAAAAAAAAAAABAAlAAAAAAAAACEWDQ0zDQ0NDQ0NDQ0NCwEAAH9/f39/fwMAAABNo6P///kAAA==",
       "TX decode failed Input Taproot BIP32 keypath has an invalid length",
     ],
-  ])("are refused with Bitcoin Core's words: %#", async (psbt, message) => {
+  ])("are refused with Bitcoin Core's messages: %#", async (psbt, message) => {
     await using rpc = await openRpc();
     await expect(rpc.call("decodepsbt", psbt)).rejects.toMatchObject({ rpcCode: -22, message });
   });

@@ -31,7 +31,7 @@ async function coinsOf(rpc, descriptors) {
 const multisig = `multi(2,${KEYS.join()})`;
 
 describe("signrawtransactionwithkey", { timeout: 60_000 }, () => {
-  it("signs for every kind of output, and the mempool takes it", async () => {
+  it("signs forevery kind of output, and the mempool takes it", async () => {
     await using rpc = await openRpc();
     const [key] = KEYS;
     const descriptors = [
@@ -64,7 +64,7 @@ describe("signrawtransactionwithkey", { timeout: 60_000 }, () => {
     }
   });
 
-  it("refuses scripts that do not fit, with Bitcoin Core's words", async () => {
+  it("refuses scripts that do not fit, with Bitcoin Core's messages", async () => {
     await using rpc = await openRpc();
     const [{ raw, prevout }] = await coinsOf(rpc, [`wsh(${multisig})`]);
     const sign = (changes, ...more) =>

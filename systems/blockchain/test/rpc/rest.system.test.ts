@@ -73,7 +73,7 @@ describe("the REST interface", () => {
     expect((await get(`blockfilter/basic/${hash}.hex`)).body).toBe(filter.toString("hex"));
   });
 
-  it("says which outputs are unspent, with and without the mempool", async () => {
+  it("reports which outputs are unspent, with and without the mempool", async () => {
     const { txid, tx, node } = shared;
     const { height } = node.chain.tip;
     const { body } = await get(`getutxos/${txid}-0/${txid}-9.json`);

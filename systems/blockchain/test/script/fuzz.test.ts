@@ -70,7 +70,7 @@ describe("any script", () => {
   test.each([
     ["with signatures that all pass", accepting],
     ["with real checks", real],
-  ])("%s ends with a verdict", (_, checker) => {
+  ])("%s terminates with a result", (_, checker) => {
     const verdicts = new Set<string>();
     fc.assert(
       fc.property(input, flags, (one, bits) => {
@@ -84,7 +84,7 @@ describe("any script", () => {
     expect(verdicts.size).toBeGreaterThan(8);
   });
 
-  test("that fails by some rules fails by more", () => {
+  test("that fails under some flags also fails under more flags", () => {
     fc.assert(
       fc.property(input, flags, flags, (one, some, others) => {
         const all = some | others | (some & scriptFlag.WITNESS ? scriptFlag.P2SH : 0);
@@ -95,7 +95,7 @@ describe("any script", () => {
     );
   });
 
-  test("in a tapscript ends with a verdict", () => {
+  test("in a tapscript terminates with a result", () => {
     const control = Buffer.concat([Buffer.from([0xc0]), Buffer.alloc(32, 1)]);
     const spent = Buffer.concat([Buffer.from([0x51, 32]), Buffer.alloc(32, 2)]);
     const verdicts = new Set<string>();
@@ -148,7 +148,7 @@ describe("parsers of scripts", () => {
 });
 
 describe("signatures", () => {
-  test("of any bytes are read or not", () => {
+  test("of any bytes are parsed or refused, without a crash", () => {
     fc.assert(
       fc.property(bytes(80), (data) => {
         const compact = parseDerLax(data);

@@ -58,7 +58,7 @@ describe("a wallet", () => {
   it.each([
     ["one block", (turn: number) => turn === 10],
     ["a block between any two slices", () => true],
-  ])("shows one moment although %s arrives", async (_, isDue) => {
+  ])("shows a consistent state although %s arrives", async (_, isDue) => {
     const node = await richNode();
     shortSlices();
     const mine = (turn: number) => isDue(turn) && node.chain.mine(node.scriptOf(node.address));

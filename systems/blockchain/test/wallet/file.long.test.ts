@@ -40,7 +40,7 @@ describe("a sealed secret", { timeout: 60_000 }, () => {
     expect((await unseal(a, "cafe\u0301", "")).toString()).toBe(secret);
   });
 
-  it("may not cost more than a node can give", () => {
+  it("refuses key derivation parameters that cost more than a node can afford", () => {
     expect(isAffordable({ n: 2 ** 15, r: 8, p: 3 })).toBe(true);
     for (const cost of [
       { n: 2 ** 25, r: 8, p: 1 },
@@ -62,7 +62,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
     return { ...node, text: await readFile(node.path, "utf8") };
   };
 
-  it("is its owner's alone and holds no words of an encrypted wallet", async () => {
+  it("is readable only by its owner, and holds no mnemonic of an encrypted wallet", async () => {
     const node = await openNode();
     await node.wallets.create("w", { mnemonic: abandon, passphrase: "p" });
     expect((await stat(node.path)).mode & 0o777).toBe(0o600);

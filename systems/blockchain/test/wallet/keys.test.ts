@@ -193,7 +193,7 @@ describe("a ring", () => {
     expect(ring.ownerOf(script(6))).toBeUndefined();
   });
 
-  it("goes on where the file says", () => {
+  it("continues where the file says", () => {
     const { ring } = ringOf({ 84: [4, 2], 86: [0, 0] } as never);
     expect([ring.handOut(ring.branches[0]!).index, ring.handOut(ring.branches[1]!).index]).toEqual([4, 2]);
     expect(nextIndexes(ring.branches)).toEqual({ 84: [5, 3], 86: [0, 0] });

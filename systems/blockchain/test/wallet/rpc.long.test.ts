@@ -10,7 +10,7 @@ import { strangersAddress, tidy } from "./support/wallets.ts";
 afterEach(tidy);
 
 describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
-  it("pays, bumps and tells of it as Bitcoin Core does", async () => {
+  it("pays, bumps and reports it as Bitcoin Core does", async () => {
     const { call, chain, pool } = await openRpc();
     expect(await call("getbalance")).toBe(50);
     const id = await call("sendtoaddress", strangersAddress, 1.5, "bread", "", false, true, null, null, null, 3);
@@ -75,7 +75,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     [{ conf_target: "6", estimate_mode: "economical" }, "JSON value of type string for field conf_target is not of"],
     [{ change_address: "none" }, "Change address must be a valid bitcoin address"],
     [{ input_weights: [] }, "Input weights should be specified in inputs rather than in options."],
-  ])("refuses to send with %j, in Bitcoin Core's words", async (options, reason) => {
+  ])("refuses to send with %j, with Bitcoin Core's messages", async (options, reason) => {
     const { call } = await openRpc();
     await expect(call("send", { [strangersAddress]: 1 }, null, null, null, options)).rejects.toThrow(reason);
   });
@@ -158,7 +158,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     expect([await call("listwallets"), await call("getbalance")]).toEqual([["second"], 0]);
   });
 
-  it("refuses amounts that are none", async () => {
+  it("refuses invalid amounts", async () => {
     const { call } = await openRpc();
     for (const amount of [-1, 1e-9, 0.123456789, 22e6, "abc", {}])
       await expect(call("sendtoaddress", strangersAddress, amount)).rejects.toMatchObject(code("type"));

@@ -56,7 +56,7 @@ describe("coin selection", () => {
     expect(chosen([-10, -20])).toBeUndefined();
   });
 
-  it("says when it is not enough, or too heavy for one transaction", () => {
+  it("reports when it is not enough, or too heavy for one transaction", () => {
     expect(chosen([50_000, 49_999])).toBeUndefined();
     expect(chosen(new Array(500).fill(250), { maxWeight: 100_000 })).toBeUndefined();
   });
@@ -160,7 +160,7 @@ describe("building", { timeout: 60_000 }, () => {
     expect(built.fee).toBe(built.vsize * 100);
   });
 
-  it("refuses dust and amounts that are none", () => {
+  it("refuses dust and invalid amounts", () => {
     for (const value of [0, 545, -1, 0.5, Number.NaN])
       expect(() => build({ ...options, payments: [{ value, script, paysFee: false }] })).toThrow(
         expect.objectContaining({ code: "bad-amount" }),

@@ -40,7 +40,7 @@ it("are read as a shell reads them", async () => {
   expect(await readKeys(path)).toEqual({ admin: "a #1", wallet: "b#2" });
 });
 
-it("give way to what the operator chose, but not to what was in print", async () => {
+it("give way to the operator's keys, but not to published default keys", async () => {
   const path = join(await folder(), "api-keys.env");
   const chosen = chosenKeys({ bitcoinApiAdminKey: "mine", bitcoinApiWalletKey: "wallet-secret" });
   expect(chosen).toEqual({ admin: "mine" });
@@ -55,7 +55,7 @@ it("give way to what the operator chose, but not to what was in print", async ()
 });
 
 it.each(["admin-secret", "wallet-secret"])(
-  "%s opens nothing, and who still sends it is told where the keys are",
+  "%s is refused, and a client that still sends it is told where the keys are",
   async (key) => {
     const web = await startWeb();
     const { status, body } = await web.get("/api/wallet/wallets", { "X-API-Key": key });

@@ -111,7 +111,7 @@ describe("spending and mining", () => {
     expect((await web.post(`/api/admin${path}`, body, admin)).status).toBe(done);
   });
 
-  it("needs none where a setting says so, as the original did", async () => {
+  it("needs no key if a setting allows that", async () => {
     const web = await startWeb({ settings: { openSpending: true } });
     for (const [path, body, done] of posts) expect((await web.post(`/api/v1${path}`, body)).status).toBe(done);
     expect((await web.post("/api/wallet/transactions", payment)).status).toBe(401);
@@ -151,7 +151,7 @@ describe("spending and mining", () => {
     expect(backend.calls).toEqual([]);
   });
 
-  it("tells why a transaction is refused", async () => {
+  it("reports why a transaction is refused", async () => {
     const web = await startWeb();
     const { status, body } = await web.post("/api/v1/transactions/broadcast", { hex: "00".repeat(20) });
     expect([status, body.error]).toEqual([422, "bad-txns-inputs-missingorspent"]);
@@ -206,7 +206,7 @@ describe("background mining", () => {
 });
 
 describe("the description", () => {
-  it("has every path of the original, and the keys they need", async () => {
+  it("has every path of the API, and the keys they need", async () => {
     const web = await startWeb();
     const { body } = await web.get("/api-docs/openapi.json");
     const paths = Object.keys(body.paths);

@@ -94,7 +94,7 @@ describe("events", () => {
     expect((await from("192.0.2.2")).status).toBe(200);
   });
 
-  it("beat while nothing happens", async () => {
+  it("send heartbeats while nothing happens", async () => {
     const web = await startWeb({ events: { heartbeatMs: 20 } });
     const one = await listen(web);
     await until(() => one.text().includes(": alive"));

@@ -73,7 +73,7 @@ describe("paths", () => {
 });
 
 describe("keys", () => {
-  it("are one, whole, and in their header", async () => {
+  it("must be single, complete, and in their header", async () => {
     const web = await startWeb();
     const wrong = [
       "",
@@ -100,7 +100,7 @@ describe("bodies and headers", () => {
   const post = (path: string, headers: string, body = ""): string =>
     `POST ${path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nX-API-Key: ${walletKey}\r\n${headers}\r\n${body}`;
 
-  it("have a greatest size", async () => {
+  it("have a size limit", async () => {
     const web = await startWeb();
     const tooLong = post("/api/v1/transactions", "Content-Type: application/json\r\nContent-Length: 2000000\r\n");
     expect(statusOf(await raw(web, tooLong))).toBe(413);
@@ -130,7 +130,7 @@ describe("bodies and headers", () => {
     }
   });
 
-  it("do not make it tell what failed inside", async () => {
+  it("never reveal internal errors", async () => {
     const { fakeBackend } = await import("./support/fake-backend.ts");
     const backend = {
       ...fakeBackend(),
@@ -165,7 +165,7 @@ describe("the pages' files", () => {
 });
 
 describe("many connections", () => {
-  it("that say half a request and wait leave room for those who ask", async () => {
+  it("that send half a request and wait leave room for other clients", async () => {
     const web = await startWeb();
     const slow = Array.from({ length: 200 }, () => {
       const socket = connect(web.web.port, "127.0.0.1", () => socket.write("GET /api/v1/blockchain HTTP/1.1\r\nHos"));

@@ -87,7 +87,7 @@ describe("webservers behind one address", () => {
     expect(pods.map(({ backend }) => backend.calls.length)).toEqual([0, 3, 0]);
   });
 
-  it("never show an empty list while the keeper is away, and go on showing the chain", async () => {
+  it("never show an empty list while the wallets' owner is down, and keep showing the chain", async () => {
     const pods = await startPods([["savings"], []]);
     await pods[0]!.web.web.stop();
     const { web } = pods[1]!;
@@ -103,7 +103,7 @@ describe("webservers behind one address", () => {
     expect((await web.get(`/api/v1/wallet/${addressOf("savings")}`)).status).toBe(200);
   });
 
-  it("do not take a keeper that refuses their key for one without wallets", async () => {
+  it("do not mistake an owner that refuses their key for one without wallets", async () => {
     const [keeper, other] = await startPods([["savings"], []]);
     const { host, port } = keeper!.web.web;
     const webservers = {

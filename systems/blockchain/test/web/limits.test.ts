@@ -73,7 +73,7 @@ describe("a bucket", () => {
 });
 
 describe("Settings.toml", () => {
-  it("is read as the original's", () => {
+  it("is parsed into the expected limits", () => {
     const { redis, limiters } = parseLimitSettings(shipped);
     expect(redis).toEqual({ host: "redis", port: 6379 });
     expect(limiters).toEqual([{ strategy: "ip", global: { capacity: 20, refillMs: 6000 }, perValue: new Map() }]);
@@ -161,7 +161,7 @@ describe("the client's address", () => {
 });
 
 describe("headers", () => {
-  it("tell the strictest limit and when to come again", () => {
+  it("report the strictest limit and when to come again", () => {
     const [wide, narrow] = drawAll(
       [
         { capacity: 20, refillMs: 6000 },

@@ -13,7 +13,7 @@ const before = {
   watch: () => undefined,
 };
 
-test("what a page read before its events began again is read again", () => {
+test("a page reloads its data when its event stream reconnects", () => {
   const first = reduce(before, "hello", "{}");
   expect(first).toMatchObject({ generation: 3, payments: 1 });
   expect(reduce(first, "hello", "{}")).toMatchObject({ generation: 4, payments: 2 });

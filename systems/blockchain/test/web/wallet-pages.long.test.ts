@@ -25,7 +25,7 @@ const sums = async (page: Page): Promise<Readonly<Record<string, string>>> =>
   );
 
 describe.skipIf(!executablePath)("the wallet's pages", () => {
-  it("keep the words until they are confirmed, and show them again for the passphrase", async () => {
+  it("keep the mnemonic until it is confirmed, and show it again for the passphrase", async () => {
     const node = await startNode({ env: webserver });
     const page = await open(node, "/wallet");
     await signIn(page);
@@ -158,7 +158,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await page.getByRole("cell", { name: "waiting for a block" }).waitFor();
   }, 300_000);
 
-  it("send all, and say where one looks that the node is away", async () => {
+  it("send the whole balance, and show visibly when the node is down", async () => {
     const dir = await mkdtemp(join(tmpdir(), "blockchain-pages-"));
     onTestFinished(() => rm(dir, { recursive: true, force: true }));
     const node = await startNode({ dir, env: webserver });

@@ -135,7 +135,7 @@ it("never removes a file that is not a socket", async () => {
   await rm(dir, { recursive: true });
 });
 
-it("refuses addresses that are none", async () => {
+it("refuses invalid addresses", async () => {
   for (const address of ["foo", "tcp://127.0.0.1", "tcp://127.0.0.1:99999", "udp://127.0.0.1:1"])
     await expect(Publisher.open(address, silentLogger), address).rejects.toMatchObject({ code: "bad-config" });
   await expect(Publisher.open(publisher.address, silentLogger)).rejects.toMatchObject({ code: "bad-config" });

@@ -102,7 +102,7 @@ it.each([
   });
 });
 
-it("says what it could not compare in deleted blocks", async () => {
+it("reports what it could not compare in deleted blocks", async () => {
   expect(await auditOf({ oldestBlock: 2 })).toMatchObject({
     isClean: true,
     unchecked: [expect.stringContaining("of 1 deposits")],

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { restore } from "../../src/backup/restore.ts";
 import { CONTAINER, FILES, GENESIS, SETTINGS } from "../../src/backup/context.ts";
+import { restore } from "../../src/backup/restore.ts";
 import { genesisOf } from "../node/network.ts";
 
 let folder: string;
@@ -96,7 +96,7 @@ it("starts the validators again, with their own genesis, if a backup is refused"
   expect(replicas()).toEqual([1, 1]);
 });
 
-it("leaves the validators stopped if only some have the backup's chain, and says how to go on", async () => {
+it("leaves the validators stopped if only some have the backup's chain, and says how to continue", async () => {
   await backup();
   const { replicas, context } = clusterThat((count) => count === 0);
   await expect(restore(context, { folder, only: undefined })).rejects.toThrow(
@@ -111,7 +111,9 @@ it("leaves the validators stopped if only some have the backup's chain, and says
 it("leaves them stopped if it can't know whether the first one has the backup's chain", async () => {
   await backup();
   const { replicas, isReady, context } = clusterThat((count) => (count === 0 ? undefined : true));
-  await expect(restore(context, { folder, only: undefined })).rejects.toThrow(/the connection broke\. 1 of 2 validators/);
+  await expect(restore(context, { folder, only: undefined })).rejects.toThrow(
+    /the connection broke\. 1 of 2 validators/,
+  );
   expect(replicas()).toEqual([0, 0]);
   await restore(context, { folder, only: undefined });
   expect(replicas()).toEqual([1, 1]);

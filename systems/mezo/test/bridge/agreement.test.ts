@@ -54,7 +54,7 @@ describe("locks are minted", () => {
     expect(agreed(3, { p0: three, o0: [{ ...lock(4), recipient: recipient(2) }, lock(5)] })).toEqual([]);
   });
 
-  it("by power, not by heads", () => {
+  it("by voting power, not by the number of validators", () => {
     const [many, few] = [
       { publicKey: "p0", power: 7 },
       { publicKey: "p1", power: 3 },

@@ -154,7 +154,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toContain(5);
   });
 
-  it.each([2, 5])("reports that lock %i is left out, and goes on when the node tells all", async (hidden) => {
+  it.each([2, 5])("reports that lock %i is left out, and continues when the node tells all", async (hidden) => {
     const follower = await follow();
     ethereum.finalized = 20;
     await follower.step(signal);
@@ -224,7 +224,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toHaveLength(6);
   });
 
-  it("connects again after a loss, and goes on where it was", async () => {
+  it("connects again after a loss, and continues where it was", async () => {
     const follower = await follow({}, "ws");
     await follower.step(signal);
     ethereum.cut();

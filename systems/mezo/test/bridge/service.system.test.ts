@@ -55,7 +55,7 @@ describe("the sidecar's service", () => {
     expect(answer).toEqual({ code: status.INVALID_ARGUMENT, details: expect.stringContaining(details) });
   });
 
-  it("says that it is not ready, rather than that there is nothing", async () => {
+  it("reports that it is not ready, rather than that there is nothing", async () => {
     notReady.reason = "nothing read yet";
     expect(await call("AssetsLockedEvents")).toEqual({ code: status.UNAVAILABLE, details: notReady.reason });
     expect(await call("Version")).toEqual({ version: "1.2.3" });

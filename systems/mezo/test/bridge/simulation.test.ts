@@ -32,7 +32,7 @@ it("the bridge keeps its laws under faults", { timeout: 36_000_000 }, async () =
 
 it.each(FAILED_SEEDS)("seed %i, which once failed", { timeout: 60_000 }, async (seed) => void (await check(seed)));
 
-it("a run is the same each time", { timeout: 60_000 }, async () => {
+it("a run is deterministic for its seed", { timeout: 60_000 }, async () => {
   expect(await run(5)).toEqual(await run(5));
 });
 

@@ -110,7 +110,7 @@ describe("a node signs with each of its keys", () => {
   });
 });
 
-it("a node no longer counts on signers while its sidecar is away", async () => {
+it("a node no longer counts on signers while its sidecar is unavailable", async () => {
   const { world, steps } = await worldOf({ count: 4, isFirstVersion: false });
   await steps(3);
   const { watch, pool } = world.reporter;

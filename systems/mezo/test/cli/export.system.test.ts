@@ -24,7 +24,7 @@ async function exported(...flags) {
   return JSON.parse(await readFile(file, "utf8"));
 }
 
-it("mezod export founds a chain with the same accounts, which can go on without a lost validator", async () => {
+it("mezod export creates a genesis with the same accounts, whose chain can run without a lost validator", async () => {
   for (const member of [staying, lost]) await before.start(member);
   const { chain } = before.running[0].node;
   const data = inputOf(btc, "approve", lost.operator, 5n);

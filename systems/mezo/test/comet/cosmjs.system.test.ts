@@ -19,7 +19,7 @@ afterAll(async () => {
   await chain.stop();
 });
 
-describe("a client that finds out by itself whom it talks to", () => {
+describe("a client that detects the server's version", () => {
   it("takes the node for CometBFT 0.38", () => {
     expect(client).toBeInstanceOf(Comet38Client);
   });
@@ -69,7 +69,7 @@ describe("a client that finds out by itself whom it talks to", () => {
   });
 });
 
-it("a transaction goes into a block and is found there, also by who subscribed before", async () => {
+it("a transaction is included in a block and found there, also by an earlier subscriber", async () => {
   const streaming = await Comet38Client.connect(chain.url.replace("http", "ws"));
   const seen = { blocks: [], headers: [], transactions: [] };
   const subscriptions = [

@@ -44,7 +44,7 @@ describe("a query", () => {
     ["tx.height>=5 AND tx.height<=7.5", 5, 7],
     ["a='b'", 1, 100],
     ["tx.height>500", 501, 100],
-  ])("says which heights can match: %s", (text, first, last) => {
+  ])("reports which heights can match: %s", (text, first, last) => {
     expect(rangeOf(parseQuery(text), "tx.height", { first: 1, last: 100 })).toEqual({ first, last });
   });
 });

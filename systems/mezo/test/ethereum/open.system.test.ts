@@ -57,7 +57,7 @@ it("has the contracts where everybody looks for them, and what was locked is see
     .toMatchObject({ sequence: 2n, amount: COIN / 2n, recipient: ALICE.slice(2) });
 });
 
-it("gives people what they need, and keeps it", async () => {
+it("funds accounts on request, and keeps their balances", async () => {
   expect(await mezod("faucet", ALICE, "--amount", "2")).toContain("has got 2 ETH and 2 test tBTC");
   const account = await ask("eth_accounts");
   await close();

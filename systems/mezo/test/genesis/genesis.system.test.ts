@@ -72,7 +72,7 @@ describe("a genesis", () => {
     expect(code).toMatch(/^7ff+e03601600081602082378035828234f5/);
   });
 
-  it("of another shape is refused with the place of each fault", () => {
+  it("of the wrong shape is refused with the path of each error", () => {
     const { poa } = whole.app_state;
     const wrong = { ...whole, app_state: { ...whole.app_state, poa: { ...poa, validators: [{}, 5] } } };
     expect(problems(wrong)).toContain("app_state.poa.validators[1].operator_bech32 must be a text");

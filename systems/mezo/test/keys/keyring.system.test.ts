@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => rm(dir, { recursive: true }));
 
 describe("accounts", () => {
-  it("are those that wallets make of the same words", async () => {
+  it("match those that wallets derive from the same mnemonic", async () => {
     const { address } = await accountFromMnemonic(checkedMnemonic(`  ${words.toUpperCase()}\n`));
     expect(hex.encode(address)).toBe("f39fd6e51aad88f6f4ce6ab8827279cfffb92266");
     expect(newMnemonic().split(" ")).toHaveLength(24);
@@ -54,7 +54,7 @@ describe("a keyring", () => {
 });
 
 describe("a node's keys", () => {
-  it("stay once they are there, and come back from their words", async () => {
+  it("are kept once they exist, and can be recovered from their mnemonic", async () => {
     const path = join(dir, "priv_validator_key.json");
     const key = await keptValidatorKey(path, () => keyFromMnemonic(words));
     expect(await keptValidatorKey(path)).toEqual(key);

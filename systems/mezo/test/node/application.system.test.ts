@@ -12,7 +12,7 @@ beforeAll(async () => {
 }, 180_000);
 afterAll(() => chain.close());
 
-it("a validator that voted twice is told of, and stays", async () => {
+it("a validator that voted twice is reported, and stays in the set", async () => {
   const warnings: unknown[] = [];
   const application = new EvmApplication({
     node: chain.node,
@@ -90,7 +90,7 @@ it("a restored chain begins its new revision once, before it mints", async () =>
   expect(bridgeAfter(chain.node.chain.state).lockedTip.number).toBe(2n);
 });
 
-it("coins out of nothing are found", async () => {
+it("coins that appear from nowhere are detected", async () => {
   const { state } = chain.node.chain;
   const richer = {
     ...state,

@@ -53,7 +53,7 @@ describe("a chain from a copy", () => {
     await expect.poll(signers, SOON).toContainEqual(expect.objectContaining({ validator: publicKey }));
   }, 120_000);
 
-  it("is that of all validators: it goes on as a new revision, whatever they have signed since", async () => {
+  it("is that of all validators: it continues as a new revision, whatever they have signed since", async () => {
     for (const member of members.slice(0, 4)) await network.start(member);
     await network.running[0].service.pool.add(pay(0n).encoded);
     await expect.poll(() => balanceAt(network.running[0]), SOON).toBe(ETHER);

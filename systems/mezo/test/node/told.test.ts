@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { Rebroadcaster } from "../../src/node/rebroadcast.ts";
 
-it("a transaction is told again every few blocks, until it waits no more", () => {
+it("a transaction is rebroadcast every few blocks while it is pending", () => {
   const told: number[] = [];
   const waiting = new Set([1, 2]);
   const transactions = new Rebroadcaster({

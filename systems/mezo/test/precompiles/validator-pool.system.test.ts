@@ -54,7 +54,7 @@ describe("the validator pool", () => {
     expect(await submit(applicant, key)).toBe("ApplicationSubmitted");
   });
 
-  it("obeys its owner alone, and changes him in two steps", async () => {
+  it("obeys only its owner, and transfers ownership in two steps", async () => {
     for (const [method, ...values] of [
       ["approveApplication", accounts[applicant]],
       ["kick", accounts[third]],

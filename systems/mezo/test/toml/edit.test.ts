@@ -48,7 +48,7 @@ describe("a changed value", () => {
     );
   });
 
-  it("is right for every key of every file, whatever text it gets", () => {
+  it("is right forevery key of every file, whatever text it gets", () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]).map((key) => [name, key] as const));
     const strings = [...allRows()].filter(([, row]) => typeof row.default === "string").length;
     expect(strings).toBeGreaterThan(50);

@@ -45,7 +45,7 @@ describe("settings", () => {
     expect(read(files)).toEqual(read({}));
   });
 
-  it("take numbers, truths and lists in each spelling that mezod's own files have", () => {
+  it("accept numbers, booleans and lists in each spelling that mezod's own files have", () => {
     const { settings } = read({
       "app.toml": '[json-rpc]\napi = ["eth", "debug"]\ntxfee-cap = 0.5\nevm-timeout = "1m2.5s"\n',
       "config.toml": 'moniker = "a"\n[statesync]\nchunk_fetchers = "7"\n',

@@ -156,7 +156,7 @@ it("finds coins that came before the block at which the bridge began", async () 
   expect((await world.audit()).differences).toContainEqual(expect.objectContaining({ problem }));
 });
 
-it("says what it could not read of a pruned rollup, and still finds a payment too many", async () => {
+it("reports what it could not read of a pruned rollup, and still finds a payment too many", async () => {
   const world = await bridge();
   world.prune();
   world.withdraw();

@@ -56,7 +56,7 @@ describe("a Bitcoin node", { timeout: 120_000 }, () => {
     expect(await node.bitcoin.isSpent({ txid, index: 7 })).toBe(true);
   });
 
-  it("says why it refuses a transaction", async () => {
+  it("reports why it refuses a transaction", async () => {
     const bytes = Buffer.from(
       `0200000001${"11".repeat(32)}0000000000ffffffff01e803000000000000160014${"00".repeat(20)}00000000`,
       "hex",

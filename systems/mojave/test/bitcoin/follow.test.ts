@@ -11,7 +11,7 @@ const wiped = (chain: string) => ({
   block: async () => undefined,
 });
 
-it("a wiped node undoes nothing, unless its chain is one for tests, which may begin anew", async () => {
+it("a wiped node undoes nothing, unless its chain is one for tests, which may start over", async () => {
   expect(await nextBlocks(wiped("signet") as never, trail)).toEqual({ blocks: [], trail });
   expect(await nextBlocks(wiped("regtest") as never, trail)).toMatchObject({ undoneAbove: -1 });
 });

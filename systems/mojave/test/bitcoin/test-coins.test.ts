@@ -39,6 +39,6 @@ it("are asked for once, whoever leads, for the committer's address", async () =>
   expect(await payments("regtest")).toEqual([["sendtoaddress", expect.stringMatching(/^bcrt1p/), 1]]);
 });
 
-it("are not asked for where coins are worth something", async () => {
+it("are not requested on a network whose coins have value", async () => {
   expect(await payments("main")).toEqual([]);
 });

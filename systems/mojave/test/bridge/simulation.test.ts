@@ -37,7 +37,7 @@ describe("both laws hold under faults", () => {
     expect(rebuilds).toBeGreaterThan(0);
   });
 
-  it("a run is the same each time", async () => {
+  it("a run is deterministic for its seed", async () => {
     expect(await run(5)).toEqual(await run(5));
   });
 });

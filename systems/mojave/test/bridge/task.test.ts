@@ -33,7 +33,7 @@ describe("deposits", () => {
     await expect.poll(() => fixture.amounts).toEqual([500_000n, 600_000n]);
   });
 
-  it("without an account, or with two, are nobody's", async ({ fixture }) => {
+  it("without an account, or with two, are credited to nobody", async ({ fixture }) => {
     const { script } = fixture;
     const named = { satoshis: 0n, script: accountScript };
     fixture.bitcoin.pay([{ satoshis: 1_000n, script }]);
@@ -45,7 +45,7 @@ describe("deposits", () => {
 });
 
 describe("withdrawals", () => {
-  it("are paid once, whoever leads, less the fee; who names no address gets the coins back", async ({ fixture }) => {
+  it("are paid once, whoever leads, less the fee; one without an address is returned", async ({ fixture }) => {
     fixture.deposit(1_000_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(1);

@@ -39,7 +39,7 @@ const blocks = fc
   .map((all) => all.map((block, n) => ({ ...block, timestamp: 1_800_000_000n + BigInt(n * n) })));
 
 describe("the blocks' data", () => {
-  it("comes back as it was", async () => {
+  it("survives a round trip", async () => {
     const isKept = async (given) => void expect(await decodePayload(await payloadOf(given))).toEqual(given);
     await fc.assert(fc.asyncProperty(blocks, isKept), { numRuns: 40 });
   });

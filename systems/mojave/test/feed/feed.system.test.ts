@@ -74,7 +74,7 @@ describe("a feed", () => {
 });
 
 describe("a client", () => {
-  it("refuses answers that make no sense", async () => {
+  it("refuses answers that are invalid", async () => {
     const liar = createEndpoint({
       protocol: PROTOCOL,
       cluster: networkName(network),

@@ -11,11 +11,11 @@ function beginnings(delays: readonly number[]): readonly number[] {
   });
 }
 
-it("blocks keep their beat through small delays", () => {
+it("blocks keep their interval despite small delays", () => {
   expect(beginnings([0, 3, 50, 7, 0])).toEqual([0, 1003, 2050, 3007, 4000]);
 });
 
-it("late blocks don't come in a heap", () => {
+it("late blocks do not come in a burst", () => {
   const begun = beginnings([0, 3700, 0, 150, 900, 0, 0]);
   const gaps = begun.slice(1).map((at, i) => at - (begun[i] as number));
   expect(Math.min(...gaps)).toBeGreaterThanOrEqual(900);

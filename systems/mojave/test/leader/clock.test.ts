@@ -48,7 +48,7 @@ it("gives each block the machine's time", async () => {
   expect(await chain.mine(5)).toBe(chain.now());
 });
 
-it.each([HOUR, -HOUR])("goes on as before when the clock of one machine leaps by %i ms", async (leap) => {
+it.each([HOUR, -HOUR])("continues as before when the clock of one machine leaps by %i ms", async (leap) => {
   const chain = world({ others: async () => [chain.real()] });
   await chain.mine(3);
   chain.leap(leap);

@@ -13,7 +13,7 @@ const well = {
 };
 const stalled = { ...well, sinceBlockMs: 11_000 };
 
-it("gives the lead up when no block comes, or a vital task goes on failing", () => {
+it("gives the lead up when no block comes, or a vital task continues failing", () => {
   expect(judge(well)).toEqual({ isFit: true });
   expect(judge(stalled)).toEqual({ isFit: false, reason: "no block for 11 s", to: "b" });
   // With slow blocks, the leader may first miss ten of them.
@@ -23,7 +23,7 @@ it("gives the lead up when no block comes, or a vital task goes on failing", () 
   expect(judge({ ...well, failing: { ...failing, forMs: 1000 } })).toEqual({ isFit: true });
 });
 
-it("keeps it while there should be no block", () => {
+it("keeps the lead while no block is due", () => {
   expect(judge({ ...stalled, excuse: "paused" })).toEqual({ isFit: true });
 });
 

@@ -93,7 +93,7 @@ describe("a node", () => {
     expect([chain.head.number, blocks.next]).toEqual([3n, 4n]);
   });
 
-  it("goes on with the right one afterwards", () => {
+  it("continues with the right one afterwards", () => {
     blocks.add(4n, changed(blockAt(source, 4n), { extraData: Uint8Array.of(5) }));
     expect(chain.head.number).toBe(4n);
   });

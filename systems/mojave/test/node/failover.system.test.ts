@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
-it("a node goes on with the next leader's blocks, and hands it what came meanwhile, once", async () => {
+it("a node continues with the next leader's blocks, and hands it what came meanwhile, once", async () => {
   const { privateKey: key } = payer!;
   // All other tests have the default rules.
   const network = await readNetwork("testnet:osaka");

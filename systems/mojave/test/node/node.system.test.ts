@@ -145,7 +145,7 @@ describe("nodes", () => {
     await expect.poll(() => left.lag, { timeout: 15_000 }).toMatch("the sequencers have signed another branch");
   });
 
-  it("go on when a source goes away", async () => {
+  it("continue when a source goes away", async () => {
     await first.stop();
     source.mine(2);
     await expectSame();

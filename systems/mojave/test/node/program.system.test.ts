@@ -76,11 +76,11 @@ const call = (port: number, headers = {}) =>
   });
 
 describe("mojave-node", { timeout: 60_000 }, () => {
-  it("tells which height has answered", async () => {
+  it("reports which height has answered", async () => {
     await expect.poll(async () => (await call(ports.http)).headers.get("x-block-height")).toBe("1");
   });
 
-  it("answers on authrpc only to who has the secret, which it has made", async () => {
+  it("answers on authrpc only to callers with the secret, which it has generated", async () => {
     expect((await call(ports.authrpc)).status).toBe(401);
     const file = join(dataDir, "jwt.hex");
     expect(statSync(file).mode & 0o077).toBe(0);

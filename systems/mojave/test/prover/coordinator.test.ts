@@ -40,7 +40,7 @@ it("has each batch executed once and records what is signed", async () => {
   expect(one.executed.sort()).toEqual(all);
 });
 
-it("goes on where a leader has died, at whichever of its calls and records, and has nothing done twice", async () => {
+it("continues where a leader has died, at whichever of its calls and records, and has nothing done twice", async () => {
   const quick = { makeWitness: site.blocksAlone, dir: join(site.dir, "blocks") };
   let step = 0;
   for (let isOver = false; !isOver; step++) {

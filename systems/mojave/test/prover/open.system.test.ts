@@ -46,7 +46,7 @@ it("queues what it is sent, up to a limit, and nothing twice", async () => {
   await one.stop();
 });
 
-it("serves only those who know its token, where it has one", async () => {
+it("requires its token, if it has one", async () => {
   const [{ privateKey: key }] = randomAccounts(1);
   const options = { host: "127.0.0.1", port: 0, capacity: 1, settled: () => undefined, chainId, config, key };
   const one = await openProver({ ...options, token: "open sesame" });

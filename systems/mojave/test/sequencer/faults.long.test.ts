@@ -75,7 +75,7 @@ it("one whose disk was wiped copies everything before it leads", async () => {
   expect(next.records.get(recordNames.seal(1n))).toHaveLength(65);
 });
 
-it("blocks go on while the Kubernetes API is away, and a lone sequencer stops where that is wanted", async () => {
+it("blocks continue while the Kubernetes API is unavailable, and a lone sequencer stops where that is wanted", async () => {
   const leader = await begin({ minInSync: 2 });
   group.isApiUnavailable = true;
   await new Promise((resolve) => setTimeout(resolve, LEASE_MS + 500));

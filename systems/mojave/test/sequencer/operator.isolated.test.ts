@@ -58,7 +58,7 @@ async function callLeader(call, givenBy = (_leader) => ({})) {
   }
 }
 
-it("a pause outlasts a hand-over, and ends on request", async () => {
+it("a pause survives a hand-over, and ends on request", async () => {
   await group.settled();
   expect((await callLeader("pause", () => ({ reason: "maintenance" }))).paused).toBe("maintenance");
   await group.settled();
@@ -77,7 +77,7 @@ it("a pause outlasts a hand-over, and ends on request", async () => {
   await expect.poll(async () => (await callLeader("status")).height, SOON).toBeGreaterThan(height);
 });
 
-it("hands over to the one that is named, and blocks go on", async () => {
+it("hands over to the one that is named, and blocks continue", async () => {
   await group.settled();
   const otherThan = ({ id }) => ({ to: group.members.find((member) => member.id !== id).id });
   const { from, to, pauseMs } = await callLeader("switchover", otherThan);

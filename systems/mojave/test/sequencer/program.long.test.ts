@@ -25,7 +25,7 @@ afterAll(() => {
   rmSync(dir, { recursive: true });
 });
 
-it("runs in the background with the options of earlier versions, stops, and goes on where it was", async () => {
+it("runs in the background with the options of earlier versions, stops, and continues where it was", async () => {
   const key = "0x1111111111111111111111111111111111111111111111111111111111111111";
   const old = ["--private_key", key, "--discovery.port", "30305", "--authrpc.port", "18551"];
   expect(run("init", ...at, ...ports, ...old)).toMatchObject({ status: 0, stdout: expect.stringContaining("stop") });

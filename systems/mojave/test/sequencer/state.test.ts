@@ -75,7 +75,7 @@ const facts = ({ chain, records, node, state }) => ({
   applied: state.applied(),
 });
 
-it("comes to the same by its own blocks and by those of others", async () => {
+it("reaches the same state from its own blocks as from replicated ones", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const other = await store("other");
@@ -123,7 +123,7 @@ it("begins again behind the last flush after a crash, whatever was stored since"
   }
 });
 
-it("makes up for blocks that the disk has lost while it kept the records", async () => {
+it("recovers if the disk lost blocks but kept the records", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const before = await store("lost");
@@ -139,7 +139,7 @@ it("makes up for blocks that the disk has lost while it kept the records", async
   expect(facts(after)).toEqual(facts(leader));
 });
 
-it("is copied to an empty disk, which may hold anything of before", async () => {
+it("can be copied to an empty disk, whatever was left on it", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const other = await store("other");

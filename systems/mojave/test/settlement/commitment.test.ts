@@ -42,11 +42,11 @@ describe("a commitment", () => {
     ["a short hash", { id: key.subarray(1) }, {}],
     ["no batch", {}, { after: 7n }],
     ["no block", {}, { first: 71n }],
-  ])("to a span is none with %s", (_, part, others) => {
+  ])("to a span is invalid with %s", (_, part, others) => {
     expect(revealed(commitmentScript(spanWith({ data: key, ...part }, others), publicKey, key))).toBeUndefined();
   });
 
-  it("is nobody's once a byte of it has changed", () => {
+  it("has no valid signer once any byte has changed", () => {
     const forms = [{ chainId: 1729n, batch: batchAt(7n), proof: key }, spanWith({ data: key })];
     const scripts = fc.constantFrom(...forms.map((form) => commitmentScript(form, publicKey, key)));
     fc.assert(

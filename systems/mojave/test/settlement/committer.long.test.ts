@@ -60,7 +60,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     await node.mine(1);
   });
 
-  it("says where to send coins when it has none, and goes on when they are there", async () => {
+  it("reports where to send coins when it has none, and continues when they are there", async () => {
     await term.record(proven(1n));
     await lead(term, () => settlementStatus(term.records).problem?.includes(address) === true);
     expect(recorded(term, 1n)).toBeUndefined();

@@ -7,7 +7,9 @@ import { run } from "./sim/world.ts";
 /** The quick run has only one seed, and 4 is the first with a rebuild. */
 const FROM = Number(process.env.SIM_FROM ?? (isQuickRun ? 4 : 1));
 
-it("Bitcoin has the data of all that counts as committed, and in the end of all", { timeout: 3_600_000 }, async () => {
+it("Bitcoin has the data of every batch that counts as committed, and eventually of all batches", {
+  timeout: 3_600_000,
+}, async () => {
   const results = [];
   for (let seed = FROM; seed < FROM + seedCount(4); seed++) {
     results.push(await run(seed));

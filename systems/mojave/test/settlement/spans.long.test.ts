@@ -59,7 +59,7 @@ describe("commitments", () => {
     expect((await spansOn(bitcoin)).slice(3)).toEqual(["8-9 with data", "10-11 with data"]);
   });
 
-  it("of the first version go on, until spans and then the data are switched on", async () => {
+  it("of the first version continue, until spans and then the data are switched on", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     rollup.records.write([[recordNames.policy, undefined]]);

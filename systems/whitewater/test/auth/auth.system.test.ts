@@ -12,7 +12,7 @@ const refusedWith = (code) => expect.objectContaining({ code });
 const value = Buffer.from("1");
 
 describe("each call", () => {
-  it("takes the right to every key that it touches", async () => {
+  it("requires permission for every key that it touches", async () => {
     const member = group.member();
     const { kv: open } = await member.as();
     const { id: lease } = await open.leaseGrant({ ttl: 100 });
@@ -164,7 +164,7 @@ it("a copy of the store has its users, and versions that would leave them out do
   });
 });
 
-it("passwords and tokens stand nowhere in the log", async () => {
+it("passwords and tokens never appear in the log", async () => {
   const member = group.member();
   await enable(member);
   const token = await member.login("ann");

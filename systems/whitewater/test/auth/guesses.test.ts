@@ -11,7 +11,7 @@ function watched() {
   return { clock, waits, guesses: new LoginThrottle({ nowMs: () => clock.now, wait }) };
 }
 
-it("makes who says wrong passwords wait longer each time, and nobody else", async () => {
+it("makes a client wait longer after each wrong password, and no other client", async () => {
   const { waits, guesses } = watched();
   for (let count = 0; count < 8; count++) {
     await guesses.turn("here root");

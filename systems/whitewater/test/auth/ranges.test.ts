@@ -33,7 +33,7 @@ function isAllowed(run) {
   }
 }
 
-it("allows what some permission allows for every key that is asked for", () => {
+it("allows what some permission allows forevery key that is asked for", () => {
   fc.assert(
     fc.property(fc.array(fc.array(permission, { maxLength: 4 }), { maxLength: 3 }), range, (roles, asked) => {
       const accounts = new Accounts();

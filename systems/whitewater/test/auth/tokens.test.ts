@@ -40,7 +40,7 @@ describe("simple tokens", () => {
     expect(tokens.find("nonsense")).toBeUndefined();
   });
 
-  it("end with their user's password, and stand nowhere in the log", async () => {
+  it("end with their user's password, and never appear in the log", async () => {
     const { tokens, logged, signedOut } = setUp();
     const [ann, ben] = [await tokens.issue("ann", 1), await tokens.issue("ben", 1)];
     expect(Buffer.from(logged[0].token).toString("latin1")).not.toContain(ann);
@@ -80,7 +80,7 @@ describe("JWT", () => {
     "jwt,sign-method=RS256,priv-key=@rsa,pub-key=@rsa.pub",
     "jwt,sign-method=ES256,priv-key=@ec",
     "jwt,sign-method=HS256,priv-key=@secret,ttl=1m",
-  ])("%s: says who, until when, and as of which revision", async (text) => {
+  ])("%s: carries the user, the expiry and the revision", async (text) => {
     const clock = { now: 1_700_000_000_000 };
     const tokens = await open(text, () => clock.now);
     const token = await tokens.issue("ann", 7);

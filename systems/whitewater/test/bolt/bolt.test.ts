@@ -38,7 +38,7 @@ describe("a bbolt file", () => {
     }
   });
 
-  it("is read by the younger of its metas that are whole", () => {
+  it("is read by its newer intact meta page", () => {
     const file = written(sorted([["a", "b"]]));
     const [root, pages] = [readNumber(file, 32), readNumber(file, 56)];
     const metaOf = (number, transaction, at) =>

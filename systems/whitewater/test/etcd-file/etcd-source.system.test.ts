@@ -31,7 +31,7 @@ it("comes whole, also where the values are long", async () => {
   await server.stop();
 });
 
-it.skipIf(openssl === undefined)("comes by TLS to who shows a certificate", async () => {
+it.skipIf(openssl === undefined)("is copied over TLS with a client certificate", async () => {
   const own = ["-keyout", "own.key", "-out", "own.crt", "-subj", "/CN=own", "-addext", "subjectAltName=IP:127.0.0.1"];
   const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
   execFileSync(openssl, ["req", "-x509", ...curve, ...own], { cwd: dir, stdio: "ignore" });

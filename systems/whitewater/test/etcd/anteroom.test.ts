@@ -22,7 +22,7 @@ it("lets connections in once the member is ready, except those that are gone", a
   expect(entered).toEqual([patient, late]);
 });
 
-it("disconnects who waits when the member stops", () => {
+it("disconnects waiting clients when the member stops", () => {
   const gate = new ConnectionGate(new Promise(() => {}), () => {});
   const socket = newSocket();
   gate.arrive(socket);

@@ -136,7 +136,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles be
     for (const name of ["root", "ann", "ben"]) await login(name, "one");
   }
 
-  it("any sequence of requests by anybody is answered alike", async () => {
+  it("any sequence of requests by anybody is answered identically", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60, size: "max" }), async (steps) => {
         await begin();

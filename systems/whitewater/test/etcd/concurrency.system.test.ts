@@ -22,7 +22,7 @@ describe("a lock", () => {
   const lock = (name: string, id: string) =>
     client.answer<{ key: Buffer }>("Lock/Lock", { name: bytes(name), lease: id });
 
-  it("is had by one after the other, and again by who has it", async () => {
+  it("is held by one client at a time, and is reentrant for its holder", async () => {
     const [one, other] = [await lease(), await lease()];
     const { key } = await lock("door", one);
     expect(key.toString()).toBe(`door/${BigInt(one).toString(16)}`);
@@ -38,7 +38,7 @@ describe("a lock", () => {
     expect((await entered).key.toString()).toBe(`door/${BigInt(other).toString(16)}`);
   });
 
-  it("is given up by who no longer waits", async () => {
+  it("drops a waiter that has cancelled", async () => {
     const [one, other] = [await lease(), await lease()];
     await lock("gate", one);
     const { outcome, cancel } = client.begin("Lock/Lock", { name: bytes("gate"), lease: other });

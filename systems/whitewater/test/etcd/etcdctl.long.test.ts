@@ -138,7 +138,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     expect((await run("auth enable")).err).toContain("etcdserver: root user does not exist");
   });
 
-  it("says why a member is not added or removed", async () => {
+  it("reports why a member is not added or removed", async () => {
     const added = await ok("member add any --peer-urls=http://other:1");
     expect((await run("member add any --peer-urls=http://other:2")).err).toContain("the name other is borne by");
     expect((await run("member remove a1")).err).toContain("not enough started members");

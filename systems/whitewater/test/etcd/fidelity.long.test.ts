@@ -184,7 +184,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
     expect([ours?.hash, ours?.compactRevision]).toEqual([theirs?.hash, theirs?.compactRevision]);
   }
 
-  it("any sequence of requests is answered alike", async () => {
+  it("any sequence of requests is answered identically", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(request, { minLength: 10, maxLength: 40, size: "max" }), async (requests) => {
         for (const [path, body] of requests) {
@@ -210,7 +210,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
     await sameHash();
   });
 
-  it("sizes, counts and oddities are refused alike", async () => {
+  it("sizes, counts and oddities are refused identically", async () => {
     const big = Buffer.alloc(1.6 * 1024 * 1024);
     await both("KV/Put", { key: bytes("big"), value: big });
     await both("KV/Put", { key: bytes("big"), value: Buffer.alloc(3 * 1024 * 1024) });
@@ -230,7 +230,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
     await both("Cluster/MemberAdd", { peerURLs: ["nonsense"] });
   });
 
-  it("a store that is said to be corrupt is read, and changed by nothing", async () => {
+  it("a store with a CORRUPT alarm serves reads and refuses all changes", async () => {
     const alarm = (action: number): Promise<Outcome[]> =>
       Promise.all(clients.map((client) => client.call("Maintenance/Alarm", { action, alarm: 2, memberID: "3" })));
     await both("KV/Put", { key: bytes("a"), value: bytes("kept") });
@@ -251,7 +251,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
       expect(await clients[1]!.call("Maintenance/Alarm", nonsense)).toMatchObject({ code: 3 });
   });
 
-  it("leadership goes to who leads already", async () => {
+  it("moving leadership to the current leader succeeds", async () => {
     for (const client of clients) {
       const { leader } = await client.answer<{ leader: string }>("Maintenance/Status", {});
       expect(await client.call("Maintenance/MoveLeader", { targetID: leader })).toHaveProperty("ok");

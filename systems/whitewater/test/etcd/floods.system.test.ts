@@ -55,7 +55,7 @@ describe("frames that carry nothing, without end", () => {
     expect(await client.call("KV/Range", { key: Buffer.from("a") })).toHaveProperty("ok");
   });
 
-  it("are no matter when they come as slowly as a client that lives long sends them", () => {
+  it("are tolerated at the slow rate of a long-lived client", () => {
     let now = 0;
     const allowance = new Allowance(() => now);
     for (; now < 100_000; now += 2) allowance.spend();
@@ -184,7 +184,7 @@ describe("a real client", () => {
     for (const stream of streams) stream.cancel();
   }, 60_000);
 
-  it("cancels thousands of calls that it no longer waits for, and goes on", async () => {
+  it("cancels thousands of calls that it no longer waits for, and continues", async () => {
     const socket = connect(server.port, "127.0.0.1");
     const cancelled = Array.from({ length: 5000 }, (_, at) =>
       Buffer.concat([frame(1, 4, at * 2 + 1, call), frame(3, 0, at * 2 + 1, number(8))]),

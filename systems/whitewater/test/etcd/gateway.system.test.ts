@@ -95,7 +95,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
     ["a compaction", "/v3/kv/compaction", { revision: "3" }],
     ["the past of it", "/v3/kv/range", { key: b64("a"), revision: "2" }],
     ["an unknown member", "/v3/cluster/member/remove", { ID: "5" }],
-  ])("answers alike: %s", async (_, path, body) => {
+  ])("answers identically: %s", async (_, path, body) => {
     const [expected, actual] = await Promise.all(
       [theirs, ours].map(({ port }) => say(port, path, JSON.stringify(body))),
     );
@@ -222,7 +222,7 @@ describe("the gateway", () => {
     });
   });
 
-  it("lets nobody send headers for ever", async () => {
+  it("limits the time for sending headers", async () => {
     const hasty = await startServer({ limits: { greetingMs: 100 } });
     const socket = connect(hasty.port, "127.0.0.1");
     socket.write("GET /version HTTP/1.1\r\nx: ");

@@ -34,13 +34,13 @@ it.each(["", "P", preface.slice(0, -1)])("who never ends the preface is cut off:
   expect((await after(text)).destroyed).toBe(true);
 });
 
-it("who has greeted may be silent as long as it likes", async () => {
+it("a client that has sent its preface may stay idle indefinitely", async () => {
   const socket = await after(preface);
   vi.advanceTimersByTime(100 * defaultLimits.greetingMs);
   expect(socket.destroyed).toBe(false);
 });
 
-it("nothing is left ticking for a connection that is gone", () => {
+it("no timer is left for a closed connection", () => {
   const socket = new PassThrough();
   open(socket);
   socket.emit("close");

@@ -49,7 +49,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
     return { leader, followers };
   }
 
-  it("tells of each member where it serves etcd's clients, though each does so at another port", async () => {
+  it("reports each member where it serves etcd's clients, though each does so at another port", async () => {
     const isWhole = (text: string): boolean => all().every((address) => text.includes(`http://${address},`));
     for (const endpoint of all())
       await expect.poll(async () => isWhole(await run([endpoint], "member", "list")), { timeout: 20_000 }).toBe(true);

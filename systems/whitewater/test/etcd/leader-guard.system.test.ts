@@ -8,7 +8,7 @@ import { localRaft } from "../kv/local-raft.ts";
 import { RawClient } from "./testing.ts";
 
 describe("a stream that asks for a leader", () => {
-  it("ends when there is none, and one that does not ask goes on", async () => {
+  it("ends when there is none, and one that does not ask continues", async () => {
     const local = localRaft();
     const kv = createKv(local);
     const listeners = new Set<(status: RaftStatus) => void>();

@@ -112,7 +112,7 @@ describe("keys", () => {
   });
 });
 
-describe("what makes no sense is refused", () => {
+describe("invalid input is refused", () => {
   it.each([
     ["GET", "/v1/kv/", 400, "names no key"],
     ["GET", "/v1/kv/a?prefx", 400, "There is no ?prefx"],
@@ -131,7 +131,7 @@ describe("what makes no sense is refused", () => {
     expect(answer.body.error?.message).toContain(message);
   });
 
-  it("a body that is too long, and the connection goes on", async () => {
+  it("a body that is too long, and the connection continues", async () => {
     const answer = await call("PUT", "/v1/kv/large", Buffer.alloc(70 * 1024));
     expect(answer).toMatchObject({ status: 413, body: { error: { code: "too-large" } } });
     expect((await call("PUT", "/v1/kv/small", "fits")).status).toBe(200);

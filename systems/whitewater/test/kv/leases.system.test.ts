@@ -122,7 +122,7 @@ describe("leases", () => {
     expect(await kv.leaseKeepAlive(6n)).toMatchObject({ ttl: 0 });
   });
 
-  it("renewed after their end was proposed go on", async () => {
+  it("renewed after their end was proposed continue", async () => {
     const { kv, raft, proposed } = open();
     await kv.leaseGrant({ ttl: 2, id: 5n });
     await kv.put({ key: "a", lease: 5n });
@@ -166,7 +166,7 @@ describe("renewals", () => {
     expect(new Set(ttls)).toEqual(new Set([5]));
   });
 
-  it("that fail reject those that asked, and the next go on", async () => {
+  it("that fail reject those that asked, and the next continue", async () => {
     let fails = true;
     const renewals = new Renewals(async (ids) => {
       if (fails) throw new TypeError("no leader");

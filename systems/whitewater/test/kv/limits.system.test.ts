@@ -14,8 +14,8 @@ const open = (quotaBytes = 0): Kv => {
   return kv;
 };
 
-describe("the facade", () => {
-  it("refuses a request above 1.5 MiB with etcd's words", async () => {
+describe("the key-value service", () => {
+  it("refuses a request above 1.5 MiB with etcd's messages", async () => {
     const kv = open();
     await kv.put({ key: "a", value: Buffer.alloc(1.5 * 1024 * 1024 - 100) });
     await expect(kv.put({ key: "a", value: Buffer.alloc(1.5 * 1024 * 1024) })).rejects.toMatchObject({
@@ -73,7 +73,7 @@ describe("the facade", () => {
     expect(local.store.history(1, 100_000).found.length).toBe(10);
   });
 
-  it("hashes alike whatever has been reclaimed", async () => {
+  it("hashes identically whatever has been reclaimed", async () => {
     const one = localRaft();
     const other = localRaft();
     const kvs = [createKv(one), createKv(other)];

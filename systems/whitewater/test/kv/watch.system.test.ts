@@ -116,7 +116,7 @@ describe("very many watches, or very many changes", () => {
 });
 
 describe("a watch", () => {
-  it("starts in the past, goes on with the present, and says what was before", async () => {
+  it("starts in the past, continues with the present, and says what was before", async () => {
     const { kv } = open();
     await kv.put({ key: "a", value: Buffer.from("1") });
     await kv.put({ key: "b" });
@@ -205,7 +205,7 @@ describe("a watch", () => {
     expect(reader.story).toEqual(["put a@2"]);
   });
 
-  it("goes on over a restored state without a gap", async () => {
+  it("continues over a restored state without a gap", async () => {
     const { kv, store } = open();
     const reader = new Reader(kv, { key: "a", rangeEnd: "\0" });
     await kv.put({ key: "a" });

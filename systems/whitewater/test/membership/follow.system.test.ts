@@ -36,7 +36,7 @@ it("does nothing while all is well", () => {
 });
 
 describe("growing", () => {
-  it("admits who asks as learner, and promotes it once it has caught up", () => {
+  it("admits a joining pod as a learner, and promotes it once it has caught up", () => {
     expect(change(view({ seatRequests: [seat(3)] }))).toEqual({ kind: "add-learner", member: seat(3) });
     const members = [...voters(0, 1, 2), member(3, true)];
     expect(change(view({ members, isCaughtUp: () => false }))).toBeUndefined();
@@ -53,11 +53,11 @@ describe("growing", () => {
     expect(nextAction(view({ members, away: ["d1", "d2", "d3"] }))).toBeUndefined();
   });
 
-  it("turns away a pod that is scaled away", () => {
+  it("rejects a pod that is scaled down", () => {
     expect(nextAction(view({ seatRequests: [seat(3)], wanted: 3 }))).toBeUndefined();
   });
 
-  it("turns away a pod of another StatefulSet with the same labels, and nobody where there are no sets", () => {
+  it("rejects a pod of another StatefulSet with the same labels, and nobody where there are no sets", () => {
     const seatRequests = [{ id: "x", name: "blue-0", address: "blue-0:8090" }];
     expect(nextAction(view({ seatRequests, ordinalOf: ordinalIn("w") }))).toBeUndefined();
     expect(change(view({ seatRequests, ordinalOf: ordinalIn(undefined) }))).toMatchObject({ kind: "add-learner" });
@@ -138,7 +138,7 @@ describe("shrinking", () => {
     expect(nextAction(view({ members, absentSince: absent("w-3"), away: ["d3"] }))).toBeUndefined();
   });
 
-  it("never takes the first pod for scaled away", () => {
+  it("never takes the first pod for scaled down", () => {
     const all = view({ self: "d1", absentSince: absent("w-0", "w-1", "w-2"), away: ["d0", "d2"] });
     expect(nextAction(all)).toBeUndefined();
   });

@@ -36,7 +36,7 @@ it("a pod whose own set has a cluster asks that one, whatever else is shown", ()
   });
 });
 
-it("a pod that was admitted and removed before it sat asks under another id, though a member that lags still knows it", () => {
+it("a pod that was admitted and removed before it joined asks under another id, though a lagging member still knows it", () => {
   const says = (name: string, you: "removed" | "member"): Report => {
     const { cluster, ...rest } = report(name, "ours");
     return { ...rest, ...(cluster && { cluster: { ...cluster, you } }) };

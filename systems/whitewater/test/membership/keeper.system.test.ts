@@ -65,7 +65,7 @@ it("grants a seat request within the call that made it", async () => {
   expect(names()).toEqual(["d0", "d1", "d2", "d3?"]);
 });
 
-it("gives a pod that was scaled away and is wanted again its seat at once, whatever became of its old disk's request", async () => {
+it("gives a pod that was scaled down and is wanted again its seat at once, whatever became of its old disk's request", async () => {
   const { reconciler, names, scale } = leader();
   await reconciler.requestSeat(seat(3));
   await reconciler.step();

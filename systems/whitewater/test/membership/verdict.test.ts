@@ -31,7 +31,7 @@ function verdict(id: string, before: Known, then?: Known) {
 const THREE = { inForce: ["a", "b", "c"], committed: ["a", "b", "c"] };
 const TWO = { inForce: ["a", "b"], committed: ["a", "b"] };
 
-it("who was removed is told so once a majority confirms it", async () => {
+it("a removed member is told so once a majority confirms it", async () => {
   const gone = { ...TWO, removed: ["c"] };
   expect(await verdict("c", gone, gone)).toBe("removed");
   expect(await verdict("c", gone)).toBe("unknown");
@@ -42,7 +42,7 @@ it("a removal that is not committed removes nobody: the next leader may undo it"
   expect(await verdict("c", underWay, underWay)).toBe("member");
 });
 
-it("whom it never knew is absent, whom it hears of meanwhile a member", async () => {
+it("an unknown pod is absent, and one that it learns of meanwhile is a member", async () => {
   expect(await verdict("c", TWO, TWO)).toBe("absent");
   expect(await verdict("c", TWO, THREE)).toBe("member");
 });

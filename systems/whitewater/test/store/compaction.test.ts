@@ -42,7 +42,7 @@ describe("a compaction", () => {
     expect(await store.hash(0)).not.toBe(alone);
   });
 
-  it("forgets a deleted key, which then begins anew", async () => {
+  it("forgets a deleted key, which then starts over", async () => {
     const { store, apply, read } = open();
     apply("put", { key: "a" });
     apply("deleteRange", { key: "a" });

@@ -50,7 +50,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("tells watches of the store before to read anew, and those of the copied one to go on", async () => {
+  it("tells watches of the store before to read anew, and those of the copied one to continue", async () => {
     const { kv, store } = started();
     for (const value of ["1", "2"]) await kv.put({ key: "old", value: Buffer.from(value) });
     const first = firstOf(kv, { key: "a" });
@@ -72,7 +72,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("brings its leases back with their keys; those that were there go on without", async () => {
+  it("brings its leases back with their keys; those that were there continue without", async () => {
     const { kv, store } = started();
     await kv.leaseGrant({ id: 7n, ttl: 100 });
     await kv.leaseGrant({ id: 8n, ttl: 100 });
@@ -127,7 +127,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("goes on in a member that began in the middle with a snapshot", async () => {
+  it("continues in a member that began in the middle with a snapshot", async () => {
     const { kv, store } = started();
     const id = await kv.restores.begin(undefined, true);
     const parts = [0, 1, 2].map((part) =>

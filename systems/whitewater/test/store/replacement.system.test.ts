@@ -25,7 +25,7 @@ function applying(...stores) {
 const shown = async (store) =>
   (await store.range(all)).kvs.map(({ key, value, modRevision }) => [key, String(value), modRevision]);
 
-describe("the replacement of all keys", () => {
+describe("a staged restore", () => {
   it("changes nothing that readers see before its last step, and then everything at once", async () => {
     const store = createStore();
     const apply = applying(store);
@@ -72,7 +72,7 @@ describe("the replacement of all keys", () => {
     expect(await shown(store)).toEqual([["a", "old a", 2]]);
   });
 
-  it("goes on in a member that began in the middle with a snapshot, to the same state", async () => {
+  it("continues in a member that began in the middle with a snapshot, to the same state", async () => {
     const store = createStore();
     const apply = applying(store);
     await apply("put", { key: "a" });
@@ -99,7 +99,7 @@ describe("the replacement of all keys", () => {
     ]);
   });
 
-  it("tells watches that there is no past to go on from", async () => {
+  it("tells watches that there is no past to continue from", async () => {
     const { raft, store } = localRaft();
     const kv = createKv({ raft, store });
     const compacted = new Promise((resolve) => {

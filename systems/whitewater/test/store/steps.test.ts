@@ -93,7 +93,7 @@ describe.each(removals)("%s of very many keys", (_, remove) => {
   });
 });
 
-it("of a command half performed a snapshot has nothing", async () => {
+it("a snapshot contains nothing of a half-applied command", async () => {
   const { store, apply } = filled();
   const work = apply("deleteRange", { key: "\0", rangeEnd: "\0" });
   const { index, chunks } = store.snapshot();
@@ -104,7 +104,7 @@ it("of a command half performed a snapshot has nothing", async () => {
   expect([await countOf(store), restored.revision]).toEqual([0, store.revision - 1]);
 });
 
-it("listeners hear of what readers can see before a longer command goes on", async () => {
+it("listeners hear of what readers can see before a longer command continues", async () => {
   const { store } = filled();
   const told: number[] = [];
   store.subscribe({
