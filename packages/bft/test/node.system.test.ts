@@ -86,6 +86,21 @@ async function startAll(count: number) {
 
 const reach = (node: Bft, height: number) => expect.poll(() => node.status().height).toBeGreaterThanOrEqual(height);
 
+it("passes a broadcast to the applications of peers, also by the deprecated names `tell` and `told`", async () => {
+  const received = new Set<string>();
+  const receiver = (name: string) =>
+    Object.assign(new Ledger(), { [name]: (data: Uint8Array) => received.add(`${name} ${Buffer.from(data)}`) });
+  const first = await start(0, [], { application: receiver("onBroadcast") });
+  const second = await start(1, [first.address], { application: receiver("told") });
+  // A broadcast is lost until the nodes are connected.
+  const exchange = () => {
+    first.node.broadcast(Buffer.from("new"));
+    second.node.tell(Buffer.from("old"));
+    return [...received].sort();
+  };
+  await expect.poll(exchange).toEqual(["onBroadcast old", "told new"]);
+});
+
 describe("four validators", () => {
   it("agree, continue with three, halt with two, and continue when the third returns", async () => {
     const nodes = await startAll(4);
@@ -174,7 +189,8 @@ describe("a node that joins late", () => {
   it("refuses a snapshot that they do not vouch for, and does not run on a partial state", async () => {
     const source = await start(0, [], { ...alone, application: new Archive() });
     await reach(source.node, 3);
-    const stranger = { trust: { height: 2, hash: "00" }, timeoutMs: 500 };
+    // `patienceMs` is the deprecated name of `timeoutMs`.
+    const stranger = { trust: { height: 2, hash: "00" }, patienceMs: 500 };
     const follower = await join1(source.address, new Archive(), stranger);
     await reach(follower.node, 3);
     expect(follower.application.heights[0]).toBe(1n);

@@ -52,6 +52,17 @@ const run = (...names: (keyof typeof scenarios)[]) =>
   });
 
 describe("scenarios", () => {
+  it("can still log by the deprecated name `say`", async () => {
+    const lines: string[] = [];
+    const old = scenario(async ({ say }) => {
+      say("as before");
+      return { facts: {}, broken: [] };
+    });
+    const options = { system: "demo", cluster: "c", site, seed: 1, timeoutMs: 0, holdMs: 0, scenarios: ["old"] };
+    await runScenarios({ ...options, plugin: { scenarios: { old }, usual: [] }, report: (line) => lines.push(line) });
+    expect(lines.join("\n")).toContain("as before");
+  });
+
   it("continue after one that can't be run here, and name it with the reason", async () => {
     const report = await run("impossible", "good");
     expect(report.broken).toEqual([]);

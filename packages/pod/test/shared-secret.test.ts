@@ -7,7 +7,7 @@ let followed: SharedSecret | undefined;
 afterEach(() => followed?.stop());
 
 /** Follows a Secret whose text is `texts.now`. Undefined means that the API refuses to show it. */
-function follow(texts: { now: string | undefined }) {
+function follow(texts: { now: string | undefined }, interval: object = { pollMs: 5 }) {
   const warnings: unknown[] = [];
   const kube = {
     async get() {
@@ -20,7 +20,7 @@ function follow(texts: { now: string | undefined }) {
     return text.split("\n");
   };
   const logger = { ...silentLogger, warn: (_: string, fields?: object) => void warnings.push(fields) };
-  followed = followSharedSecret({ kube, name: "members", namespace: "x", parse, logger, pollMs: 5 });
+  followed = followSharedSecret({ kube, name: "members", namespace: "x", parse, logger, ...interval });
   return { secret: followed, warnings };
 }
 
@@ -45,4 +45,12 @@ test("a Secret that this pod may not read is absent, until it may", async () => 
   expect([secret.state(), secret.values()]).toEqual(["absent", []]);
   texts.now = "found";
   await expect.poll(() => secret.state()).toBe("known");
+});
+
+test("the deprecated option `lookMs` still sets the interval", async () => {
+  const texts = { now: "old" };
+  const { secret } = follow(texts, { lookMs: 5 });
+  await secret.looked();
+  texts.now = "new";
+  await expect.poll(() => secret.values(), { timeout: 10_000 }).toEqual(["new"]);
 });

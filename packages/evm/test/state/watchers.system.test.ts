@@ -69,7 +69,8 @@ it("shows whole blocks to other threads", async () => {
   expect(seen.filter(({ number, balances }) => balances.length !== 1 || balances[0] !== number)).toEqual([]);
 });
 
-it("with manual refresh, keeps its view until refresh is called", async () => {
+// `isTold` is the deprecated name of the option.
+it.for(["manualRefresh", "isTold"])("with %s, keeps its view until it is refreshed", async (option) => {
   const dir = await folder();
   const writer = opened({ dir });
   const commit = (number: bigint) => {
@@ -79,7 +80,7 @@ it("with manual refresh, keeps its view until refresh is called", async () => {
     writer.commit(root, { accounts: [change], codes: [] }, { number, hash: toWord(number) });
   };
   commit(1n);
-  const watcher = opened({ dir, readOnly: true, manualRefresh: true });
+  const watcher = opened({ dir, readOnly: true, [option]: true });
   expect(watcher.reader().account(addressOf(0))?.balance).toBe(1n);
   commit(2n);
   await new Promise((resolve) => setImmediate(resolve));

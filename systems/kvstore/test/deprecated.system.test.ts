@@ -1,0 +1,14 @@
+import { expect, it } from "vitest";
+import { askOnce, Client } from "../src/index.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+it("the client's methods work by their deprecated names", async () => {
+  await using solo = await startSolo();
+  const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 30_000 };
+  await using client = await Client.open(target);
+  const increment = ["INCR", "n"];
+  expect(await askOnce(target, ...increment)).toBe(1);
+  expect(await client.ask(...increment)).toBe(2);
+  expect(await client.askAll([increment, increment])).toEqual([3, 4]);
+  expect(await client.askEach([increment])).toEqual([5]);
+});
