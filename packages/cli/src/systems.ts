@@ -37,7 +37,7 @@ export interface System {
   readonly shell?: ShellRule;
   /** The file of the system's own command. */
   readonly bin?: string;
-  /** The file of the module that creates the objects which differ for each installation; see made-objects.ts. */
+  /** The file of the module that creates the objects which differ for each installation; see generated-manifests.ts. */
   readonly makes?: string;
   /** The file of the module that describes how to drill the system, or the name of a protocol. */
   readonly drill?: string;

@@ -1,4 +1,4 @@
-/** The place where a drill runs, reduced to what it uses. */
+/** The cluster and namespace in which a drill runs, reduced to what it uses. */
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Access } from "./plugin.ts";
@@ -28,7 +28,7 @@ export interface DrillContext {
   ): { readonly host: string; readonly port: number };
 }
 
-/** A site together with the members found there. */
+/** A context together with the members found there. */
 export interface FaultContext extends DrillContext {
   readonly access: Access;
 }

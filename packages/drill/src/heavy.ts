@@ -30,7 +30,7 @@ export async function sendHeavy(context: HeavyContext, requests: readonly HeavyR
   return results;
 }
 
-/** Waits through the site, which knows the drill's time limit and whether it was aborted. */
+/** Waits through the context, which knows the drill's time limit and whether it was aborted. */
 async function sendOne({ waitFor, log }: HeavyContext, { name, send }: HeavyRequest): Promise<HeavyResult> {
   log(name);
   const begun = performance.now();

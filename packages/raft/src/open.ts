@@ -26,7 +26,7 @@ export async function openRaft(options: RaftOptions): Promise<OpenRaft> {
     else if (storage.isEmpty)
       throw new RaftError(
         "corrupt",
-        `the log in ${dir} is missing: this member may have voted and acknowledged entries that it no longer knows. Empty the folder, and let it join under a new id.`,
+        `The log in ${dir} is missing: this member may have voted and acknowledged entries that it no longer knows. Empty the folder, and let it join under a new id.`,
       );
     const restored = await recover(settings, storage, snapshots);
     driver = new RaftDriver({ settings, core: new Core(coreConfig(settings), restored), storage, snapshots });

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { program } from "@coracle/testing";
 import { beforeAll, describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { manifestOf } from "../src/made-objects.ts";
+import { manifestOf } from "../src/generated-manifests.ts";
 
 const at = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 const textOf = (name) => readFileSync(at(`k8s/${name}`), "utf8");

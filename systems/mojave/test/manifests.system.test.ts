@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { program } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { makeObjects } from "../src/made-objects.ts";
+import { makeObjects } from "../src/generated-manifests.ts";
 
 const folder = fileURLToPath(new URL("../k8s/", import.meta.url));
 const filesIn = (name) => readdirSync(folder + name).filter((file) => file.endsWith(".yaml"));

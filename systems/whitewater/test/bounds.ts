@@ -127,7 +127,7 @@ export const routeBounds: Readonly<Record<string, Bound>> = {
   "POST /v1/members/*/promote": fixed("members"),
   "POST /v1/leader": fixed("request"),
   "GET /v1/snapshot": inSteps("streamed", { request: "/v1/snapshot" }, { request: "/v1/snapshot?format=etcd" }),
-  // These work on the copy, not on the store's keys. `store/replacement.system.test.ts` has large copies.
+  // These work on the copy, not on the store's keys. `store/staged-restore.system.test.ts` has large copies.
   "POST /v1/restore": fixed("request"),
   "PUT /v1/restore/*": fixed("admitted"),
   "POST /v1/restore/*": fixed("request"),

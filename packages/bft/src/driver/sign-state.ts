@@ -50,7 +50,7 @@ export async function readSignState(path: string): Promise<DurableState | undefi
   } catch (cause) {
     throw new BftError(
       "corrupt",
-      `the sign state ${path} is corrupt, and nothing was signed. If no other node uses this validator's key, remove the file: the node then watches before it signs.`,
+      `The sign state ${path} is corrupt, and nothing was signed. If no other node uses this validator's key, remove the file: the node then watches before it signs.`,
       { cause },
     );
   }

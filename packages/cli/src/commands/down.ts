@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
 import { type Deployment, type Item, itemName, ofKind, planDeployment, podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { generatedHere } from "../made-objects.ts";
+import { generatedHere } from "../generated-manifests.ts";
 import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
 import { findSystem } from "../systems.ts";

@@ -34,7 +34,7 @@ export async function urlsOf(kube: KubeClient, namespace: string, name: string, 
         ? [{ host: clusterIP, port }]
         : [],
   );
-  if (hosts.length === 0) throw new CliError(`Service ${namespace}/${name} has no address of its own`);
+  if (hosts.length === 0) throw new CliError(`Service ${namespace}/${name} has no address of its own.`);
   return hosts.map(({ host, port }) => {
     const actual = reach(host, port);
     if (!actual) throw new CliError(`Service ${namespace}/${name} has no ready pod for port ${port}`);

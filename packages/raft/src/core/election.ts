@@ -21,7 +21,7 @@ const LOST_LEADER_TICKS = 3;
  * pre-votes again, since it may be unable to win.
  */
 const RIVAL_TICKS = 2;
-/** A member that has not won by then repeats its question to those that have not answered. Its rivals now grant it. */
+/** A member that has not won by then repeats its question to those that have not answered. Competing candidates now grant it. */
 const REPEAT_TICKS = RIVAL_TICKS + LOST_LEADER_TICKS;
 
 export function tickElection(step: Step): void {

@@ -1,5 +1,5 @@
 /**
- * Examines the next block while the current one is being connected.
+ * Validates the next block while the current one is being connected.
  *
  * Blocks are connected one after the other, but most of that time goes to threads that check scripts, and then to the
  * disk. Meanwhile this class looks up the coins that the next block spends, taking the current block's changes into
@@ -31,7 +31,7 @@ interface Current {
 interface Found {
   readonly block: Block;
   readonly parent: Entry;
-  /** The result of the checks that need no coins. Only a block that passes them is examined further. */
+  /** The result of the checks that need no coins. Only a block that passes them is validated further. */
   readonly verdict: Verdict;
   readonly examined: Promise<ValidatedBlock | Rejection> | undefined;
 }
@@ -68,7 +68,7 @@ export class Lookahead {
   }
 
   /**
-   * `entry` is now being connected and changes the coins in this way. From now on its child is examined, even if that
+   * `entry` is now being connected and changes the coins in this way. From now on its child is validated, even if that
    * is announced later.
    */
   begin(entry: Entry, changes: CoinChanges): void {

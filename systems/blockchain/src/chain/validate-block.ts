@@ -22,7 +22,7 @@ export interface ValidatedBlock extends Connected {
 const NO_CHANGES: CoinChanges = new Map();
 
 /**
- * Examines a block on `parent`, which is the tip, or the block that is just being connected to it. In the second case,
+ * Validates a block on `parent`, which is the tip, or the block that is just being connected to it. In the second case,
  * `before` holds that block's changes. Returns a rejection if the block spends coins that do not exist. Must not be
  * called while a batch is being written.
  */

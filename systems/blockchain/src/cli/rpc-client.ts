@@ -28,7 +28,7 @@ export async function readCookie(dataDir: string): Promise<string> {
   } catch (cause) {
     throw new BlockchainError(
       "connection",
-      `no node runs here, or its data are elsewhere: ${path} can't be read. Name the folder with TREE_DIR, or a user with RPC_USER and RPC_PASSWORD.`,
+      `No node runs here, or its data are elsewhere: ${path} can't be read. Name the folder with TREE_DIR, or a user with RPC_USER and RPC_PASSWORD.`,
       { cause },
     );
   }

@@ -87,7 +87,7 @@ export function createFirstAnswers({ wallets, now, known = [], save }: FirstAnsw
       const first = find(key) as (Remembered & { readonly answer: never }) | undefined;
       if (first && exists(wallets, first.made)) {
         if (first.request === request) return first.answer;
-        throw new BlockchainError("key-reused", "This Idempotency-Key belongs to another request. Choose a new one");
+        throw new BlockchainError("key-reused", "This Idempotency-Key belongs to another request. Choose a new one.");
       }
       running.add(key);
       try {

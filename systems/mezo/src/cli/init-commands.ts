@@ -2,11 +2,11 @@ import { join } from "node:path";
 import { type Command, Option } from "commander";
 import { MezoError } from "../errors.ts";
 import { replaceFile } from "../files.ts";
+import { configMapsOf, manifestOf } from "../generated-manifests.ts";
 import { initNode } from "../genesis/node.ts";
 import { addNode, createTestnet } from "../genesis/testnet.ts";
 import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
 import { checkedMnemonic } from "../keys/account.ts";
-import { configMapsOf, manifestOf } from "../made-objects.ts";
 import { addEthereumCommands } from "./ethereum-commands.ts";
 import type { Globals } from "./shared.ts";
 
@@ -79,7 +79,8 @@ export function addTestnetCommands(program: Command, globals: Globals): void {
       if (!Number.isInteger(validators) || validators < 1 || validators > MAX_VALIDATORS) {
         throw new MezoError("usage", `--v is a number from 1 to ${MAX_VALIDATORS}`);
       }
-      if (!NAME.test(prefix)) throw new MezoError("usage", "--node-dir-prefix has small letters, digits and - only");
+      if (!NAME.test(prefix))
+        throw new MezoError("usage", "--node-dir-prefix may contain only lower-case letters, digits and hyphens.");
       await createTestnet({
         dir,
         chainId,
@@ -98,7 +99,8 @@ export function addTestnetCommands(program: Command, globals: Globals): void {
     .command("add-node <testnet-dir> <name>")
     .description("create the folder of an additional node, which can become a validator, and print its account")
     .action(async (folder: string, name: string) => {
-      if (!NAME.test(name)) throw new MezoError("usage", "A node's name has small letters, digits and - only");
+      if (!NAME.test(name))
+        throw new MezoError("usage", "A node's name may contain only lower-case letters, digits and hyphens.");
       const [{ toChecksumAddress }, address] = await Promise.all([import("@coracle/evm"), addNode(folder, name)]);
       print(toChecksumAddress(address));
     });

@@ -61,7 +61,7 @@ export async function restore(
     if (begun.isCopy !== true)
       throw new WhitewaterError(
         "conflict",
-        "The members run an older version. Upgrade them, or use that version's command",
+        "The members run an older version. Upgrade them, or use that version's command.",
       );
     const { revision, ...sent } = await send(client, id, following(contentOf(file)), begun.partBytes);
     const { keys } = await finish(client, id, { ...sent, isFirst: !isReplacing });

@@ -1,5 +1,5 @@
 /**
- * A member, from the moment it has its seat: log, store, ports for clients, and the keeper of the cluster's membership.
+ * A member, from the moment it has its seat: log, store, ports for clients, and the reconciler of the cluster's membership.
  */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,4 +1,9 @@
-/** Assigns a load-balancer address to each group of Ingresses. Pure. */
+/**
+ * Assigns a load-balancer address to each group of Ingresses (`groupByAddress` in ownership.ts). Pure.
+ *
+ * Ingresses normally share one address, since their hosts and paths tell them apart: they are the first group. One that
+ * has only a default backend can't be told apart from an older one that has one too, so it is a group of its own.
+ */
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { AddressRange } from "../../machinery/address-plan.ts";
 import type { Stored } from "../../machinery/types.ts";

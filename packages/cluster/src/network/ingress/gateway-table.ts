@@ -17,7 +17,7 @@ export interface TableInputs {
   secret(key: string): Secret | undefined;
   /** Issues a certificate of the cluster's own authority, for hosts without a Secret. */
   fallback(hosts: readonly string[]): Omit<IngressCertificate, "names">;
-  /** The address whose site is also served on 127.0.0.1. */
+  /** The address whose frontend is also served on 127.0.0.1. */
   readonly onLoopback: string | undefined;
 }
 

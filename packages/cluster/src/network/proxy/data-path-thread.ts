@@ -11,7 +11,7 @@ export interface DataPathThread {
   change(rows: readonly ProxyRow[], removed: readonly string[]): void;
   /**
    * Replaces everything that the Ingress serves. Resolves when it is in effect. Listeners of `onSite` are told where
-   * each site listens.
+   * each frontend listens.
    */
   serveIngress(table: IngressTable): Promise<void>;
   onSite(listener: (report: SiteReport) => void): void;

@@ -62,7 +62,7 @@ export interface IngressTable {
   readonly backends: readonly IngressBackend[];
 }
 
-/** The URLs on which a site is now listening, such as `http://127.10.255.254` or `https://127.0.0.1:8443`. */
+/** The URLs on which a frontend is now listening, such as `http://127.10.255.254` or `https://127.0.0.1:8443`. */
 export interface SiteReport {
   readonly address: string;
   readonly urls: readonly string[];

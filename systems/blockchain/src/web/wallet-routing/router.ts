@@ -24,7 +24,7 @@ export interface PassOptions extends Pick<ForwardOptions, "isRepeatable"> {
 }
 
 export interface WalletRouter extends Pick<WebserverClient, "sentByWebserver" | "clientOf"> {
-  /** Lets the keeper answer. Resolves with false if this webserver must answer itself. */
+  /** Lets the owner answer. Resolves with false if this webserver must answer itself. */
   pass(request: FastifyRequest, reply: FastifyReply, options: PassOptions): Promise<boolean>;
   /** By which every webserver knows a wallet of this one. */
   idOf(name: string): string;
@@ -56,14 +56,14 @@ export function createWalletRouter(
   const { self, defaultOwner } = webservers;
   const [closing, ending] = [new AbortController(), new AbortController()];
 
-  /** Asks all others. Only the keeper must answer: the rest may be starting, or were just removed. */
+  /** Asks all others. Only the owner must answer: the rest may be starting, or were just removed. */
   const survey = async <T>(request: FastifyRequest, path: string): Promise<readonly (readonly [string, T])[]> => {
     const pods = webservers.others().map(({ id }) => id);
     if (defaultOwner !== self && !pods.includes(defaultOwner)) throw unavailable(defaultOwner);
     const answers = pods.map(async (pod) => {
       try {
         const response = await call(pod, request, { method: "GET", path, signal: AbortSignal.timeout(SURVEY_MS) });
-        // An unknown address is an answer. Anything else must not look as if the keeper had no wallets.
+        // An unknown address is an answer. Anything else must not look as if the owner had no wallets.
         if (!response.ok && response.status !== 400) throw unavailable(pod);
         const { data } = (await response.json()) as { readonly data: T | null };
         return data === null ? [] : [[pod, data] as const];

@@ -7,7 +7,7 @@ import type { IngressPath, IngressRoutes } from "../ingress-table.ts";
 /**
  * Rules for the exact host take precedence over those for `*.domain`, and these over rules without a host. Among them,
  * the longest path wins, and an exact path wins over a prefix. If no rule matches, the host's default backend is used,
- * then that of the site. Undefined if there is none.
+ * then that of the frontend. Undefined if there is none.
  */
 export function chooseBackend(routes: IngressRoutes, host: string, path: string): string | undefined {
   const hosts = candidates(host).flatMap((name) => (Object.hasOwn(routes.hosts, name) ? [routes.hosts[name]] : []));

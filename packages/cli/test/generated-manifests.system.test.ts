@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { folderOf } from "../src/generated-manifests.ts";
 import type { Home } from "../src/home.ts";
-import { folderOf } from "../src/made-objects.ts";
 import type { System } from "../src/systems.ts";
 
 it("keys of one cluster are never another's", () => {
