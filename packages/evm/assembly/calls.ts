@@ -1,4 +1,4 @@
-/** How a frame begins another one, and how that ends. */
+/** Starting a call's frame, and returning from it. */
 import { Code, codeOf, delegate, isDelegation, release } from "./code";
 import { deposit } from "./create";
 import {
@@ -41,13 +41,13 @@ const zero = memory.data(32, 8);
 /** Addresses and value for the host, 32 bytes each. */
 const told = memory.data(96, 8);
 
-/** Whether the host hears of frames and steps. */
+/** Whether frames and steps are reported to the host. */
 export let isTraced: bool = false;
 export function setTraced(value: bool): void {
   isTraced = value;
 }
 
-/** What a first look at an account costs more than later ones. */
+/** The extra gas for accessing a cold account (EIP-2929). */
 export function warmUp(found: Account): i64 {
   if (fork < BERLIN || found.warm == current || (found.precompile & 2) != 0) return 0;
   remember(changetype<usize>(found) + offsetof<Account>("warm"), 4);
@@ -65,7 +65,10 @@ export function transfer(from: Account, to: Account, value: usize): void {
   addTo(destination, value);
 }
 
-/** The CALL family. Returns the frame that goes on: the new one, or the caller where all is done. Its gas is negative if it failed. */
+/**
+ * The CALL family. Returns the frame that goes on: the new one, or the caller where all is done. Its gas is negative if
+ * it failed.
+ */
 export function call(frame: Frame, opcode: u32): Frame {
   const sp = frame.sp;
   const hasValue = opcode == CALL || opcode == CALLCODE;
@@ -109,7 +112,7 @@ export function delegationGas(callee: Account): i64 {
   return 100 + warmUp(find(target));
 }
 
-/** All but a 64th at most; before Tangerine Whistle what was asked for. */
+/** The gas for a call: at most all but one 64th (EIP-150). Before Tangerine Whistle, whatever was requested. */
 function share(gas: i64, asked: usize): i64 {
   const isMore = (load<u64>(asked, 8) | load<u64>(asked, 16) | load<u64>(asked, 24)) != 0 || load<i64>(asked) < 0;
   const wish = isMore ? i64.MAX_VALUE : load<i64>(asked);
@@ -222,7 +225,7 @@ export function leave(frame: Frame, why: u32, output: usize, size: u32): Frame {
     if (frame.code != 0) release(changetype<Code>(frame.code));
     if (why != SUCCESS) return parent;
     copy(parent.sp, frame.account + accountAddress);
-    // The new code is no return data; a transaction's caller wants it all the same.
+    // Created code is not return data, but the result of a transaction includes it.
     if (parent.depth >= 0) parent.returnedSize = 0;
     return parent;
   }

@@ -1,4 +1,4 @@
-/** Writes down what changed since the block began, for TypeScript to read. */
+/** Serializes what changed since the block began, for TypeScript to read. */
 import {
   Account,
   accountAddress,
@@ -32,8 +32,9 @@ export function changesSize(): u32 {
 }
 
 /**
- * Returns where they are. Each account is its address in 32 bytes, 1 if it exists, 1 if its older slots are gone, the number of slots and 1
- * if its code is new (4 bytes each), nonce (8), balance and code hash (32 each); then each slot's key and value.
+ * Returns where they are. Each account is its address in 32 bytes, 1 if it exists, 1 if its older slots are gone, the
+ * number of slots and 1 if its code is new (4 bytes each), nonce (8), balance and code hash (32 each); then each slot's
+ * key and value.
  */
 export function writeChanges(): usize {
   size = 0;

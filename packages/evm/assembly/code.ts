@@ -1,5 +1,9 @@
-/** Contracts' code by its hash, with what is known of each place in it. It is kept from block to block: a hash never changes its meaning. */
+/**
+ * Contracts' code by its hash, with flags for each of its bytes. It is kept from block to block: a hash never changes
+ * its meaning.
+ */
 import * as host from "./host";
+import * as op from "./opcodes";
 import { Account, accountCodeHash, emptyCodeHash } from "./state";
 import { clear, hashOf, insert, Table } from "./table";
 import { copy, equal, swap } from "./word";
@@ -9,7 +13,10 @@ export class Code {
   hash: u32;
   size: u32;
   bytes: usize;
-  /** 16 bits for each byte of the code: `JUMPABLE`, `SEEN`, and above them the translated function that begins there, if there is one. */
+  /**
+   * 16 bits for each byte of the code: `JUMPABLE`, `SEEN`, and above them the translated function that begins there, if
+   * there is one.
+   */
   places: usize;
   /** Where the functions of a translated contract begin in the table. */
   functions: u32;
@@ -22,9 +29,9 @@ export class Code {
   codeHash3: u64;
 }
 
-/** A JUMPDEST that is no data of a PUSH. */
+/** A valid jump target: a JUMPDEST outside the data of any PUSH. */
 export const JUMPABLE: u32 = 1;
-/** The interpreter came here by a jump, or went on here where it might have jumped. */
+/** The interpreter has jumped here, or has come here after a JUMPI that was not taken. */
 export const SEEN: u32 = 2;
 export const FIRST_FUNCTION: u32 = 4;
 
@@ -43,7 +50,7 @@ const after: usize = 40;
 const maxBytes: u64 = 128 << 20;
 let bytesHeld: u64 = 0;
 
-/** Between blocks alone: frames point to code. */
+/** Call this only between blocks, because frames point to code. */
 export function limitCodes(): void {
   if (codes.items != 0 && bytesHeld < maxBytes) return;
   for (let i: u32 = 0; codes.items != 0 && i <= codes.mask; i++) {
@@ -62,7 +69,7 @@ export function limitCodes(): void {
 function allocate(size: u32): Code {
   const code = changetype<Code>(heap.alloc(offsetof<Code>()));
   const all = (before + size + after + 1) & ~1;
-  // A place beyond the end, too: a PUSH may lead there.
+  // Includes offsets beyond the end, where a last PUSH may lead.
   const marks = ((size as usize) + after) << 1;
   const room = heap.alloc(all + marks);
   memory.fill(room, 0, before);
@@ -86,7 +93,7 @@ function markJumps(code: Code): void {
   const size = code.size;
   for (let i: u32 = 0; i < size; i++) {
     const opcode = load<u8>(code.bytes + i) as u32;
-    if (opcode == 0x5b) store<u16>(code.places + (i << 1), JUMPABLE as u16);
+    if (opcode == op.JUMPDEST) store<u16>(code.places + (i << 1), JUMPABLE as u16);
     else if (opcode - 0x60 < 32) i += opcode - 0x5f;
   }
 }

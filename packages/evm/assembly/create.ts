@@ -122,7 +122,7 @@ export function construct(parent: Frame, opcode: u32, gas: i64, value: usize, in
   return size == 0 ? leave(child, SUCCESS, 0, 0) : begin(child, temporaryCode(input, size));
 }
 
-/** Makes the output the new contract's code, if it may be and is paid for. */
+/** Stores the output as the new contract's code, if it is valid and the gas suffices. */
 export function deposit(frame: Frame, output: usize, size: u32): u32 {
   if (size == 0) return SUCCESS;
   if (fork >= SPURIOUS_DRAGON && size > largestCode) return CODE_TOO_LARGE;

@@ -1,4 +1,6 @@
-/** What surrounds a transaction's execution: the sender buys gas before it, and the block's producer is paid after it. */
+/**
+ * What surrounds a transaction's execution: the sender buys gas before it, and the block's producer is paid after it.
+ */
 import { delegationGas, warmUp } from "./calls";
 import { remember } from "./journal";
 import { mul } from "./multiply";
@@ -22,8 +24,8 @@ function price(gas: u64, each: usize): usize {
 }
 
 /**
- * At `at`: sender, recipient, the price of gas and that of all blobs. Marks as warm whoever is from the start, and raises the sender's nonce,
- * unless a creation will do so.
+ * At `at`: sender, recipient, the price of gas and that of all blobs. Marks the accounts that begin warm, and raises
+ * the sender's nonce, unless a creation will do so.
  */
 export function buyGas(at: usize, gas: u64, isCreation: bool): void {
   swap(origin, at);
@@ -49,7 +51,10 @@ export function warmDelegate(recipient: Account): void {
   if (fork >= PRAGUE) delegationGas(recipient);
 }
 
-/** Returns the price of what is left to the sender, and pays the producer for the rest. At `at`: what of the gas's price is his. */
+/**
+ * Refunds the unused gas to the sender, and pays the producer for the rest. `at` holds the producer's share of the gas
+ * price.
+ */
 export function settleGas(at: usize, used: u64, left: u64): void {
   pay(account(origin), left, gasPrice);
   swap(word, at);

@@ -1,4 +1,7 @@
-/** Calls under way. Their frames lie in one row, so that a call that calls is no recursion: Node's stack would not hold 1,024 of them. */
+/**
+ * Calls under way. Their frames lie in one row, so that a call that calls is no recursion: Node's stack would not hold
+ * 1,024 of them.
+ */
 import { undo } from "./journal";
 
 @unmanaged
@@ -26,7 +29,7 @@ export class Frame {
   isCreation: u32;
   /** 0 for the transaction's call, -1 for `root`. */
   depth: i32;
-  /** To return to if it fails. */
+  /** The checkpoint to revert to if the frame fails. */
   journal: u32;
   logs: u32;
   refund: i64;
@@ -38,9 +41,9 @@ export class Frame {
   value1: u64;
   value2: u64;
   value3: u64;
-  /** With less gas than this, translated code lets `run` have a look. */
+  /** With less gas than this, translated code returns to `run`. */
   pause: i64;
-  /** Translated code does not serve it: its stack is nearly full, or too short. */
+  /** Only the interpreter may run it, because its stack is nearly full or too short. */
   isInterpreted: u32;
 }
 
@@ -123,7 +126,10 @@ export function addRefund(amount: i64): void {
   refund += amount;
 }
 
-/** The transaction's logs: each is address, number of topics, size of data (4 bytes each), topics and data padded to 8 bytes. */
+/**
+ * The transaction's logs: each is address, number of topics, size of data (4 bytes each), topics and data padded to 8
+ * bytes.
+ */
 export let logs: usize = 0;
 export let logsSize: u32 = 0;
 let logsCapacity: u32 = 0;
@@ -144,7 +150,7 @@ export function resetTransaction(): void {
   logsSize = 0;
 }
 
-/** Takes back what the frame, and all that it called, did. */
+/** Reverts the changes of the frame and of all its calls. */
 export function rollBack(frame: Frame): void {
   undo(frame.journal);
   refund = frame.refund;

@@ -1,6 +1,12 @@
-/** What the machine asks of TypeScript. All are synchronous, and get addresses of bytes in linear memory. */
+/**
+ * The functions that the machine imports from TypeScript. All are synchronous, and get addresses of bytes in linear
+ * memory.
+ */
 
-/** Writes nonce (8 bytes, little endian), balance and code hash (32 each, big endian) to `out`; false if there is no such account. */
+/**
+ * Writes nonce (8 bytes, little endian), balance and code hash (32 each, big endian) to `out`; false if there is no
+ * such account.
+ */
 // @ts-expect-error: decorator
 @external("host", "account")
 export declare function account(address: usize, out: usize): bool;
@@ -29,8 +35,8 @@ export declare function takeBytes(to: usize): void;
 export declare function blockHash(number: u64, out: usize): void;
 
 /**
- * Runs a precompile: `call` holds its address, the caller and the value as 32 bytes each. `isDelegated`: by CALLCODE or DELEGATECALL.
- * Returns the gas that is left, or -1 if it failed, or -2 - gas if it reverted.
+ * Runs a precompile: `call` holds its address, the caller and the value as 32 bytes each. `isDelegated`: by CALLCODE or
+ * DELEGATECALL. Returns the gas that is left, or -1 if it failed, or -2 - gas if it reverted.
  */
 // @ts-expect-error: decorator
 @external("host", "precompile")
@@ -55,15 +61,7 @@ export declare function step(pc: u32, opcode: u32, depth: u32, gas: i64, sp: usi
 /** `call` holds sender, recipient and value as 32 bytes each; `left` is what the caller keeps of its gas. */
 // @ts-expect-error: decorator
 @external("host", "enter")
-export declare function enter(
-  opcode: u32,
-  depth: u32,
-  call: usize,
-  gas: i64,
-  input: usize,
-  size: u32,
-  left: i64,
-): void;
+export declare function enter(opcode: u32, depth: u32, call: usize, gas: i64, input: usize, size: u32, left: i64): void;
 
 // @ts-expect-error: decorator
 @external("host", "exit")
@@ -74,7 +72,10 @@ export declare function exit(depth: u32, gasLeft: i64, output: usize, size: u32,
 @external("host", "isTimeUp")
 export declare function isTimeUp(): bool;
 
-/** A contract has used so much gas that translating it may pay. `code` is its record; returns how much more makes it worth another look. */
+/**
+ * A contract has used so much gas that translating it may pay. `code` is its record; returns after how much more gas to
+ * ask again.
+ */
 // @ts-expect-error: decorator
 @external("host", "hot")
 export declare function hot(code: usize): i64;

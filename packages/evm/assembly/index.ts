@@ -1,6 +1,6 @@
 /**
- * An Ethereum virtual machine: words, keccak, memory, the journal of changes, warm and cold sets and the interpreter. TypeScript puts
- * arguments into `exchange`, 32 bytes each and big endian, and finds answers there.
+ * An Ethereum virtual machine: words, keccak, memory, the journal of changes, warm and cold sets and the interpreter.
+ * TypeScript puts arguments into `exchange`, 32 bytes each and big endian, and finds answers there.
  */
 import { CALL, invoke, setTraced } from "./calls";
 import { addCode, codeByHash, limitCodes, search } from "./code";
@@ -98,7 +98,10 @@ export function payGas(used: u64, left: u64): void {
   settleGas(exchange, used, left);
 }
 
-/** Of the address in `exchange`: nonce (8 bytes, little endian), balance and code hash replace it. False if there is none. */
+/**
+ * Of the address in `exchange`: nonce (8 bytes, little endian), balance and code hash replace it. False if there is
+ * none.
+ */
 export function readAccount(): bool {
   swap(word, exchange);
   const found = account(word);
@@ -109,12 +112,12 @@ export function readAccount(): bool {
   return found.exists != 0;
 }
 
-/** What this block's destroyed accounts took with them. */
+/** The ether that was burnt with the accounts destroyed in this block. */
 export function readLost(): void {
   swap(exchange, lostBalance);
 }
 
-/** Address and balance. */
+/** `exchange` holds the address and the balance. */
 export function writeBalance(): void {
   swap(word, exchange);
   const found = account(word);
@@ -150,7 +153,7 @@ export function readCode(): usize {
   return code.bytes;
 }
 
-/** Address and key; the value replaces the address. */
+/** `exchange` holds the address and the key. The value replaces the address. */
 export function readStorage(): void {
   swap(word, exchange);
   swap(key, exchange + 32);
@@ -159,7 +162,7 @@ export function readStorage(): void {
   swap(exchange, changetype<usize>(found) + slotValue);
 }
 
-/** Address, key and value. */
+/** `exchange` holds the address, the key and the value. */
 export function writeStorage(): void {
   swap(word, exchange);
   swap(key, exchange + 32);
@@ -188,7 +191,10 @@ export function warmStorage(): void {
   warmSlotOf(find(word), key);
 }
 
-/** Sender, recipient and value are in `exchange`. A creation has no recipient, and raises the sender's nonce. Returns the gas left. */
+/**
+ * Sender, recipient and value are in `exchange`. A creation has no recipient, and raises the sender's nonce. Returns
+ * the gas left.
+ */
 export function execute(isCreation: bool, gas: i64, at: usize, size: u32): i64 {
   swap(word, exchange);
   const sender = account(word);
@@ -241,7 +247,7 @@ export function logsAt(): usize {
 export function logsEnd(): u32 {
   return logsSize;
 }
-/** Adds what a chain's own precompile logs: room for one of that size, in the form that frame.ts tells. */
+/** Adds what a chain's own precompile logs: returns room for a log of that size. frame.ts describes its layout. */
 export function logRoom(size: u32): usize {
   return frames.addLog(size);
 }

@@ -1,6 +1,6 @@
 /**
- * Undoes changes. Before a field of a record changes, `remember` notes its address and its bytes; `undo` puts them back, the last
- * first. So one kind of entry serves balances, slots, warm marks and all else.
+ * Undoes changes. Before a field of a record changes, `remember` notes its address and its bytes; `undo` puts them
+ * back, the last first. So one kind of entry serves balances, slots, warm marks and all else.
  */
 
 const entrySize: u32 = 40;

@@ -1,9 +1,9 @@
 /**
  * Keccak-256, as Ethereum uses it (padding 0x01, not SHA-3's 0x06).
  *
- * Lanes 1, 2, 8, 12, 17 and 20 are kept inverted, which spares most of the negations ("lane complementing" in the Keccak
- * implementation overview). Each round reads its lanes from one place and writes them to another: 25 locals would not
- * fit into a processor's registers, and V8 would move them to and from the stack more often.
+ * Lanes 1, 2, 8, 12, 17 and 20 are kept inverted, which spares most of the negations ("lane complementing" in the
+ * Keccak implementation overview). Each round reads its lanes from one place and writes them to another: 25 locals
+ * would not fit into a processor's registers, and V8 would move them to and from the stack more often.
  */
 import { swap } from "./word";
 
@@ -119,11 +119,30 @@ function turn(to: usize, from: usize, constant: u64): void {
 }
 
 function permute(): void {
-  store<u64>(columns, load<u64>(state) ^ load<u64>(state, 40) ^ load<u64>(state, 80) ^ load<u64>(state, 120) ^ load<u64>(state, 160));
-  store<u64>(columns, load<u64>(state, 8) ^ load<u64>(state, 48) ^ load<u64>(state, 88) ^ load<u64>(state, 128) ^ load<u64>(state, 168), 8);
-  store<u64>(columns, load<u64>(state, 16) ^ load<u64>(state, 56) ^ load<u64>(state, 96) ^ load<u64>(state, 136) ^ load<u64>(state, 176), 16);
-  store<u64>(columns, load<u64>(state, 24) ^ load<u64>(state, 64) ^ load<u64>(state, 104) ^ load<u64>(state, 144) ^ load<u64>(state, 184), 24);
-  store<u64>(columns, load<u64>(state, 32) ^ load<u64>(state, 72) ^ load<u64>(state, 112) ^ load<u64>(state, 152) ^ load<u64>(state, 192), 32);
+  store<u64>(
+    columns,
+    load<u64>(state) ^ load<u64>(state, 40) ^ load<u64>(state, 80) ^ load<u64>(state, 120) ^ load<u64>(state, 160),
+  );
+  store<u64>(
+    columns,
+    load<u64>(state, 8) ^ load<u64>(state, 48) ^ load<u64>(state, 88) ^ load<u64>(state, 128) ^ load<u64>(state, 168),
+    8,
+  );
+  store<u64>(
+    columns,
+    load<u64>(state, 16) ^ load<u64>(state, 56) ^ load<u64>(state, 96) ^ load<u64>(state, 136) ^ load<u64>(state, 176),
+    16,
+  );
+  store<u64>(
+    columns,
+    load<u64>(state, 24) ^ load<u64>(state, 64) ^ load<u64>(state, 104) ^ load<u64>(state, 144) ^ load<u64>(state, 184),
+    24,
+  );
+  store<u64>(
+    columns,
+    load<u64>(state, 32) ^ load<u64>(state, 72) ^ load<u64>(state, 112) ^ load<u64>(state, 152) ^ load<u64>(state, 192),
+    32,
+  );
   for (let round: usize = 0; round < 192; round += 16) {
     turn(other, state, load<u64>(constants + round));
     turn(state, other, load<u64>(constants + round, 8));

@@ -1,6 +1,7 @@
 /**
- * The root of a list's trie: of the transactions, receipts or withdrawals of a block. An item's key is its encoded index, so the order of
- * keys is known without sorting them: 1 to 127, 0, and then all others. A module of its own, since its memory grows with the blocks.
+ * The root of a list's trie: of the transactions, receipts or withdrawals of a block. An item's key is its encoded
+ * index, so the order of keys is known without sorting them: 1 to 127, 0, and then all others. A module of its own,
+ * since its memory grows with the blocks.
  */
 import { keccak } from "./keccak";
 import { writePrefix } from "./rlp";
@@ -16,7 +17,10 @@ let count: u32 = 0;
 /** The size of the node that was written last. */
 let size: usize = 0;
 
-/** Room for the address and size of each item (4 bytes each), and then for the items. Each needs 24 free bytes before it. */
+/**
+ * Room for the address and size of each item (4 bytes each), and then for the items. Each needs 24 free bytes before
+ * it.
+ */
 export function room(bytes: usize): usize {
   if (bytes > capacity) {
     if (table != 0) heap.free(table);

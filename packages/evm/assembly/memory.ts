@@ -1,7 +1,10 @@
 /** Contracts' memory: a buffer for each depth, which later frames there use again. */
 import { after, Frame, fail, framesEnd, OUT_OF_GAS, root } from "./frame";
 
-/** Of all frames together: a block of 5 billion gas could not pay for more. Beyond it a contract is out of gas. */
+/**
+ * The limit for all frames together: a block of 5 billion gas could not pay for more. Beyond it a contract is out of
+ * gas.
+ */
 const most: u64 = 1 << 30;
 let held: u64 = 0;
 /** Larger buffers are not kept for the next transaction. */

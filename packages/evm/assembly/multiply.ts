@@ -49,7 +49,15 @@ function multiply(a: usize, b: usize, limbs: i32): void {
 
 export function mul(sp: usize): void {
   const at = sp + 32;
-  if ((load<u64>(sp, 8) | load<u64>(sp, 16) | load<u64>(sp, 24) | load<u64>(at, 8) | load<u64>(at, 16) | load<u64>(at, 24)) == 0) {
+  if (
+    (load<u64>(sp, 8) |
+      load<u64>(sp, 16) |
+      load<u64>(sp, 24) |
+      load<u64>(at, 8) |
+      load<u64>(at, 16) |
+      load<u64>(at, 24)) ==
+    0
+  ) {
     store<u64>(at, wide(load<u64>(sp), load<u64>(at)));
     store<u64>(at, high, 8);
     return;

@@ -1,6 +1,7 @@
 /**
- * The nodes of the state's tries, whose keys are hashes. Makes a branch's row, as src/trie/subtree.ts describes it, and references to nodes:
- * the node itself, or its hash if it is not shorter. A module of its own, so that its memory never grows and can be written to directly.
+ * The nodes of the state's tries, whose keys are hashes. Makes a branch's row, as src/trie/subtree.ts describes it, and
+ * references to nodes: the node itself, or its hash if it is not shorter. A module of its own, so that its memory never
+ * grows and can be written to directly.
  */
 import { keccak } from "./keccak";
 import { writePrefix } from "./rlp";
@@ -9,7 +10,10 @@ import { writePrefix } from "./rlp";
 export const keyAt = memory.data(32, 8);
 /** A leaf's value, of at most 128 bytes. What comes before it in the node takes up to 48. */
 export const valueAt = memory.data(48 + 128, 8) + 48;
-/** For each digit the address of the child's reference, doubled, and one more if it is a leaf, whose key follows. 0: no child. */
+/**
+ * For each digit the address of the child's reference, doubled, and one more if it is a leaf, whose key follows. 0: no
+ * child.
+ */
 export const childrenAt = memory.data(64, 8);
 /** The row that was made last. Its path is there before. */
 export const rowAt = memory.data(1 + 64 + 4 + 16 * 65 + 8, 8);

@@ -44,7 +44,7 @@ import { addTo, clip, copy, equal, isZero, set, swap, toAddress } from "./word";
 const address = memory.data(32, 8);
 const told = memory.data(96, 8);
 
-/** The account that a stack slot names, and the gas that is left after a look at it. */
+/** The account that a stack slot names, and the gas that is left after accessing it. */
 export let seen: usize = 0;
 export function look(at: usize, gas: i64): i64 {
   toAddress(address, at);
@@ -65,7 +65,7 @@ export function hash(frame: Frame, sp: usize, gas: i64): i64 {
   return left;
 }
 
-/** CALLDATACOPY and its like: memory offset, source offset and size are on the stack. */
+/** CALLDATACOPY and the other copying instructions: memory offset, source offset and size are on the stack. */
 export function copyToMemory(frame: Frame, sp: usize, gas: i64, from: usize, fromSize: u32): i64 {
   const offset = clip(sp);
   const size = clip(sp + 64);
@@ -230,7 +230,7 @@ function tellDestruction(frame: Frame): void {
   host.exit(frame.depth + 1, 0, 0, 0, 0);
 }
 
-/** Warms the account up without a look at it. */
+/** Marks the account as warm without loading it. */
 export function warmAddress(at: usize): void {
   warmUp(find(at));
 }

@@ -1,6 +1,7 @@
 /**
- * Keeps hashes of 64 bytes. A mapping's value is in the slot whose number is the hash of the key and the mapping's own slot, so contracts
- * ask for the same few hashes again and again. Each pair has one place, and the latest that needs it is kept.
+ * Keeps hashes of 64 bytes. A mapping's value is in the slot whose number is the hash of the key and the mapping's own
+ * slot, so contracts ask for the same few hashes again and again. The cache is direct-mapped: a new pair replaces the
+ * one in its entry.
  */
 import { keccakWord } from "./keccak";
 import { copy } from "./word";

@@ -1,4 +1,6 @@
-/** Instructions as the interpreter and translated contracts share them. Operands and results are on the stack in memory. */
+/**
+ * Instructions as the interpreter and translated contracts share them. Operands and results are on the stack in memory.
+ */
 import { call, leave } from "./calls";
 import { Code, codeOf } from "./code";
 import { create } from "./create";
@@ -6,6 +8,7 @@ import { Frame, REVERTED, SUCCESS, takeReason } from "./frame";
 import * as host from "./host";
 import { copyPadded, reach } from "./memory";
 import { addMod, div, divSigned, exp, mod, modSigned, mul, mulMod, sizeOf } from "./multiply";
+import * as op from "./opcodes";
 import {
   copyCode,
   copyMemory,
@@ -36,106 +39,109 @@ export function setBlobs(at: usize, count: u32): void {
 
 const question = memory.data(32, 8);
 
-/** Does one of the larger instructions, whose fixed price is paid. Returns the gas that is left, negative if the frame fails. */
+/**
+ * Does one of the larger instructions, whose fixed price is paid. Returns the gas that is left, negative if the frame
+ * fails.
+ */
 export function perform(frame: Frame, sp: usize, gas: i64, opcode: u32): i64 {
   switch (opcode) {
-    case 0x02:
+    case op.MUL:
       mul(sp);
       return gas;
-    case 0x04:
+    case op.DIV:
       div(sp);
       return gas;
-    case 0x05:
+    case op.SDIV:
       divSigned(sp);
       return gas;
-    case 0x06:
+    case op.MOD:
       mod(sp);
       return gas;
-    case 0x07:
+    case op.SMOD:
       modSigned(sp);
       return gas;
-    case 0x08:
+    case op.ADDMOD:
       addMod(sp);
       return gas;
-    case 0x09:
+    case op.MULMOD:
       mulMod(sp);
       return gas;
-    case 0x0a:
+    case op.EXP:
       gas -= sizeOf(sp + 32) * (fork >= SPURIOUS_DRAGON ? 50 : 10);
       if (gas >= 0) exp(sp);
       return gas;
-    case 0x0b:
+    case op.SIGNEXTEND:
       signExtend(sp);
       return gas;
-    case 0x1a:
+    case op.BYTE:
       byte(sp);
       return gas;
-    case 0x1b:
+    case op.SHL:
       shiftLeft(sp);
       return gas;
-    case 0x1c:
+    case op.SHR:
       shiftRight(sp);
       return gas;
-    case 0x1d:
+    case op.SAR:
       shiftRightSigned(sp);
       return gas;
-    case 0x1e:
+    case op.CLZ:
       set(sp, leadingZeros(sp));
       return gas;
-    case 0x20:
+    case op.KECCAK256:
       return hash(frame, sp, gas);
-    case 0x31:
+    case op.BALANCE:
       gas = look(sp, gas);
       if (gas >= 0) copy(sp, seen + accountBalance);
       return gas;
-    case 0x35:
+    case op.CALLDATALOAD:
       readInput(frame, sp);
       return gas;
-    case 0x37:
+    case op.CALLDATACOPY:
       return copyToMemory(frame, sp, gas, frame.input, frame.inputSize);
-    case 0x39: {
+    case op.CODECOPY: {
       const code = changetype<Code>(frame.code);
       return copyToMemory(frame, sp, gas, code.bytes, code.size);
     }
-    case 0x3b:
+    case op.EXTCODESIZE:
       gas = look(sp, gas);
       if (gas >= 0) set(sp, codeOf(changetype<Account>(seen)).size);
       return gas;
-    case 0x3c:
+    case op.EXTCODECOPY:
       return copyCode(frame, sp, gas);
-    case 0x3e:
+    case op.RETURNDATACOPY:
       return copyReturned(frame, sp, gas);
-    case 0x3f:
+    case op.EXTCODEHASH:
       gas = look(sp, gas);
       if (gas < 0) return gas;
       if (isEmpty(changetype<Account>(seen))) set(sp, 0);
       else copy(sp, seen + accountCodeHash);
       return gas;
-    case 0x40:
+    case op.BLOCKHASH:
       findBlockHash(sp);
       return gas;
-    case 0x49: {
+    case op.BLOBHASH: {
       const index = clip(sp);
       if (index < blobCount) swap(sp, blobHashes + ((index as usize) << 5));
       else set(sp, 0);
       return gas;
     }
-    case 0x53: {
+    case op.MSTORE8: {
       const offset = clip(sp);
       gas = reach(frame, offset, 1, gas);
       if (gas >= 0) store<u8>(frame.memory + (offset as usize), load<u8>(sp, 32));
       return gas;
     }
-    case 0x54:
+    case op.SLOAD:
       return loadStorage(frame, sp, gas);
-    case 0x55:
+    case op.SSTORE:
       return storeStorage(frame, sp, gas);
-    case 0x5c:
+    case op.TLOAD:
       loadTransient(frame, sp);
       return gas;
-    case 0x5d:
+    case op.TSTORE:
       return storeTransient(frame, sp, gas);
-    case 0x5e:
+    case op.MCOPY:
       return copyMemory(frame, sp, gas);
     default:
       return log(frame, sp, gas, opcode - 0xa0);
@@ -152,7 +158,7 @@ export function readInput(frame: Frame, sp: usize): void {
   swap(sp, question);
 }
 
-/** Of the last 256 blocks alone. */
+/** BLOCKHASH, which knows only the last 256 blocks. */
 function findBlockHash(sp: usize): void {
   const now = load<u64>(environment + 0x13 * 32);
   const number = load<u64>(sp);
@@ -171,7 +177,7 @@ export function halt(frame: Frame): Frame {
 export function finish(frame: Frame, sp: usize, gas: i64, opcode: u32): Frame {
   let output: usize = 0;
   let size: u64 = 0;
-  if (opcode == 0xff) gas = selfDestruct(frame, sp, gas);
+  if (opcode == op.SELFDESTRUCT) gas = selfDestruct(frame, sp, gas);
   else if (opcode != 0) {
     const offset = clip(sp);
     size = clip(sp + 32);
@@ -180,7 +186,7 @@ export function finish(frame: Frame, sp: usize, gas: i64, opcode: u32): Frame {
   }
   if (gas < 0) return halt(frame);
   frame.gas = gas;
-  return leave(frame, opcode == 0xfd ? REVERTED : SUCCESS, output, size as u32);
+  return leave(frame, opcode == op.REVERT ? REVERTED : SUCCESS, output, size as u32);
 }
 
 /** The CALL family and creations. The frame goes on at `pc`; it is returned at once if there is nothing to run. */
@@ -188,6 +194,6 @@ export function depart(frame: Frame, sp: usize, gas: i64, opcode: u32, pc: usize
   frame.pc = pc;
   frame.sp = sp;
   frame.gas = gas;
-  const next = opcode == 0xf0 || opcode == 0xf5 ? create(frame, opcode) : call(frame, opcode);
+  const next = opcode == op.CREATE || opcode == op.CREATE2 ? create(frame, opcode) : call(frame, opcode);
   return next == frame && frame.gas < 0 ? halt(frame) : next;
 }

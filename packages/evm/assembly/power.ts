@@ -1,8 +1,9 @@
 /**
- * Powers in a ring of up to 256 bits, for MODEXP: its price lets short moduli be squared more often than JavaScript's integers can. A module of its
- * own: it needs nothing of the machine.
+ * Powers in a ring of up to 256 bits, for MODEXP: its price lets short moduli be squared more often than JavaScript's
+ * integers can. A module of its own: it needs nothing of the machine.
  *
- * An odd modulus is Montgomery's: numbers are given times 2^(64 * limbs). The other kind of ring is the integers modulo a power of two.
+ * An odd modulus is Montgomery's: numbers are given times 2^(64 * limbs). The other kind of ring is the integers modulo
+ * a power of two.
  */
 import { high, wide } from "./multiply";
 
@@ -122,7 +123,9 @@ function copy(to: usize, from: usize): void {
   for (let i = 0; i < limbs << 3; i += 8) store<u64>(to + i, load<u64>(from + i));
 }
 
-/** Adds `factor` times the number at `from` to the one at `at`, `count` limbs of both, and returns what is left over. */
+/**
+ * Adds `factor` times the number at `from` to the one at `at`, `count` limbs of both, and returns what is left over.
+ */
 function addProduct(at: usize, from: usize, factor: u64, count: i32): u64 {
   let carry: u64 = 0;
   for (const end = at + (count << 3); at < end; at += 8, from += 8) {

@@ -1,4 +1,7 @@
-/** What instructions cost and need, by fork. A row for each opcode: bytes of stack it needs (2), how many more there may be (2), gas (4). */
+/**
+ * What instructions cost and need, by fork. A row for each opcode: bytes of stack it needs (2), how many more there may
+ * be (2), gas (4).
+ */
 
 export const HOMESTEAD = 1;
 export const TANGERINE_WHISTLE = 2;
@@ -16,7 +19,10 @@ export const PRAGUE = 13;
 export const OSAKA = 14;
 
 export const rows = memory.data(2048, 8);
-/** In place of `rows` while someone watches each step: the same prices, but no instruction passes its check, so each takes the slow way. */
+/**
+ * Replaces `rows` while steps are traced. It has the same prices, but every check fails, so each step takes the slow
+ * path.
+ */
 export const watchedRows = memory.data(2048, 8);
 
 export let fork: i32 = 0;

@@ -1,6 +1,6 @@
 /**
- * Accounts and their slots as the block has them so far. Each is asked of the host once, when it is first needed. Words are limbs
- * (see word.ts); `started` fields hold what the block began with, so that only real changes are reported.
+ * Accounts and their slots as the block has them so far. Each is asked of the host once, when it is first needed. Words
+ * are limbs (see word.ts); `started` fields hold what the block began with, so that only real changes are reported.
  */
 import * as host from "./host";
 import { forgetJournal, remember } from "./journal";
@@ -106,7 +106,7 @@ const slots = changetype<Table>(memory.data(offsetof<Table>(), 8));
 const answer = memory.data(72, 8);
 const question = memory.data(32, 8);
 export let lastAccount: usize = 0;
-/** What accounts had that were destroyed in this block, and nobody inherited. */
+/** The ether that was burnt with the accounts destroyed in this block. */
 export const lostBalance = memory.data(32, 8);
 /** The transaction's number in this block; marks of another one do not count. */
 export let current: u32 = 0;
@@ -125,11 +125,14 @@ export function forgetState(): void {
 
 export function nextTransaction(): void {
   current++;
-  // One that was refused or broken off has left its notes.
+  // A transaction that was refused or aborted has left its entries.
   touchedCount = 0;
 }
 
-/** Addresses where precompiles run or that are warm from the start, 40 bytes each: the word, and `Account.precompile`. They stay from block to block. */
+/**
+ * Addresses where precompiles run or that are warm from the start, 40 bytes each: the word, and `Account.precompile`.
+ * They stay from block to block.
+ */
 let places: usize = 0;
 let placesCapacity: u32 = 0;
 let placesCount: u32 = 0;
@@ -209,7 +212,9 @@ export function isChanged(found: Account): bool {
   return memory.compare(at + accountNow, at + accountStarted, accountSize) != 0;
 }
 
-/** Whether an account that has neither nonce nor code has slots all the same: only some from before Spurious Dragon do. */
+/**
+ * Whether an account that has neither nonce nor code has slots all the same: only some from before Spurious Dragon do.
+ */
 export function hasOldStorage(found: Account): bool {
   if (found.clearings != 0) return false;
   swap(question, changetype<usize>(found) + accountAddress);
@@ -301,7 +306,9 @@ export function noteForEnd(account: usize): void {
   store<usize>(touchedAccounts + (touchedCount++ << 2), account);
 }
 
-/** Removes the accounts that the transaction destroyed and, since Spurious Dragon, those that it touched and left empty. */
+/**
+ * Removes the accounts that the transaction destroyed and, since Spurious Dragon, those that it touched and left empty.
+ */
 export function removeAccounts(alsoEmpty: bool): void {
   for (let i: u32 = 0; i < touchedCount; i++) {
     const found = changetype<Account>(load<usize>(touchedAccounts + (i << 2)));
@@ -329,7 +336,7 @@ function remove(found: Account): void {
   copy(at + accountCodeHash, emptyCodeHash);
 }
 
-/** Before a balance is set to 0 that goes nowhere. */
+/** Call this before a balance is burnt. */
 export function lose(balance: usize): void {
   if (isZero(balance)) return;
   remember(lostBalance, 32);

@@ -1,6 +1,6 @@
 /**
- * Records that live as long as a block, and the hash tables that find them. A record never moves, so that others may point to it; it
- * begins with its hash. The tables' seed is random: nobody can choose keys that fall together.
+ * Records that live as long as a block, and the hash tables that find them. A record never moves, so that others may
+ * point to it; it begins with its hash. The tables' seed is random: nobody can choose keys that collide.
  */
 
 const chunkSize: usize = 1 << 20;
@@ -42,7 +42,7 @@ export function setSeed(a: u64, b: u64): void {
   seed1 = b;
 }
 
-/** Of a word. */
+/** The hash of a word. */
 export function hashOf(at: usize, more: u32): u32 {
   let h = (load<u64>(at) ^ seed0) * 0x9e3779b97f4a7c15;
   h = (h ^ (h >> 32) ^ load<u64>(at, 8)) * 0xbf58476d1ce4e5b9;

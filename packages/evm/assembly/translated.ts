@@ -14,8 +14,8 @@ export function resume(frame: Frame, sp: usize, gas: i64, at: u32): Frame {
 }
 
 /**
- * The check at the start of a function has failed. If it is not for the gas, the stack is too short or nearly full: the interpreter finds out
- * whether that matters.
+ * The check at the start of a function has failed. If it is not for the gas, the stack is too short or nearly full: the
+ * interpreter finds out whether that matters.
  */
 export function pause(frame: Frame, sp: usize, gas: i64, at: u32): Frame {
   if (gas >= frame.pause) frame.isInterpreted = 1;
@@ -38,7 +38,8 @@ export function extend(frame: Frame, offset: u64, gas: i64): i64 {
   return reach(frame, offset, 32, gas);
 }
 
-/** No function begins anywhere in it any more. */
+/** Forgets all translated functions of the code. */
 export function detach(code: Code): void {
-  for (let at = code.places; at <= code.places + (code.size << 1); at += 2) store<u16>(at, load<u16>(at) & (JUMPABLE | SEEN));
+  for (let at = code.places; at <= code.places + (code.size << 1); at += 2)
+    store<u16>(at, load<u16>(at) & (JUMPABLE | SEEN));
 }

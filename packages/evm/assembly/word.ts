@@ -1,6 +1,6 @@
 /**
- * 256-bit words: four 64-bit limbs in linear memory, the least significant first. Operations take the address of the stack's top
- * slot; the stack grows downwards, so the second operand lies 32 bytes further, and the result replaces it.
+ * 256-bit words: four 64-bit limbs in linear memory, the least significant first. Operations take the address of the
+ * stack's top slot; the stack grows downwards, so the second operand lies 32 bytes further, and the result replaces it.
  */
 
 // @ts-expect-error: decorator
@@ -47,7 +47,7 @@ export function equal(a: usize, b: usize): bool {
 // @ts-expect-error: decorator
 @inline
 export function swap(to: usize, from: usize): void {
-  // What was just written in four parts is not yet to be had in two.
+  // Loading in two parts what was just stored in four would stall the processor.
   const low = i64x2.replace_lane(i64x2.splat(load<i64>(from)), 1, load<i64>(from, 8));
   const high = i64x2.replace_lane(i64x2.splat(load<i64>(from, 16)), 1, load<i64>(from, 24));
   v128.store(to, reversed(high));
@@ -82,12 +82,12 @@ export function toAddress(to: usize, from: usize): void {
   store<u64>(to, 0, 24);
 }
 
-/** The word as an offset or a size: 2^40 for all that is more, which no gas pays for. */
+/** The word as an offset or a size: larger values become 2^40, which no gas can pay for. */
 // @ts-expect-error: decorator
 @inline
 export function clip(at: usize): u64 {
   const low = load<u64>(at);
-  return ((low >> 40) | load<u64>(at, 8) | load<u64>(at, 16) | load<u64>(at, 24)) == 0 ? low : <u64>1 << 40;
+  return ((low >> 40) | load<u64>(at, 8) | load<u64>(at, 16) | load<u64>(at, 24)) == 0 ? low : (<u64>1) << 40;
 }
 
 // @ts-expect-error: decorator
