@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { importsOf, readSources, root, type SourceFile } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
+import { folderCycles, loadCycles } from "./cycles.ts";
 
 const sources = readSources();
 
@@ -72,6 +73,14 @@ describe("imports", () => {
     expect(wrong).toEqual([]);
   });
 
+  it("form no cycle of folders, not even by types", () => {
+    expect(folderCycles(sources)).toEqual([]);
+  });
+
+  it("form no cycle of files at run time", () => {
+    expect(loadCycles(sources)).toEqual([]);
+  });
+
   it("are declared by the package that uses them", () => {
     const wrong = sources.flatMap((file) => {
       const manifest = JSON.parse(readFileSync(join(root, file.home, "package.json"), "utf8"));
@@ -96,9 +105,48 @@ describe("imports", () => {
   });
 });
 
+describe("the search for cycles", () => {
+  const filesOf = (texts: Record<string, string>): SourceFile[] =>
+    Object.entries(texts).map(([path, text]) => ({ path, home: "", text }));
+
+  it("finds two nested folders that import each other's types through different files", () => {
+    const files = filesOf({
+      "src/deep/a/one.ts": 'import { x } from "../b/one.ts";',
+      "src/deep/b/two.ts": 'import type { Y } from "../a/two.ts";',
+    });
+    expect(folderCycles(files).map((cycle) => cycle.toSorted())).toEqual([
+      ["src/deep/a/one.ts imports ../b/one.ts", "src/deep/b/two.ts imports ../a/two.ts"],
+    ]);
+    expect(loadCycles(files)).toEqual([]);
+  });
+
+  it("finds a folder that imports a file beside it only if that file imports the folder", () => {
+    const layered = {
+      "src/index.ts": 'export { x } from "./a/x.ts";',
+      "src/a/x.ts": 'import { E } from "../errors.ts";',
+    };
+    expect(folderCycles(filesOf(layered))).toEqual([]);
+    expect(folderCycles(filesOf({ ...layered, "src/errors.ts": 'import type { C } from "./a/codes.ts";' }))).toEqual([
+      ["src/a/x.ts imports ../errors.ts", "src/errors.ts imports ./a/codes.ts"],
+    ]);
+  });
+
+  it("finds files that load each other, but not those that share only types", () => {
+    const ring = { "a.ts": 'import { b } from "./b.ts";', "b.ts": 'import { c } from "./c.ts";' };
+    expect(loadCycles(filesOf({ ...ring, "c.ts": 'import { a } from "./a.ts";' }))).toHaveLength(1);
+    expect(loadCycles(filesOf({ ...ring, "c.ts": 'import type { A } from "./a.ts";' }))).toEqual([]);
+  });
+});
+
 describe("sources", () => {
   it("have at most 400 lines", () => {
     expect(offenders(({ path, text }) => text.split("\n").length > MAX_FILE && !tooLong.includes(path))).toEqual([]);
+  });
+
+  it("stay below that length in the EVM's AssemblyScript too", () => {
+    const folder = join(root, "packages/evm/assembly");
+    const lengthOf = (name: string) => readFileSync(join(folder, name), "utf8").split("\n").length;
+    expect(readdirSync(folder).filter((name) => lengthOf(name) > MAX_FILE)).toEqual([]);
   });
 
   it("throw typed errors only", () => {
