@@ -7,10 +7,10 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { chartOf } from "./charts/chart.mjs";
-import { helmsYaml } from "./charts/template.mjs";
-import { images, root } from "./images/names.mjs";
 import { prepare } from "./prepare.mjs";
+import { chartOf } from "./release/charts/chart.mjs";
+import { helmsYaml } from "./release/charts/template.mjs";
+import { images, root } from "./release/images/names.mjs";
 
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,

@@ -8,7 +8,7 @@ system=$1
 folder=$2
 cd "$(dirname "$0")/.."
 
-node scripts/assemble.mjs "$folder" "$system"
+node scripts/build/assemble.mjs "$folder" "$system"
 commands=$(ls "$folder/bin")
 entry=${3:-$(echo "$commands" | head -n 1)}
 program=systems/$system/bin/$entry.js

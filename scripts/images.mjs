@@ -6,9 +6,9 @@ import { linkSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { emptyLayout, layerOf, run, writeArchive } from "./images/archive.mjs";
-import { images, root, systemsNeededBy } from "./images/names.mjs";
 import { prepare } from "./prepare.mjs";
+import { emptyLayout, layerOf, run, writeArchive } from "./release/images/archive.mjs";
+import { images, root, systemsNeededBy } from "./release/images/names.mjs";
 
 const help = `node scripts/images.mjs [SYSTEM...] [--arch amd64|arm64] [--out FOLDER]
   writes FOLDER/SYSTEM-ARCH.tar for containerd, podman, kind and Docker; also for the systems whose images it runs; without SYSTEM, for all.
@@ -64,7 +64,7 @@ async function writeArchives() {
   mkdirSync(out, { recursive: true });
   try {
     const shared = emptyLayout(join(work, "shared"));
-    await run(join(root, "scripts/images/base.sh"), [values.arch, join(work, "base")]);
+    await run(join(root, "scripts/release/images/base.sh"), [values.arch, join(work, "base")]);
     const base = await layerOf(join(work, "base"), shared);
     // Folders that a container may write to if nothing is mounted there.
     for (const name of ["data", "wallets"]) mkdirSync(join(work, "home/app", name), { recursive: true });

@@ -10,6 +10,6 @@ const { npm_command: command = "", INIT_CWD: calledIn = root } = process.env;
 const isOwnInstall = /^(ci|install)$/.test(command) && !relative(root, calledIn).startsWith("..");
 if (!isOwnInstall) {
   await prepare({ packages: command === "pack" || command === "publish", pages: true, programs: false });
-  const { assemble } = await import("./assemble.mjs");
+  const { assemble } = await import("./build/assemble.mjs");
   await assemble(`${root}built`);
 }

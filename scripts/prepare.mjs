@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { alone } from "./alone.mjs";
-import { current, renew } from "./programs.mjs";
+import { alone } from "./build/alone.mjs";
+import { current, renew } from "./build/programs.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const minimum = [20, 19];
@@ -26,7 +26,7 @@ export async function prepare({ packages = true, pages = false, programs = true 
     );
   await once("compiled", sources(), stamp, async (run) => {
     await make(run, process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-b"]);
-    await make(run, process.execPath, [join(root, "scripts/bundle.mjs")]);
+    await make(run, process.execPath, [join(root, "scripts/build/bundle.mjs")]);
   });
   const declarations = join(root, "packages/cluster/scripts/declarations.mjs");
   await once(
@@ -64,7 +64,7 @@ const programSources = () => [
   ...["compiled", "declarations", "evm-core", "dashboard", ...pageFolders().map(pagesOf)]
     .map(recordOf)
     .filter(existsSync),
-  ...["package-lock.json", "scripts/assemble.mjs"].map((name) => join(root, name)),
+  ...["package-lock.json", "scripts/build/assemble.mjs"].map((name) => join(root, name)),
   ...homes().flatMap((home) => [
     join(home, "package.json"),
     ...files(join(home, "bin")),
@@ -73,7 +73,7 @@ const programSources = () => [
 ];
 
 const makePrograms = (run) =>
-  renew(builds, (folder) => make(run, process.execPath, [join(root, "scripts/assemble.mjs"), folder]));
+  renew(builds, (folder) => make(run, process.execPath, [join(root, "scripts/build/assemble.mjs"), folder]));
 
 /** The EVM's core is written in AssemblyScript, which TypeScript's compiler cannot compile. */
 const assembly = join(root, "packages/evm/assembly");

@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { alone } from "../alone.mjs";
+import { alone } from "../build/alone.mjs";
 
 let dir = "";
 beforeEach(() => {
@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const module = new URL("../alone.mjs", import.meta.url).href;
+const module = new URL("../build/alone.mjs", import.meta.url).href;
 const lock = () => join(dir, "lock");
 const log = () => join(dir, "log");
 const said = () => (existsSync(log()) ? readFileSync(log(), "utf8").trim().split("\n") : []);

@@ -18,8 +18,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { emptyLayout, layerOf, writeArchive } from "../images/archive.mjs";
-import { images, systemsNeededBy } from "../images/names.mjs";
+import { emptyLayout, layerOf, writeArchive } from "../release/images/archive.mjs";
+import { images, systemsNeededBy } from "../release/images/names.mjs";
 
 /** Only GNU tar has the options that make archives reproducible. */
 const isGnu = execFileSync("tar", ["--version"], { encoding: "utf8" }).includes("GNU");

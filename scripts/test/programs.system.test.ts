@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { renew } from "../programs.mjs";
+import { renew } from "../build/programs.mjs";
 
 let folder = "";
 beforeEach(() => {

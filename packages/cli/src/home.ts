@@ -41,6 +41,6 @@ export const workspaceRoot = checkout ?? own;
 
 /**
  * The folder with all programs. In a checkout they are bundled, and this is a link to the latest build
- * (scripts/programs.mjs).
+ * (scripts/build/programs.mjs).
  */
 export const programsRoot = checkout === undefined ? own : join(dirname(own), "current");

@@ -48,8 +48,8 @@ export function preloadEnvironment(options: PodNetworkOptions): Record<string, s
 }
 
 /**
- * The preload as a single bundle (scripts/bundle.mjs), unless the bundle is missing or older than the compiled modules.
- * Then the modules are used, which do the same but take three times as long to load.
+ * The preload as a single bundle (scripts/build/bundle.mjs), unless the bundle is missing or older than the compiled
+ * modules. Then the modules are used, which do the same but take three times as long to load.
  */
 function preloadFile(): string {
   const modules = compiledPath("./preload.js", import.meta.url);

@@ -1,15 +1,15 @@
 // Bundles the product and its libraries into few files, so that users have to install few packages and programs start
 // faster. Each program has the same path as in a compiled checkout. Code that several programs use is in shared/.
 //
-// node scripts/assemble.mjs FOLDER [SYSTEM...]: bundles a compiled checkout into a new folder. Without names, this
-// includes all systems and the coracle command. FOLDER then needs the packages in `dependencies` of the checkout's
+// node scripts/build/assemble.mjs FOLDER [SYSTEM...]: bundles a compiled checkout into a new folder. Without names,
+// this includes all systems and the coracle command. FOLDER then needs the packages in `dependencies` of the checkout's
 // package.json.
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+const root = fileURLToPath(new URL("../..", import.meta.url));
 const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
 const homes = ["packages", "systems"].flatMap((kind) =>
   readdirSync(join(root, kind))
