@@ -4,7 +4,7 @@ import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";
 
-export interface WorkloadSite {
+export interface WorkloadContext {
   readonly kube: KubeClient;
   readonly namespace: string;
   waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
@@ -32,7 +32,7 @@ export const ifFound = (error: unknown): undefined => {
 };
 
 /** Finds a StatefulSet or Deployment. Rejects with `impossible` if there is none. */
-export async function findWorkload({ kube, namespace, waitFor }: WorkloadSite, name: string): Promise<Workload> {
+export async function findWorkload({ kube, namespace, waitFor }: WorkloadContext, name: string): Promise<Workload> {
   for (const [kind, type] of Object.entries(KINDS)) {
     const current = () => kube.get(type, name, { namespace });
     const patch = async (spec: object): Promise<void> => void (await kube.patch(type, name, { spec }, { namespace }));
@@ -68,7 +68,7 @@ const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
  * pod has none, or no StatefulSet would make them again.
  */
 export async function deleteClaims(
-  { kube, namespace, waitFor }: WorkloadSite,
+  { kube, namespace, waitFor }: WorkloadContext,
   { metadata, spec }: Pod,
   isWiped: (claim: string) => boolean = () => true,
 ): Promise<{ readonly names: readonly string[]; renewed(): Promise<void> }> {

@@ -6,6 +6,10 @@ import { injectFault } from "../faults/injected.ts";
 import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
 import { deleteClaims, ifFound } from "../workloads.ts";
 
+/** A context that was written for an earlier version has only `say`. */
+const log = (context: Pick<ScenarioContext, "log" | "say">, line: string): void =>
+  context.log ? context.log(line) : context.say(line);
+
 /** A pod's server is its first container. */
 export const targetOf = (pod: Pod): Target => ({ pod, container: pod.spec?.containers[0]?.name ?? "" });
 
@@ -21,7 +25,7 @@ export async function replacePods(
   const grace = gracePeriodSeconds !== undefined && { gracePeriodSeconds };
   // If a pod is already gone, still wait for its replacement.
   await Promise.all(names.map((name) => kube.delete(resources.pods, name, { namespace, ...grace }).catch(ifFound)));
-  context.log(`${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
+  log(context, `${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
   await context.waitFor("new pods", async () => {
     const fresh = (await context.pods()).filter(({ metadata }) => !known.has(metadata?.uid));
     return pods.every((old) => countLike(old, fresh) >= countLike(old, pods));
@@ -47,7 +51,7 @@ export async function wipePod(
   const { names, renewed } = await deleteClaims(context, pod, isWiped);
   await replacePods(context, [pod], 0);
   await renewed();
-  context.log(`${nameOf(pod)} begins anew, without ${names.join(", ")}`);
+  log(context, `${nameOf(pod)} begins anew, without ${names.join(", ")}`);
   return names;
 }
 
@@ -59,7 +63,7 @@ export async function crashPod(context: ScenarioContext, pod: Pod): Promise<void
   const current = async () => (await context.pods()).find((each) => nameOf(each) === nameOf(pod));
   const target = targetOf((await current()) ?? pod);
   await killProgram(context, target);
-  context.log(`SIGKILL in ${nameOf(pod)}`);
+  log(context, `SIGKILL in ${nameOf(pod)}`);
   await context.waitFor("the container to start again", async () => hasRestarted(target, await current()));
 }
 

@@ -10,7 +10,7 @@ import type { Missing } from "../wait.ts";
 import { findWorkload, ifFound } from "../workloads.ts";
 import { askForShards, knowsShards, readShards, type ShardsReport, type ShardsRule } from "./report.ts";
 
-export interface ScaleSite {
+export interface ScaleContext {
   readonly kube: KubeClient;
   readonly namespace: string;
   readonly statefulSet: string;
@@ -26,7 +26,11 @@ export interface ScaleRequest {
 }
 
 /** Resolves with the last report. Rejects with `impossible` if it can't be done; nothing was changed then. */
-export async function scaleShards(context: ScaleSite, rule: ShardsRule, request: ScaleRequest): Promise<ShardsReport> {
+export async function scaleShards(
+  context: ScaleContext,
+  rule: ShardsRule,
+  request: ScaleRequest,
+): Promise<ShardsReport> {
   const { kube, namespace, statefulSet } = context;
   const waitFor = (what: string, isSo: () => boolean | Promise<boolean>) =>
     context.wait(async () => ((await isSo()) ? undefined : what));
@@ -93,7 +97,11 @@ export function unfinished(report: ShardsReport, shards: number, replicas: numbe
 }
 
 /** Moving may take any time. So each wait ends, and with it its limit, when fewer slots are left than ever before. */
-async function slotsMoved(context: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
+async function slotsMoved(
+  context: ScaleContext,
+  rule: ShardsRule,
+  missing: (report: ShardsReport) => string | undefined,
+) {
   let fewest = Number.POSITIVE_INFINITY;
   const hasAdvanced = ({ slotsLeft }: ShardsReport): boolean => slotsLeft > 0 && slotsLeft < fewest;
   for (;;) {
@@ -104,7 +112,11 @@ async function slotsMoved(context: ScaleSite, rule: ShardsRule, missing: (report
 }
 
 /** Waits for a report of the coordinator in which nothing is missing. */
-async function reportWhen(context: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
+async function reportWhen(
+  context: ScaleContext,
+  rule: ShardsRule,
+  missing: (report: ShardsReport) => string | undefined,
+) {
   let last: ShardsReport | undefined;
   await context.wait(async () => {
     const report = await readShards(context.kube, rule, await context.pods());
@@ -115,11 +127,11 @@ async function reportWhen(context: ScaleSite, rule: ShardsRule, missing: (report
 }
 
 const ordinalOf = ({ metadata }: Pod): number => Number(metadata?.name?.split("-").at(-1));
-const firstShard = async (context: ScaleSite, members: number): Promise<Pod[]> =>
+const firstShard = async (context: ScaleContext, members: number): Promise<Pod[]> =>
   (await context.pods()).filter((pod) => ordinalOf(pod) < members);
 
 /** A kubelet updates a mounted ConfigMap about once a minute, and at once when the pod changes. */
-async function hurrySettings(context: ScaleSite, members: number, shards: number): Promise<void> {
+async function hurrySettings(context: ScaleContext, members: number, shards: number): Promise<void> {
   const { kube, namespace } = context;
   const patch = { metadata: { annotations: { "coracle.dev/shards-setting": String(shards) } } };
   for (const { metadata } of await firstShard(context, members))
@@ -127,7 +139,7 @@ async function hurrySettings(context: ScaleSite, members: number, shards: number
 }
 
 /** A member that still had the old setting would go back to it if it became the coordinator. */
-async function laggingMember(context: ScaleSite, rule: ShardsRule, members: number, shards: number) {
+async function laggingMember(context: ScaleContext, rule: ShardsRule, members: number, shards: number) {
   for (const pod of await firstShard(context, members)) {
     const report = await askForShards(context.kube, rule, pod);
     if (report && report.setting !== shards) return `the setting to reach ${pod.metadata?.name}`;
@@ -139,7 +151,7 @@ async function laggingMember(context: ScaleSite, rule: ShardsRule, members: numb
  * Deletes the Leases of shards that have neither slots nor pods. If such a shard's claims are deleted later, its Lease
  * would keep it from starting anew, because it names data that no disk has.
  */
-async function deleteUnusedLeases(context: ScaleSite, { lease }: ShardsRule, members: number, replicas: number) {
+async function deleteUnusedLeases(context: ScaleContext, { lease }: ShardsRule, members: number, replicas: number) {
   const { kube, namespace } = context;
   const end = Math.max(replicas, ...(await context.pods()).map((pod) => ordinalOf(pod) + 1));
   for (const { metadata: { name = "" } = {} } of (await kube.list(resources.leases, { namespace })).items) {

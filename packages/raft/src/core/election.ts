@@ -20,9 +20,9 @@ const LOST_LEADER_TICKS = 3;
  * For so many ticks after it has asked, a member would rather win itself than let an equal one win. After that it grants
  * pre-votes again, since it may be unable to win.
  */
-const RIVAL_TICKS = 2;
+const CONTENTION_TICKS = 2;
 /** A member that has not won by then repeats its question to those that have not answered. Competing candidates now grant it. */
-const REPEAT_TICKS = RIVAL_TICKS + LOST_LEADER_TICKS;
+const REPEAT_TICKS = CONTENTION_TICKS + LOST_LEADER_TICKS;
 
 export function tickElection(step: Step): void {
   const { node } = step;
@@ -78,7 +78,7 @@ export function isSticky({ role, leader, elapsed, hasLostLeader, config }: Node)
 export function onVote(step: Step, from: string, vote: Vote): void {
   const { node } = step;
   const { isPre, term } = vote;
-  if (isPre && isRival(node, from, vote)) {
+  if (isPre && isCompetingCandidate(node, from, vote)) {
     // It may have ignored the first question, if it still had a leader then.
     requestVote(step, from, true, false);
     return;
@@ -96,10 +96,10 @@ export function onVote(step: Step, from: string, vote: Vote): void {
  * Whether two members with equal terms and logs ask for pre-votes at the same time, and this one has the higher id. If
  * both were granted, the votes of the election would be split, and everyone would wait for another one.
  */
-function isRival({ role, elapsed, term, log, config }: Node, from: string, vote: Vote): boolean {
+function isCompetingCandidate({ role, elapsed, term, log, config }: Node, from: string, vote: Vote): boolean {
   // Whoever knows of a later term would refuse a question of this one.
   const isEqual = vote.term === term + 1 && vote.lastIndex === log.last && vote.lastTerm === log.lastTerm;
-  return role === "pre-candidate" && elapsed < RIVAL_TICKS && isEqual && config.id > from;
+  return role === "pre-candidate" && elapsed < CONTENTION_TICKS && isEqual && config.id > from;
 }
 
 /** Section 5.4.1: a candidate that lacks a committed entry is refused by every member of the majority that holds it. */

@@ -4,7 +4,7 @@ import { readSettings } from "../toml/read.ts";
 import { versionOf } from "../version.ts";
 import type { Globals } from "./shared.ts";
 
-const ASK_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 
 export function addStatusCommand(program: Command, { home, print }: Globals): void {
   program
@@ -24,7 +24,7 @@ async function call(address: string): Promise<unknown> {
   const url = `${address}/status`;
   if (!URL.canParse(url))
     throw new MezoError("usage", `${address.slice(0, 100)} is not an address: write tcp://HOST:PORT`);
-  const response = await fetch(url, { signal: AbortSignal.timeout(ASK_MS) }).catch((error: unknown) => {
+  const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) }).catch((error: unknown) => {
     const { cause } = error as { readonly cause?: unknown };
     throw new MezoError("unreachable", `No node answers at ${address}: ${messageOf(cause ?? error)}`);
   });

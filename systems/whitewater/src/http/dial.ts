@@ -14,7 +14,7 @@ import { readTls, type TlsFiles } from "./tls.ts";
 
 /** A report names every member at most twice. */
 const MAX_REPORT_BYTES = 1 << 20;
-const ASK_MS = 1500;
+const REQUEST_TIMEOUT_MS = 1500;
 const DIAL_MS = 2000;
 
 function open(address: string, tls: TlsFiles | undefined, options: RequestOptions): ClientRequest {
@@ -64,7 +64,7 @@ export async function askMembership(
       ...sealHeader(seals.make("asker", body)),
     };
     const request = open(address, tls, { method: "POST", path: PEER_PATH, headers, signal });
-    request.once("close", limit(request, address, ASK_MS));
+    request.once("close", limit(request, address, REQUEST_TIMEOUT_MS));
     request.on("error", fail);
     request.on("response", (response) => {
       let received = "";

@@ -13,7 +13,7 @@ export type Knowledge = keyof typeof knowledge;
 
 export const isKnowledge = (method: string): method is Knowledge => Object.hasOwn(knowledge, method);
 
-const ASK_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
 export interface Unfit {
   readonly name: string;
@@ -30,7 +30,7 @@ export async function membersWithout(
   const others = members.filter(({ id }) => id !== self);
   const answers = await Promise.all(
     others.map(({ id }) =>
-      raft.request(id, what, new Uint8Array(), AbortSignal.timeout(ASK_MS)).catch(() => undefined),
+      raft.request(id, what, new Uint8Array(), AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => undefined),
     ),
   );
   return others.flatMap(({ name }, at): Unfit[] => {

@@ -23,7 +23,7 @@ interface Directive {
 /** All `server` blocks, at any level. Locations with regular expressions are ignored. */
 export function parseNginx(text: string): VirtualServer[] {
   const directives = readBlock(tokens(text));
-  return serversOf(directives).map(siteOf);
+  return serversOf(directives).map(virtualServerOf);
 }
 
 function tokens(text: string): string[] {
@@ -58,7 +58,7 @@ const serversOf = (directives: readonly Directive[]): Directive[] =>
 const firstValue = (block: readonly Directive[], name: string): string | undefined =>
   block.find(({ words }) => words[0] === name)?.words[1];
 
-function siteOf({ block }: Directive): VirtualServer {
+function virtualServerOf({ block }: Directive): VirtualServer {
   const listens = block
     .filter(({ words }) => words[0] === "listen")
     .map(({ words }) => Number(/(\d+)$/.exec(words[1] ?? "")?.[1]));

@@ -3,7 +3,7 @@ import type { Secret, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import type { IngressCertificate, IngressSite, IngressTable } from "../proxy/ingress-table.ts";
+import type { IngressCertificate, IngressFrontend, IngressTable } from "../proxy/ingress-table.ts";
 import { resolveBackend, serviceKey } from "./backends.ts";
 import { certificateOf, hostsOf, tlsEntries } from "./certificates.ts";
 import { backendIds, mergeRoutes } from "./routes.ts";
@@ -25,16 +25,16 @@ export function ingressTable(inputs: TableInputs): IngressTable {
   const { sites, service, slices } = inputs;
   const all = [...sites.values()].flat();
   return {
-    sites: [...sites].map(([address, ingresses]) => siteOf(address, ingresses, inputs)),
+    sites: [...sites].map(([address, ingresses]) => frontendOf(address, ingresses, inputs)),
     backends: backendIds(all).map((id) => resolveBackend(id, service(serviceKey(id)), slices(serviceKey(id)))),
   };
 }
 
-function siteOf(
+function frontendOf(
   address: string,
   ingresses: readonly Ingress[],
   { secret, fallback, onLoopback }: TableInputs,
-): IngressSite {
+): IngressFrontend {
   const named = tlsEntries(ingresses).flatMap(({ entry, secret: key }) => certificateOf(entry, secret(key)) ?? []);
   const hosts = hostsOf(ingresses);
   const isOnLoopback = address === onLoopback;

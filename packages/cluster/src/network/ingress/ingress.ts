@@ -11,7 +11,7 @@ import { inNextTurn } from "../../machinery/background.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Change, Registry, Stored } from "../../machinery/types.ts";
 import type { DataPathThread } from "../proxy/data-path-thread.ts";
-import type { IngressCertificate, IngressTable, SiteReport } from "../proxy/ingress-table.ts";
+import type { FrontendReport, IngressCertificate, IngressTable } from "../proxy/ingress-table.ts";
 import { SliceIndex } from "../slices.ts";
 import { addressesOfIngress, assignAddresses } from "./addresses.ts";
 import { certificateOf, tlsEntries } from "./certificates.ts";
@@ -27,7 +27,7 @@ const DEFAULT_CLASS_ANNOTATION = "ingressclass.kubernetes.io/is-default-class";
 export interface IngressOptions {
   readonly registry: Pick<Registry, "create" | "get" | "list" | "modify" | "subscribe">;
   readonly plan: Pick<AddressPlan, "loadBalancers">;
-  readonly thread: Pick<DataPathThread, "serveIngress" | "onSite">;
+  readonly thread: Pick<DataPathThread, "serveIngress" | "onFrontend">;
   /** Whether to serve on 127.0.0.1 too, on ports 80 and 443, or 8080 and 8443 if those are not available. */
   readonly isOnLoopback: boolean;
   /** Issues a certificate of the cluster's own authority. */
@@ -68,7 +68,7 @@ class IngressController {
   readonly #statuses: IngressStatuses;
   readonly #addresses: readonly string[];
   readonly #slices = new SliceIndex((service) => this.#touchIfUsed(`services/${service}`));
-  readonly #reports = new Map<string, SiteReport>();
+  readonly #reports = new Map<string, FrontendReport>();
   readonly #fallback: IngressOptions["issueCertificate"];
   #groups: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
   #uses: ReadonlySet<string> = new Set();
@@ -89,7 +89,7 @@ class IngressController {
       (kind: "services" | "secrets") =>
       ({ object: { metadata } }: Change<{ metadata?: { namespace?: string } }>): void =>
         this.#touchIfUsed(`${kind}/${metadata.namespace}/${metadata.name}`);
-    thread.onSite((report) => this.#hear(report));
+    thread.onFrontend((report) => this.#hear(report));
     const stops = [
       registry.subscribe("endpointslices.discovery.k8s.io", (change: Change<EndpointSlice>) =>
         this.#slices.apply(change),
@@ -169,7 +169,7 @@ class IngressController {
     return this.#addresses.includes(status?.loadBalancer?.ingress?.[0]?.ip ?? "");
   }
 
-  #hear(report: SiteReport): void {
+  #hear(report: FrontendReport): void {
     this.#reports.set(report.address, report);
     this.#writeStatuses();
   }

@@ -9,10 +9,10 @@ import type { IngressPath, IngressRoutes } from "../proxy/ingress-table.ts";
 export function mergeRoutes(ingresses: readonly Ingress[]): IngressRoutes {
   const hosts = new Map<string, { paths: IngressPath[]; defaultBackend?: string }>();
   const claimed = new Set<string>();
-  let siteDefault: string | undefined;
+  let frontendDefault: string | undefined;
   for (const ingress of ingresses) {
     const own = backendId(ingress, ingress.spec?.defaultBackend);
-    siteDefault ??= own;
+    frontendDefault ??= own;
     for (const { host = "", http } of ingress.spec?.rules ?? []) {
       const entry = hosts.get(host.toLowerCase()) ?? { paths: [] };
       hosts.set(host.toLowerCase(), entry);
@@ -26,7 +26,7 @@ export function mergeRoutes(ingresses: readonly Ingress[]): IngressRoutes {
     }
   }
   for (const { paths } of hosts.values()) paths.sort(bySpecificity);
-  return { hosts: Object.fromEntries(hosts), ...(siteDefault && { defaultBackend: siteDefault }) };
+  return { hosts: Object.fromEntries(hosts), ...(frontendDefault && { defaultBackend: frontendDefault }) };
 }
 
 /** The backend's id. Undefined if there is no backend, or if it is not a Service. */

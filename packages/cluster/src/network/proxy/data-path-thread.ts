@@ -4,17 +4,17 @@ import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";
 import type { PortMapLocation } from "../../machinery/address-plan.ts";
 import { NetworkError } from "../errors.ts";
-import type { IngressTable, SiteReport } from "./ingress-table.ts";
+import type { FrontendReport, IngressTable } from "./ingress-table.ts";
 import type { FromWorker, ProxyRow, ToWorker } from "./messages.ts";
 
 export interface DataPathThread {
   change(rows: readonly ProxyRow[], removed: readonly string[]): void;
   /**
-   * Replaces everything that the Ingress serves. Resolves when it is in effect. Listeners of `onSite` are told where
+   * Replaces everything that the Ingress serves. Resolves when it is in effect. Listeners of `onFrontend` are told where
    * each frontend listens.
    */
   serveIngress(table: IngressTable): Promise<void>;
-  onSite(listener: (report: SiteReport) => void): void;
+  onFrontend(listener: (report: FrontendReport) => void): void;
   /** Resolves when all earlier messages have been processed. */
   settled(): Promise<void>;
   stop(): Promise<void>;
@@ -33,7 +33,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   const worker = new Worker(compiledUrl("./worker.js", import.meta.url), { name: "service-proxy", workerData: ports });
   const send = (message: ToWorker): void => worker.postMessage(message);
   const waiting = new Map<number, () => void>();
-  let hearSite = (_report: SiteReport): void => {};
+  let onReport = (_report: FrontendReport): void => {};
   let sequence = 0;
   let done = 0;
   let isStopping = false;
@@ -43,7 +43,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   };
   worker.on("message", (message: FromWorker) => {
     if (message.type === "refused") onRefused(message);
-    else if (message.type === "site") hearSite(message.report);
+    else if (message.type === "site") onReport(message.report);
     else finish(message.sequence);
   });
   worker.on("error", (error) =>
@@ -62,8 +62,8 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
       send({ type: "ingress", sequence: ++sequence, table });
       return applied(sequence);
     },
-    onSite(listener) {
-      hearSite = listener;
+    onFrontend(listener) {
+      onReport = listener;
     },
     settled: () => applied(sequence),
     async stop() {

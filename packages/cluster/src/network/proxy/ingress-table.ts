@@ -48,7 +48,7 @@ export interface IngressCertificate {
 }
 
 /** Everything that is served at one load-balancer address. */
-export interface IngressSite {
+export interface IngressFrontend {
   readonly address: string;
   /** Also served at 127.0.0.1. */
   readonly isOnLoopback: boolean;
@@ -58,12 +58,12 @@ export interface IngressSite {
 }
 
 export interface IngressTable {
-  readonly sites: readonly IngressSite[];
+  readonly sites: readonly IngressFrontend[];
   readonly backends: readonly IngressBackend[];
 }
 
 /** The URLs on which a frontend is now listening, such as `http://127.10.255.254` or `https://127.0.0.1:8443`. */
-export interface SiteReport {
+export interface FrontendReport {
   readonly address: string;
   readonly urls: readonly string[];
 }

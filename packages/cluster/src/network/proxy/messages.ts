@@ -1,7 +1,7 @@
 /** Messages between the cluster's thread and the proxy's worker thread. */
 
 import type { Address } from "../socket-address.ts";
-import type { IngressTable, SiteReport } from "./ingress-table.ts";
+import type { FrontendReport, IngressTable } from "./ingress-table.ts";
 
 export interface ListenAddress extends Address {
   /**
@@ -52,7 +52,7 @@ export type ToWorker =
 export type FromWorker =
   /** Every listener of the change with this number has been opened or refused. */
   | { readonly type: "applied"; readonly sequence: number }
-  | { readonly type: "site"; readonly report: SiteReport }
+  | { readonly type: "site"; readonly report: FrontendReport }
   | { readonly type: "refused"; readonly id: string; readonly at: ListenAddress; readonly code: string };
 
 /**

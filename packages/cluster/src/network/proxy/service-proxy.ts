@@ -21,7 +21,7 @@ export interface ServiceProxyOptions {
 
 export interface ServiceProxy {
   /** The thread of the data path. It also serves the Ingress. */
-  readonly thread: Pick<DataPathThread, "serveIngress" | "onSite">;
+  readonly thread: Pick<DataPathThread, "serveIngress" | "onFrontend">;
   stop(): Promise<void>;
 }
 

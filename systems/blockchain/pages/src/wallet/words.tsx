@@ -88,7 +88,7 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
 const ASKED = 3;
 
 /** Places in a list of `count` words, in ascending order. */
-function randomPlaces(count: number): readonly number[] {
+function randomIndexes(count: number): readonly number[] {
   const indexes = Array.from({ length: count }, (_, index) => index);
   const chosen = Array.from({ length: ASKED }, () => {
     const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
@@ -104,7 +104,7 @@ interface CheckProps {
 }
 
 function Check({ words, back, done }: CheckProps) {
-  const [indexes] = useState(() => randomPlaces(words.length));
+  const [indexes] = useState(() => randomIndexes(words.length));
   const { run, isBusy, error } = useAction(async (form: FormData) => {
     const wrong = indexes.filter(
       (index) =>

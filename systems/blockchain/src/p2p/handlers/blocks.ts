@@ -6,7 +6,7 @@ import { hashKey, hashText } from "../../primitives/hash.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import { preferCompact } from "./compact-serving.ts";
-import { askForHeaders, hasTooLittleWork, isToBlame, leastWork, onStray } from "./headers.ts";
+import { askForHeaders, hasTooLittleWork, isToBlame, minWorkOf, onStray } from "./headers.ts";
 
 /**
  * How many blocks of one peer may be checked while it sends more. At this number its connection is no longer read,
@@ -27,7 +27,7 @@ export async function takeBlock(net: NetState, peer: Peer, block: Block, { isReb
   if (net.downloads.isAskedOf(key, peer.id)) net.downloads.received(key, peer.id, net.clock.now());
   peer.known.add(key);
   if (peer.rebuilding?.entry.key === key) peer.rebuilding = undefined;
-  if (!wasAsked && hasTooLittleWork(net, [block.header], leastWork(net))) {
+  if (!wasAsked && hasTooLittleWork(net, [block.header], minWorkOf(net))) {
     net.logger.debug("block without enough work", { hash: hashText(hash), id: peer.id });
     return;
   }

@@ -10,7 +10,7 @@ import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import type { Bodies, CompactBlockBody } from "../wire/types.ts";
 import { takeBlock } from "./blocks.ts";
-import { hasTooLittleWork, isStray, leastWork, onStrayCompact, takeHeaders } from "./headers.ts";
+import { hasTooLittleWork, isStray, minWorkOf, onStrayCompact, takeHeaders } from "./headers.ts";
 
 /** The mempool is useful only for blocks up to this far above the tip. */
 const MAX_ABOVE_TIP = 2;
@@ -18,7 +18,7 @@ const MAX_ABOVE_TIP = 2;
 export const onCompactBlock: Handler<CompactBlockBody> = async (net, peer, body) => {
   const headers = [body.header];
   if (isStray(net, headers)) return onStrayCompact(net, peer);
-  if (hasTooLittleWork(net, headers, leastWork(net)))
+  if (hasTooLittleWork(net, headers, minWorkOf(net)))
     return net.logger.debug("compact block without enough work", { id: peer.id });
   const entry = await takeHeaders(net, peer, headers, { isCompact: true });
   if (entry === undefined || peer.isClosed) return;

@@ -113,7 +113,7 @@ export const isStray = ({ chain }: NetState, [first]: readonly BlockHeader[]): b
 const NEAR_TIP_BLOCKS = 144n;
 
 /** The least total work of a block that is worth looking at although nobody asked for it. */
-export function leastWork({ chain: { tip }, minimumWork }: NetState): bigint {
+export function minWorkOf({ chain: { tip }, minimumWork }: NetState): bigint {
   const nearTip = tip.work - NEAR_TIP_BLOCKS * workOf(tip.bits);
   return nearTip > minimumWork ? nearTip : minimumWork;
 }

@@ -30,7 +30,7 @@ const V1_ADDRESS_BYTES = 30;
  * The shortest `addrv2` entry: time (4 bytes), services (1), network (1), address length (1) and port (2). The longest
  * one has an address of 512 bytes.
  */
-const V2_LEAST_BYTES = 9;
+const V2_MIN_ENTRY_BYTES = 9;
 const V2_MAX_ENTRY_BYTES = 4 + 9 + 1 + 3 + 512 + 2;
 /** The limit for short messages. It leaves room for fields that later versions append. */
 const GROWING_BYTES = 1024;
@@ -149,7 +149,7 @@ const ROWS: { readonly [C in Command]: Codec<Bodies[C]> } = {
   addrv2: {
     maxBytes: COUNT_BYTES + LIMITS.addresses * V2_MAX_ENTRY_BYTES,
     read: (reader) => ({
-      addresses: readList(reader, LIMITS.addresses, V2_LEAST_BYTES, () => readAddressV2(reader)).filter(
+      addresses: readList(reader, LIMITS.addresses, V2_MIN_ENTRY_BYTES, () => readAddressV2(reader)).filter(
         (address) => address !== undefined,
       ),
     }),

@@ -41,7 +41,7 @@ function* received(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string, re
 
 const sumOf = (lines: readonly HistoryEntry[]): number => lines.reduce((sum, { amount }) => sum + amount, 0);
 
-const leastDepth = (lines: readonly HistoryEntry[]): number =>
+const minDepth = (lines: readonly HistoryEntry[]): number =>
   lines.length === 0 ? 0 : lines.reduce((min, { status }) => Math.min(min, confirmationsOf(status)), Infinity);
 
 function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): Steps<unknown> {
@@ -54,7 +54,7 @@ function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: st
     return {
       address,
       amount: coins(sumOf(lines)),
-      confirmations: leastDepth(lines),
+      confirmations: minDepth(lines),
       label,
       txids: lines.map(({ txid }) => txid),
     };
@@ -72,7 +72,7 @@ function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unk
   }
   return [...labels]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([label, lines]) => ({ amount: coins(sumOf(lines)), confirmations: leastDepth(lines), label }));
+    .map(([label, lines]) => ({ amount: coins(sumOf(lines)), confirmations: minDepth(lines), label }));
 }
 
 function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<Coins> {

@@ -74,7 +74,7 @@ const REPLACEABLE = 0xfffffffd;
 const NOT_REPLACEABLE = 0xfffffffe;
 
 /** In satoshis per virtual byte. Change need not be spent before fees are this low, as Bitcoin Core assumes too. */
-const PATIENT_RATE = 10;
+const LONG_TERM_FEE_RATE = 10;
 
 /** Throws `insufficient` or `bad-amount`. */
 export function* buildTransaction(options: BuildOptions): Steps<Built> {
@@ -114,7 +114,7 @@ function* choose(
     target,
     feeRate: rate,
     changeFee,
-    costOfChange: changeFee + feeOf(changeInputWeight, Math.min(rate, PATIENT_RATE)),
+    costOfChange: changeFee + feeOf(changeInputWeight, Math.min(rate, LONG_TERM_FEE_RATE)),
     minChange: dustLimit({ script: changeScript }),
     maxWeight: HEAVIEST_TRANSACTION - fixed - outputWeight(changeScript),
   };

@@ -2,16 +2,16 @@
  * Opens and closes the listeners of the sites according to the table. Runs in the proxy's worker thread and does not
  * depend on Kubernetes.
  */
-import type { IngressTable, SiteReport } from "../ingress-table.ts";
+import type { FrontendReport, IngressTable } from "../ingress-table.ts";
 import { Site } from "./site.ts";
 import { Upstreams } from "./upstreams.ts";
 
 export class Gateway {
   readonly #sites = new Map<string, Site>();
   readonly #upstreams = new Upstreams();
-  readonly #report: (report: SiteReport) => void;
+  readonly #report: (report: FrontendReport) => void;
 
-  constructor(report: (report: SiteReport) => void) {
+  constructor(report: (report: FrontendReport) => void) {
     this.#report = report;
   }
 

@@ -2,7 +2,7 @@
 import { createServer, type Server, type ServerOptions } from "node:http";
 import { createServer as createSecureServer, Server as SecureServer } from "node:https";
 import { actualAddress } from "../../ports/translate.ts";
-import type { IngressSite } from "../ingress-table.ts";
+import type { IngressFrontend } from "../ingress-table.ts";
 import { forward } from "./forward.ts";
 import { type Gate, route } from "./gate.ts";
 import { ServerNames, secureOptions } from "./server-names.ts";
@@ -28,16 +28,16 @@ export class Site {
   readonly #servers: Server[] = [];
   /** Connections that were upgraded. The server does not close them itself. */
   readonly #upgraded = new Set<{ destroy(): void }>();
-  #row: IngressSite;
+  #row: IngressFrontend;
   #isClosed = false;
 
-  constructor(row: IngressSite, upstreams: Upstreams) {
+  constructor(row: IngressFrontend, upstreams: Upstreams) {
     this.#row = row;
     this.#upstreams = upstreams;
     this.#names.update(row.certificates);
   }
 
-  update(row: IngressSite): void {
+  update(row: IngressFrontend): void {
     this.#row = row;
     this.#names.update(row.certificates);
     for (const server of this.#servers)
