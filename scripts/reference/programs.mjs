@@ -18,7 +18,9 @@ export const PROGRAMS = {
     () => plainHelp("bitcoind", "systems/blockchain/bin/bitcoind.js", "-help"),
   ],
   mezo: [mezoSettings, () => commands("systems/mezo/bin/mezod.js")],
-  mojave: ["sequencer", "node", "prover"].map((name) => () => commands(`systems/mojave/bin/mojave-${name}.js`)),
+  mojave: ["sequencer", "node", "prover", "signer"].map(
+    (name) => () => commands(`systems/mojave/bin/mojave-${name}.js`),
+  ),
   evm: [() => plainHelp("The development chain", "packages/evm/bin/evm.js", "--help")],
 };
 

@@ -83,6 +83,7 @@ it("knows the program behind every name in the manifests", async () => {
     "mojave mojave-node coracle/mojave-node:0.1.0",
     "mojave mojave-prover coracle/mojave-prover:0.1.0",
     "mojave mojave-sequencer coracle/mojave-sequencer:0.1.0",
+    "mojave mojave-signer coracle/mojave-signer:0.1.0",
     "whitewater whitewater whitewater:1",
   ]);
 });

@@ -17,6 +17,8 @@ import type { System } from "./systems.ts";
  */
 interface Maker {
   makeObjects(dir: string): Promise<readonly Manifest[]>;
+  /** Runs after those, and before the manifests are applied. Creates objects that depend on what the cluster has. */
+  createDependent?(kube: KubeClient): Promise<void>;
 }
 
 /** Identifies a cluster. Each has its own objects, since two chains with the same keys could contradict each other. */
@@ -46,14 +48,15 @@ export async function createMissing(
       if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
     });
   }
+  await (await makerOf(system))?.createDependent?.(kube);
 }
 
 /** The objects that were already created on this machine. Does not create new ones. */
 export const generatedHere = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
   existsSync(folderOf(system, identity)) ? madeBy(system, identity) : [];
 
-async function madeBy(system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> {
-  if (system.makes === undefined) return [];
-  const { makeObjects } = (await import(pathToFileURL(system.makes).href)) as Maker;
-  return makeObjects(folderOf(system, identity));
-}
+const makerOf = async ({ makes }: System): Promise<Maker | undefined> =>
+  makes === undefined ? undefined : ((await import(pathToFileURL(makes).href)) as Maker);
+
+const madeBy = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
+  (await makerOf(system))?.makeObjects(folderOf(system, identity)) ?? [];

@@ -77,6 +77,9 @@ spec:
             - --http.port=18545
             - --p2p.port=30305
             - --prover.address=http://mojave-prover:3900
+          # CUSTODY and SIGNER_URLS. Without them, the sequencers' key holds the deposits.
+          envFrom:
+            - configMapRef: { name: mojave-custody, optional: true }
           env:
             # For commands such as: kubectl exec mojave-sequencer-deployment-0 -- mojave-sequencer status
             - { name: ETHREX_DATADIR, value: /data/mojave/sequencer }
@@ -112,6 +115,9 @@ spec:
             - name: BITCOIN_PASSWORD
               valueFrom:
                 secretKeyRef: { name: bitcoin-rpc, key: password, optional: true }
+            - name: SIGNER_TOKEN
+              valueFrom:
+                secretKeyRef: { name: mojave-signer-token, key: token, optional: true }
           ports:
             - { name: http, containerPort: 18545 }
             - { name: p2p, containerPort: 30305 }

@@ -36,6 +36,9 @@ spec:
             matchLabels: { app: mojave-prover }
       ports:
         - { port: 3900 }
+    # Signers may be anywhere.
+    - ports:
+        - { port: 3910 }
     # A Bitcoin node may be anywhere. These are the ports of regtest and of the main network.
     - ports:
         - { port: 18443 }

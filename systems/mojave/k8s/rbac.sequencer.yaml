@@ -26,10 +26,25 @@ rules:
     resources: ["secrets"]
     resourceNames: ["sequencer-members"]
     verbs: ["get", "update"]
-  # Sequencers find each other, and each labels its own pod.
+  # Sequencers find each other.
   - apiGroups: [""]
     resources: ["pods"]
-    verbs: ["get", "list", "watch", "patch"]
+    verbs: ["get", "list", "watch"]
+  # Each labels its own pod. Whoever may patch a pod may change its image, and so read its volumes: signers' pods must
+  # not be among these. Add names if you run more sequencers.
+  - apiGroups: [""]
+    resources: ["pods"]
+    resourceNames:
+      - mojave-sequencer-deployment-0
+      - mojave-sequencer-deployment-1
+      - mojave-sequencer-deployment-2
+      - mojave-sequencer-deployment-3
+      - mojave-sequencer-deployment-4
+      - mojave-sequencer-deployment-5
+      - mojave-sequencer-deployment-6
+      - mojave-sequencer-deployment-7
+      - mojave-sequencer-deployment-8
+    verbs: ["patch"]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -98,10 +98,31 @@ groups:
         annotations:
           summary: A deposit or a withdrawal has been under way for six hours.
           action: "coracle status mojave shows which, and what it waits for."
+      - alert: MojaveSignerCannotSign
+        expr: mojave_signer_can_sign == 0 and mojave_signer_is_on == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.pod }} could sign no payout. Withdrawals wait if too few others can."
+          action: "mojave-signer status, in its pod, says why. mojave-sequencer custody shows how many signers are left."
+      - alert: MojaveSignerGone
+        expr: count(mojave_signer_is_on == 1) < max_over_time(count(mojave_signer_is_on == 1)[1d:5m])
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Fewer signers answer than within the last day.
+          action: "mojave-sequencer custody shows which. If its key is lost, replace it before another one is."
+      - alert: MojaveVaultShortfall
+        expr: max(mojave_signer_shortfall_btc > 0)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "A signer finds that the vault lacks {{ $value }} BTC, and signs no payout."
+          action: "Run coracle audit mojave. If no backup was restored, whoever has the sequencers' key may have minted coins."
       - alert: MojaveDiskFilling
         expr: |
-          kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"(sequencer|node)-datadir-.*"}
-            / kubelet_volume_stats_capacity_bytes{persistentvolumeclaim=~"(sequencer|node)-datadir-.*"} < 0.15
+          kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"(sequencer|node|signer)-datadir-.*"}
+            / kubelet_volume_stats_capacity_bytes{persistentvolumeclaim=~"(sequencer|node|signer)-datadir-.*"} < 0.15
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -1,8 +1,12 @@
 /**
  * Objects that differ in each installation, so that no manifest can contain them: the password for the Bitcoin node's
- * JSON-RPC.
+ * JSON-RPC, the signers' token, and for a new rollup their keys.
  */
 import { randomBytes } from "node:crypto";
+import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
+import { CUSTODY_MAP, SEQUENCERS, SIGNERS } from "./backup/context.ts";
+import { ifThere } from "./backup/workloads.ts";
+import { custodyText, publicKeyOf } from "./custody/vault.ts";
 
 interface Made {
   readonly apiVersion: "v1";
@@ -25,4 +29,46 @@ export const makeObjects = async (): Promise<readonly Made[]> => [
     metadata: { name: "bitcoin-rpc", namespace: NAMESPACE },
     stringData: { password: randomBytes(32).toString("hex") },
   },
+  {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "mojave-signer-token", namespace: NAMESPACE },
+    stringData: { token: randomBytes(32).toString("hex") },
+  },
 ];
+
+const SIGNER_PODS = [0, 1, 2].map((ordinal) => `${SIGNERS}-${ordinal}`);
+const THRESHOLD = 2;
+const KEYS = "mojave-signer-keys";
+const claims = resource("v1", "persistentvolumeclaims");
+const inNamespace = { namespace: NAMESPACE };
+
+/**
+ * Gives a new rollup a vault of two of three signers. One that exists stays as it is. The keys are stored only in the
+ * cluster, and the vault is made from what is stored: an earlier attempt may have created the Secret.
+ */
+export async function createDependent(kube: KubeClient): Promise<void> {
+  if (await hasRollup(kube)) return;
+  const stringData = Object.fromEntries(SIGNER_PODS.map((pod) => [pod, randomBytes(32).toString("hex")]));
+  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: KEYS }, stringData } as const;
+  await kube.create(resources.secrets, secret, inNamespace).catch(ifExists);
+  const { data: stored = {} } = await kube.get(resources.secrets, KEYS, inNamespace);
+  const keys = SIGNER_PODS.map((pod) => publicKeyOf(Buffer.from(atob(stored[pod] ?? "").trim(), "hex")));
+  const data = {
+    CUSTODY: custodyText(0, THRESHOLD, keys),
+    SIGNER_URLS: SIGNER_PODS.map((pod) => `http://${pod}.${SIGNERS}:3910`).join(),
+  };
+  const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: CUSTODY_MAP }, data } as const;
+  await kube.create(resources.configMaps, settings, inNamespace).catch(ifExists);
+}
+
+/** `coracle down` leaves the claims. Signers with claims have keys of their own, which a new Secret would not replace. */
+async function hasRollup(kube: KubeClient): Promise<boolean> {
+  if (await kube.get(resources.statefulSets, SEQUENCERS, inNamespace).catch(ifThere)) return true;
+  const { items } = await kube.list(claims, inNamespace);
+  return items.some(({ metadata }) => [SEQUENCERS, SIGNERS].some((set) => metadata?.name?.includes(`-${set}-`)));
+}
+
+function ifExists(error: unknown): void {
+  if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
+}

@@ -1,4 +1,4 @@
-/** The commands `mojave-sequencer`, `mojave-node` and `mojave-prover`. */
+/** The commands `mojave-sequencer`, `mojave-node`, `mojave-prover` and `mojave-signer`. */
 import { endWithReader, outliveReader } from "@coracle/pod/output";
 import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
@@ -9,6 +9,7 @@ const PROGRAMS = {
   sequencer: async () => (await import("./cli/sequencer.ts")).runSequencerProgram,
   node: async () => (await import("./cli/node.ts")).runNodeProgram,
   prover: async () => (await import("./cli/prover.ts")).runProverProgram,
+  signer: async () => (await import("./cli/signer.ts")).runSignerProgram,
 } as const;
 
 /** Exit codes: 0 done, 1 refused or not found, 2 wrong usage or settings, 3 no answer. */

@@ -79,7 +79,7 @@ it("leads each Service to a port that its pods have", () => {
 
 it("needs no more than the strictest standard for pods allows, and a token only where the Lease is", () => {
   const pods = all.flatMap(({ spec }) => spec?.template?.spec ?? []);
-  expect(pods).toHaveLength(5);
+  expect(pods).toHaveLength(6);
   for (const { securityContext, serviceAccountName, automountServiceAccountToken, ...pod } of pods) {
     expect(securityContext).toMatchObject({ runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } });
     expect(automountServiceAccountToken).toBe(serviceAccountName === "sequencer-sa" ? undefined : false);
@@ -97,6 +97,13 @@ it("needs no more than the strictest standard for pods allows, and a token only 
   }
 });
 
+it("shows the signers' given keys only to the container that copies one", () => {
+  const mounting = all.filter(({ spec }) => JSON.stringify(spec ?? {}).includes("mojave-signer-keys"));
+  expect(mounting.map(({ metadata }) => metadata.name)).toEqual(["mojave-signer"]);
+  const [{ volumeMounts }] = mounting[0].spec.template.spec.containers;
+  expect(volumeMounts.map(({ name }) => name)).toEqual(["signer-datadir", "signer-key"]);
+});
+
 it("lists the whole rollup, with the node that keeps its data", () => {
   const { resources } = parse(readFileSync(`${folder}Kustomization`, "utf8"));
   const files = [...filesIn(""), ...filesIn("complete").map((name) => `complete/${name}`)];
@@ -108,5 +115,5 @@ it("lists the whole rollup, with the node that keeps its data", () => {
 it.runIf(kubectl)("renders by kubectl kustomize", async () => {
   const { stdout } = await promisify(execFile)("kubectl", ["kustomize", folder]);
   const rendered = parseAllDocuments(stdout).map((document) => document.toJS());
-  expect(rendered.filter(({ kind }) => kind === "StatefulSet")).toHaveLength(4);
+  expect(rendered.filter(({ kind }) => kind === "StatefulSet")).toHaveLength(5);
 });

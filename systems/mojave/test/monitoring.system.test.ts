@@ -7,6 +7,7 @@ import { registerBridgeMetrics } from "../src/bridge/metrics.ts";
 import { registerCalls, registerMetrics as registerNode } from "../src/node/metrics.ts";
 import { registerMetrics as registerSequencer } from "../src/sequencer/metrics.ts";
 import { registerSettlementMetrics } from "../src/settlement/metrics.ts";
+import { registerSignerMetrics } from "../src/signer/metrics.ts";
 
 const read = (name: string): string => readFileSync(new URL(`../${name}`, import.meta.url), "utf8");
 /** Metrics of other programs: Node.js and the kubelet. */
@@ -28,6 +29,7 @@ it("exports every metric that the dashboard and the alerts name", () => {
   registerSequencer(registry).observe(undefined as never);
   registerSettlementMetrics(registry, undefined as never);
   registerBridgeMetrics(registry, undefined as never);
+  registerSignerMetrics(registry, undefined as never);
   const prover = [...read("src/prover/run.ts").matchAll(/name: "(mojave_\w+)"/g)].map(([, name]) => name);
   const names = new Set([...registry.getMetricsAsArray().map(({ name }) => name), ...prover, ...OTHERS]);
   const alerts = parse(read("monitoring/alerts.yaml")).groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));

@@ -1,4 +1,6 @@
 /** Tests `coracle up mojave`, and that the rollup continues without its leader. */
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
 import type { ScenarioReport } from "@coracle/drill";
 import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -10,6 +12,7 @@ const kubectl = program("kubectl");
 const TIMEOUT_MS = 300_000;
 const SOON = { timeout: 60_000, interval: 200 };
 const WALLET = "0x1000000000000000000000000000000000000001";
+const EXEC = "kubectl exec -n 1sixtech";
 const TEN_COINS = `0x${(10n ** 19n).toString(16)}`;
 
 let coracle: Installation;
@@ -32,15 +35,21 @@ async function ask(method: string, ...params: readonly unknown[]): Promise<unkno
 }
 
 describe.runIf(kubectl)("coracle up mojave", () => {
-  it("brings up two sequencers, a node, a prover and a Bitcoin chain", async () => {
-    expect(summary.pods.map(({ name, ready }) => [name, ready])).toEqual([
+  it("brings up two sequencers, a node, a prover, three signers and a Bitcoin chain", async () => {
+    // `up` waits only briefly for signers, which first read Bitcoin.
+    await coracle.ok("kubectl rollout status -n 1sixtech statefulset/mojave-signer");
+    const { pods }: Summary = JSON.parse(await coracle.ok("coracle status mojave --json"));
+    expect(pods.map(({ name, ready }) => [name, ready])).toEqual([
       ["bitcoin-0", true],
       ["mojave-node-0", true],
       ["mojave-prover-0", true],
       ["mojave-sequencer-deployment-0", true],
       ["mojave-sequencer-deployment-1", true],
+      ["mojave-signer-0", true],
+      ["mojave-signer-1", true],
+      ["mojave-signer-2", true],
     ]);
-    expect(summary.pods.map(({ role }) => role).sort()).toEqual(["", "", "", "leader", "standby"]);
+    expect(summary.pods.map(({ role }) => role).sort()).toEqual([...Array(6).fill(""), "leader", "standby"]);
     expect(await ask("eth_chainId")).toBe("0x6c1");
   });
 
@@ -60,5 +69,29 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     ]);
     expect(report.results.at(-1)?.facts.payments).toMatch(/^\d{2,}, each once at everybody$/);
     expect(report.results.at(-1)?.facts).toMatchObject({ bridge: expect.stringMatching(/^4 of 4 /), audit: "clean" });
+  });
+
+  it("has paid from a vault of two of three signers, whose keys are in no backup", async () => {
+    const custody = JSON.parse(
+      await coracle.ok(`${EXEC} mojave-sequencer-deployment-0 -- mojave-sequencer custody --json`),
+    );
+    expect(custody).toMatchObject({ quorum: { threshold: 2 }, available: 3 });
+    const { folder } = JSON.parse(await coracle.ok("coracle backup mojave --json"));
+    expect((await readdir(folder)).sort()).toEqual(["custody", "rollup"]);
+    expect(await readFile(join(folder, "custody"), "utf8")).toBe(`${custody.custody}\n`);
+    const backup = await readFile(join(folder, "rollup"));
+    const key = (await coracle.ok(`${EXEC} mojave-signer-0 -- mojave-signer export-key`)).trim();
+    expect(key).toMatch(/^[0-9a-f]{64}$/);
+    expect([backup.includes(key), backup.includes(key, 0, "hex")]).toEqual([false, false]);
+  });
+
+  it("lets sequencers neither read the signers' keys nor change their pods", async () => {
+    const may = async (what: string) =>
+      (await coracle.sh(`kubectl auth can-i -n 1sixtech --as system:serviceaccount:1sixtech:sequencer-sa ${what}`))
+        .stdout;
+    expect(await may("patch pod/mojave-sequencer-deployment-0")).toBe("yes\n");
+    const forbidden = ["get secret/mojave-signer-keys", "patch pod/mojave-signer-0", "create pods --subresource exec"];
+    for (const what of [...forbidden, "create pods", "update configmap/mojave-custody"])
+      expect(await may(what), what).toMatch(/^no/);
   });
 });

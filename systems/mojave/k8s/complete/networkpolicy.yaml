@@ -18,6 +18,36 @@ spec:
     - ports:
         - { port: 9595 }
 ---
+# Only sequencers may reach the signers, which connect to nothing but a Bitcoin node.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: mojave-signer
+  namespace: 1sixtech
+  labels: { app: mojave-signer }
+spec:
+  podSelector:
+    matchLabels: { app: mojave-signer }
+  policyTypes: ["Ingress", "Egress"]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { app: mojave-sequencer }
+      ports:
+        - { port: 3910 }
+    - ports:
+        - { port: 9595 }
+  egress:
+    - ports:
+        - { port: 18443 }
+        - { port: 8332 }
+    # DNS. OpenShift's listens on 5353 behind its Service.
+    - ports:
+        - { port: 53, protocol: UDP }
+        - { port: 53, protocol: TCP }
+        - { port: 5353, protocol: UDP }
+        - { port: 5353, protocol: TCP }
+---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -31,7 +61,7 @@ spec:
   ingress:
     - from:
         - podSelector:
-            matchExpressions: [{ key: app, operator: In, values: [mojave-sequencer, mojave-node] }]
+            matchExpressions: [{ key: app, operator: In, values: [mojave-sequencer, mojave-node, mojave-signer] }]
       ports:
         - { port: 18443 }
     - ports:

@@ -22,3 +22,15 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app: mojave-node }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: mojave-signer
+  namespace: 1sixtech
+  labels: { app: mojave-signer }
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app: mojave-signer }

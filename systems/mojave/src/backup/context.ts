@@ -6,3 +6,7 @@ export const LEASE = "sequencer-leader";
 export const CONTAINER = "mojave-sequencer";
 /** The file's name in the folder of a backup. */
 export const FILE = "rollup";
+export const SIGNERS = "mojave-signer";
+/** The ConfigMap with `CUSTODY`, and the file of a backup that has its value. */
+export const CUSTODY_MAP = "mojave-custody";
+export const CUSTODY_FILE = "custody";

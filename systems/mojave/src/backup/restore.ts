@@ -13,7 +13,7 @@ import { isKubeError, type KubeObject, type Resource, resource, resources } from
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
-import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./context.ts";
+import { CONTAINER, CUSTODY_MAP, FILE, LEASE, SEQUENCERS } from "./context.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import {
   ifThere,
@@ -29,6 +29,8 @@ import {
 
 const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
 const FIRST = `${SEQUENCERS}-0`;
+const SIGNERS_STOP =
+  "If Bitcoin has later blocks than the backup, the signers stop once these are replaced. Then delete their claims signer-datadir-*, and their pods.";
 
 export interface Restored {
   readonly height: number;
@@ -81,6 +83,9 @@ export async function restore(
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
     ...keptIn.map((dir) => `${dir} on ${FIRST} may have another rollup's key. Delete it if that key holds no coins.`),
+    ...((await context.kube.get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace }).catch(ifThere))
+      ? [SIGNERS_STOP]
+      : []),
   ];
   return { height, text: lines.join("\n") };
 }

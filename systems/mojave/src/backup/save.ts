@@ -1,10 +1,13 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
-import { open, stat } from "node:fs/promises";
+import { open, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import { MojaveError } from "../errors.ts";
-import { CONTAINER, FILE } from "./context.ts";
+import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, FILE } from "./context.ts";
+import { ifThere } from "./workloads.ts";
+
+const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key";
 
 export interface Saved {
   readonly folder: string;
@@ -25,6 +28,11 @@ export async function save(
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
   const name = await sourceOf(context);
+  // It has only public keys. But without all of them, nobody can write the vault's script, and so spend its coins.
+  const settings = await context.kube
+    .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
+    .catch(ifThere);
+  const custody = settings?.data?.CUSTODY;
   const saved = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, FILE);
     const { code, stderr } = await copyOutput(
@@ -35,10 +43,11 @@ export async function save(
     );
     if (code !== 0) throw new MojaveError("invalid", `${name} could not be copied: ${stderr.trim()}`);
     const height = await heightIn(file);
+    if (custody) await writeFile(join(draft, CUSTODY_FILE), `${custody}\n`, { mode: 0o600 });
     return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
   });
   const text = `The rollup up to block ${saved.height} is in ${saved.folder}, with the sequencers' key: keep it secret.`;
-  return { ...saved, text };
+  return { ...saved, text: custody ? `${text}\nThe signers' keys are not in it. ${KEEP_KEYS}` : text };
 }
 
 /** Prefers a standby, so that the leader has its time for blocks. */

@@ -5,6 +5,7 @@ import { addOptions, ignoredOptions } from "../options/table.ts";
 import { DATADIR, SEQUENCER_OPTIONS, type SequencerSettings } from "../sequencer/settings.ts";
 import { addAuditCommand } from "./audit.ts";
 import { addBackupCommands } from "./backup-commands.ts";
+import { addCustodyCommands } from "./custody-commands.ts";
 import { addOperatorCommands, folderOf } from "./operator-commands.ts";
 import { addRebuildCommand } from "./rebuild.ts";
 
@@ -41,6 +42,7 @@ function program(argv: readonly string[]): Command {
   addBackupCommands(root);
   addRebuildCommand(root);
   addAuditCommand(root);
+  addCustodyCommands(root);
   const stop = addOptions(root.command("stop").description("stops the process that runs in the background"), [DATADIR]);
   stop.action(async () => {
     const { stopInBackground } = await import("./background.ts");

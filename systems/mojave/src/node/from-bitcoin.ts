@@ -35,6 +35,8 @@ export interface BitcoinFollowerOptions {
 const UNNAMED =
   "On Bitcoin's main network anybody can begin a rollup with this genesis. Name yours with --sequencer.address";
 
+export const NO_COMMITMENT = "Bitcoin has no commitment of this rollup that is deep enough";
+
 export class BitcoinFollower {
   /** Why the node does not have all settled blocks. Undefined if it does. */
   lag: string | undefined = "it is reading Bitcoin's blocks";
@@ -112,7 +114,7 @@ export class BitcoinFollower {
     const verified = (height: bigint) => this.#mark(height);
     verified(verifiedHeight(node.chain, commitments));
     const last = commitments.at(-1);
-    if (!last) return "Bitcoin has no commitment of this rollup that is deep enough";
+    if (!last) return NO_COMMITMENT;
     const before = node.chain.head.number;
     if (!records.get(SEALER)) records.write([[SEALER, last.sequencer]]);
     await derive({ bitcoin, node, checker, verified, signal }, commitments);

@@ -1,5 +1,5 @@
 /** `mojave-node`: runs a node with all its interfaces. */
-import { type Address, backendSource, fromHex, type RpcServer, serveRpc } from "@coracle/evm";
+import { type Address, backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import {
   createLogger,
   type HealthServer,
@@ -16,6 +16,7 @@ import type { CheckSettings } from "../checks/checker.ts";
 import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { readNetwork } from "../network/network.ts";
+import { sequencerAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
 import { parseBootnodes } from "./bootnodes.ts";
 import { keepPeers, knownPeers } from "./config-file.ts";
@@ -36,7 +37,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   });
   for (const note of notes) logger.warn(note);
   const { datadir: dir } = settings;
-  const sealer = addressOf(settings["sequencer.address"]);
+  const sealer = sequencerAccount(settings["sequencer.address"]);
   const network = await readNetwork(settings.network);
   const checks = { isRequired: settings.requireChecks, testCoins: network.testCoins };
   const fromBitcoin = settings.fromBitcoin ? await bitcoinFollower(settings, { sealer, checks, logger }) : undefined;
@@ -139,16 +140,4 @@ function reportStatus(node: MojaveNode, health: HealthServer): void {
       checks: node.checks,
     };
   });
-}
-
-function addressOf(text: string | undefined): Address | undefined {
-  if (!text) return undefined;
-  try {
-    return fromHex(text, 20);
-  } catch {
-    throw new MojaveError(
-      "usage",
-      `--sequencer.address ${text} is not an account: it has 20 bytes, such as 0x12...ef.`,
-    );
-  }
 }

@@ -1,12 +1,15 @@
 /** The calls that an operator can make to a sequencer, from inside its pod. */
 import { fromInteger } from "@coracle/evm";
+import { decodeTrail } from "../bitcoin/follow.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { findTransfers } from "../bridge/transfers.ts";
+import type { CustodyRecords } from "../custody/overview.ts";
+import { custodyIn } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsOf } from "../leader/yielding.ts";
 import { recordNames } from "../records/names.ts";
-import type { RecordChange } from "../records/records.ts";
+import type { RecordChange, Records } from "../records/records.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
 import { committerAddress, settlementStatus } from "../settlement/status.ts";
@@ -46,6 +49,7 @@ export const calls: Readonly<Record<string, Call>> = {
     }));
   },
   settlement: ({ sequencer: { records } }) => ({ ...settlementStatus(records), address: committerAddress(records) }),
+  custody: ({ sequencer: { records } }) => custodyRecords(records),
   pause: async (sources, { reason = "" }) => {
     await record(sources, [[recordNames.pause, Buffer.from(reason || "an operator has paused it")]]);
     return sources.status();
@@ -67,6 +71,17 @@ export const calls: Readonly<Record<string, Call>> = {
     return pay(sources.sequencer, to, coins);
   },
 };
+
+function custodyRecords(records: Records): CustodyRecords {
+  const [address, trail] = [records.get(recordNames.bridgeAddress), records.get(recordNames.bridgeTrail)];
+  const [chain] = Buffer.from(records.get(recordNames.bitcoinChain) ?? [])
+    .toString()
+    .split(" ");
+  if (!address || !trail || !chain)
+    throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
+  const fromHeight = (decodeTrail(trail).at(-1)?.height ?? 0) + 1;
+  return { address: Buffer.from(address).toString(), chain, fromHeight, custody: custodyIn(records) };
+}
 
 /** Changes the records, so that the change also applies to all later leaders. */
 async function record(sources: OperatorSources, changes: readonly RecordChange[]): Promise<void> {

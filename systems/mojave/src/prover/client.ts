@@ -4,8 +4,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { encodeRequest, JsonRpcError, type JsonRpcResponse, jsonRpc } from "@coracle/base/json-rpc";
 import { type Bytes, toQuantity } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
+import { bearing } from "../options/token.ts";
 import { calls, codes, jobIdOf, type ProofAnswer, type ProofInput } from "./protocol.ts";
-import { bearing } from "./token.ts";
 
 export interface ProverClientOptions {
   readonly token?: string | undefined;

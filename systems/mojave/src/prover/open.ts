@@ -1,10 +1,10 @@
 /** A prover without its process: its queue and its port. */
 import { addressOfKey, type Bytes, type GenesisConfig, type Listener, serveMethods } from "@coracle/evm";
+import { tokenGuard } from "../options/token.ts";
 import { proverMethods } from "./methods.ts";
 import { MAX_INPUT_BYTES } from "./protocol.ts";
 import { ProofQueue, type QueueOptions } from "./queue.ts";
 import { ExecutionThread } from "./thread.ts";
-import { tokenGuard } from "./token.ts";
 
 export interface ProverOptions extends Pick<QueueOptions, "capacity" | "settled"> {
   readonly host: string;
@@ -44,7 +44,7 @@ export async function openProver(options: ProverOptions): Promise<Prover> {
     port,
     // Accept any host name, since sequencers use the names of their network. Web pages can't call this, because of the
     // content type that requests must have.
-    access: { hosts: ["*"], ...(token !== undefined && { guard: tokenGuard(token) }) },
+    access: { hosts: ["*"], ...(token !== undefined && { guard: tokenGuard("PROVER_TOKEN", token) }) },
     limits: {
       maxBodyBytes: inBase64 + 1024,
       backlogBytes: 2 * inBase64,

@@ -4,10 +4,10 @@ import { createLogger, type LogLevel, listenHost, podIdentity, runPod, serveHeal
 import { Counter, Gauge } from "prom-client";
 import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
+import { readToken } from "../options/token.ts";
 import { keptKey } from "./key.ts";
 import { openProver, type Prover } from "./open.ts";
 import type { ProverSettings } from "./settings.ts";
-import { proverToken } from "./token.ts";
 
 /** Resolves once the prover serves. A signal ends the process. `notes` are written to the log. */
 export async function runProver(settings: ProverSettings, notes: readonly string[]): Promise<void> {
@@ -57,7 +57,7 @@ export async function runProver(settings: ProverSettings, notes: readonly string
             config: genesis.config,
             chainId,
             key,
-            token: proverToken(),
+            token: readToken("PROVER_TOKEN"),
             settled: ({ id, number }, outcome, ms) => {
               const isDone = "batch" in outcome;
               jobs.inc({ result: isDone ? "proven" : "failed" });

@@ -1,6 +1,7 @@
 /** All settings of `mojave-sequencer`. */
 
 import { BITCOIN_OPTIONS, type BitcoinSettings } from "../bitcoin/access.ts";
+import { CUSTODY, type CustodySettings, SIGNER_URLS } from "../options/custody.ts";
 import { defaultDir } from "../options/data-dir.ts";
 import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
 import { RPC_OPTIONS, type RpcSettings } from "../options/rpc.ts";
@@ -15,7 +16,7 @@ const MAX_IDLE_BLOCK_MS = 25_000;
 const DEVP2P = "blocks travel from sequencers and nodes over the feed, not over Ethereum's network";
 
 /** The result of commander's `opts()`. */
-export interface SequencerSettings extends BitcoinSettings, RpcSettings, SettlementSettings {
+export interface SequencerSettings extends BitcoinSettings, CustodySettings, RpcSettings, SettlementSettings {
   readonly datadir: string;
   readonly network: string;
   readonly block_time: number;
@@ -136,6 +137,8 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
   },
   ...BITCOIN_OPTIONS,
   ...SETTLEMENT_OPTIONS,
+  CUSTODY,
+  SIGNER_URLS,
   { flags: "--log.level <level>", env: "LOG_LEVEL", help: "debug, info, warn or error", default: "info" },
   {
     flags: "--private_key <hex>",

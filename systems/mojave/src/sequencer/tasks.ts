@@ -2,7 +2,10 @@
 import type { Logger } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
-import { createBridge } from "../bridge/task.ts";
+import { connectSigner } from "../custody/client.ts";
+import { createCustodyBridge } from "../custody/task.ts";
+import { checkCustody } from "../custody/vault.ts";
+import { MojaveError } from "../errors.ts";
 import { createForcedTask } from "../forced/task.ts";
 import { batchLimits, createBatchProducer } from "../leader/batches.ts";
 import { ChainClock } from "../leader/clock.ts";
@@ -10,6 +13,7 @@ import { createPolicyTask } from "../leader/policy.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { createYielding, type YieldingOptions } from "../leader/yielding.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
+import { readToken } from "../options/token.ts";
 import { proofTask } from "../prover/task.ts";
 import { createBacklogTask } from "../settlement/backlog.ts";
 import { createCommitter } from "../settlement/committer.ts";
@@ -83,7 +87,8 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
     createTestCoins(address),
     createCommitter({ bitcoin, confirmations, maxFeeRate }),
     createForcedTask(bitcoin),
-    createBridge({
+    createCustodyBridge({
+      ...custodyOf(settings),
       bitcoin,
       confirmations,
       maxFeeRate,
@@ -93,4 +98,14 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
       startHeight: settings["bridge.startHeight"],
     }),
   ];
+}
+
+/** Throws `config`. */
+function custodyOf({ custody, "signer.urls": urls = [] }: SequencerSettings) {
+  if (custody !== undefined) checkCustody(custody);
+  if (custody !== undefined && urls.length === 0)
+    throw new MojaveError("config", "With CUSTODY, signers sign the payouts: name them in SIGNER_URLS.");
+  const token = readToken("SIGNER_TOKEN");
+  const signers = urls.map((url) => connectSigner(url, token));
+  return { signers: () => signers, wanted: async () => custody };
 }

@@ -1,0 +1,51 @@
+/** `mojave-sequencer custody`, and `custody plan`. */
+import type { Command } from "commander";
+import type { CustodyRecords } from "../custody/overview.ts";
+import { callOperator } from "../operator/client.ts";
+import { type CustodySettings, SIGNER_URLS } from "../options/custody.ts";
+import { addOptions, integer } from "../options/table.ts";
+import { DATADIR } from "../sequencer/settings.ts";
+import { folderOf } from "./operator-commands.ts";
+
+const ABOUT = `Asks every signer how it is, and shows who holds the deposits. Exits with 1 if too few signers can sign a payout.`;
+
+const ABOUT_PLAN = `Prints the value of CUSTODY that moves the deposits to a new vault. It changes nothing: give the value to the signers, and
+then to the sequencers. Every key must be that of a signer in SIGNER_URLS that answers, since coins in a vault of wrong keys are lost.
+
+  mojave-sequencer custody plan --threshold 2                # all signers
+  mojave-sequencer custody plan --threshold 2 KEY KEY KEY    # these`;
+
+interface Settings extends CustodySettings {
+  readonly datadir: string;
+  readonly json?: boolean;
+}
+
+export function addCustodyCommands(root: Command): void {
+  const custody = root
+    .command("custody")
+    .summary("shows the vault of the deposits, and its signers")
+    .description(ABOUT);
+  const gather = async () => {
+    const { datadir, "signer.urls": urls = [] } = custody.opts<Settings>();
+    const records = await callOperator<CustodyRecords>(folderOf(root) ?? datadir, "custody");
+    const overview = await import("../custody/overview.ts");
+    return { ...overview, records, signers: await overview.querySigners(urls) };
+  };
+  addOptions(custody, [DATADIR, SIGNER_URLS])
+    .option("--json", "prints JSON")
+    .action(async () => {
+      const { overviewOf, overviewText, records, signers } = await gather();
+      const overview = overviewOf(records, signers);
+      process.stdout.write(`${custody.opts<Settings>().json ? JSON.stringify(overview) : overviewText(overview)}\n`);
+      if (overview.problem !== undefined) process.exitCode = 1;
+    });
+  const plan = custody.command("plan").summary("prints the setting that moves the deposits to other signers");
+  plan
+    .description(ABOUT_PLAN)
+    .argument("[keys...]", "the public keys of the new vault (default: those of all signers)")
+    .requiredOption("--threshold <count>", "how many of them must sign", integer(1, 100))
+    .action(async (keys: readonly string[], { threshold }: { readonly threshold: number }) => {
+      const { planCustody, records, signers } = await gather();
+      process.stdout.write(`${planCustody(records, signers, { threshold, keys })}\n`);
+    });
+}

@@ -1,0 +1,111 @@
+/** The commands and options of `mojave-signer`. */
+import { podIdentity } from "@coracle/pod";
+import { Command, CommanderError } from "commander";
+import type { SignerStatus } from "../custody/client.ts";
+import { MojaveError } from "../errors.ts";
+import { textOf } from "../operator/client.ts";
+import { addOptions } from "../options/table.ts";
+import { importKey, keyText, readKey, readOrCreateKey } from "../signer/key.ts";
+import { SIGNER_OPTIONS, type SignerSettings } from "../signer/settings.ts";
+import { notifyStarted, startInBackground, stopInBackground } from "./background.ts";
+
+const HELP = `
+In Kubernetes it listens on all addresses, where a NetworkPolicy keeps others out. Elsewhere it listens on 127.0.0.1 and runs in the background:
+its log and process id are in the data folder. With SIGNER_TOKEN, or SIGNER_TOKEN_FILE, it serves only those that know the token; outside
+Kubernetes, other addresses than loopback require one.
+
+Exit codes: 0 done, 1 refused or not healthy, 2 wrong usage or settings, 3 nobody answered.`;
+
+const STATUS_TIMEOUT_MS = 10_000;
+
+type Row = readonly [name: string, help: string, run: (settings: SignerSettings) => Promise<string>];
+
+const COMMANDS: readonly Row[] = [
+  ["status", "shows the running signer's key and vault; exits with 1 if it could sign no payout", status],
+  [
+    "key",
+    "prints the public key; creates the key if there is none",
+    async ({ keyFile }) => (await readOrCreateKey(keyFile)).publicKey,
+  ],
+  ["export-key", "writes the private key to standard output, for a copy that you keep apart", exportKey],
+  ["import-key", "takes a private key from standard input; the former one is kept beside it", replaceKey],
+  ["stop", "stops the signer that runs in the background, in the folder of --datadir", stop],
+];
+
+/** Resolves with the exit code. Rejects with the error of the command. */
+export async function runSignerProgram(argv: readonly string[]): Promise<number> {
+  try {
+    await program(argv).parseAsync(argv, { from: "user" });
+    return Number(process.exitCode ?? 0);
+  } catch (error) {
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
+    throw error;
+  }
+}
+
+function program(argv: readonly string[]): Command {
+  const root = new Command("mojave-signer")
+    .description("Holds one key of the deposits' vault, and signs the payouts that it has derived from Bitcoin")
+    .addHelpText("after", HELP)
+    .exitOverride();
+  addOptions(root, SIGNER_OPTIONS).action(() => start(root.opts<SignerSettings>(), argv));
+  for (const [name, help, run] of COMMANDS)
+    root
+      .command(name)
+      .description(help)
+      .action(async () => void process.stdout.write(`${await run(root.opts<SignerSettings>())}\n`));
+  return root;
+}
+
+async function start(settings: SignerSettings, argv: readonly string[]): Promise<void> {
+  if (settings.daemon && !podIdentity().inKubernetes) {
+    const where = { component: "signer", dir: settings.datadir };
+    const { pid, log } = await startInBackground(where, [...argv, "--no-daemon"]);
+    process.stdout.write(`mojave-signer runs as process ${pid}; its log is ${log}\n`);
+    return;
+  }
+  const { runSigner } = await import("../signer/run.ts");
+  await runSigner(settings);
+  notifyStarted();
+}
+
+async function stop({ datadir: dir }: SignerSettings): Promise<string> {
+  const wasRunning = await stopInBackground({ component: "signer", dir });
+  return wasRunning ? "mojave-signer has stopped" : `no mojave-signer runs in ${dir}`;
+}
+
+async function exportKey({ keyFile }: SignerSettings): Promise<string> {
+  if (process.stdout.isTTY)
+    throw new MojaveError("usage", "The key is secret: send it to a file, with mojave-signer export-key > FILE");
+  const key = await readKey(keyFile);
+  if (!key) throw new MojaveError("missing", `There is no key in ${keyFile}. Name its file with --key-file.`);
+  return keyText(key).trimEnd();
+}
+
+async function replaceKey({ keyFile }: SignerSettings): Promise<string> {
+  const { publicKey, formerFile } = await importKey(keyFile, await textOf(process.stdin));
+  const kept = formerFile === undefined ? "" : ` The former key is in ${formerFile}.`;
+  return `The key is ${publicKey}. A signer that runs takes it at its next start.${kept}`;
+}
+
+async function status(settings: SignerSettings): Promise<string> {
+  const { key, height, vault, problem } = await fetchStatus(settings);
+  const reason = problem ?? (vault?.isMember ? undefined : "its key is not one of the vault's");
+  if (reason !== undefined) process.exitCode = 1;
+  return [
+    `key        ${key}`,
+    ...(vault ? [`vault      ${vault.address}, with ${vault.held} satoshis`] : []),
+    ...(vault ? [`blocks     ${vault.bitcoinHeight} of Bitcoin, ${height} of the rollup`] : []),
+    reason === undefined ? "can sign" : `problem    ${reason}`,
+  ].join("\n");
+}
+
+async function fetchStatus({ "health.addr": host, "health.port": port }: SignerSettings): Promise<SignerStatus> {
+  const name = host === undefined || host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
+  const url = `http://${name.includes(":") ? `[${name}]` : name}:${port}/status`;
+  const answer = (await fetch(url, { signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) })
+    .then((response) => response.json())
+    .catch(() => undefined)) as (SignerStatus & { readonly role: string }) | undefined;
+  if (answer?.role === "signer") return answer;
+  throw new MojaveError("unreachable", `No signer answers at ${url}. Run this in its pod, or name its --health.port.`);
+}

@@ -1,0 +1,60 @@
+/** How sequencers reach signers: by JSON-RPC over HTTP. */
+import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
+import { MojaveError } from "../errors.ts";
+import { bearing } from "../options/token.ts";
+import { MAX_ANSWER_BYTES, type RemoteSigner, SIGN_METHOD } from "./protocol.ts";
+
+/** Has no parameters, and answers with `SignerStatus`. */
+export const STATUS_METHOD = "moj_getSignerStatus";
+
+/** What a signer says of itself. */
+export interface SignerStatus {
+  /** Its public key, as `CUSTODY` names it. */
+  readonly key: string;
+  /** Its own `CUSTODY`. Undefined if it has none, and so does nothing. */
+  readonly custody?: string;
+  /** The last block of the rollup that it has derived from Bitcoin and verified. */
+  readonly height?: number;
+  /** Undefined until it has read Bitcoin, and if its `CUSTODY` lacks the vault. */
+  readonly vault?: VaultStatus;
+  /** Why it would sign no payout now. */
+  readonly problem?: string;
+}
+
+export interface VaultStatus {
+  /** Where the coins are now. */
+  readonly address: string;
+  /** The last block of Bitcoin that was read. */
+  readonly bitcoinHeight: number;
+  /** The vault's coins, and what they lack to cover the rollup's. In satoshis, as decimal numbers. */
+  readonly held: string;
+  readonly shortfall: string;
+  /** Whether the signer's key is one of the vault's. */
+  readonly isMember: boolean;
+}
+
+export interface SignerClient extends RemoteSigner {
+  status(): Promise<SignerStatus>;
+}
+
+const STATUS_TIMEOUT_MS = 10_000;
+/** Only a safeguard: the leader ends its requests sooner. */
+const SIGN_TIMEOUT_MS = 120_000;
+
+/** Calls reject with `unreachable`. */
+export function connectSigner(url: string, token: string | undefined): SignerClient {
+  const call = <T>(method: string, params: readonly unknown[], timeoutMs: number, signal?: AbortSignal) =>
+    jsonRpc(url, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES, headers: bearing(token) })
+      .call<T>(method, params, signal)
+      .catch((cause: unknown) => {
+        if (!(cause instanceof JsonRpcError)) throw cause;
+        const isUnauthorized = cause.status === 401;
+        const reason = isUnauthorized ? "SIGNER_TOKEN is not that of the signer" : cause.message;
+        throw new MojaveError("unreachable", reason, { cause });
+      });
+  return {
+    name: url,
+    sign: (request, signal) => call(SIGN_METHOD, [request], SIGN_TIMEOUT_MS, signal),
+    status: () => call(STATUS_METHOD, [], STATUS_TIMEOUT_MS),
+  };
+}

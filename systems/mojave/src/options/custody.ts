@@ -1,0 +1,31 @@
+/** The settings by which sequencers and signers find the vault, and each other. */
+import { InvalidArgumentError } from "commander";
+import type { OptionRow } from "./table.ts";
+
+/** The result of commander's `opts()`. */
+export interface CustodySettings {
+  readonly custody?: string;
+  readonly "signer.urls"?: readonly string[];
+}
+
+const MAX_SIGNERS = 32;
+
+export const CUSTODY: OptionRow = {
+  flags: "--custody <text>",
+  env: "CUSTODY",
+  help: "the vaults of the deposits, oldest first, such as 0;2:KEY,KEY,KEY; `mojave-sequencer custody plan` prints it (default: none)",
+};
+
+export const SIGNER_URLS: OptionRow = {
+  flags: "--signer.urls <urls>",
+  env: "SIGNER_URLS",
+  help: "the signers, separated by commas; if they require a token, set SIGNER_TOKEN or SIGNER_TOKEN_FILE",
+  parse: parseUrls,
+};
+
+function parseUrls(text: string): readonly string[] {
+  const urls = [...new Set(text.split(",").map((url) => url.trim()))];
+  const isValid = (url: string) => /^https?:\/\//.test(url) && URL.canParse(url) && !new URL(url).username;
+  if (urls.length <= MAX_SIGNERS && urls.every(isValid)) return urls;
+  throw new InvalidArgumentError(`Expected at most ${MAX_SIGNERS} addresses such as http://HOST:3910, without a user.`);
+}

@@ -1,0 +1,38 @@
+/** A token that sequencers share with provers, or with signers. It is needed if others can reach their port. */
+
+import { createHash, timingSafeEqual } from "node:crypto";
+import { readTextSync } from "@coracle/base/text";
+import type { RequestGuard } from "@coracle/evm";
+import { MojaveError, messageOf } from "../errors.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+type TokenName = "PROVER_TOKEN" | "SIGNER_TOKEN";
+
+/**
+ * The value of the variable, or the content of the file that `NAME_FILE` names. Undefined if neither is set. Throws
+ * `config`.
+ */
+export function readToken(name: TokenName, env: Environment = process.env): string | undefined {
+  const file = env[`${name}_FILE`];
+  if (env[name] || !file) return env[name]?.trim() || undefined;
+  try {
+    return readTextSync(file).trim() || undefined;
+  } catch (error) {
+    throw new MojaveError("config", `${name}_FILE can't be read: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+export const bearing = (token: string | undefined): Readonly<Record<string, string>> =>
+  token === undefined ? {} : { authorization: `Bearer ${token}` };
+
+const digest = (text: string): Buffer => createHash("sha256").update(text).digest();
+
+/** Refuses requests without the token. */
+export function tokenGuard(name: TokenName, token: string): RequestGuard {
+  const expected = digest(`Bearer ${token}`);
+  const owners = name === "PROVER_TOKEN" ? "provers" : "signers";
+  return ({ headers }) =>
+    timingSafeEqual(digest(headers.authorization ?? ""), expected)
+      ? undefined
+      : { status: 401, message: `the token is missing or wrong: set ${name} to that of the ${owners}` };
+}

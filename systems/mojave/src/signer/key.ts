@@ -1,0 +1,81 @@
+/**
+ * A signer's key. It has a file of its own, apart from the data: the data can be derived again, and the key can't.
+ * `PRIVATE_KEY` is not read, so that a shell with the sequencers' key can't make that a signer's key by mistake.
+ */
+import { dirname } from "node:path";
+import { replaceFile } from "@coracle/base/files";
+import { readText } from "@coracle/base/text";
+import { privateFolder } from "@coracle/pod";
+import { schnorr } from "@noble/curves/secp256k1.js";
+import { codeOf, MojaveError } from "../errors.ts";
+
+export interface SignerKey {
+  readonly privateKey: Uint8Array;
+  /** The x-only key of BIP 340, in hex. */
+  readonly publicKey: string;
+}
+
+const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+const keyOf = (privateKey: Uint8Array): SignerKey => ({
+  privateKey,
+  publicKey: hexOf(schnorr.getPublicKey(privateKey)),
+});
+
+export const keyText = ({ privateKey }: SignerKey): string => `${hexOf(privateKey)}\n`;
+
+/** Undefined unless the text is a private key. */
+function parseKey(text: string): SignerKey | undefined {
+  const digits = /^(?:0x)?([0-9a-f]{64})$/i.exec(text.trim())?.[1];
+  try {
+    return digits === undefined ? undefined : keyOf(Buffer.from(digits, "hex"));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined if there is no such file. */
+const textIn = (file: string): Promise<string | undefined> =>
+  readText(file).catch((error: unknown) => (codeOf(error) === "ENOENT" ? undefined : Promise.reject(error)));
+
+/** Undefined if there is no such file. Rejects with `config` if it has no key, without quoting it. */
+export async function readKey(file: string): Promise<SignerKey | undefined> {
+  const text = await textIn(file);
+  const key = text === undefined ? undefined : parseKey(text);
+  if (key || text === undefined) return key;
+  throw new MojaveError("config", `${file} has no private key. Put its copy back: mojave-signer import-key < COPY`);
+}
+
+/** Reads the key, or creates it. A new key is on the disk before anybody learns of it, since coins may be sent to it. */
+export async function readOrCreateKey(file: string): Promise<SignerKey> {
+  const found = await readKey(file);
+  if (found) return found;
+  const key = keyOf(schnorr.utils.randomSecretKey());
+  await privateFolder(dirname(file));
+  await createFile(file, keyText(key));
+  return key;
+}
+
+export interface Imported {
+  readonly publicKey: string;
+  /** Where the file's former content is now. It is never deleted, because it may hold coins. */
+  readonly formerFile?: string;
+}
+
+/** Rejects with `usage` unless the text is a private key. */
+export async function importKey(file: string, text: string): Promise<Imported> {
+  const key = parseKey(text);
+  if (!key) throw new MojaveError("usage", "This is no private key: expected the 64 digits that export-key prints.");
+  const { publicKey } = key;
+  const former = await textIn(file);
+  if (former !== undefined && parseKey(former)?.publicKey === publicKey) return { publicKey };
+  const formerFile = `${file}.replaced-${Date.now()}`;
+  await privateFolder(dirname(file));
+  if (former !== undefined) await createFile(formerFile, former);
+  await replaceFile(file, keyText(key));
+  return { publicKey, ...(former !== undefined && { formerFile }) };
+}
+
+/** Rejects with EEXIST instead of replacing a key that another process has just created. */
+async function createFile(file: string, text: string): Promise<void> {
+  await replaceFile(file, text, { overwrite: false, draft: `${file}.new-${process.pid}` });
+}

@@ -1,0 +1,103 @@
+/** `mojave-signer`: runs a signer with its port, probes and metrics. */
+import type { Listener } from "@coracle/evm";
+import {
+  createLogger,
+  type Logger,
+  type LogLevel,
+  listenHost,
+  type Phase,
+  podIdentity,
+  runPod,
+  serveHealth,
+} from "@coracle/pod";
+import { bitcoinAddress } from "../bitcoin/access.ts";
+import { connectBitcoin } from "../bitcoin/client.ts";
+import type { SignerStatus } from "../custody/client.ts";
+import type { SignRequest } from "../custody/protocol.ts";
+import { checkCustody } from "../custody/vault.ts";
+import { MojaveError } from "../errors.ts";
+import { readNetwork } from "../network/network.ts";
+import { sequencerAccount } from "../options/account.ts";
+import { readToken } from "../options/token.ts";
+import { readOrCreateKey, type SignerKey } from "./key.ts";
+import { registerSignerMetrics } from "./metrics.ts";
+import { serveSigner } from "./server.ts";
+import type { SignerSettings } from "./settings.ts";
+import type { Signer } from "./signer.ts";
+
+/** Kubernetes gives pods 60 s to stop. */
+const GRACE_MS = 50_000;
+const IS_OFF = "CUSTODY is not set, so it signs nothing";
+
+/** Resolves once the signer serves. A signal ends the process. */
+export async function runSigner(settings: SignerSettings): Promise<void> {
+  const { name, inKubernetes } = podIdentity();
+  const logger = createLogger({ level: settings["log.level"] as LogLevel, fields: inKubernetes ? { pod: name } : {} });
+  const host = inKubernetes ? listenHost() : "127.0.0.1";
+  const listening = { host: settings["signer.addr"] ?? host, port: settings["signer.port"] };
+  const token = readToken("SIGNER_TOKEN");
+  if (!inKubernetes && token === undefined && !/^(127\.|::1$|localhost$)/.test(listening.host))
+    throw new MojaveError("config", `Others may reach ${listening.host}: set SIGNER_TOKEN or SIGNER_TOKEN_FILE.`);
+  const key = await readOrCreateKey(settings.keyFile);
+  const signer = await signerOf(settings, key, logger);
+  const status = (): SignerStatus => signer?.status() ?? { key: key.publicKey, problem: IS_OFF };
+  const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
+  health.hold("starting");
+  health.ready("bitcoin", () => signer?.lag);
+  health.tell("/status", () => summaryOf(name, status()));
+  const count = registerSignerMetrics(health.metrics, status);
+  const sign = async (request: SignRequest) => {
+    const answer = (await signer?.sign(request)) ?? { refusal: IS_OFF };
+    count(answer);
+    if ("refusal" in answer) logger.info("refused", { request, reason: answer.refusal });
+    else logger.info("signed", { request });
+    return answer;
+  };
+  let listener: Listener | undefined;
+  const serve = async () => {
+    listener = await serveSigner({ status, sign }, { ...listening, token });
+    logger.info("takes requests", {
+      host: listener.host,
+      port: listener.port,
+      health: health.port,
+      key: key.publicKey,
+    });
+  };
+  const phases: readonly Phase[] = [
+    { name: "health", stop: () => health.stop() },
+    { name: "chain", stop: () => signer?.close() },
+    { name: "bitcoin", start: (pod) => signer && pod.supervise("bitcoin", (signal) => signer.run(signal)) },
+    { name: "requests", start: serve, stop: () => listener?.close() },
+  ];
+  await runPod({ logger, health, graceMs: GRACE_MS, phases });
+}
+
+/** Undefined without `CUSTODY`. Such a signer only tells its key, and opens no chain. */
+async function signerOf(settings: SignerSettings, key: SignerKey, logger: Logger): Promise<Signer | undefined> {
+  const { custody, datadir: dir, fromHeight, firstReveal } = settings;
+  if (custody === undefined) return undefined;
+  checkCustody(custody);
+  const address = bitcoinAddress(settings);
+  if (!address) throw new MojaveError("usage", "A signer needs a Bitcoin node: set --bitcoin.url, or BITCOIN_URL.");
+  const { Signer } = await import("./signer.ts");
+  return new Signer({
+    ...{ dir, key, custody, fromHeight, firstReveal, logger },
+    network: await readNetwork(settings.network),
+    sealer: sequencerAccount(settings["sequencer.address"]),
+    bitcoin: connectBitcoin(address),
+    confirmations: settings["bitcoin.confirmations"],
+    maxFeeRate: settings["bitcoin.maxFeeRate"],
+    allowsUnbacked: settings["bridge.allowUnbacked"],
+  });
+}
+
+/** `coracle status` shows the problems of every pod's `bridge`. */
+function summaryOf(name: string, status: SignerStatus): object {
+  const { custody, problem } = status;
+  const hasProblem = custody !== undefined && problem !== undefined;
+  return {
+    role: "signer",
+    ...status,
+    ...(hasProblem && { bridge: { waiting: 0, problems: [`${name}: ${problem}`] } }),
+  };
+}

@@ -1,0 +1,49 @@
+/** A signer's port. */
+import { invalidParameters, type Listener, RpcError, serveMethods } from "@coracle/evm";
+import { type SignerStatus, STATUS_METHOD } from "../custody/client.ts";
+import { parseRequest, SIGN_METHOD, type SignAnswer, type SignRequest } from "../custody/protocol.ts";
+import { codeOf, messageOf } from "../errors.ts";
+import { tokenGuard } from "../options/token.ts";
+
+export interface Signing {
+  status(): SignerStatus;
+  sign(request: SignRequest): Promise<SignAnswer>;
+}
+
+export interface ServerOptions {
+  readonly host: string;
+  /** With 0, any free port. */
+  readonly port: number;
+  readonly token: string | undefined;
+}
+
+const LIMITS = {
+  maxBodyBytes: 16 << 10,
+  backlogBytes: 4 << 20,
+  batchRequestLimit: 4,
+  maxOpenConnections: 32,
+  httpTimeoutMs: 120_000,
+};
+const METHOD_NOT_FOUND = -32601;
+
+/** Rejects with Node's error if the port is in use. */
+export function serveSigner(signing: Signing, { host, port, token }: ServerOptions): Promise<Listener> {
+  const answer = (method: string, params: unknown) => {
+    if (method === STATUS_METHOD) return signing.status();
+    if (method === SIGN_METHOD) return signing.sign(requestIn(params));
+    throw new RpcError(METHOD_NOT_FOUND, `the method ${method.slice(0, 100)} does not exist/is not available`);
+  };
+  // Any host name is accepted, since sequencers use the names of their network. Without a token, a port on loopback
+  // takes only its own names: a web page could otherwise reach it by a name of the page's site.
+  const isLocal = token === undefined && host === "127.0.0.1";
+  const access = { hosts: ["*"], ...(token !== undefined && { guard: tokenGuard("SIGNER_TOKEN", token) }) };
+  return serveMethods(answer, { host, port, limits: LIMITS, ...(!isLocal && { access }) });
+}
+
+function requestIn(params: unknown): SignRequest {
+  try {
+    return parseRequest(Array.isArray(params) ? params[0] : undefined);
+  } catch (error) {
+    throw codeOf(error) === "invalid" ? invalidParameters(messageOf(error)) : error;
+  }
+}

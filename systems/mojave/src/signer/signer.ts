@@ -1,0 +1,184 @@
+/** A signer without its process and its port: it follows Bitcoin, and answers requests from what it has found there. */
+import { setImmediate } from "node:timers/promises";
+import type { Address } from "@coracle/evm";
+import { createSerialQueue, type Logger } from "@coracle/pod";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { confirmed } from "../bitcoin/follow.ts";
+import type { SignerStatus, VaultStatus } from "../custody/client.ts";
+import { Cosigner } from "../custody/cosigner.ts";
+import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
+import { settledTransfers } from "../custody/transfers.ts";
+import { parseCustody } from "../custody/vault.ts";
+import { MojaveError } from "../errors.ts";
+import { wait } from "../leader/wait.ts";
+import { hasGenesisCoins, type Network } from "../network/network.ts";
+import { BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
+import { type MojaveNode, openNode } from "../node/open.ts";
+import { finalityOf } from "../settlement/finality.ts";
+import type { SignerKey } from "./key.ts";
+
+export interface SignerOptions {
+  readonly dir: string;
+  readonly network: Network;
+  readonly key: SignerKey;
+  /** The text of `CUSTODY`. */
+  readonly custody: string;
+  readonly bitcoin: Bitcoin;
+  readonly confirmations: number;
+  /** Bitcoin's height when the rollup began. Default: that in `custody`. */
+  readonly fromHeight: number | undefined;
+  readonly firstReveal: string | undefined;
+  /** The sequencers' account; see `BitcoinFollowerOptions`. */
+  readonly sealer: Address | undefined;
+  readonly maxFeeRate: number;
+  /** Whether test coins may be withdrawn on the main network too. */
+  readonly allowsUnbacked: boolean;
+  readonly logger: Logger;
+}
+
+const POLL_MS = 5_000;
+/** Until Bitcoin's node has answered once. It often starts at the same time. */
+const FIRST_POLL_MS = 1_000;
+/** A leader has one request at a time. A second may be from the leader before it, or one that it has given up. */
+const MAX_PENDING = 4;
+const READING = "it is reading Bitcoin's blocks";
+const GENESIS_COINS =
+  "The genesis has coins, which could be withdrawn as the depositors' bitcoin. To sign for them, set BRIDGE_ALLOW_UNBACKED=true.";
+
+export class Signer {
+  readonly #options: SignerOptions;
+  /** Reading and signing take turns, so that a decision sees one state. */
+  readonly #inTurn = createSerialQueue();
+  #node: MojaveNode | undefined;
+  #cosigner: Cosigner | undefined;
+  /** As of the last complete reading. */
+  #vault: VaultStatus | undefined;
+  #failure: string | undefined = READING;
+  #pending = 0;
+  #running: Promise<unknown> = Promise.resolve();
+
+  constructor(options: SignerOptions) {
+    this.#options = options;
+  }
+
+  /** Why it does not know all that is on Bitcoin. Undefined if it does, even if that is nothing yet. */
+  get lag(): string | undefined {
+    const lag = this.#node?.lag;
+    return this.#failure ?? (lag === NO_COMMITMENT ? undefined : lag);
+  }
+
+  status(): SignerStatus {
+    const { key, custody } = this.#options;
+    const problem = this.lag ?? problemOf(this.#vault, this.#node?.lag);
+    return {
+      key: key.publicKey,
+      custody,
+      ...(this.#node && { height: Number(finalityOf(this.#node.node.chain).finalized) }),
+      ...(this.#vault && { vault: this.#vault }),
+      ...(problem !== undefined && { problem }),
+    };
+  }
+
+  async sign(request: SignRequest): Promise<SignAnswer> {
+    if (this.#pending >= MAX_PENDING) return { refusal: "it has too many requests" };
+    this.#pending++;
+    try {
+      return await this.#inTurn(() => this.#decide(request));
+    } finally {
+      this.#pending--;
+    }
+  }
+
+  /** Follows Bitcoin until the signal aborts. Rejects with `config`, or if this signer fails, as with a full disk. */
+  run(signal: AbortSignal): Promise<void> {
+    const running = this.#run(signal);
+    this.#running = running;
+    return running;
+  }
+
+  /** Call this after the signal of `run` has aborted. */
+  async close(): Promise<void> {
+    // Ignore an error here: the caller of `run` gets it.
+    await this.#running.catch(() => undefined);
+    await this.#inTurn(async () => this.#node?.close());
+  }
+
+  async #decide(request: SignRequest): Promise<SignAnswer> {
+    // Without a commitment, it may follow the wrong rollup. It must then not accept a vault either.
+    const lag = this.#failure ?? this.#node?.lag;
+    return lag === undefined && this.#cosigner ? this.#cosigner.sign(request) : { refusal: lag ?? READING };
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const chain = await this.#bitcoinsChain(signal);
+    if (chain === undefined) return;
+    const { dir, network, key, sealer, confirmations, maxFeeRate, logger } = this.#options;
+    const allowsUnbacked = chain !== "main" || this.#options.allowsUnbacked;
+    if (!allowsUnbacked && hasGenesisCoins(network)) throw new MojaveError("config", GENESIS_COINS);
+    const custody = parseCustody(this.#options.custody, chain);
+    const fromHeight = this.#options.fromHeight ?? custody.fromHeight;
+    // A rollup that began with a vault began with the checks. Otherwise its sequencers could just leave them off.
+    const checks = { testCoins: network.testCoins, isRequired: custody.vaults[0].quorum !== undefined };
+    const following = { ...this.#options, fromHeight, checks };
+    const node = await openNode({
+      ...{ dir, network, sealer, logger, bootnodes: [] },
+      fromBitcoin: (node, records) => new BitcoinFollower({ ...following, node, records }),
+    });
+    this.#node = node;
+    const derived = node.node.chain;
+    const cosigner = new Cosigner({
+      ...{ key: key.privateKey, custody, chain, maxFeeRate, allowsUnbacked },
+      bitcoin: confirmed(this.#options.bitcoin.until(signal), confirmations),
+      rollup: settledTransfers(derived, () => finalityOf(derived).finalized),
+      pause: () => setImmediate(undefined, { signal }),
+    });
+    this.#cosigner = cosigner;
+    await Promise.all([node.run(signal), this.#follow(cosigner, signal)]);
+  }
+
+  /** The name of the node's chain, on which the vault's addresses depend. Undefined if the signal aborts first. */
+  async #bitcoinsChain(signal: AbortSignal): Promise<string | undefined> {
+    for (; !signal.aborted; await wait(FIRST_POLL_MS, signal)) {
+      const tip = await this.#attempt(() => this.#options.bitcoin.until(signal).tip(), signal);
+      if (!tip) continue;
+      this.#failure = READING;
+      return tip.chain;
+    }
+    return undefined;
+  }
+
+  async #follow(cosigner: Cosigner, signal: AbortSignal): Promise<void> {
+    const read = async () => {
+      await cosigner.update();
+      this.#vault = vaultOf(cosigner);
+      this.#failure = undefined;
+    };
+    for (; !signal.aborted; await wait(POLL_MS, signal)) await this.#inTurn(() => this.#attempt(read, signal));
+  }
+
+  /** Resolves with undefined after a failure that may pass, which the status then shows. */
+  async #attempt<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      if (signal.aborted) return undefined;
+      if (!(error instanceof MojaveError)) throw error;
+      if (error.message !== this.#failure) this.#options.logger.warn("not signing", { reason: error.message });
+      this.#failure = error.message;
+      return undefined;
+    }
+  }
+}
+
+/** Undefined if the coins are in a vault that this signer does not know. */
+function vaultOf(cosigner: Cosigner): VaultStatus | undefined {
+  const { address, height = 0, held, shortfall, isMember } = cosigner.status();
+  return address === undefined ? undefined : { address, bitcoinHeight: height, held, shortfall, isMember };
+}
+
+function problemOf(vault: VaultStatus | undefined, nodeLag: string | undefined): string | undefined {
+  if (!vault) return "the coins have moved to a vault that its CUSTODY lacks";
+  if (vault.shortfall !== "0") return `the vault lacks ${vault.shortfall} satoshis of what the rollup owes`;
+  // A new rollup has no commitment, and nothing to sign. Once there are coins, it may be the wrong rollup.
+  return vault.held === "0" ? undefined : nodeLag;
+}

@@ -1,0 +1,44 @@
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, it } from "vitest";
+import { importKey, keyText, readKey, readOrCreateKey } from "../../src/signer/key.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "mojave-signer-key-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+/** The first vector of BIP 340. */
+const THREE = "3".padStart(64, "0");
+const PUBLIC = "f9308a019258c31049344f85f89d5229b531c845836f99b08601f113bce036f9";
+
+it("creates a key once, for its owner alone", async () => {
+  const file = join(dir, "new", "signer.key");
+  const { publicKey } = await readOrCreateKey(file);
+  expect((await readOrCreateKey(file)).publicKey).toBe(publicKey);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+});
+
+it("neither replaces nor quotes a file without a key", async () => {
+  const file = join(dir, "damaged");
+  writeFileSync(file, "secret words");
+  await expect(readOrCreateKey(file)).rejects.toMatchObject({
+    code: "config",
+    message: expect.not.stringContaining("secret words"),
+  });
+  expect(readFileSync(file, "utf8")).toBe("secret words");
+});
+
+it("keeps the former key when it imports another", async () => {
+  const file = join(dir, "replaced");
+  const former = await readOrCreateKey(file);
+  const { formerFile } = await importKey(file, `0x${THREE}\n`);
+  expect((await readKey(file))?.publicKey).toBe(PUBLIC);
+  expect(readFileSync(formerFile, "utf8")).toBe(keyText(former));
+  expect(await importKey(file, THREE)).toEqual({ publicKey: PUBLIC });
+});
+
+it.each(["", "12", "0".repeat(64), "f".repeat(64)])("imports no %j", async (text) => {
+  const file = join(dir, "never");
+  await expect(importKey(file, text)).rejects.toMatchObject({ code: "usage" });
+  expect(await readKey(file)).toBeUndefined();
+});
