@@ -55,3 +55,6 @@ export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace"
   /** @deprecated Use `log`. */
   say(line: string): void;
 }
+
+/** Enough for the faults of pods. A context that was written for an earlier version has only `say`. */
+export type PodFaultContext = Omit<ScenarioContext, "log"> & Partial<Pick<ScenarioContext, "log">>;

@@ -18,10 +18,10 @@
 export type { Model } from "@coracle/sim";
 export { type BackupContext, type BackupModule, type BackupResult, copyOutput, saveFolder, until } from "./backup.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
-export type { ScenarioSite, Site } from "./deprecated.ts";
+export { faults, type ScenarioSite, type Site } from "./deprecated.ts";
 export { type DrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
-export { type FaultName, faultNames, faults } from "./faults/faults.ts";
+export { type FaultName, faultNames } from "./faults/faults.ts";
 export { injectedNames, injectedSpec, injectFault } from "./faults/injected.ts";
 export { amongThemselves, cutOff, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";

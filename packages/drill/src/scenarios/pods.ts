@@ -1,21 +1,19 @@
 /** Faults of single pods. The scenarios of all systems share them, so that a name means the same everywhere. */
 import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { ScenarioContext } from "../context.ts";
+import type { PodFaultContext, ScenarioContext } from "../context.ts";
 import { injectFault } from "../faults/injected.ts";
 import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
 import { deleteClaims, ifFound } from "../workloads.ts";
 
-/** A context that was written for an earlier version has only `say`. */
-const log = (context: Pick<ScenarioContext, "log" | "say">, line: string): void =>
-  context.log ? context.log(line) : context.say(line);
+const log = (context: PodFaultContext, line: string): void => (context.log ? context.log(line) : context.say(line));
 
 /** A pod's server is its first container. */
 export const targetOf = (pod: Pod): Target => ({ pod, container: pod.spec?.containers[0]?.name ?? "" });
 
 /** Deletes pods and waits for their replacements. Without `gracePeriodSeconds`, each pod has its own grace period. */
 export async function replacePods(
-  context: ScenarioContext,
+  context: PodFaultContext,
   pods: readonly Pod[],
   gracePeriodSeconds?: number,
 ): Promise<void> {
@@ -44,7 +42,7 @@ const countLike = (pod: Pod, among: readonly Pod[]): number =>
  * Resolves with the names of those claims.
  */
 export async function wipePod(
-  context: ScenarioContext,
+  context: PodFaultContext,
   pod: Pod,
   isWiped?: (claim: string) => boolean,
 ): Promise<readonly string[]> {
@@ -59,7 +57,7 @@ export async function wipePod(
  * Sends SIGKILL to the pod's server, and waits until it has started again in the same pod, on the same disk. Rejects
  * with `impossible` where the signal can't be sent.
  */
-export async function crashPod(context: ScenarioContext, pod: Pod): Promise<void> {
+export async function crashPod(context: PodFaultContext, pod: Pod): Promise<void> {
   const current = async () => (await context.pods()).find((each) => nameOf(each) === nameOf(pod));
   const target = targetOf((await current()) ?? pod);
   await killProgram(context, target);
