@@ -54,7 +54,7 @@ it("removes pods only when the members have accepted the number, moved the slots
   expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9 }, 2, 6)).toBe("9 slots to move");
 });
 
-it("attacks only during a move, and only a shard that has all its members", () => {
+it("injects a fault only while slots move, and only into a shard whose members are all ready", () => {
   const queue = [
     { role: "source", verb: "killed" },
     { role: "target", verb: "paused" },

@@ -35,7 +35,7 @@ test("is healthy while every check passes, and otherwise names the reasons", asy
   expect((await get("/healthz/ready")).status).toBe(200);
 });
 
-test("is held unready while the pod starts or stops", async () => {
+test("the readiness probe fails while the pod starts or stops", async () => {
   const { server, get } = await serve();
   server.hold("draining");
   expect(JSON.parse((await get("/healthz/ready")).body).checks.lifecycle).toBe("draining");

@@ -82,7 +82,7 @@ describe("members with a secret", () => {
     expect(a.proven).toEqual([true]);
   });
 
-  it("speak plainly where one is told to, after the same proof", async () => {
+  it("use plaintext if one has TLS turned off, and still authenticate each other", async () => {
     const [a, b, c] = [await member("a"), await member("b", { tls: false }), await member("c")];
     const relay = await relayTo(b);
     lead(a, "b", relay.port);

@@ -69,7 +69,7 @@ describe("rows in memory", () => {
 });
 
 describe("rows that are changed often", () => {
-  it("are the newest ones, and the replaced ones do not stay in memory", () => {
+  it("are read in their newest version, and older versions do not stay in memory", () => {
     const log = new RowLog();
     const newest = new Map<string, Buffer | undefined>();
     for (let i = 0; i < 500; i++) {

@@ -65,7 +65,7 @@ describe("a pod starts", () => {
     expect(withCopy(3)).toEqual({ kind: "start", shard: 0, layout });
   });
 
-  it("with its copy of shard 0 untouched while nobody renews the Lease, whose members may have lost their disks", () => {
+  it("only once shard 0 has a primary, if it would delete what may be the last copy of that shard", () => {
     expect(placed({ dataId: "ours", isRenewed: false })).toEqual(waits("has a primary"));
     expect(placed({ isRenewed: false })).toMatchObject({ kind: "start-empty" });
   });

@@ -79,7 +79,7 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
     expect(await ours).toBe(await theirs);
   });
 
-  it("messages go to another client, as long as it is there", async () => {
+  it("REDIRECT sends invalidations to another client, as long as that is connected", async () => {
     const heard = async (port: number): Promise<string[]> => {
       using reader = await Line.open(port);
       using writer = await Line.open(port);

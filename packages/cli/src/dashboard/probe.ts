@@ -1,4 +1,4 @@
-/** Asks pods for what only they know, again and again while a page shows them. */
+/** Polls pods for their roles, details and shards while the dashboard shows them. `line` is how to reach them. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Deployment } from "../deployment.ts";
 import { detailsOf, type Line } from "../details.ts";

@@ -1,4 +1,4 @@
-/** `minikube`, for https://minikube.sigs.k8s.io/docs/start/. */
+/** Imitates `minikube` on the embedded cluster, for guides such as https://minikube.sigs.k8s.io/docs/start/. */
 import { existsSync } from "node:fs";
 import { stopDaemon } from "../daemon-control.ts";
 import { runningDaemon } from "../daemon-record.ts";

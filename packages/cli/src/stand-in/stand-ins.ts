@@ -1,3 +1,4 @@
+/** The shims that `coracle env --as` puts on the PATH. They imitate these tools on the embedded cluster. */
 import { docker } from "./docker.ts";
 import { gcloud } from "./gcloud.ts";
 import { kind } from "./kind.ts";

@@ -20,7 +20,7 @@ describe("namespaces", () => {
     expect(world.object("configmaps", "shop", "kube-root-ca.crt").data).toEqual({ "ca.crt": "PEM" });
   });
 
-  it("goes with all that is in it, pods first and gracefully", async () => {
+  it("are deleted with all their objects, pods first and gracefully", async () => {
     const world = await openWorld();
     await world.apply(namespace("shop"));
     const set = statefulSet("web", { replicas: 1, volumeClaimTemplates: [claimTemplate("data")] });

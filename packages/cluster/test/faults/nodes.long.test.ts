@@ -134,7 +134,7 @@ test.runIf(hasProc)(
   },
 );
 
-test("a node that is back in time starts its pods again", async () => {
+test("a node that returns before its pods are evicted starts them again", async () => {
   await runStateful();
   const before = await agentOf(cluster, "db-0");
   await before.run(`require("fs").writeFileSync(process.env.DATA + "/value", "kept")`);

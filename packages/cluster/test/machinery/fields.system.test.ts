@@ -36,7 +36,7 @@ describe("field validation", () => {
     });
   });
 
-  it("refuses them without a value, too, as in `replica:`", async () => {
+  it("refuses unknown fields without a value, too, as in `replica:`", async () => {
     await expect(post(spec({}, { replica: null }), "Strict")).rejects.toThrow('unknown field "spec.replica"');
     expect((await post(spec({}, { replicas: null }), "Strict")).object.spec?.replicas).toBe(1);
   });

@@ -47,7 +47,7 @@ describe("an object of an earlier version", () => {
     expect((await relabel(resource))?.metadata?.labels).toMatchObject(labels);
   });
 
-  it("can't get a further validation error", async () => {
+  it("that is already invalid refuses an update that adds another invalid value", async () => {
     await storeBefore("secrets", { data: { a: "" } }, ({ data }) => Object.assign(data, { a: "plain-text" }));
     const change = registry.modify<ApiObject>(
       "secrets",

@@ -155,7 +155,7 @@ it.each(["prague", "shanghai"])("random blocks of a small state: %s", async (for
   await own.close();
 });
 
-it("covers blocks that follow each other, made on a thread of its own", async () => {
+it("a witness made on a worker thread covers a range of consecutive blocks", async () => {
   const { number: last } = rig.mine();
   const options = { dir: rig.dir, config: rig.genesis.config, first: 1n, last };
   const witness = decodeWitness(await witnessOf(options));

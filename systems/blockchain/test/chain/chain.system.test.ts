@@ -350,7 +350,7 @@ describe("the disk", () => {
     expect(chain.scriptSummary(script)).toMatchObject({ balance: 4 * SUBSIDY, coinCount: 4, transactionCount: 4 });
   });
 
-  it("whose writes fail for another reason ends it, with a message", async () => {
+  it("stops the chain when a write fails with an I/O error, and the state names the error", async () => {
     const database = await faulty();
     database.failWrites = new RangeError("IO error: bad sector");
     await expect(chain.addBlock(makeBlock(genesis))).rejects.toMatchObject({ code: "database" });

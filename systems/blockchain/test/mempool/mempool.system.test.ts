@@ -212,7 +212,7 @@ describe("bounds", () => {
 });
 
 describe("reorganisations", () => {
-  it("bring back what a lost block confirmed, before what depends on it, and take away what cannot be any more", async () => {
+  it("return undone transactions to the mempool, parents first, and evict those that became invalid", async () => {
     await using node = await TestNode.open();
     const { chain, mempool } = node;
     const [a, b] = await node.ripe(2);

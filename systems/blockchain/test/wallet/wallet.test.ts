@@ -313,7 +313,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     await expect.poll(() => wallet.transaction(sent.txid)?.status.kind).toBe("mempool");
   });
 
-  it("is not needed for what a mempool takes only bit by bit", async () => {
+  it("is not needed to resubmit evicted payments that the mempool accepts only one at a time", async () => {
     const { wallet, ...node } = await richNode(2);
     const sent: string[] = [];
     for (let count = 0; count < 2; count++)

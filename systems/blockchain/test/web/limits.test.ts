@@ -60,7 +60,7 @@ describe("a bucket", () => {
     expect(refused.map(({ remaining }) => remaining)).toEqual([9, 0]);
   });
 
-  it("keeps a bounded number, and none that are full", () => {
+  it("is one of a bounded number in the local store, and still limits the newest client", () => {
     let now = 0;
     const store = createLocalStore(() => now, 100);
     const draw = (key: string) => store.drawNow([{ name: "ip", key, bucket: { capacity: 1, refillMs: 1000 } }]);

@@ -1,6 +1,6 @@
 /**
- * The arbiter of a server without Kubernetes. This process is the primary for as long as it runs. The lock on the data
- * folder excludes others.
+ * Leader election (an `Arbiter`) for a server without Kubernetes. This process is the primary for as long as it runs.
+ * The lock on the data folder excludes others.
  */
 import { type Arbiter, type ArbiterRecord, type Candidacy, type LeaderTerm, LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";

@@ -1,7 +1,8 @@
 /**
- * Admits writes by their cost. Every member applies an entry, so one that needs too much would end them all. Therefore the
- * primary first runs the operations on scratch data, under a meter, and refuses a command that exceeds a limit. The log
- * never has it. So the limits are not part of any format, and members with other limits or versions still agree.
+ * A dry run of writes. Every member applies each log entry, so one that needs too much memory would crash them all.
+ * So the primary first runs the operations on a throwaway overlay of the data (`Scratch`), and counts their memory and
+ * their work, in steps of about a microsecond. A command that exceeds a limit is refused, and never enters the log.
+ * So the limits are not part of any format, and members with other limits or versions still agree.
  *
  * A command is an operation, a transaction or a script. Its changes and its answers add up, as they do when its entry is
  * applied. What an operation has read is free again when the next one begins.

@@ -18,7 +18,8 @@ import type { Bitcoin, BlockRef } from "./client.ts";
 import { BitcoinError } from "./errors.ts";
 
 /**
- * The last block that was returned, and earlier blocks at growing distances. The last entry is where following began.
+ * A block locator: the last block that was returned, and earlier blocks at growing distances. The last entry is where
+ * following began.
  */
 export type Trail = readonly [BlockRef, ...BlockRef[]];
 

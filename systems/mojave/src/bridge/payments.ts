@@ -2,6 +2,9 @@
  * Decides which withdrawals a confirmed transaction has paid. That follows from the transaction alone, so it does not
  * matter whether the records have it, another version of it, or nothing: Bitcoin may confirm any version that was ever
  * sent, and a restore loses records. A payment for which there is no withdrawal is a shortfall.
+ *
+ * A payout is a Bitcoin transaction of the bridge, and a payment one of its outputs to a user. A merge consolidates the
+ * bridge's UTXOs. Both carry a marker: the numbers of their withdrawals, in the lock time and a sequence (marker.ts).
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";

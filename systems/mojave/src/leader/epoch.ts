@@ -1,8 +1,9 @@
 /**
- * What a leader says in a block's `extraData`. The seal covers it, so nobody can forge it.
+ * What a leader writes into a block's `extraData`. The block's signature covers it, so nobody can forge it. The longer
+ * forms are used once nodes check blocks against Bitcoin (`checks/checker.ts`).
  *
  *     epoch                                                     up to 6 bytes
- *     epoch (6 bytes) | Bitcoin's height (4)                    once the checks are on, in a block that pays out coins
+ *     epoch (6 bytes) | Bitcoin's height (4)                    in a block that pays out coins
  *     epoch (6 bytes) | Bitcoin's height (4) | claim (22)       in a block that deals with a forced transaction
  *
  * In a valid chain the epoch never decreases, so a former leader can't continue it.

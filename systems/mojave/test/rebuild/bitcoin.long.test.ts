@@ -107,7 +107,7 @@ describe("a node that follows Bitcoin calls no block safe or finalized", () => {
     await expect.poll(status, SOON).toEqual(at(4n, 2n, "Empty this node's folder"));
   });
 
-  it("that only its folder calls so", async () => {
+  it("that is marked so on its disk but has no commitment on Bitcoin", async () => {
     await using rollup = await openRollup();
     rollup.mine();
     markFinality(rollup.chain, { safe: 1n, finalized: 1n });
@@ -117,7 +117,7 @@ describe("a node that follows Bitcoin calls no block safe or finalized", () => {
   });
 });
 
-it("neither a node nor a rebuild takes a committed block that mints", async () => {
+it("neither a node nor a rebuild accepts a committed block that mints coins without a deposit", async () => {
   await using rollup = await openRollup();
   await using rebuilt = await openRollup(false);
   const bitcoin = funded();

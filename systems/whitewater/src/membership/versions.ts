@@ -5,8 +5,8 @@
 import type { Raft } from "@coracle/raft";
 
 /**
- * The questions with which members check this, and the answers of this version. An earlier version answers something
- * else, or nothing.
+ * Feature detection: the requests that members send each other, with the replies of this version. An earlier version
+ * replies with another text, or an empty one.
  */
 export const knowledge = { "knows-restore": "copies with alarms", "knows-users": "yes" } as const;
 export type Knowledge = keyof typeof knowledge;

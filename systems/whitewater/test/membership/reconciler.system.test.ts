@@ -109,7 +109,7 @@ it("removes a silent pod that only an old file lists, but none of the first memb
   }
 });
 
-it("a pod that stops waits until the one that was replaced before it votes again", async () => {
+it("in a rolling restart, a pod delays its shutdown until the previous pod is a voter again", async () => {
   const { reconciler, names, silent } = leader();
   silent.add("d2");
   const steps = [() => reconciler.requestSeat(seat(2, "new")), () => reconciler.step(), () => reconciler.step()];

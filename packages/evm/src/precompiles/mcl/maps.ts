@@ -2,7 +2,7 @@ import type { Bytes } from "../../types.ts";
 import { type GroupShape, MclGroup } from "./group.ts";
 import { FIELD_SIZE, type MclModule } from "./module.ts";
 
-/** Maps field elements to points of the subgroup (RFC 9380). */
+/** Maps field elements to points of BLS12-381's groups G1 and G2 (RFC 9380), with the pairing library mcl. */
 export class MclMaps {
   readonly #module: MclModule;
   readonly #g1: MclGroup;

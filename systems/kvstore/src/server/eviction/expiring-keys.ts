@@ -1,7 +1,10 @@
 /**
- * Finds the keys that a volatile policy may evict, in the index of expiries. That also lists any number of rows that may
- * not go: hashes of which only fields expire, and keys of slots that are being handed over. So each table has a cursor
- * up to which no row may go. A search goes on from there, and reads a bounded number of rows.
+ * Finds the keys that a `volatile-*` policy may evict, in the expiry index. The index also lists any number of rows
+ * that must not be evicted: hashes of which only fields expire, and keys of slots that are migrating. So each table has
+ * a cursor before which no row can be evicted. A search resumes there, and reads a bounded number of rows.
+ *
+ * The `fence` knows which slots this shard owns (store/fence.ts). An "area" holds the keys of one database
+ * (store/databases/directory.ts).
  */
 import { areaOf, keyIn } from "../../store/databases/area-rows.ts";
 import { FIRST_DIRECTORY, MAIN_AREA, readDirectory } from "../../store/databases/directory.ts";

@@ -1,4 +1,7 @@
-/** One gRPC call on a connection: messages in both directions, and a status at the end. */
+/**
+ * One gRPC call: messages in both directions, and a status at the end. `carrier` is its HTTP/2 connection, and `keep`
+ * counts buffered bytes against that connection's limit. A `Long` is an answer too large to be encoded at once.
+ */
 
 import { measure, PAUSE, type Pieces } from "../../proto/pieces.ts";
 import { refusals, refuse } from "../../refusals.ts";
