@@ -4,14 +4,14 @@
  *
  * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`books.ts`).
  * 2. It has the forced transaction that it claims as its first, unless that can't be executed; and skips none.
- * 3. No forced transaction from before its time is overdue, unless a later block that the caller has seen claims it.
+ * 3. No forced transaction is overdue, unless the block is from before it, or a later block that the caller has seen claims it.
  *
  * The rules depend on the two chains alone, and on no clock. The height of Bitcoin that a block names only makes a node
  * wait: a sequencer gains nothing by lying about it. No verdict is final. A deposit may return after a reorganisation,
  * and sequencers that were down for long go on by including what they have missed.
  */
 import { setImmediate } from "node:timers/promises";
-import { areEqual, type Block, type Bytes, type ChainNode, EMPTY, keccak256, toHex } from "@coracle/evm";
+import { areEqual, type Block, type Bytes, type ChainNode, EMPTY, type Header, keccak256, toHex } from "@coracle/evm";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed, type Source } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
@@ -48,6 +48,8 @@ export interface CheckerOptions extends CheckSettings, Partial<Pick<CreditRules,
 export interface AdmitOptions {
   /** The height of Bitcoin's block in which the rollup's block was committed. Default: Bitcoin's newest. */
   readonly minedAt?: number;
+  /** The height of the newest block that the caller knows of. Default: this block's. */
+  readonly highest?: bigint | undefined;
   /** Whether a later block has this claim. */
   readonly isClaimed?: (claim: Bytes) => boolean;
 }
@@ -92,6 +94,8 @@ export class Checker {
   /** Why the books may lack blocks of Bitcoin. */
   #kind: string | undefined = "it has not asked its Bitcoin node yet";
   #held: BlockHeld | undefined;
+  /** The overdue transaction, and the height of the rollup when it was found to be so. */
+  #found: { readonly claim: Bytes; readonly highest: bigint } | undefined;
   #updating: Promise<void> | undefined;
 
   constructor(options: CheckerOptions) {
@@ -187,11 +191,20 @@ export class Checker {
     if (fault) return new BlockHeld("invalid", `${name} is refused: it ${fault}.`);
     const overdue = this.#overdue(options.minedAt);
     const isExcused = (forced: Forced) =>
-      header.timestamp <= forced.time ||
+      this.#isOlder(header, forced, options.highest) ||
       areEqual(markOf(header).claim ?? EMPTY, forced.claim) ||
       options.isClaimed?.(forced.claim);
     if (!overdue || isExcused(overdue)) return undefined;
     return new BlockHeld("invalid", `${name} is refused: ${leftOut(overdue)}`, overdue.claim);
+  }
+
+  /**
+   * Lets a node catch up on the blocks from before a forced transaction. The sequencers choose the timestamps, so this is
+   * never true of a block that has appeared since the node found the transaction overdue.
+   */
+  #isOlder({ number, timestamp }: Header, { claim, time }: Forced, highest = number): boolean {
+    if (!this.#found || !areEqual(this.#found.claim, claim)) this.#found = { claim, highest };
+    return timestamp <= time && number < this.#found.highest;
   }
 
   /** What is wrong with the block's claim. */

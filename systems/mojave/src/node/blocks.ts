@@ -85,10 +85,13 @@ export class SealedChain {
     return number > 0n && this.#chain.reader.hashAt(number) !== undefined;
   }
 
-  /** Throws `invalid`, with the reason, if the block can't be at this height of this chain; `BlockHeld` if not for now. */
-  add(number: bigint, { block: encoded, seal }: SealedBlock): void {
+  /**
+   * Throws `invalid`, with the reason, if the block can't be at this height of this chain; `BlockHeld` if not for now.
+   * `highest` is the height of its source.
+   */
+  add(number: bigint, { block: encoded, seal }: SealedBlock, highest = number): void {
     try {
-      this.#add(number, encoded, seal);
+      this.#add(number, encoded, seal, highest);
     } catch (error) {
       throw asFault(error, `Block ${number}`);
     }
@@ -101,7 +104,7 @@ export class SealedChain {
     await this.#lookahead.find(claim, fetch).catch((error) => Promise.reject(asFault(error, "A later block")));
   }
 
-  #add(number: bigint, encoded: Bytes, seal: Bytes): void {
+  #add(number: bigint, encoded: Bytes, seal: Bytes, highest: bigint): void {
     const hash = keccak256(splitRlpList(encoded)[0] ?? encoded);
     const sealer = this.#requireSealer(number, hash, seal);
     const present = this.#chain.reader.hashAt(number);
@@ -111,7 +114,7 @@ export class SealedChain {
       );
     const name = recordNames.seal(number);
     this.#lookahead.require(number, hash);
-    if (!present) this.#execute(number, encoded);
+    if (!present) this.#execute(number, encoded, highest);
     if (!this.#records.get(name)) this.#records.write([...oldSeals(this.#records, this.#chain), [name, seal]]);
     if (!this.sealer) this.#records.write([[SEALER, sealer]]);
   }
@@ -124,7 +127,7 @@ export class SealedChain {
     throw new MojaveError("invalid", `Block ${number} is ${signer}, and the sequencers are ${known && toHex(known)}.`);
   }
 
-  #execute(number: bigint, encoded: Bytes): void {
+  #execute(number: bigint, encoded: Bytes, highest: bigint): void {
     const block = decodeBlock(encoded);
     const [epoch, last] = [epochOf(block.header), epochOf(this.#chain.head)];
     if (block.header.number !== number)
@@ -138,7 +141,7 @@ export class SealedChain {
       );
     // Only the next block can be imported, and the checker must see no other.
     const isNext = number === this.#chain.head.number + 1n;
-    const admitted = isNext ? this.checker?.admit(block, { isClaimed: this.#lookahead.isClaimed }) : undefined;
+    const admitted = isNext ? this.checker?.admit(block, { highest, isClaimed: this.#lookahead.isClaimed }) : undefined;
     this.#chain.import(block);
     admitted?.();
     this.#lookahead.pass(number, markOf(block.header).claim);

@@ -106,7 +106,7 @@ export class Follower {
     const { blocks } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
-        return blocks.add(number, block);
+        return blocks.add(number, block, height);
       } catch (error) {
         if (!(error instanceof BlockHeld)) throw error;
         // The source is not at fault, and still takes transactions.

@@ -136,6 +136,21 @@ it("a high base fee postpones a forced transaction, and is no reason to drop it"
   expect(await follower.follow(sequencer.blocks)).toBeUndefined();
 });
 
+it("a new node takes the blocks from before an overdue transaction, and none that are backdated later", async () => {
+  const { network, sequencer, step, confirm, reader } = await fixture();
+  const backdate = () => sequencer.mine({ timestamp: sequencer.rollup.chain.head.timestamp + 1n });
+  await step();
+  await step();
+  confirm();
+  force(network, transfer(10n ** 10n));
+  confirm(40);
+  backdate();
+  const node = await reader();
+  await node.follow(sequencer.blocks);
+  backdate();
+  expect((await node.follow(sequencer.blocks))?.message).toContain("Block 4 is refused: the chain leaves out");
+});
+
 it("sequencers can't show a branch with the claim, and continue one without it", async () => {
   const { network, sequencer, step, confirm, reader } = await fixture();
   force(network, transfer(10n ** 10n));

@@ -31,7 +31,7 @@ describe.skipIf(isQuickRun)("the simulation finds a version that is broken on pu
       "checks/bitcoin",
       "await undoAbove(draft, step.undoneAbove, pause);",
       ";",
-      1,
+      7,
     ],
     [
       "calls a lagging node's deposit a mint",
@@ -40,8 +40,9 @@ describe.skipIf(isQuickRun)("the simulation finds a version that is broken on pu
       "false",
     ],
     ["believes a dropped transaction", "checks/checker", 'fateOf(node, raw, header.timestamp) === "drop"', "true"],
+    ["believes the timestamps", "checks/checker", " && number < this.#found.highest", ""],
     ["has a later deadline", "checks/checker", "first.due <= height", "first.due < height"],
-    ["stops sequencers that were down", "node/lookahead", "if (claim) this.#claims.set(toHex(claim), height);", "", 1],
+    ["stops sequencers that were down", "node/lookahead", "if (claim) this.#claims.set(toHex(claim), height);", ""],
     ["derives without checks", "rebuild/derive", "return checker?.admit(block, options);", "return undefined;"],
   ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);

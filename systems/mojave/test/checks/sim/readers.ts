@@ -45,7 +45,7 @@ export class Reader {
     const fetch = async (from: bigint) => all.slice(Number(from) - 1, Number(from) + 4).map(sealed);
     for (let attempt = 1; this.height < all.length; attempt++) {
       try {
-        this.blocks.add(BigInt(this.height + 1), sealed(all[this.height]));
+        this.blocks.add(BigInt(this.height + 1), sealed(all[this.height]), BigInt(all.length));
         attempt = 0;
       } catch (error) {
         if (attempt === 3) return heldIn(error);

@@ -198,6 +198,7 @@ class World {
   async censor(): Promise<void> {
     const [sequencer, nonce] = [this.#sequencer, this.#nonce];
     const raw = [nonce, nonce + 1n].map((next) => signed(FORCER_KEY, { nonce: next }));
+    this.#mine(1);
     for (const each of raw) force(this.#network, each);
     this.#mine(CONFIRMATIONS + DEADLINE - 1);
     await sequencer.work();
@@ -208,13 +209,15 @@ class World {
     const lower = sequencer.build({ gasLimit: sequencer.rollup.chain.head.gasLimit - 1n }).block;
     ensure(await this.#node.follow([...sequencer.blocks, lower]), "the node takes a lower gas limit");
 
-    sequencer.mine({});
+    const backdated = () => ({ timestamp: sequencer.rollup.chain.head.timestamp + 1n });
+    sequencer.mine(backdated());
     await this.#commit();
     ensure(!(await this.#node.follow(sequencer.blocks)), "the node refuses a block before the deadline");
     this.#mine(1);
     // It is late by now, but was committed in time.
     ensure(!(await this.#deriving.derive(this.#commitments)), "a commitment from before the deadline is refused");
     await this.#refuse("leaving a transaction out", {});
+    await this.#refuse("a clock that stands still", backdated());
     await this.#refuse("naming an old height", { extraData: epochData(1, { height: 1 }) });
     await this.#refuse("a claim for another block", {
       extraData: epochData(1, { height: 0, claim: claim.with(9, claim[9] ^ 1) }),
@@ -327,9 +330,9 @@ class World {
 export async function run(seed: number) {
   const random = new Random(seed);
   const network = new Network(random.fork());
-  await using own = await openRollup();
-  await using following = await openRollup(false);
-  await using deriving = await openRollup(false);
+  // Not with `await using`, which the bundles of broken versions would keep.
+  const rollups = [await openRollup(), await openRollup(false), await openRollup(false)] as const;
+  const [own, following, deriving] = rollups;
   const readers = [await new Reader(following, network).start(), await new Reader(deriving, network).start()] as const;
   const world = new World(random, network, new Sequencer(own, network), ...readers);
   try {
@@ -340,5 +343,7 @@ export async function run(seed: number) {
   } catch (error) {
     if (error instanceof Problem) return { problem: error.message, history: world.history };
     throw error;
+  } finally {
+    for (const rollup of rollups) await rollup[Symbol.asyncDispose]();
   }
 }
