@@ -154,6 +154,20 @@ describe("reopening", () => {
     expect(store.expiring).toBe(1);
   });
 
+  it("walks the same rows with reused buffers, whatever their lengths and whatever is read in between", async () => {
+    const lengths = [0, 1, 250, 251, 252, 255, 256, 257, 5000, 70_000, 3, 300_000, 7];
+    apply(...lengths.map((length, i) => set(`${i}-`.padEnd(Math.min(length, 300), "k"), "".padEnd(length, `${i}v`))));
+    await store.flush();
+    apply(set("10-in memory", "v"));
+    const walk = (reusesBuffers: boolean) =>
+      Array.from(store.fence.keys.rows({ reusesBuffers }), ({ key, stored }) => {
+        store.fence.keys.bytesOf(Buffer.from("0-"));
+        return `${key} ${stored}`;
+      });
+    expect(walk(true)).toEqual(walk(false));
+    expect(walk(true)).toHaveLength(lengths.length + 1);
+  });
+
   it("refuses a folder in use", async () => {
     await expect(openStore({ dir })).rejects.toMatchObject({ code: "locked", message: expect.stringContaining(dir) });
   });
@@ -170,6 +184,7 @@ describe("reopening", () => {
     const damaged = { code: "damaged", message: expect.stringMatching(/wrong checksum.*move this member's/) };
     expect(() => read("key123")).toThrow(expect.objectContaining(damaged));
     expect(() => keys()).toThrow(expect.objectContaining(damaged));
+    expect(() => [...store.fence.keys.rows({ reusesBuffers: true })]).toThrow(expect.objectContaining(damaged));
     expect(read("key124")).toBe("value-124-".repeat(8));
     const { chunks } = await store.snapshot();
     const drain = async () => {

@@ -19,6 +19,8 @@ export interface RangeQuery {
   readonly isReverse?: boolean;
   /** For parts whose keys alone matter. What is read from the disk then has no value, and is not checked. */
   readonly keysOnly?: boolean;
+  /** The bytes of a row are then only valid until the next one is taken, which makes a long walk several times faster. */
+  readonly reusesBuffers?: boolean;
   /** For `rows` only: also yields the keys that were removed a moment ago, with `REMOVED` (layer.ts) as their value. */
   readonly withRemoved?: boolean;
 }

@@ -92,9 +92,12 @@ export class Layer implements Beneath {
     return this.overlay.hidesBeneath ? "absent" : this.#beneath.peek(key);
   }
 
+  rows(query: RangeQuery): Iterable<Row> {
+    return this.overlay.isEmpty ? this.#beneath.rows(query) : this.#merged(query);
+  }
+
   /** Merges the changes with the rows beneath. A changed row replaces the one with the same key. */
-  *rows(query: RangeQuery): Generator<Row> {
-    if (this.overlay.isEmpty) return yield* this.#beneath.rows(query);
+  *#merged(query: RangeQuery): Generator<Row> {
     const changes = this.overlay.within(query);
     const direction = query.isReverse ? -1 : 1;
     let change = changes.next().value;

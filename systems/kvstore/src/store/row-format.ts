@@ -58,13 +58,17 @@ export interface SetRow {
 /** The newest row of each key, in key order. The rows are views of the copy. */
 export function* newestRows({ parts, positions }: RowCopy): Generator<SetRow> {
   const buffers = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length));
-  const found = Array.from(positions, (position) => {
-    const bytes = buffers[position >>> PART_BITS] as Buffer;
+  const partOf = (position: number): Buffer => buffers[position >>> PART_BITS] as Buffer;
+  // Rows that were set in key order, as by a move of slots, then take one comparison each.
+  const inOrderOfSetting = Array.from(positions.toSorted());
+  const ids = inOrderOfSetting.map((position) => idIn(partOf(position), position & (PART_BYTES - 1)));
+  const indexes = ids.map((_, index) => index).sort((a, b) => ((ids[a] as string) < (ids[b] as string) ? -1 : 1));
+  for (const index of indexes) {
+    const position = inOrderOfSetting[index] as number;
+    const bytes = partOf(position);
     const at = position & (PART_BYTES - 1);
-    return { id: idIn(bytes, at), bytes, at };
-  });
-  found.sort((a, b) => (a.id < b.id ? -1 : 1));
-  for (const { bytes, at } of found) yield { key: keyIn(bytes, at), stored: storedIn(bytes, at) };
+    yield { key: keyIn(bytes, at), stored: storedIn(bytes, at) };
+  }
 }
 
 /** The keys of all rows, as views, in no order. */

@@ -4,15 +4,20 @@
  * as if they were real data.
  */
 import { crc32 } from "node:zlib";
+import { setUint32 } from "./bytes.ts";
+import { ReusedBuffer } from "./reused-buffer.ts";
 
 export const SEAL_BYTES = 4;
 
 /** Up to this many bytes, JavaScript is faster than two calls into native code. */
 const SHORT_BYTES = 200;
-/** The table for the polynomial 0xedb88320, as in zlib's crc32. */
-const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte;
-  for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
+/**
+ * For the polynomial 0xedb88320, as in zlib's crc32. Entry `256 * n + byte` is for a byte that n others follow, so four
+ * bytes take one step ("slicing by four").
+ */
+const TABLE = Int32Array.from({ length: 4 * 256 }, (_, index) => {
+  let crc = index & 0xff;
+  for (let bits = 8 * (1 + (index >> 8)); bits > 0; bits--) crc = crc & 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
   return crc;
 });
 
@@ -23,15 +28,26 @@ export function checksum(key: Uint8Array, stored: Uint8Array): number {
 }
 
 function advance(crc: number, bytes: Uint8Array): number {
+  const { length } = bytes;
   let next = crc;
-  for (let i = 0; i < bytes.length; i++) next = (TABLE[(next ^ (bytes[i] as number)) & 0xff] as number) ^ (next >>> 8);
+  let i = 0;
+  for (; i + 4 <= length; i += 4)
+    next =
+      (TABLE[768 + ((next ^ (bytes[i] as number)) & 0xff)] as number) ^
+      (TABLE[512 + (((next >>> 8) ^ (bytes[i + 1] as number)) & 0xff)] as number) ^
+      (TABLE[256 + (((next >>> 16) ^ (bytes[i + 2] as number)) & 0xff)] as number) ^
+      (TABLE[(next >>> 24) ^ (bytes[i + 3] as number)] as number);
+  for (; i < length; i++) next = (TABLE[(next ^ (bytes[i] as number)) & 0xff] as number) ^ (next >>> 8);
   return next;
 }
 
+const ROW = new ReusedBuffer();
+
+/** The row is valid until the next call. */
 export function sealed(key: Uint8Array, stored: Uint8Array): Buffer {
-  const row = Buffer.allocUnsafe(stored.length + SEAL_BYTES);
+  const row = ROW.ofLength(stored.length + SEAL_BYTES);
   row.set(stored);
-  row.writeUInt32BE(checksum(key, stored), stored.length);
+  setUint32(row, checksum(key, stored), stored.length);
   return row;
 }
 

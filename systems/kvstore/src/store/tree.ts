@@ -9,11 +9,13 @@
  * for the disk, large ones belong in the thread of tree-writer.ts.
  */
 import { type Database, open, type RangeOptions, type RootDatabase } from "lmdb";
+import { uint32At } from "./bytes.ts";
 import { corrupt } from "./datafile.ts";
 import { asDiskError, HARDLY_ANY_BYTES, isNearlyFull } from "./disk.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import { type FileUse, useOf } from "./pages.ts";
-import { SEAL_BYTES, sealed, unsealed } from "./seal.ts";
+import { ReusedBuffer } from "./reused-buffer.ts";
+import { checksum, SEAL_BYTES, sealed, unsealed } from "./seal.ts";
 import { isCollection, OUTLINE_BYTES } from "./value.ts";
 
 type Table = Database<Buffer, Buffer>;
@@ -114,11 +116,10 @@ export function openTree(dir: string): Tree {
   });
   const table = (name: string): Table => env.openDB({ ...TABLE_OPTIONS, name });
   const facts = table("facts");
-  const opened = (key: Uint8Array, row: Buffer): Buffer => {
-    const stored = unsealed(key, row);
-    if (!stored) throw corrupt(dir, `the row of a key of ${key.length} bytes has a wrong checksum`);
-    return stored;
+  const damaged = (key: Uint8Array): never => {
+    throw corrupt(dir, `the row of a key of ${key.length} bytes has a wrong checksum`);
   };
+  const opened = (key: Uint8Array, row: Buffer): Buffer => unsealed(key, row) ?? damaged(key);
   let view: View | undefined;
   const content = (data: Table, expiries: Table): Content => ({
     data,
@@ -140,7 +141,10 @@ export function openTree(dir: string): Tree {
       return bytes && bytes.length - SEAL_BYTES;
     },
     *rows(query, transaction = view?.transaction) {
-      if (query.keysOnly) for (const key of keysOf(data, query, transaction)) yield { key, stored: NOTHING };
+      const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : data;
+      if (query.keysOnly) for (const key of keysOf(walked, query, transaction)) yield { key, stored: NOTHING };
+      else if (query.reusesBuffers)
+        for (const { key, value } of walked.getRange(optionsOf(query, transaction))) yield { key, stored: value };
       else for (const { key, stored } of rowsOf(data, query, transaction)) yield { key, stored: opened(key, stored) };
     },
     put: (key, stored) => void data.putSync(key as Buffer, sealed(key, stored)),
@@ -200,6 +204,23 @@ export function openTree(dir: string): Tree {
       return env.close();
     },
   };
+}
+
+/** The same table for one walk, which gets each key and each checked stored value in the same buffer. */
+function reusingBuffers(table: Table, damaged: (key: Uint8Array) => never): Table {
+  const [keys, values] = [new ReusedBuffer(), new ReusedBuffer()];
+  let key: Buffer = NOTHING;
+  const readKey: typeof keyEncoder.readKey = (source, start, end) => {
+    key = keys.copyOf(source, start + 1, end);
+    return key;
+  };
+  // lmdb reads a row's key first. With `decoderCopies`, it passes its own buffer, of which `length` bytes are the row.
+  const decode = (row: Uint8Array, length: number): Buffer => {
+    const end = length - SEAL_BYTES;
+    const stored = end < 0 ? damaged(key) : values.copyOf(row, 0, end);
+    return uint32At(row, end) === checksum(key, stored) ? stored : damaged(key);
+  };
+  return Object.assign(Object.create(table) as Table, { readKey, decoder: { decode }, decoderCopies: true });
 }
 
 /** Rows in byte order of their keys, or in reverse. */

@@ -1,0 +1,30 @@
+/** Longer rows get a Buffer of their own, which costs little beside the work on their bytes. */
+const SHORT_BYTES = 256;
+
+/**
+ * For a walk over millions of short rows, which would spend most of its time on making and collecting Buffers. What a
+ * method returns is valid until the next call.
+ */
+export class ReusedBuffer {
+  readonly #bytes = Buffer.allocUnsafeSlow(SHORT_BYTES);
+  readonly #viewsByLength = new Array<Buffer | undefined>(SHORT_BYTES + 1).fill(undefined);
+  #source: { readonly bytes: Uint8Array; readonly start: number; readonly view: Uint8Array } | undefined;
+
+  /** Its content is arbitrary. */
+  ofLength(length: number): Buffer {
+    if (length > SHORT_BYTES) return Buffer.allocUnsafe(length);
+    this.#viewsByLength[length] ??= this.#bytes.subarray(0, length);
+    return this.#viewsByLength[length];
+  }
+
+  /** This is fast if `bytes` and `start` are those of the last call: it then copies a fixed length, by the same view. */
+  copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
+    if (end - start > SHORT_BYTES) return Buffer.from(bytes.subarray(start, end));
+    if (this.#source?.bytes !== bytes || this.#source.start !== start) {
+      const length = Math.min(SHORT_BYTES, bytes.byteLength - start);
+      this.#source = { bytes, start, view: new Uint8Array(bytes.buffer, bytes.byteOffset + start, length) };
+    }
+    this.#bytes.set(this.#source.view);
+    return this.ofLength(end - start);
+  }
+}
