@@ -1,6 +1,7 @@
 /** Hash slots, and single decisions about them. */
 import { expect, it } from "vitest";
 import { latestClaims } from "../src/shards/map.ts";
+import { Mover, type MoverPorts } from "../src/shards/mover.ts";
 import { quotaOf } from "../src/shards/plan.ts";
 import { progressOf } from "../src/shards/progress.ts";
 import { applyChange, type Move, type ShardRecord } from "../src/shards/record.ts";
@@ -85,6 +86,53 @@ it("ends a freeze in time, however promptly each of its endless batches is store
     (share) => sender.step("frozen", statusOf(1, target), share * MAX_FROZEN_MS).kind,
   );
   expect(verdicts).toEqual(["wait", "wait", "wait", "wait", "wait", "overrun"]);
+});
+
+/** A copy of three batches from shard 0 to shard 1. */
+function startMove() {
+  const source = applyChange(joined(0), { type: "begin", id: "m", version: 1, count: 10, to: 1, target: "1" });
+  const copy = { isCaughtUp: false, isDrained: false, isBehind: false, isTooLarge: false, keys: 0, stop() {} };
+  const next = () => {
+    copy.isCaughtUp = ++copy.keys >= 3;
+    return Buffer.alloc(0);
+  };
+  return { source: source as ShardRecord, move: source?.outgoing?.move as Move, copy: Object.assign(copy, { next }) };
+}
+
+it("keeps two batches under way, sends both again, and freezes only once all are stored", () => {
+  const { move, copy } = startMove();
+  const sent: number[] = [];
+  const sender = new Sender(move, copy, (message) => message.type === "stage" && sent.push(message.batch));
+  const step = (batches: number, now: number) => {
+    const incoming = batches === 0 ? undefined : { move, batches, isSealed: false };
+    return [sender.step("copying", statusOf(1, { ...joined(1), incoming }), now).kind, ...sent.splice(0)].join(" ");
+  };
+  expect([step(0, 0), step(0, 1), step(1, 2), step(1, 2000), step(2, 2001), step(3, 2002)]).toEqual([
+    "wait 0 1",
+    "wait",
+    "wait 2",
+    "wait 1 2",
+    "wait",
+    "freeze",
+  ]);
+});
+
+it("lets batches wait while the target's data file is behind, until the source has frozen its slots", () => {
+  const { source, move } = startMove();
+  const statuses = new Statuses(() => 0);
+  const record = applyChange(joined(1), { type: "stage", move, batch: 0, isLast: false });
+  const committed: string[] = [];
+  const mover = new Mover({
+    ...{ shard: 1, statuses, now: () => 0, isCurrent: () => true, record: () => record, broadcast() {} },
+    ...{ obstacles: () => ({}), isBacklogged: () => true, countKeys: () => 0 },
+    commit: ({ type }) => void committed.push(type),
+  } as Partial<MoverPorts> as MoverPorts);
+  statuses.hear(statusOf(0, source));
+  mover.receive({ type: "stage", move, batch: 1, isLast: false });
+  expect(committed).toEqual([]);
+  statuses.hear(statusOf(0, applyChange(source, { type: "freeze", id: "m" })));
+  mover.step();
+  expect(committed).toEqual(["stage"]);
 });
 
 it("reports that shard 0 has lost its data only if another shard has a record", () => {

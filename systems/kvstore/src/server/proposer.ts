@@ -30,7 +30,7 @@ import type { LongWrites, Replies } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
 /** Up to this fill of the store's buffer, rounds follow each other without a pause. */
-const EASY_FILL = 0.5;
+export const EASY_FILL = 0.5;
 const MAX_PAUSE_MS = 10;
 /** With more changes than this on their way to the tree, a write of very many words waits for them. */
 const EASY_PENDING_BYTES = 16 * 1024 * 1024;

@@ -14,7 +14,7 @@ import {
   ownClaims,
   type ShardRecord,
 } from "./record.ts";
-import { type Copy, Sender } from "./sender.ts";
+import { type Copy, MAX_PENDING_BATCHES, Sender } from "./sender.ts";
 import { countSlots, SLOTS, type SlotRanges } from "./slot.ts";
 import { type Message, type Obstacles, type Order, STATUS_EVERY_MS, type Status, type Statuses } from "./status.ts";
 
@@ -42,6 +42,8 @@ export interface MoverPorts {
   /** The shards that must be heard before shard 0 takes all slots; undefined while it may not take them at all. */
   witnesses(): readonly number[] | undefined;
   obstacles(): Obstacles;
+  /** Whether so many changes wait for the data file that more would slow down all writers. */
+  isBacklogged(): boolean;
   countKeys(): number;
   startCopy(slots: SlotRanges, withMetadata: boolean): Copy;
   startSweep(): Sweep;
@@ -75,8 +77,8 @@ export class Mover {
   #failure: string | undefined;
   #retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
   #pausesMs: readonly number[] = [];
-  /** A batch that waits for its turn. */
-  #batch: { readonly change: Change & { type: "stage" }; readonly rows: Uint8Array | undefined } | undefined;
+  /** Those that wait for their turn. */
+  #batches: { readonly change: Change & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
   #batchAt: number;
   #sweep: { readonly next: Sweep; version: number } | undefined;
 
@@ -93,7 +95,8 @@ export class Mover {
   /** A status must be in `statuses` by now. `rows` is kept. */
   receive(message: Message, rows?: Uint8Array): void {
     if (message.type === "order") this.#order = message;
-    if (message.type === "stage") this.#batch = { change: message, rows };
+    if (message.type === "stage")
+      this.#batches = [...this.#batches, { change: message, rows }].slice(-MAX_PENDING_BATCHES);
     this.step();
   }
 
@@ -133,21 +136,31 @@ export class Mover {
   }
 
   #nextStep(record: ShardRecord | undefined): Step {
-    const [batch, order] = [this.#batch, this.#order];
-    this.#batch = undefined;
+    const order = this.#order;
     this.#order = undefined;
     if (!record) return stepOf(this.#join());
     const { obstacle, noRoom } = this.#ports.obstacles();
     const mayTake = (obstacle ?? noRoom) === undefined;
-    if (batch && mayTake && applyChange(record, batch.change)) {
-      this.#batchAt = this.#ports.now();
-      return batch;
-    }
-    if (batch) this.#answer(batch.change.move);
+    const batch = this.#nextBatch(record, mayTake);
+    if (batch) return batch;
     if (record.outgoing) return stepOf(this.#give(record.outgoing, obstacle));
     if (record.incoming) return stepOf(this.#take(record.incoming, mayTake));
     if (record.hasLeftovers) return this.#sweepOn(record.version);
     return order && obstacle === undefined ? stepOf(this.#begin(record, order)) : undefined;
+  }
+
+  /** Clients' writes come before a copy, but not before the last batches, for which writers on the source wait. */
+  #nextBatch(record: ShardRecord, mayTake: boolean): Step {
+    const source = record.incoming && this.#ports.statuses.of(record.incoming.move.from)?.record;
+    if (source?.outgoing?.stage === "copying" && this.#ports.isBacklogged()) return undefined;
+    for (let batch = this.#batches.shift(); batch; batch = this.#batches.shift()) {
+      if (mayTake && applyChange(record, batch.change)) {
+        this.#batchAt = this.#ports.now();
+        return batch;
+      }
+      this.#answer(batch.change.move);
+    }
+    return undefined;
   }
 
   #join(): Change | undefined {

@@ -25,6 +25,13 @@ export type Verdict =
   /** `isLasting`: another attempt would probably end in the same way. */
   | { readonly kind: "abort"; readonly reason: string; readonly isLasting: boolean };
 
+interface Batch {
+  readonly message: Message & { readonly type: "stage" };
+  readonly rows: Uint8Array;
+}
+
+/** So the source reads a batch while the target stores the one before. */
+export const MAX_PENDING_BATCHES = 2;
 const WAIT: Verdict = { kind: "wait" };
 const RESEND_MS = 1000;
 /** How long the target may take for a batch. */
@@ -36,7 +43,11 @@ export class Sender {
   readonly move: Move;
   readonly copy: Copy;
   readonly #send: (message: Message, rows: Uint8Array) => void;
-  #last: { readonly message: Message & { type: "stage" }; readonly rows: Uint8Array; readonly at: number } | undefined;
+  /** The batches that the target is not known to have stored, the oldest first. */
+  #pending: readonly Batch[] = [];
+  #sent = 0;
+  /** When the target last stored a batch, or got one while none was pending. */
+  #progressAt = 0;
   #resendAt = 0;
   #frozen: { readonly at: number; readonly sent: number } | undefined;
 
@@ -50,7 +61,7 @@ export class Sender {
     const { move } = this;
     const incoming = target?.record?.incoming;
     const stored = incoming?.move.id === move.id ? incoming.batches : 0;
-    const sent = this.#last ? this.#last.message.batch + 1 : 0;
+    const sent = this.#sent;
     const abort = (why: string, isLasting = false): Verdict => ({
       kind: "abort",
       reason: `shard ${move.to} ${why}`,
@@ -58,28 +69,36 @@ export class Sender {
     });
     const refusal = target?.obstacle ?? target?.noRoom;
     if (refusal !== undefined) return abort(`takes no slots: ${refusal}`, target?.noRoom !== undefined);
-    if (stored < sent - 1) return abort("has dropped the keys that it was sent");
+    if (stored < sent - this.#pending.length) return abort("has dropped the keys that it was sent");
     if (stored === 0 && target?.record && isBusy(target.record)) return abort("was busy with another move");
     if (stage === "frozen") this.#frozen ??= { at: now, sent };
     if (this.#frozen && now - this.#frozen.at > MAX_FROZEN_MS)
       return stored > this.#frozen.sent + 1 ? { kind: "overrun" } : abort("did not answer");
-    if (!this.#last || stored === sent) return this.#goOn(stage === "frozen", sent, now);
-    if (now - this.#last.at > BATCH_TIMEOUT_MS) return abort("did not answer");
-    if (now >= this.#resendAt) this.#transmit(now);
+    if (this.#pending.length === 0 || stored > sent - this.#pending.length) {
+      this.#pending = this.#pending.filter(({ message }) => message.batch >= stored);
+      [this.#progressAt, this.#resendAt] = [now, now + RESEND_MS];
+    }
+    if (now - this.#progressAt > BATCH_TIMEOUT_MS) return abort("did not answer");
+    if (now >= this.#resendAt) this.#resend(now);
+    return this.#goOn(stage === "frozen");
+  }
+
+  #goOn(isFrozen: boolean): Verdict {
+    while (this.#pending.length < MAX_PENDING_BATCHES && !this.#pending.at(-1)?.message.isLast) {
+      // Writers should not have to wait for batches from before the freeze.
+      if (!isFrozen && this.#sent > 0 && this.copy.isCaughtUp)
+        return this.#pending.length > 0 ? WAIT : { kind: "freeze" };
+      const rows = this.copy.next(isFrozen);
+      const isLast = isFrozen && this.copy.isDrained;
+      const message = { type: "stage", move: this.move, batch: this.#sent++, isLast } as const;
+      this.#pending = [...this.#pending, { message, rows }];
+      this.#send(message, rows);
+    }
     return WAIT;
   }
 
-  #goOn(isFrozen: boolean, batch: number, now: number): Verdict {
-    if (!isFrozen && batch > 0 && this.copy.isCaughtUp) return { kind: "freeze" };
-    const rows = this.copy.next(isFrozen);
-    const isLast = isFrozen && this.copy.isDrained;
-    this.#last = { message: { type: "stage", move: this.move, batch, isLast }, rows, at: now };
-    this.#transmit(now);
-    return WAIT;
-  }
-
-  #transmit(now: number): void {
+  #resend(now: number): void {
     this.#resendAt = now + RESEND_MS;
-    if (this.#last) this.#send(this.#last.message, this.#last.rows);
+    for (const { message, rows } of this.#pending) this.#send(message, rows);
   }
 }

@@ -179,7 +179,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#replace(database, key, stored as Buffer, before);
   }
 
-  /** For a key of another shard's slot. `onChange` is not told. */
+  /** For a key of another shard's slot, whose row `before` outlines if it has one. `onChange` is not told. */
   replaceHidden(key: Uint8Array, stored: Buffer | undefined, before: Buffer | undefined): void {
     this.#replace(0, key, stored, before, true);
   }
@@ -365,7 +365,7 @@ export class LayeredKeyspace implements Keyspace {
     const isMain = rows === this.#rows;
     if (!isMain && stored && !this.hasDatabases) this.#directory = FIRST_DIRECTORY;
     const isOldNeeded = !this.parts.isUnused || (stored ? this.tellsNew : this.onChange !== undefined);
-    const old = (isMain ? before : undefined) ?? (isOldNeeded ? rows.outline(key) : undefined);
+    const old = (isMain ? before : undefined) ?? (isOldNeeded && !isHidden ? rows.outline(key) : undefined);
     if (!this.parts.isUnused) {
       const id = old && spreadIdIn(old);
       if (id !== undefined && !(stored && spreadIdIn(stored) === id)) {

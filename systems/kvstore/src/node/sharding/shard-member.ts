@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
+import { EASY_FILL } from "../../server/proposer.ts";
 import type { KvServer } from "../../server/server.ts";
 import type { WireBus } from "../../shards/bus.ts";
 import { Mover, type MoverPorts, TICK_MS } from "../../shards/mover.ts";
@@ -282,6 +283,7 @@ export class MemberShards implements Shards {
           isHeld: this.#holds.size > 0,
           wouldOverflow: eviction.evictor?.wouldOverflow === true,
         }),
+      isBacklogged: () => store.fill >= EASY_FILL,
       countKeys: () => store.written.size,
       startCopy: (slots, withMetadata) => new SlotCopy(store.fence, slots, withMetadata),
       startSweep: () => startSweep(store.fence),

@@ -24,6 +24,8 @@ export const ITEMS = {
   removeNotes: 8,
   /** The key is the kind, a space, and the name. */
   note: 9,
+  /** Like `key`, for one that this move has not sent before. A target begins without foreign keys, so it need not look. */
+  newKey: 10,
 } as const;
 
 export const IS_JOINED = 0x80;
@@ -36,6 +38,8 @@ export interface Item {
 
 /** A batch takes the target some milliseconds, and fits into an entry at the lowest MAX_VALUE_MIB. */
 const MAX_ITEMS = 2048;
+/** The target stores such an item without a lookup. */
+const NEW_KEY_SHARE = 0.5;
 const BATCH_BYTES = 512 * 1024;
 const NOTHING = Buffer.alloc(0);
 
@@ -84,7 +88,7 @@ export class BatchWriter {
     if (end > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], end);
     this.#bytes[this.#at] = kind;
     this.#at = writeSized(this.#bytes, value, writeSized(this.#bytes, key, this.#at + 1));
-    this.#items++;
+    this.#items += kind === ITEMS.newKey ? NEW_KEY_SHARE : 1;
   }
 
   #cut(): void {

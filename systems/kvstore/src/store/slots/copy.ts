@@ -12,7 +12,7 @@ import { type MetadataKind, markOf, walkMetadata } from "../metadata.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 
 /** A slice of the walk ends after so many rows or bytes, whoever's they are. */
-export const SLICE_ROWS = 4096;
+export const SLICE_ROWS = 8192;
 export const SLICE_BYTES = 4 * 1024 * 1024;
 /** With more changed rows, they take turns with the walk. */
 const MANY_CHANGES = 16_384;
@@ -132,25 +132,24 @@ export class SlotCopy implements Copy {
   #walk(): void {
     if (this.#unfinished !== undefined && !this.#sendAgain(this.#unfinished, 1)) return;
     this.#unfinished = undefined;
+    if (this.#writer.fill >= 1) return;
     let [rows, sizeBytes] = [0, 0];
-    let last: Buffer | undefined;
-    this.#isWalked = true;
-    for (const { key, stored } of this.#fence.keys.rows(
-      this.#cursor ? { start: this.#cursor, afterStart: true } : {},
-    )) {
-      if (this.#writer.fill >= 1 || ++rows > SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#unfinished !== undefined) {
-        this.#isWalked = false;
-        break;
-      }
-      last = key;
+    const from = this.#cursor && { start: this.#cursor, afterStart: true };
+    for (const { key, stored } of this.#fence.keys.rows({ ...from, reusesBuffers: true })) {
+      if (this.#slots[slotOf(key)] === 1) this.#sendFirst(key, stored);
       sizeBytes += stored.length;
-      if (this.#slots[slotOf(key)] === 0) continue;
-      this.keys++;
-      if (spreadIdIn(stored) === undefined) this.#writer.add(ITEMS.key, key, stored);
-      else if (!this.#send(textOf(key), key, stored, 1)) this.#unfinished = textOf(key);
+      if (this.#writer.fill >= 1 || ++rows >= SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#unfinished !== undefined) {
+        this.#cursor = Buffer.from(key);
+        return;
+      }
     }
-    this.#isWalked &&= this.#unfinished === undefined;
-    if (last) this.#cursor = Buffer.from(last);
+    this.#isWalked = true;
+  }
+
+  #sendFirst(key: Buffer, stored: Buffer): void {
+    this.keys++;
+    if (spreadIdIn(stored) === undefined) this.#writer.add(ITEMS.newKey, key, stored);
+    else if (!this.#send(textOf(key), Buffer.from(key), stored, 1)) this.#unfinished = textOf(key);
   }
 
   #sendChanged(maxFill: number): void {

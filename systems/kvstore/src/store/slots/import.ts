@@ -12,7 +12,7 @@ import {
   walkMetadata,
 } from "../metadata.ts";
 import { rowBytes } from "../tally.ts";
-import { expiryIn } from "../value.ts";
+import { expiryIn, OUTLINE_BYTES } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
 
 export class Import {
@@ -40,10 +40,10 @@ export class Import {
   }
 
   #store(kind: number, key: Buffer, value: Buffer): void {
-    const { keys } = this.#fence;
-    if (kind === ITEMS.key || kind === ITEMS.head) this.#replace(key, value, kind === ITEMS.head);
-    else if (kind === ITEMS.removeKey) this.#replace(key, undefined, false);
-    else if (kind === ITEMS.owner) this.#prefix = idBytes(idIn(keys.outline(this.#foreign(key))));
+    if (kind === ITEMS.newKey) this.#replace(this.#foreign(key), value, undefined);
+    else if (kind === ITEMS.key || kind === ITEMS.head) this.#replace(key, value, this.#old(key), kind === ITEMS.head);
+    else if (kind === ITEMS.removeKey) this.#replace(key, undefined, this.#old(key));
+    else if (kind === ITEMS.owner) this.#prefix = idBytes(idIn(this.#old(key)));
     else if (kind === ITEMS.part) this.#replacePart(key, value);
     else if (kind === ITEMS.removePart) this.#replacePart(key, undefined);
     else if (kind === ITEMS.piece) this.#addPiece(value);
@@ -52,15 +52,19 @@ export class Import {
     else throw newerVersion(`a moved row of kind ${kind}`);
   }
 
-  #replace(key: Buffer, value: Buffer | undefined, hasParts: boolean): void {
+  #replace(key: Buffer, value: Buffer | undefined, old: Buffer | undefined, hasParts = false): void {
     const { space, keys } = this.#fence;
-    const old = keys.outline(this.#foreign(key));
     const isSpread = value !== undefined && spreadIdIn(value) !== undefined;
     const id = !isSpread ? undefined : hasParts ? idIn(old) : newSpread(space.parts).id;
     this.#prefix = id === undefined ? undefined : idBytes(id);
-    this.addedBytes += rowBytes(key, value?.length) - (old ? keys.bytesOf(key) : 0);
+    const mayBeCut = old?.length === OUTLINE_BYTES;
+    this.addedBytes += rowBytes(key, value?.length) - (mayBeCut ? keys.bytesOf(key) : rowBytes(key, old?.length));
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);
     this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
+  }
+
+  #old(key: Buffer): Buffer | undefined {
+    return this.#fence.keys.outline(this.#foreign(key));
   }
 
   #foreign(key: Buffer): Buffer {

@@ -9,7 +9,7 @@ export function startSweep(fence: Fence): Sweep {
   let from = {};
   return () => {
     let rows = 0;
-    for (const { key } of fence.keys.rows({ ...from, keysOnly: true })) {
+    for (const { key } of fence.keys.rows({ ...from, keysOnly: true, reusesBuffers: true })) {
       if (writer.fill >= 1 || ++rows > SLICE_ROWS) {
         from = { start: Buffer.from(key) };
         return { keys: writer.take(), isLast: false };

@@ -210,6 +210,7 @@ export class Primary {
       wanted: () => world.wanted,
       witnesses: () => (world.flaw === "shard 0 asks nobody" ? [] : [...world.shards.keys()].slice(1)),
       obstacles: () => ({ obstacle: this.obstacle }),
+      isBacklogged: () => world.random.chance(0.05),
       countKeys: () => this.state.rows.size,
       startCopy: (slots) => new MapCopy(this.state, slots, world.flaw !== "the copy misses writes", world.maxSlots),
       startSweep: () => () => {
