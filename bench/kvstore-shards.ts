@@ -55,6 +55,13 @@ async function write(port: number, keys: readonly string[]): Promise<void> {
     await client.callAll(keys.slice(i, i + PIPELINE).map((key) => ["SET", key, VALUE]));
 }
 
+/** Far faster than `write`, but only for a store that has no shards yet. */
+async function fill(port: number, keys: readonly string[]): Promise<void> {
+  await using client = await connect(port);
+  for (let i = 0; i < keys.length; i += PIPELINE)
+    await client.callAll([["MSET", ...keys.slice(i, i + PIPELINE).flatMap((key) => [key, VALUE])]]);
+}
+
 async function startShards(count: number) {
   const ports: [number, number][] = [];
   for (let shard = 0; shard < count; shard++) ports.push([await freePort(), await freePort()]);
@@ -80,15 +87,24 @@ async function timed(name: string, work: () => Promise<unknown>): Promise<void> 
   console.log(`| ${name} | ${((performance.now() - began) / 1000).toFixed(2)} | ${(cpuSeconds() - cpu).toFixed(2)} |`);
 }
 
+function checkMoved(arrived: unknown, keys: readonly string[]): void {
+  const expected = keys.filter((key) => slotOf(Buffer.from(key)) >= 8192).length;
+  if (arrived !== expected) throw new RangeError(`The target has ${arrived} keys instead of ${expected}.`);
+}
+
 async function moveInKvstore(keys: readonly string[]): Promise<void> {
   const { portOf, reach } = await startShards(2);
+  await fill(portOf(0), keys);
   await reach(1);
-  await write(portOf(0), keys);
   // A long read waits until all changes are in the data file.
   await using client = await connect(portOf(0));
   await client.call("KEYS", "none*");
   await timed("kvstore, until the target serves", () => reach(2, ({ progress }) => progress.shards[1]?.slots === 8192));
   await timed("kvstore, then until the source has removed them", () => reach(2));
+  const { pausesMs } = (await reach(2)).progress;
+  console.log(`| kvstore, of the first: from freeze to accept | ${(Math.max(...pausesMs) / 1000).toFixed(2)} | |`);
+  await using target = await connect(portOf(1));
+  checkMoved(await target.call("DBSIZE"), keys);
 }
 
 async function moveInValkey(keys: readonly string[]): Promise<void> {
@@ -121,6 +137,7 @@ async function moveInValkey(keys: readonly string[]): Promise<void> {
     await source.client.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8192", "16383", "NODE", target.id);
     await until(hasMoved, "Valkey's move", TIMEOUT_MS);
   });
+  checkMoved(await target.client.call("DBSIZE"), keys);
 }
 
 /** Moves the slots there and back, while a client writes to one of them. */
