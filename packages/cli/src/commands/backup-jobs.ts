@@ -28,9 +28,12 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
   if (!rules) throw new CliError(`${name} has no backups (coracle.backup or coracle.restore in its package.json).`);
   if (options.only !== undefined)
     throw new CliError(`${name} can only be restored as a whole. Nothing was changed.`, { exitCode: 2 });
+  const backupArgs = options.allowMissingSlots === true ? ["--allow-missing-slots"] : [];
   const run = async ({ kube, namespace, log: logLine }: BackupContext, work: Work) => {
     const cronJob = await kube.get(cronJobs, rules.cronJob, { namespace });
-    const created = await kube.create(jobs, jobFrom(cronJob, work, rules.args), { namespace });
+    const created = await kube.create(jobs, jobFrom(cronJob, work, { backup: backupArgs, restore: rules.args }), {
+      namespace,
+    });
     logLine(`job/${created.metadata?.name}`);
     const log = await outcomeOf(kube, namespace, created.metadata?.name ?? "", timeoutMs);
     return { system: name, ...work, log, text: log };
@@ -46,12 +49,19 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
 }
 
 /** The job makes a single attempt. If a restore fails, it reports why, and the user decides what to do next. */
-function jobFrom({ metadata, spec }: CronJob, { verb, from }: Work, restoreArgs: readonly string[]): Job {
+function jobFrom(
+  { metadata, spec }: CronJob,
+  { verb, from }: Work,
+  words: Record<Work["verb"], readonly string[]>,
+): Job {
   const { template, ...rest } = spec?.jobTemplate.spec ?? {};
   const pod = template?.spec;
   const [container, ...others] = pod?.containers ?? [];
   if (!pod || !container) throw new CliError(`cronjob/${metadata?.name} has no container.`);
-  const args = verb === "backup" ? container.args : [...restoreArgs, ...(from === undefined ? [] : ["--from", from])];
+  const args =
+    verb === "backup"
+      ? [...(container.args ?? []), ...words.backup]
+      : [...words.restore, ...(from === undefined ? [] : ["--from", from])];
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -61,7 +71,11 @@ function jobFrom({ metadata, spec }: CronJob, { verb, from }: Work, restoreArgs:
       backoffLimit: 0,
       template: {
         metadata: { labels: { ...template?.metadata?.labels } },
-        spec: { ...pod, restartPolicy: "Never", containers: [{ ...container, ...(args && { args }) }, ...others] },
+        spec: {
+          ...pod,
+          restartPolicy: "Never",
+          containers: [{ ...container, ...(args.length > 0 && { args }) }, ...others],
+        },
       },
     },
   };

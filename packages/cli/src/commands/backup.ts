@@ -60,6 +60,8 @@ async function perform(
 ): Promise<void> {
   const context = options.context as string | undefined;
   const system = await findSystem(name);
+  if (options.allowMissingSlots === true && !system.shards)
+    throw new CliError(`${name} has no shards, so --allow-missing-slots does not apply.`, { exitCode: 2 });
   const backups = system.backup ? await folderBackups(system, home, options) : jobBackups(system, options);
   const kube = await connect(home, context);
   try {

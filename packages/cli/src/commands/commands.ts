@@ -178,6 +178,7 @@ export const commands: readonly CommandRow[] = [
         description: "where backups of mezo, mojave and whitewater go (default $CORACLE_HOME/backups)",
       },
       { flags: "--no-keys", description: "leave the keys out of mezo's backup" },
+      { flags: "--allow-missing-slots", description: "if a shard of kvstore is lost, save the others" },
     ],
     examples: ["coracle backup kvstore", "coracle backup mezo --no-keys"],
     json: true,
