@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { choose } from "../src/faults/reshard.ts";
 import { judgeOwners } from "../src/shards/owners.ts";
 import type { ShardsReport, ShardsRule } from "../src/shards/report.ts";
-import { membersPerShardOf, unfinished } from "../src/shards/scale.ts";
+import { membersPerShardOf, type ScaleContext, scaleShards, unfinished } from "../src/shards/scale.ts";
 
 const increment = (shard: number, value: number, calledAt: number) => ({
   key: "k",
@@ -52,6 +52,28 @@ it("removes pods only when the members have accepted the number, moved the slots
   expect(unfinished(report, 1, 3)).toContain("accept 1");
   expect(unfinished({ ...report, minReplicas: 9 }, 2, 6)).toBeDefined();
   expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9 }, 2, 6)).toBe("9 slots to move");
+});
+
+it.each([
+  ["keeps the Leases of shards without pods while it is not known how many pods are needed", 0, []],
+  ["keeps the Lease of a shard that is needed, though it has no pods", 6, ["kv-2"]],
+  ["deletes the Leases of shards that have neither slots nor pods", 3, ["kv-1", "kv-2"]],
+])("%s", async (_, minReplicas, expected) => {
+  const deleted: string[] = [];
+  const kube = {
+    raw: async () => ({ ...report, isCoordinator: true, minReplicas }),
+    get: async () => ({ spec: { replicas: 3 } }),
+    list: async () => ({ items: ["kv", "kv-1", "kv-2", "kv-other"].map((name) => ({ metadata: { name } })) }),
+    delete: async (_: unknown, name: string) => deleted.push(name),
+    patch: () => Promise.reject("came to the setting"),
+  };
+  const spec = { containers: [{ env: [{ name: "SHARDS_FILE" }] }] };
+  const pods = () => [{ metadata: { name: "kv-0" }, spec, status: { phase: "Running" } }];
+  const wait = (missing: () => unknown) => missing();
+  const context = { kube, statefulSet: "kv", pods, wait } as unknown as ScaleContext;
+  const rule = { lease: "kv", maxMembersPerShard: 9 } as ShardsRule;
+  await expect(scaleShards(context, rule, { shards: 3 })).rejects.toBe("came to the setting");
+  expect(deleted).toEqual(expected);
 });
 
 it("injects a fault only while slots move, and only into a shard whose members are all ready", () => {
