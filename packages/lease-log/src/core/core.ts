@@ -35,7 +35,17 @@ import { type Leading, type Node, Out, type Step } from "./node.ts";
 import { isBound, isPrimarySilent, isUndisputed, mayTakeEarly } from "./promises.ts";
 import { learnFromReport, markOnDisk, observeLease, rememberLease } from "./put-back.ts";
 import { readRecord } from "./record.ts";
-import { feed, neededAfter, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
+import {
+  feed,
+  isConnected,
+  neededAfter,
+  onAck,
+  onFed,
+  onPeerDown,
+  onPeerUp,
+  onSnapshotSent,
+  onState,
+} from "./replicas.ts";
 import { askOthers, reportEnd, reportOf } from "./reports.ts";
 import { punctualMs, restMs } from "./rest.ts";
 import { type RoleStatus, roleOf, statusOf } from "./status.ts";
@@ -153,9 +163,9 @@ export class Core {
   get commandsVersion(): number {
     const { leading } = this.#node;
     let lowest = Infinity;
-    for (const { id, state, downSince, commandsVersion } of leading?.replicas.values() ?? []) {
-      const isConnected = state !== "probing" && downSince === undefined;
-      if (isConnected || (commandsVersion > 0 && leading?.awaited.includes(id)))
+    for (const replica of leading?.replicas.values() ?? []) {
+      const { id, commandsVersion } = replica;
+      if (isConnected(replica) || (commandsVersion > 0 && leading?.awaited.includes(id)))
         lowest = Math.min(lowest, commandsVersion);
     }
     return lowest;

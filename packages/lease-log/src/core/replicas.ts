@@ -263,3 +263,5 @@ export function neededAfter({ leading, log }: Node): number {
     if (catchUp && log.last - catchUp.after <= catchUp.maxLag) lowest = Math.min(lowest, catchUp.after);
   return lowest;
 }
+
+export const isConnected = ({ state, downSince }: Replica): boolean => state !== "probing" && downSince === undefined;

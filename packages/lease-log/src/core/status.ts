@@ -1,5 +1,6 @@
 import type { LogStatus } from "../types.ts";
 import type { Leading, Node, Replica } from "./node.ts";
+import { isConnected } from "./replicas.ts";
 
 export type RoleStatus = Pick<LogStatus, "role" | "primary" | "epoch">;
 
@@ -41,10 +42,9 @@ function primaryOf({ config, leading, following, observed }: Node): string | und
 }
 
 function replicaStatus(node: Node, leading: Leading, replica: Replica, now: number): LogStatus["replicas"][number] {
-  const isConnected = replica.state !== "probing" && replica.downSince === undefined;
   return {
     id: replica.id,
-    state: isConnected ? (replica.state as "snapshot" | "streaming") : "connecting",
+    state: isConnected(replica) ? (replica.state as "snapshot" | "streaming") : "connecting",
     durableIndex: replica.match,
     isFull: replica.isFull,
     commandsVersion: replica.commandsVersion,

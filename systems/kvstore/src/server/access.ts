@@ -47,27 +47,25 @@ export function refuseForOlder({ log }: Backend, version: number): ReplyError | 
   return new ReplyError(`ERR older version: ${names} can't do this; upgrade all members first. Nothing was changed`);
 }
 
-/**
- * Refuses what needs a database other than 0. Its first use ends the way back for good, so then it is not enough that no
- * older member is connected: each must have told its version. Once the data has such a database, no older member can
- * take part anyway.
- */
+/** Refuses what needs a database other than 0. Once the data has one, no older member can take part anyway. */
 export function refuseDatabases(backend: Backend): ReplyError | undefined {
   const { store } = backend;
   if (store.reader().hasDatabases) return undefined;
-  const older = refuseForOlder(backend, KNOWS_DATABASES);
-  if (older || store.hasHadDatabases) return older;
-  return refuseForAbsent(backend, KNOWS_DATABASES, "a database other than 0");
+  return refuseNewFormat(backend, KNOWS_DATABASES, store.hasHadDatabases, "a database other than 0");
 }
 
-/** The same for what older programs can't read because of store/format-mark.ts. */
-export function refuseShardsFormat(backend: Backend): ReplyError | undefined {
-  const older = refuseForOlder(backend, KNOWS_SHARDS);
-  return older || backend.store.hasHadShardsFormat ? older : refuseForAbsent(backend, KNOWS_SHARDS, "this command");
-}
+/** Refuses what older programs can't read because of store/format-mark.ts. */
+export const refuseShardsFormat = (backend: Backend): ReplyError | undefined =>
+  refuseNewFormat(backend, KNOWS_SHARDS, backend.store.hasHadShardsFormat, "this command");
 
-function refuseForAbsent({ log }: Backend, version: number, what: string): ReplyError | undefined {
-  const outdated = log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
+/**
+ * A format's first use ends the way back for good. So then it is not enough that no older member is connected: each must
+ * have told its version.
+ */
+function refuseNewFormat(backend: Backend, version: number, wasUsed: boolean, what: string): ReplyError | undefined {
+  const older = refuseForOlder(backend, version);
+  if (older || wasUsed) return older;
+  const outdated = backend.log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
   if (outdated.length === 0) return undefined;
   const names = outdated.map(({ id }) => id).join(", ");
   return new ReplyError(

@@ -39,8 +39,13 @@ export async function joinShard(options: JoinOptions): Promise<Joined> {
     const lease = await readLease(options.firstLease);
     const isRenewed = renewedAt !== undefined && lease?.renewedAt !== undefined && lease.renewedAt !== renewedAt;
     renewedAt = lease?.renewedAt;
-    const placement = await decide(options, { lease, isRenewed });
-    if (placement.kind === "start-empty") await startEmpty(settings.dataDir, placement, logger);
+    const dataId = await dataIdIn(join(settings.dataDir, "log"));
+    const placement = await decide(options, { lease, isRenewed, dataId });
+    if (placement.kind === "start-empty") {
+      if (dataId !== undefined)
+        logger.info("deleting this copy of shard 0's data, which all its members have", { shard: placement.shard });
+      await startEmpty(settings.dataDir, placement);
+    }
     if (placement.kind !== "wait") return placement;
     if (placement.reason !== lastReason) logger.warn("this member can't start yet", { reason: placement.reason });
     lastReason = placement.reason;
@@ -51,14 +56,13 @@ export async function joinShard(options: JoinOptions): Promise<Joined> {
 
 async function decide(
   { set, ordinal, settings }: JoinOptions,
-  seen: Pick<PlacementFacts, "lease" | "isRenewed">,
+  seen: Pick<PlacementFacts, "lease" | "isRenewed" | "dataId">,
 ): Promise<Placement> {
   return placeMember({
     set,
     ordinal,
     settings: readShardSettings(settings),
     membership: await readMembership(settings.dataDir),
-    dataId: await dataIdIn(join(settings.dataDir, "log")),
     ...seen,
   });
 }
@@ -76,9 +80,7 @@ const readLease = (access: JoinOptions["firstLease"]): Promise<ReadLease | undef
   );
 
 /** The membership is written last. So after a crash, what is left of the data is deleted at the next start. */
-async function startEmpty(dataDir: string, { shard, layout }: Joined & { layout: Layout }, logger: Logger) {
-  if ((await dataIdIn(join(dataDir, "log"))) !== undefined)
-    logger.info("deleting this copy of shard 0's data, which all its members have", { shard });
+async function startEmpty(dataDir: string, { shard, layout }: Joined & { layout: Layout }) {
   for (const folder of ["state", "log"]) await rm(join(dataDir, folder), { recursive: true, force: true });
   await writeMembership(dataDir, { shard, ...layout });
 }
