@@ -45,7 +45,7 @@ describe.skipIf(isQuickRun)("finds the fault if", () => {
     ["frozen slots take writes", /was lost/],
     ["the target accepts before the release", /own one slot/],
     ["a sealed target drops its keys", /was lost/],
-    ["a failover loses the last step", /own one slot/],
+    ["a failover loses the last step", /own one slot|was lost/],
     ["a replaced primary answers reads", /not linearizable/],
     ["shard 0 asks nobody", /own one slot/],
   ])("%s", (flaw, finding) => {

@@ -141,7 +141,10 @@ export class World {
   stepped(primary: Primary): void {
     const { outgoing, incoming } = primary.state.record ?? {};
     const isHandingOver = incoming?.isSealed === true || (outgoing !== undefined && outgoing.stage !== "copying");
-    if (this.#isRough && this.random.chance(isHandingOver ? 0.2 : 0.02)) this.#strike(primary.shard);
+    if (!this.#isRough || !this.random.chance(isHandingOver ? 0.2 : 0.02)) return;
+    // Before or after the other shards were told of the step.
+    if (this.random.chance(0.5)) this.#strike(primary.shard);
+    else this.scheduler.after(1, () => this.#isRough && this.#strike(primary.shard));
   }
 
   send(from: number, to: number, message: Message, rows: Uint8Array | undefined): void {
