@@ -52,12 +52,12 @@ export class CustodyModel {
   /** Resolves with what is wrong. All coins must get to the last vault. Then the sequencer mints, and withdraws. */
   async finish(world: BridgeWorld, random: Random): Promise<readonly string[]> {
     const { rollup } = this.#world;
+    if (!this.signers.vaults) return this.signers.problems;
     for (let step = 0; this.#left > 0n || (await world.health()).waiting > 0; step++) {
       if (step === MAX_STEPS)
         return [`${this.#left} satoshis stay in earlier vaults: ${(await world.health()).problems}`];
       await world.step(random);
     }
-    if (!this.signers.vaults) return this.signers.problems;
     for (let step = 0; step < 8; step++) await world.step(random);
     const { held } = totalsIn(rollup.records);
     const origin = random.pick([origins.beginning, origins.bitcoin, origins.returned]);
