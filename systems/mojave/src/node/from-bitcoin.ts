@@ -120,7 +120,9 @@ export class BitcoinFollower {
     await derive({ bitcoin, node, checker, verified, signal }, commitments);
     const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
     if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });
-    return undefined;
+    // Signers must not pay while any transaction is overdue: a censor could work off a backlog of its own for ever.
+    const { state, reason } = checker.status;
+    return state === "off" ? undefined : reason;
   }
 }
 
