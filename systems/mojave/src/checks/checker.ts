@@ -92,7 +92,7 @@ export class Checker {
   #checks: Checks | undefined;
   #deficit: Deficit | undefined;
   /** Why the books may lack blocks of Bitcoin. */
-  #kind: string | undefined = "it has not asked its Bitcoin node yet";
+  #failure: string | undefined = "it has not asked its Bitcoin node yet";
   #held: BlockHeld | undefined;
   /** The overdue transaction, and the height of the rollup when it was found to be so. */
   #found: { readonly claim: Bytes; readonly highest: bigint } | undefined;
@@ -159,10 +159,10 @@ export class Checker {
         throw new BitcoinError("foreign", `its Bitcoin node has the chain ${found}, not ${checks.chain}`);
       while (await readNext(options)) this.#compare();
       const needed = Math.max(heightRead(this.#books), checks.from - 1);
-      this.#kind = (await bitcoin.tip()).height < needed ? lacks(needed, checks) : undefined;
+      this.#failure = (await bitcoin.tip()).height < needed ? lacks(needed, checks) : undefined;
     } catch (error) {
       if (!(error instanceof BitcoinError)) throw error;
-      this.#kind = error.message;
+      this.#failure = error.message;
     }
   }
 
@@ -182,8 +182,8 @@ export class Checker {
     const checks = draft.size > 0 ? checksIn(draft) : this.#checks;
     const name = `Block ${header.number}`;
     const needed = checks ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
-    if (this.#checks && (this.#kind === READING || (needed > 0 && needed > heightRead(this.#books))))
-      return new BlockHeld("missing", `${name} waits: ${this.#kind ?? lacks(needed, this.#checks)}`);
+    if (this.#checks && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#books))))
+      return new BlockHeld("missing", `${name} waits: ${this.#failure ?? lacks(needed, this.#checks)}`);
     const deficit = draft.size > 0 ? deficitOf(draft, this.#numbers(checks)) : this.#deficit;
     if (deficit) return new BlockHeld("invalid", `${name} is refused: ${this.#tell(deficit)}`);
     if (!this.#checks) return undefined;
@@ -246,7 +246,7 @@ export class Checker {
     this.#books.write([...changes, [names.progress, encodeJson(this.#progress)]]);
     if (!this.#checks) {
       this.#checks = checksIn(this.#books);
-      if (this.#checks) this.#kind = READING;
+      if (this.#checks) this.#failure = READING;
     }
     // While old blocks are entered, the state has withdrawals that the books lack.
     if (header.number === this.#rollup.head()) this.#compare();
@@ -276,17 +276,17 @@ export class Checker {
   get objection(): BlockHeld | undefined {
     const [checks, deficit] = [this.#checks, this.#deficit];
     if (!deficit) return undefined;
-    if (checks && (this.#kind === READING || heightRead(this.#books) < this.#progress.needed))
+    if (checks && (this.#failure === READING || heightRead(this.#books) < this.#progress.needed))
       return new BlockHeld(
         "missing",
-        `Credits are not checked yet: ${this.#kind ?? lacks(this.#progress.needed, checks)}`,
+        `Credits are not checked yet: ${this.#failure ?? lacks(this.#progress.needed, checks)}`,
       );
     return new BlockHeld("invalid", `The chain is refused: ${this.#tell(deficit)}`);
   }
 
   /** Why the books may lack blocks of Bitcoin. Undefined if they had all at the last update, or the checks are off. */
   get kind(): string | undefined {
-    return this.#checks && this.#kind;
+    return this.#checks && this.#failure;
   }
 
   /** Why the last block that was offered is not taken. */
@@ -312,7 +312,7 @@ export class Checker {
     const held = this.objection ?? this.#held;
     if (held) return { state: held.code === "invalid" ? "refused" : "waiting", reason: held.message };
     if (!this.#checks) return { state: "off", reason: "no block that this node has seen switches the checks on" };
-    if (this.#kind !== undefined) return { state: "waiting", reason: this.#kind };
+    if (this.#failure !== undefined) return { state: "waiting", reason: this.#failure };
     const overdue = this.#overdue();
     return overdue ? { state: "waiting", reason: leftOut(overdue) } : { state: "checked" };
   }
