@@ -52,7 +52,7 @@ it.each(["SIGINT", "SIGKILL"])("%s ends the pods of a temporary cluster, and rem
   await expect.poll(host.files).toEqual([]);
 });
 
-it("an error in one of the cluster's parts is logged, and the program continues", async () => {
+it("an error in a component of the cluster is logged, and the host program continues", async () => {
   // Without this folder, the cluster can't write the file that tells pods about a policy.
   const { code, stdout, stderr } = await runHost(`
     const { readdirSync, rmSync } = await import("node:fs");
@@ -76,7 +76,7 @@ it.each([
     `cluster.registry.subscribe("namespaces", ({ object }) => object.metadata.name === "later" && fail());
     await cluster.registry.create("namespaces", { metadata: { name: "later" } });`,
   ],
-])("the program's own error in %s still ends it", async (_, body) => {
+])("the host program's own error in %s still ends it", async (_, body) => {
   const { code, stderr } = await runHost(`const fail = () => { throw new Error("mine"); }; ${body}`).ended;
   expect(stderr).toContain("Error: mine");
   expect(code).toBe(1);

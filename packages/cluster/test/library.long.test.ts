@@ -30,13 +30,13 @@ afterEach(async () => {
 });
 
 describe("the example in the package comment", () => {
-  it("is the one that is compiled", () => {
+  it("is identical to test/example.ts, which is compiled", () => {
     const [, block = ""] = /```ts\n([\s\S]*?) \* ```/.exec(read("../src/index.ts")) ?? [];
     const [, compiled = ""] = /\n\n([\s\S]+)$/.exec(read("./example.ts")) ?? [];
     expect(block.replace(/^ \* ?/gm, "").trim()).toBe(compiled.trim());
   });
 
-  it("runs", async () => {
+  it("runs without an error", async () => {
     const [home, dir] = [process.cwd(), mkdtempSync(join(tmpdir(), "coracle-example-"))];
     process.chdir(dir);
     try {
@@ -183,7 +183,7 @@ describe("a cluster's folder", () => {
     });
   });
 
-  it("whose network another cluster has taken says so, and is left as it was", async () => {
+  it("whose network another cluster uses is refused with network-taken, and left unchanged", async () => {
     await inFolder(async (dir) => {
       const [node] = (await start()).registry.list("nodes");
       const taken = Number(node?.status?.addresses?.[0]?.address.split(".")[1]);
@@ -216,7 +216,7 @@ it.each([
   [{ images: { "acme/tool": { args: [] } } }, "images: acme/tool: has no command"],
   [{ images: { "acme/tool": { command: [], comand: [] } } }, "has no setting comand"],
   [{ images: { "acme/tool": null } }, "is not a program"],
-])("option %j is refused", async (options, reason) => {
+])("the cluster option %j is refused", async (options, reason) => {
   const refusal = { code: "bad-option", message: expect.stringContaining(reason) };
   await expect(startCluster(options as unknown as ClusterOptions)).rejects.toMatchObject(refusal);
 });

@@ -18,7 +18,7 @@ describe("images of this workspace", () => {
       expect(find(name)?.command[1]).toBe(`${workspace}/systems/mojave/bin/${name}.js`);
   });
 
-  it("are nothing else", () => {
+  it("are not found for unknown names or paths, nor without a workspace", () => {
     expect(find("blockchain-miner")).toBeUndefined();
     expect(find("../kvstore")).toBeUndefined();
     expect(workspacePrograms(undefined)("kvstore")).toBeUndefined();

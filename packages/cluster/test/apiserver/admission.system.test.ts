@@ -110,7 +110,7 @@ describe("a validating webhook", () => {
     expect(fixture.registry.get("configmaps", "default", "a")).toBeUndefined();
   });
 
-  it("refuses without explanation, with a code that is no success", async () => {
+  it("that denies a request without a status yields a 400 that says there is no explanation", async () => {
     await register("Validating");
     answer = () => ({ allowed: false });
     const { status, body } = await post(configMaps, map("a"));
@@ -120,7 +120,7 @@ describe("a validating webhook", () => {
     ]);
   });
 
-  it("sees changes and deletions with what was there, those of the cluster's own parts too", async () => {
+  it("receives the old object on updates and deletions, also for writes by controllers", async () => {
     await register("Validating");
     await post(configMaps, map("a", { k: "1" }));
     await client("PATCH", `${configMaps}/a`, {
@@ -158,7 +158,7 @@ describe("a validating webhook", () => {
     expect(fixture.registry.get("configmaps", "default", "a")?.data).toEqual({ n: "5" });
   });
 
-  it("is skipped on failure if its policy says so, and otherwise fails the request", async () => {
+  it("is skipped on failure if its failurePolicy is Ignore, and otherwise fails the request", async () => {
     const clientConfig = { service: { name: "nobody", namespace: "default" } };
     await register("Validating", { clientConfig, failurePolicy: "Ignore" });
     expect((await post(configMaps, map("a"))).status).toBe(201);
@@ -171,7 +171,7 @@ describe("a validating webhook", () => {
     ]);
   });
 
-  it("is not asked about other kinds, namespaces, labels, or where its conditions do not hold", async () => {
+  it("is not called if the kind, the object selector or a match condition does not match", async () => {
     await register("Validating", {
       objectSelector: { matchLabels: { judged: "yes" } },
       matchConditions: [{ name: "big", expression: "size(object.data) > 1" }],
@@ -184,7 +184,7 @@ describe("a validating webhook", () => {
     expect(asked.map(({ name }) => name)).toEqual(["big"]);
   });
 
-  it("has no effect with an answer for another request", async () => {
+  it("fails the request with 500 if its response has another request's uid", async () => {
     await register("Validating");
     answer = () => ({ uid: "another", allowed: true });
     const { status, body } = await post(configMaps, map("a"));
@@ -193,7 +193,7 @@ describe("a validating webhook", () => {
 });
 
 describe("a mutating webhook", () => {
-  it("changes what is stored, and what the next one sees", async () => {
+  it("changes the stored object, and validating webhooks see the change", async () => {
     await register("Mutating");
     await register("Validating");
     answer = ({ object }) =>
@@ -206,20 +206,20 @@ describe("a mutating webhook", () => {
     expect(asked.map(({ object }) => object.data.added)).toEqual([undefined, "1"]);
   });
 
-  it("can't make an object that would be refused", async () => {
+  it("that makes the object invalid fails the request with 422", async () => {
     await register("Mutating");
     answer = () => patchOf({ op: "add", path: "/data/bad~1key", value: "1" });
     const { status, body } = await post(configMaps, map("a", { k: "v" }));
     expect([status, body.message]).toEqual([422, expect.stringContaining("data[bad/key]: Invalid value")]);
   });
 
-  it("is blamed for a patch that does not apply", async () => {
+  it("fails the request with 500 if its patch does not apply", async () => {
     await register("Mutating");
     answer = () => patchOf({ op: "remove", path: "/nothing" });
     expect((await post(configMaps, map("a"))).status).toBe(500);
   });
 
-  it("changes a dry run too, and nothing is kept", async () => {
+  it("also patches a dry run, which stores nothing", async () => {
     await register("Mutating");
     answer = () => patchOf({ op: "add", path: "/data/added", value: "1" });
     const { body } = await post(`${configMaps}?dryRun=All`, map("a", { k: "v" }));
@@ -229,7 +229,7 @@ describe("a mutating webhook", () => {
   });
 });
 
-describe("a policy", () => {
+describe("an admission policy", () => {
   const policy = (validation: ApiObject, fields: ApiObject = {}) => ({
     metadata: { name: "few" },
     spec: { matchConstraints: { resourceRules: rules }, validations: [validation], ...fields },
@@ -243,7 +243,7 @@ describe("a policy", () => {
     expect((await post(`${base}/validatingadmissionpolicybindings`, binding)).status).toBe(201);
   };
 
-  it("refuses in its own words once it is bound", async () => {
+  it("denies requests only once it has a binding, and names the failed expression", async () => {
     await post(`${base}/validatingadmissionpolicies`, policy({ expression: "size(object.data) < 2" }));
     expect((await post(configMaps, map("before", { a: "1", b: "2" }))).status).toBe(201);
     await post(`${base}/validatingadmissionpolicybindings`, bind("Deny"));
@@ -256,7 +256,7 @@ describe("a policy", () => {
     expect((await post(configMaps, map("b", { a: "1" }))).status).toBe(201);
   });
 
-  it("warns where its binding says so", async () => {
+  it("only warns if the action of its binding is Warn", async () => {
     await enforce(policy({ expression: "size(object.data) < 2", message: "too much" }), bind("Warn"));
     const { status, headers } = await post(configMaps, map("a", { a: "1", b: "2" }));
     expect(status).toBe(201);
@@ -265,7 +265,7 @@ describe("a policy", () => {
     );
   });
 
-  it("has variables, parameters and the request", async () => {
+  it("can use variables, params and the request in its expressions", async () => {
     await post(configMaps, map("limits", { most: "1" }));
     const variables = [{ name: "most", expression: "int(params.data.most)" }];
     const expression = "request.operation != 'CREATE' || size(object.data) <= variables.most";
@@ -278,7 +278,7 @@ describe("a policy", () => {
     expect((await erase(`${configMaps}/b`)).status).toBe(200);
   });
 
-  it("changes what is written, before a validating one judges it", async () => {
+  it("mutates the object before a validating policy checks it", async () => {
     const mutate = async (name: string, mutations: ApiObject[], fields: ApiObject = {}) => {
       const spec = { matchConstraints: { resourceRules: rules }, reinvocationPolicy: "Never", mutations, ...fields };
       expect((await post(`${base}/mutatingadmissionpolicies`, { metadata: { name }, spec })).status).toBe(201);
@@ -294,7 +294,7 @@ describe("a policy", () => {
     expect([status, body.metadata.annotations]).toEqual([201, { from: "a{a: b}", "x/y": "1" }]);
   });
 
-  it("that is not an expression is refused itself", async () => {
+  it("with invalid CEL is refused with 422", async () => {
     const { status, body } = await post(`${base}/validatingadmissionpolicies`, policy({ expression: "1 +" }));
     expect([status, body.message]).toEqual([
       422,
@@ -302,7 +302,7 @@ describe("a policy", () => {
     ]);
   });
 
-  it("a webhook whose match condition is not an expression is refused", async () => {
+  it("a webhook whose match condition is invalid CEL is refused", async () => {
     const webhook = {
       name: "a.x.io",
       sideEffects: "None",

@@ -73,11 +73,11 @@ const setAvailable = (status: string) =>
 
 const path = "/apis/pets.example/v1/namespaces/default/cats/tom?pretty=a%2Fb";
 
-it("receives no requests before it is available", async () => {
+it("an aggregated API server receives no requests before its APIService is available", async () => {
   expect(await call("GET", path)).toMatchObject({ status: 503, body: { reason: "ServiceUnavailable" } });
 });
 
-it("receives the caller's identity, and only from this server", async () => {
+it("an aggregated API server receives the caller's identity, and only from this server", async () => {
   await setAvailable("True");
   const headers = {
     "x-remote-user": "forged",
@@ -99,14 +99,14 @@ it("receives the caller's identity, and only from this server", async () => {
   expect(Object.keys(body.headers).filter((each) => secret.test(each))).toEqual([]);
 });
 
-it("gets no request that a client hides in a body", async () => {
+it("a request smuggled in a chunked body reaches an aggregated API server only as a body", async () => {
   await setAvailable("True");
   const sent = "GET /hidden HTTP/1.1\r\nhost: a\r\nx-remote-user: forged\r\n\r\n";
   const headers = { "transfer-encoding": "chunked" };
   expect((await call("DELETE", path, { body: sent, headers })).body).toMatchObject({ url: path, sent });
 });
 
-it("may answer before it has read the request", async () => {
+it("an aggregated API server may respond before it has read the request's body", async () => {
   await setAvailable("True");
   const agent = new Agent({ keepAlive: true, maxSockets: 1, ca: fixture.pki.caPem });
   const authorization = `Bearer ${fixture.pki.adminToken}`;
@@ -122,7 +122,7 @@ it("may answer before it has read the request", async () => {
   agent.destroy();
 });
 
-it("is part of discovery", async () => {
+it("an aggregated API appears in discovery", async () => {
   await fixture.server.discoverApi(name);
   const { groups } = (await call("GET", "/apis")).body;
   expect(groups).toContainEqual(expect.objectContaining({ name: "pets.example" }));
@@ -133,7 +133,7 @@ it("is part of discovery", async () => {
   expect(found.versions).toMatchObject([{ version: "v1", freshness: "Current", resources: [{ resource: "cats" }] }]);
 });
 
-it("exists for each version that this server serves itself", async () => {
+it("the API server keeps an APIService for the group versions that it serves itself", async () => {
   await expect
     .poll(() => fixture.registry.get(resource, "", "v1.apps")?.spec, { interval: 10 })
     .toMatchObject({ version: "v1" });

@@ -82,7 +82,7 @@ describe("certificate signing requests", () => {
     expect(review.status.userInfo).toEqual({ username: "jane", groups: ["devs", "system:authenticated"] });
   });
 
-  it("leaves requests for other signers alone, and does not alter a request", async () => {
+  it("does not sign requests for other signers, and ignores a change of signerName", async () => {
     const { body } = await client("POST", requests, { body: asking("other", jane, { signerName: "example.com/x" }) });
     const changed = { ...body, spec: { ...body.spec, signerName } };
     expect((await client("PUT", `${requests}/other`, { body: changed })).body.spec.signerName).toBe("example.com/x");
@@ -91,7 +91,7 @@ describe("certificate signing requests", () => {
     expect(approved.status.certificate).toBeUndefined();
   });
 
-  it("refuses what is not a request, what was changed after signing, and the highest group", async () => {
+  it("refuses invalid PEM, a request altered after signing, and the group system:masters", async () => {
     const refused = async (pem: string) => (await client("POST", requests, { body: asking("no", pem) })).body.message;
     expect(await refused("junk")).toContain("spec.request: Invalid value");
     const bytes = Buffer.from(jane.split("\n").slice(1, -1).join(""), "base64");
@@ -103,7 +103,7 @@ describe("certificate signing requests", () => {
     );
   });
 
-  it("lets nobody approve who may not approve for the signer", async () => {
+  it("forbids approval by a user who lacks the approve permission for the signer", async () => {
     const rules = [
       { apiGroups: ["certificates.k8s.io"], resources: ["certificatesigningrequests/approval"], verbs: ["update"] },
     ];

@@ -28,7 +28,7 @@ const event = {
 const patch = (path, type, body) =>
   call("PATCH", path, { body, headers: { "content-type": `application/${type}-patch+json` } });
 
-it("events.k8s.io/v1 is watched, patched and updated in its own form", async () => {
+it("events.k8s.io/v1 Events can be watched, patched and updated in that version", async () => {
   const watched = await call.open(`${events}?watch=true`);
   const lines = [];
   watched.on("data", (chunk) =>
@@ -50,7 +50,7 @@ it("events.k8s.io/v1 is watched, patched and updated in its own form", async () 
   expect(fixture.registry.get("events", "default", "e").message).toBe("fourth");
 });
 
-it("autoscaling/v1 is patched in its own form", async () => {
+it("an autoscaling/v1 HorizontalPodAutoscaler can be patched in that version", async () => {
   const path = "/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers";
   const spec = { maxReplicas: 3, scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "d" } };
   const body = { apiVersion: "autoscaling/v1", kind: "HorizontalPodAutoscaler", metadata: { name: "a" }, spec };
@@ -60,6 +60,6 @@ it("autoscaling/v1 is patched in its own form", async () => {
   expect(stored.spec.metrics[0].resource.target.averageUtilization).toBe(70);
 });
 
-it("what can't be watched is refused, and doesn't hang", async () => {
+it("a watch on metrics.k8s.io is refused with 405 instead of hanging", async () => {
   expect((await call("GET", "/apis/metrics.k8s.io/v1beta1/nodes?watch=true")).status).toBe(405);
 });

@@ -26,10 +26,10 @@ it.each([
   [730 * day, "2y"],
   [740 * day, "2y10d"],
   [10 * 365 * day, "10y"],
-])("formats %i ms as %s", (ms, text) => {
+])("formats an age of %i ms as %s", (ms, text) => {
   expect(humanDuration(ms)).toBe(text);
 });
 
-it("does not know the age of what has no time", () => {
+it("formats the age of a missing timestamp as <unknown>", () => {
   expect(since(undefined, 0)).toBe("<unknown>");
 });

@@ -12,7 +12,7 @@ afterAll(() => fixture.stop());
 
 const text = async (path: string) => (await client("GET", path)).text;
 
-it("reports each health check, in short and verbose form", async () => {
+it("the API server reports each health check, in short and verbose form", async () => {
   expect(await text("/livez")).toBe("ok");
   expect((await text("/readyz?verbose")).split("\n")).toEqual([
     "[+]ping ok",
@@ -29,7 +29,7 @@ it("reports each health check, in short and verbose form", async () => {
   expect((await client("GET", "/livez/shutdown")).status).toBe(404);
 });
 
-it("fails as a whole when one check does, and says which", async () => {
+it("the health endpoint fails if one check fails, and names that check", async () => {
   await client("DELETE", "/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-admin");
   const { status, text: told } = await client("GET", "/readyz");
   expect([status, told]).toEqual([
@@ -48,7 +48,7 @@ const table = async (path: string) => {
   };
 };
 
-it("shows the addresses of Services, and where they come from", async () => {
+it("lists the cluster IPs of Services as IPAddresses, and their range as a ServiceCIDR", async () => {
   await client("POST", "/api/v1/namespaces/default/services", {
     body: { metadata: { name: "s" }, spec: { clusterIP: "127.77.128.9", ports: [{ port: 80 }] } },
   });
@@ -82,7 +82,7 @@ it.each([
     { spec: { type: "Limited", limited: { limitResponse: { type: "Reject" } } } },
     ["x", "Limited", 30, "<none>", "<none>", "<none>"],
   ],
-])("keeps %s %s and says that nothing acts on them", async (group, plural, fields, cells) => {
+])("stores %s %s, and warns that they have no effect in this cluster", async (group, plural, fields, cells) => {
   const path = `/apis/${group}/v1/${plural}`;
   const { status, headers } = await client("POST", `${path}?fieldValidation=Strict`, {
     body: { metadata: { name: "x" }, ...fields },
@@ -92,7 +92,7 @@ it.each([
   expect(row.slice(0, cells.length)).toEqual(cells);
 });
 
-it("refuses duplicate fields if field validation is requested", async () => {
+it("the API server refuses duplicate fields if field validation is requested", async () => {
   const body = '{"metadata": {"name": "twice"}, "data": {"a": "1", "a": "2"}}';
   const path = "/api/v1/namespaces/default/configmaps";
   const strict = await client("POST", `${path}?fieldValidation=Strict`, { body });
@@ -104,7 +104,7 @@ it("refuses duplicate fields if field validation is requested", async () => {
   expect([warned.status, warned.headers.warning]).toEqual([201, expect.stringContaining("duplicate field")]);
 });
 
-it("lists groups and resources in Kubernetes' order, in which kubectl shows them", async () => {
+it("discovery lists groups and resources in Kubernetes' order, in which kubectl shows them", async () => {
   const names = (list: { readonly name: string }[]) => list.map(({ name }) => name);
   const { groups } = (await client("GET", "/apis")).body;
   expect(names(groups).slice(0, 4)).toEqual([
@@ -117,7 +117,7 @@ it("lists groups and resources in Kubernetes' order, in which kubectl shows them
   expect(names(resources)).toEqual(["cronjobs", "cronjobs/status", "jobs", "jobs/status"]);
 });
 
-it("serves no subresource that a kind does not have", async () => {
+it("the API server serves no subresource that a kind does not have", async () => {
   const path = "/apis/batch/v1/namespaces/default/jobs/j/scale";
   expect((await client("GET", path)).body.message).toBe("the server could not find the requested resource");
 });

@@ -20,7 +20,7 @@ const newMap = async (data: Record<string, string> = { a: "b" }) => {
   return { name, path: `${maps}/${name}`, body };
 };
 
-describe("verbs", () => {
+describe("the API server's verbs", () => {
   it("creates, reads, replaces, patches and deletes", async () => {
     const { name, path, body } = await newMap();
     expect(body).toMatchObject({ kind: "ConfigMap", apiVersion: "v1", metadata: { name }, data: { a: "b" } });
@@ -45,7 +45,7 @@ describe("verbs", () => {
     });
   });
 
-  it("answers a creation with 201 and a dry run without keeping anything", async () => {
+  it("answers a creation with 201, and stores nothing on a dry run", async () => {
     const body = { metadata: { name: "dry" } };
     expect((await call("POST", `${maps}?dryRun=All`, { body })).status).toBe(201);
     expect((await call("GET", `${maps}/dry`)).status).toBe(404);
@@ -53,13 +53,13 @@ describe("verbs", () => {
     expect((await call("POST", maps, { body })).body).toMatchObject({ code: 409, reason: "AlreadyExists" });
   });
 
-  it("takes YAML", async () => {
+  it("accepts YAML bodies", async () => {
     const yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: from-yaml}\ndata: {k: v}\n";
     const made = await call("POST", maps, { body: yaml, headers: { "content-type": "application/yaml" } });
     expect(made).toMatchObject({ status: 201, body: { data: { k: "v" } } });
   });
 
-  it("lists in pages and says how many are left", async () => {
+  it("paginates lists and reports the number of remaining items", async () => {
     await call("POST", "/api/v1/namespaces", { body: { metadata: { name: "paged" } } });
     const path = "/api/v1/namespaces/paged/configmaps";
     for (const name of ["a", "b", "c"]) await call("POST", path, { body: { metadata: { name } } });
@@ -82,7 +82,7 @@ describe("verbs", () => {
     expect(JSON.parse(gunzipSync(Buffer.concat(chunks)).toString()).kind).toBe("ConfigMapList");
   });
 
-  it("evaluates reviews without keeping them", async () => {
+  it("answers a SubjectAccessReview in the status of the response", async () => {
     const spec = { resourceAttributes: { verb: "list", resource: "pods", namespace: "default" }, user: "jane" };
     const review = await call("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", { body: { spec } });
     expect(review).toMatchObject({ status: 201, body: { kind: "SubjectAccessReview", status: { allowed: false } } });
@@ -99,7 +99,7 @@ describe("authentication", () => {
     }
   });
 
-  it.each(["", " ", "Basic x"])("the authorization %j is not a token", async (authorization) => {
+  it.each(["", " ", "Basic x"])("the Authorization header %j gets 401", async (authorization) => {
     const { status } = await call("GET", "/api", { token: null, headers: { authorization } });
     expect(status).toBe(401);
   });
@@ -109,7 +109,7 @@ describe("authentication", () => {
     expect(status).toBe(401);
   });
 
-  it("a service account may do what its roles say", async () => {
+  it("a service account is authorized by its roles", async () => {
     const { token } = await fixture.tokens.issueToken({ namespace: "default", serviceAccount: "default" });
     const refused = await call("GET", maps, { token });
     expect(refused.body).toMatchObject({
@@ -145,10 +145,13 @@ describe("authentication", () => {
   });
 });
 
-describe("refusals", () => {
-  it.each(["/nothing", "/apis/x.org", "/apis/x.org/v1/widgets"])("%s is no page, as in Kubernetes", async (path) => {
-    expect(await call("GET", path)).toMatchObject({ status: 404, text: "404 page not found\n" });
-  });
+describe("error responses", () => {
+  it.each(["/nothing", "/apis/x.org", "/apis/x.org/v1/widgets"])(
+    "the unknown path %s gets a plain-text 404, as in Kubernetes",
+    async (path) => {
+      expect(await call("GET", path)).toMatchObject({ status: 404, text: "404 page not found\n" });
+    },
+  );
 
   const cases: [
     what: string,
@@ -279,7 +282,7 @@ describe("refusals", () => {
     expect(answer.body.message).toContain(message);
   });
 
-  it("a body over the limit, whether or not it says so", async () => {
+  it("a body over the size limit gets 413, with Content-Length or chunked", async () => {
     const declared = await call("POST", maps, { body: "x", headers: { "content-length": String(4 << 20) } }).catch(
       (error) => error,
     );
@@ -291,7 +294,7 @@ describe("refusals", () => {
     expect(chunked).toMatchObject({ status: 413, body: { reason: "RequestEntityTooLarge" } });
   });
 
-  it("bytes that are not HTTP end that connection only", async () => {
+  it("bytes that are not HTTP close only their own connection", async () => {
     const { port } = fixture.server;
     await new Promise<void>((resolve) => {
       const socket = connect({ port, host: "127.0.0.1", ca: fixture.pki.caPem }, () =>
@@ -306,7 +309,7 @@ describe("refusals", () => {
 });
 
 describe("discovery", () => {
-  it("lists what is served, in both forms", async () => {
+  it("lists the served groups and resources, in the legacy and the aggregated format", async () => {
     const core = await call("GET", "/api/v1");
     const names = core.body.resources.map(({ name }: { name: string }) => name);
     expect(names).toEqual(
@@ -339,7 +342,7 @@ describe("discovery", () => {
     });
   });
 
-  it("describes the kinds with schemas", async () => {
+  it("describes the kinds with OpenAPI schemas", async () => {
     const index = await call("GET", "/openapi/v3");
     expect(Object.keys(index.body.paths)).toEqual(expect.arrayContaining(["api/v1", "apis/apps/v1"]));
     const { body } = await call("GET", "/openapi/v3/apis/apps/v1");
@@ -355,10 +358,10 @@ describe("discovery", () => {
   });
 });
 
-describe("forms", () => {
+describe("content negotiation", () => {
   const accept = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
 
-  it("a table of one and of many", async () => {
+  it("returns a Table for one object and for a list", async () => {
     const { name, path } = await newMap();
     const one = await call("GET", path, { headers: { accept } });
     expect(one.body).toMatchObject({ kind: "Table", apiVersion: "meta.k8s.io/v1" });
@@ -369,7 +372,7 @@ describe("forms", () => {
     expect(many.body.rows[0].object).toBeNull();
   });
 
-  it("metadata alone", async () => {
+  it("returns only metadata if PartialObjectMetadata is requested", async () => {
     const { path } = await newMap();
     const { body } = await call("GET", path, {
       headers: { accept: "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io" },
@@ -384,7 +387,7 @@ describe("forms", () => {
   });
 });
 
-it("counts requests", async () => {
+it("the API server counts requests in /metrics", async () => {
   await call("GET", `${maps}/none`);
   const { text } = await call("GET", "/metrics");
   expect(text).toContain('apiserver_request_total{verb="get",resource="configmaps",code="404"}');

@@ -73,7 +73,7 @@ spec:
 ${extra}`;
 
 describe.skipIf(!hasKubectl)("kubectl", () => {
-  it("knows the server and what it serves", async () => {
+  it("shows the server's version, resources, readiness and the current user", async () => {
     expect(await ok("version")).toContain("Server Version: v1.36.0+coracle");
     expect(await ok("api-resources --api-group=apps -o name")).toContain("statefulsets.apps");
     expect(await ok("api-versions")).toContain("networking.k8s.io/v1");
@@ -82,7 +82,7 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
     expect(await ok("cluster-info")).toContain("is running at");
   });
 
-  it("applies, compares, scales, patches, edits and deletes", async () => {
+  it("applies, diffs, scales, patches, edits and deletes a Deployment", async () => {
     expect(await ok("apply -f -", { stdin: deployment(2) })).toBe("deployment.apps/web created\n");
     expect(await ok("apply -f -", { stdin: deployment(2) })).toBe("deployment.apps/web unchanged\n");
     const diff = await kubectl("diff -f -", { stdin: deployment(3) });
@@ -127,7 +127,7 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
     expect(await ok("get cm ssa -o jsonpath={.data.k}")).toBe("b");
   });
 
-  it("refuses fields that do not exist", async () => {
+  it("refuses unknown fields", async () => {
     const typo = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: t}\ndat: {k: v}\n";
     const { code, err } = await kubectl("apply -f -", { stdin: typo });
     expect(code).toBe(1);
@@ -162,14 +162,14 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
     ["autoscale deploy made --max=3 --cpu-percent=50", "get hpa made -o jsonpath={.spec.maxReplicas}", "3"],
     ["expose deploy made --name=exposed --port=80", "get svc exposed -o jsonpath={.spec.selector.app}", "made"],
   ];
-  it("creates each kind by its own command", async () => {
+  it("creates objects with the subcommands of `create`", async () => {
     for (const [line, check, output] of creations) {
       await ok(line);
       expect(await ok(check), line).toBe(output);
     }
   });
 
-  it("asks and obeys RBAC", async () => {
+  it("answers `auth can-i` by RBAC, and reports Unauthorized and Forbidden", async () => {
     await ok("create role peek --verb=get --resource=pods,pods/log");
     await ok("create rolebinding peek --role=peek --user=kim");
     expect(await ok("auth can-i get pods --as=kim")).toBe("yes\n");
@@ -189,13 +189,13 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
     );
   });
 
-  it("explains", async () => {
+  it("explains the fields of built-in kinds", async () => {
     const text = await ok("explain sts.spec.replicas");
     expect(text).toContain("FIELD: replicas <integer>");
     expect(await ok("explain pod.spec.containers")).toMatch(/FIELD: containers <\[\]Container>/);
   });
 
-  it("waits for a condition, and for an end", async () => {
+  it("waits for a pod's Ready condition, and for its deletion", async () => {
     await ok("run waited --image=x");
     const isReady = kubectl("wait pod/waited --for=condition=Ready --timeout=10s");
     await fixture.registry.modify(
@@ -211,12 +211,12 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
     expect((await isGone).code).toBe(0);
   });
 
-  it("shows usage", async () => {
+  it("shows a pod's CPU and memory with `top`", async () => {
     await ok("run used --image=x");
     expect(await ok("top pod used")).toMatch(/NAME\s+CPU\(cores\)\s+MEMORY\(bytes\)\s*\nused\s+12m\s+20Mi/);
   });
 
-  it("serves custom resources as their definition says", async () => {
+  it("gets and explains custom resources, with their short names and printer columns", async () => {
     const definition = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

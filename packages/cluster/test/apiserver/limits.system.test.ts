@@ -40,17 +40,17 @@ async function answerTo(socket: TLSSocket, ...texts: string[]): Promise<string> 
 
 const authorized = () => `Authorization: Bearer ${fixture.pki.adminToken}\r\n`;
 
-describe("the server withstands", () => {
-  it("a head that is too long", async () => {
+describe("the API server withstands", () => {
+  it("request headers that are too large", async () => {
     const flood = Array.from({ length: 2000 }, (_, index) => `X-Flood-${index}: ${"x".repeat(60)}\r\n`).join("");
     expect(await answerTo(await dial(), `GET /api HTTP/1.1\r\nHost: a\r\n${flood}\r\n`)).toMatch(/^HTTP\/1\.1 431 /);
   });
 
-  it("a head that never ends", async () => {
+  it("request headers that never end", async () => {
     expect(await answerTo(await dial(), "GET /api HTTP/1.1\r\nHost: a\r\n")).toMatch(/^HTTP\/1\.1 408 /);
   });
 
-  it("a body that never ends", async () => {
+  it("a request body that never ends", async () => {
     const head = `POST /api/v1/namespaces HTTP/1.1\r\nHost: a\r\n${authorized()}Content-Type: application/json\r\n`;
     const said = await answerTo(await dial(), `${head}Content-Length: 1000\r\n\r\n{`);
     expect(said).toMatch(/^HTTP\/1\.1 4\d\d /);
@@ -60,7 +60,7 @@ describe("the server withstands", () => {
     expect(await answerTo(await dial(), "\u0000\u0001 nonsense\r\n\r\n")).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  it("more connections than it serves, and serves again when they have gone", async () => {
+  it("more connections than its limit, and serves again when they are closed", async () => {
     const held = await Promise.all(Array.from({ length: 12 }, dial));
     await expect.poll(() => held.filter((socket) => socket.destroyed).length).toBeGreaterThanOrEqual(4);
     for (const socket of held) socket.destroy();

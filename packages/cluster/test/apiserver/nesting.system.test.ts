@@ -31,7 +31,7 @@ const json = "application/json";
 const yaml = "application/yaml";
 const apply = "application/apply-patch+yaml";
 
-it("an object may be nested 500 deep, whatever is done with it", async () => {
+it("an object nested 500 deep can be created, patched, applied, listed and deleted", async () => {
   expect((await send("POST", "", json, tree("deep", 500))).status).toBe(201);
   expect((await send("PATCH", "/deep", "application/merge-patch+json", tree("deep", 500, 2))).status).toBe(200);
   expect((await send("PATCH", "/deep?fieldManager=me&force=true", apply, tree("deep", 500, 3))).status).toBe(200);
@@ -39,7 +39,7 @@ it("an object may be nested 500 deep, whatever is done with it", async () => {
   expect((await call("DELETE", `${trees}/deep`)).status).toBe(200);
 });
 
-describe("is refused for its nesting", () => {
+describe("a body that is nested too deeply is refused", () => {
   const million = 1_000_000;
   it.each([
     ["JSON", json, tree("x", 501), "exceeded max depth: objects and lists may be nested 500 deep"],
@@ -71,7 +71,7 @@ describe("is refused for its nesting", () => {
   });
 });
 
-it("a number that no double can hold is refused, and not stored as null", async () => {
+it("a number that overflows a double is refused, and not stored as null", async () => {
   const body = `{"metadata":{"name":"big"},"spec":{"n":${"9".repeat(1_000_000)}}}`;
   const answer = await send("POST", "", json, body);
   expect(answer).toMatchObject({ status: 400 });
@@ -80,7 +80,7 @@ it("a number that no double can hold is refused, and not stored as null", async 
     201,
   );
 });
-describe("YAML", () => {
+describe("a YAML body", () => {
   it("with aliases of aliases is refused", async () => {
     const lines = Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join(",")}]`);
     const answer = await send("POST", "", yaml, ["a0: &a0 [x]", ...lines].join("\n"));

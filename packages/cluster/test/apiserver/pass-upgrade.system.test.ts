@@ -35,7 +35,7 @@ const ask = () =>
     agent: false,
   });
 
-it("keeps the bytes of headers", async () => {
+it("a proxied protocol upgrade preserves non-ASCII bytes in response headers", async () => {
   answer = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\nX-Name: \xc3\xa9\r\n\r\n";
   const { client, server } = await pair();
   await passUpgrade(ask(), server, Buffer.alloc(0));
@@ -44,14 +44,14 @@ it("keeps the bytes of headers", async () => {
   client.destroy();
 });
 
-it("leaves no connection to the target if the client has gone", async () => {
+it("a proxied protocol upgrade is aborted if the client has already disconnected", async () => {
   const { server } = await pair();
   server.destroy();
   await once(server, "close");
   await expect(passUpgrade(ask(), server, Buffer.alloc(0))).rejects.toThrow("socket hang up");
 });
 
-it("closes a refused connection, although the client does not", async () => {
+it("a refused protocol upgrade closes the connection, even if the client keeps it open", async () => {
   answer = "HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno";
   const { client, server } = await pair();
   const closed = once(server, "close");

@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dir, { recursive: true }));
 
-it("issues a certificate forevery name of the API server, signed by the cluster's authority", async () => {
+it("the PKI issues a certificate for every name of the API server, signed by the cluster's CA", async () => {
   const pki = await openPki({ addresses: ["127.9.0.1"] });
   const certificate = new X509Certificate(pki.certificatePem);
   const authority = new X509Certificate(pki.caPem);
@@ -28,7 +28,7 @@ it("issues a certificate forevery name of the API server, signed by the cluster'
   expect(verify("sha256", Buffer.from("x"), createPublicKey(pki.tokenKey), signature)).toBe(true);
 });
 
-it("keeps its files to itself and uses them again", async () => {
+it("the PKI writes its files with mode 0600, and reuses them when it is reopened", async () => {
   const pkiDir = join(dir, "pki");
   const first = await openPki({ dir: pkiDir });
   for (const file of await readdir(pkiDir)) expect((await stat(join(pkiDir, file))).mode & 0o777).toBe(0o600);
@@ -43,7 +43,7 @@ it("keeps its files to itself and uses them again", async () => {
   expect([further.checkHost("web.test"), further.checkIP("127.8.0.2")]).toEqual(["web.test", "127.8.0.2"]);
 });
 
-it("issues the serving certificate anew for a new address, under the same authority", async () => {
+it("the PKI reissues the serving certificate for a new address, under the same CA", async () => {
   const first = await openPki({ dir });
   const second = await openPki({ dir, addresses: ["127.8.0.1"] });
   expect(second.caPem).toBe(first.caPem);
@@ -52,7 +52,7 @@ it("issues the serving certificate anew for a new address, under the same author
   expect(await readFile(join(dir, "apiserver.crt"), "utf8")).toBe(second.certificatePem);
 });
 
-it("writes a kubeconfig whose context is current", () => {
+it("the generated kubeconfig has its context set as the current one", () => {
   const config = parse(kubeconfig({ url: "https://127.0.0.1:1", caPem: "pem", token: "t" }));
   expect(config).toMatchObject({
     "current-context": "coracle",

@@ -49,8 +49,8 @@ const newPod = (name: string): Pod => ({
 const ready = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
 const pods = "/api/v1/namespaces/default/pods";
 
-describe("log", () => {
-  it("is text", async () => {
+describe("a pod's log", () => {
+  it("is served as text/plain", async () => {
     const { status, text, headers } = await call("GET", `${pods}/p/log`);
     expect([status, text, headers["content-type"]]).toEqual([200, "one\ntwo\n", "text/plain"]);
   });
@@ -76,7 +76,7 @@ describe("log", () => {
       { container: "b", tailLines: 3, previous: true, timestamps: true },
     ],
     [pod(["a"], ["i"]), "container=i", { container: "i" }],
-  ])("reads options %#", (object, query, options) => {
+  ])("parses the query options of case %#", (object, query, options) => {
     expect(logOptions(new URLSearchParams(query), object)).toMatchObject(options);
   });
   it.each([
@@ -97,7 +97,7 @@ describe("log", () => {
       'PodLogOptions "p" is invalid: sinceSeconds: Invalid value: 0: must be greater than 0',
     ],
     [pod(["a"]), "tailLines=x", 'strconv.ParseInt: parsing "x": invalid syntax'],
-  ])("refuses options %#", (object, query, message) => {
+  ])("refuses the query options of case %#", (object, query, message) => {
     expect(() => logOptions(new URLSearchParams(query), object)).toThrow(message);
   });
 });
@@ -108,7 +108,7 @@ describe("eviction", () => {
     status: { observedGeneration, disruptionsAllowed: allowed, currentHealthy: 2, desiredHealthy: 2, expectedPods: 3 },
   });
 
-  it("takes from the budget what it allows", () => {
+  it("decrements disruptionsAllowed, and is refused by a budget that allows none", () => {
     const object = budget(1);
     takeOne(object, "p", 0);
     expect(object.status).toMatchObject({ disruptionsAllowed: 0, disruptedPods: { p: "1970-01-01T00:00:00Z" } });
@@ -117,7 +117,7 @@ describe("eviction", () => {
     );
   });
 
-  it("is refused while the budget is spent, and deletes the pod otherwise", async () => {
+  it("is refused while the disruption budget is exhausted, and deletes the pod otherwise", async () => {
     await fixture.registry.create("pods", newPod("e"));
     await fixture.registry.modify("pods", "default", "e", (pod) => void Object.assign(pod, { status: ready }), {
       subresource: "status",
@@ -169,7 +169,7 @@ describe("eviction", () => {
   });
 });
 
-it("evicts a pod only in the version that was asked for", async () => {
+it("honours a resourceVersion precondition", async () => {
   const { metadata } = await fixture.registry.create("pods", newPod("versioned"));
   const evict = (resourceVersion) =>
     call("POST", `${pods}/versioned/eviction`, {
@@ -180,7 +180,7 @@ it("evicts a pod only in the version that was asked for", async () => {
   expect(await evict(metadata.resourceVersion)).toMatchObject({ status: 201 });
 });
 
-describe("streams", () => {
+describe("exec and port-forward requests", () => {
   /** Sends an upgrade request, and resolves with the first line of the answer. */
   const upgrade = (request: string, token = fixture.pki.adminToken) =>
     new Promise<string>((resolve, reject) => {
@@ -197,7 +197,7 @@ describe("streams", () => {
       socket.on("error", reject);
     });
 
-  it("are handed over with what was asked, by POST and by GET", async () => {
+  it("reach the stream handler with their pod and query, by POST and by GET", async () => {
     expect(await upgrade(`POST ${pods}/p/exec?command=ls&command=-l&stdin=true`)).toMatch(/^HTTP\/1.1 101/);
     expect(await upgrade(`GET ${pods}/p/portforward`)).toMatch(/^HTTP\/1.1 101/);
     expect(streams.map(({ subresource, pod }) => [subresource, pod])).toEqual([
@@ -207,7 +207,7 @@ describe("streams", () => {
     expect(streams[0]?.query.getAll("command")).toEqual(["ls", "-l"]);
   });
 
-  it("are refused as other requests are", async () => {
+  it("get 404 for a missing pod, 401 for a bad token and 400 without an upgrade", async () => {
     expect(await upgrade(`POST ${pods}/gone/exec`)).toMatch(/^HTTP\/1.1 404[\s\S]*pods \\"gone\\" not found/);
     expect(await upgrade(`POST ${pods}/p/log`)).toMatch(/^HTTP\/1.1 404/);
     expect(await upgrade(`POST ${pods}/p/exec`, "wrong")).toMatch(/^HTTP\/1.1 401/);
@@ -217,7 +217,7 @@ describe("streams", () => {
     });
   });
 
-  it("by WebSocket need the permission to create, not only to read", async () => {
+  it("over WebSocket need the verb create, not only get", async () => {
     const rbac = "rbac.authorization.k8s.io";
     await fixture.registry.create(`roles.${rbac}`, {
       metadata: { name: "peek", namespace: "default" },
@@ -235,7 +235,7 @@ describe("streams", () => {
   });
 });
 
-it("an error of the server's own is told to the client in one line, and reported whole", async () => {
+it("an internal error reaches the client as a one-line 500, and is reported in full", async () => {
   const reported: unknown[] = [];
   const broken = new TypeError("x is not a function");
   const usage = async () => {
@@ -254,7 +254,7 @@ it("an error of the server's own is told to the client in one line, and reported
 });
 
 describe("other subresources", () => {
-  it("a token for a service account", async () => {
+  it("serviceaccounts/token issues a token that authenticates as the account", async () => {
     const path = "/api/v1/namespaces/default/serviceaccounts/default/token";
     const made = await call("POST", path, { body: { spec: { expirationSeconds: 600 } } });
     expect(made.status).toBe(201);
@@ -274,7 +274,7 @@ describe("other subresources", () => {
     });
   });
 
-  it("a binding puts a pod on a node, once", async () => {
+  it("a binding assigns a pod to a node, and a second one gets 409", async () => {
     const { spec, ...rest } = newPod("unbound");
     await fixture.registry.create("pods", { ...rest, spec: { containers: spec?.containers ?? [] } });
     const body = { target: { kind: "Node", name: "n1" } };
@@ -286,7 +286,7 @@ describe("other subresources", () => {
     });
   });
 
-  it("a scale reads and sets replicas by every way of writing", async () => {
+  it("scale reads the replicas, and sets them by PUT and PATCH", async () => {
     await fixture.registry.create("statefulsets.apps", {
       metadata: { name: "s", namespace: "default" },
       spec: {
@@ -323,7 +323,7 @@ describe("other subresources", () => {
     });
   });
 
-  it("metrics of pods, as the kubelet measures them", async () => {
+  it("PodMetrics show the usage that the kubelet measures", async () => {
     const { body } = await call("GET", "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods/p");
     expect(body).toMatchObject({
       kind: "PodMetrics",

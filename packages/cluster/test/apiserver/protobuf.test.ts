@@ -80,7 +80,7 @@ describe("decodeProtobuf", () => {
     });
   });
 
-  it("keeps a zero that is meant and drops one that is not", () => {
+  it("keeps the zero of a nullable field, and drops other zeros", () => {
     const template: Fields = [
       [
         2,
@@ -123,7 +123,7 @@ describe("decodeProtobuf", () => {
     });
   });
 
-  it("puts embedded messages into their parent", () => {
+  it("inlines the fields of embedded messages into their parent", () => {
     const volume: Fields = [
       [1, "v"],
       [2, [[2, []]]],

@@ -38,23 +38,26 @@ afterAll(async () => {
   await fixture.stop();
 });
 
-it.each(["GET", "POST", "OPTIONS", "DELETE", "PATCH"])("passes %s on", async (method) => {
-  expect(await call(method, `${root}/x%2Fy?q=1`)).toMatchObject({ status: 200, text: `${method} /x%2Fy?q=1` });
-});
+it.each(["GET", "POST", "OPTIONS", "DELETE", "PATCH"])(
+  "the API server's proxy forwards %s with its path and query",
+  async (method) => {
+    expect(await call(method, `${root}/x%2Fy?q=1`)).toMatchObject({ status: 200, text: `${method} /x%2Fy?q=1` });
+  },
+);
 
-it("passes a body of unknown length on as a body, not as another request", async () => {
+it("the proxy forwards a chunked body as a body, not as a second request", async () => {
   const body = "GET /hidden HTTP/1.1\r\nhost: a\r\n\r\n";
   const { text } = await call("DELETE", `${root}/x`, { body, headers: { "transfer-encoding": "chunked" } });
   expect(text).toBe(`DELETE /x${body}`);
 });
 
-it("adds the slash that relative links need", async () => {
+it("the proxy adds the trailing slash that relative links need", async () => {
   const { status, headers } = await call("GET", `${root}?q=1`);
   expect([status, headers.location]).toEqual([301, `${root}/?q=1`]);
   expect((await call("POST", root)).text).toBe("POST /");
 });
 
-it("keeps redirects on its path", async () => {
+it("the proxy rewrites redirects to stay below the proxy path", async () => {
   expect((await call("GET", `${root}/old`)).headers.location).toBe(`${root}/new?a=b`);
 });
 
@@ -64,7 +67,7 @@ it.each([
     { spec: { nonResourceAttributes: { path: "/", verb: "get" } } },
   ],
   ["/api/v1/namespaces/default/serviceaccounts/default/token", { spec: {} }],
-])("has no table for %s", async (path, body) => {
+])("a POST to %s that accepts only a Table gets 406", async (path, body) => {
   const headers = { accept: "application/json;as=Table;v=v1;g=meta.k8s.io" };
   expect(await call("POST", path, { body, headers })).toMatchObject({ status: 406, body: { reason: "NotAcceptable" } });
 });
@@ -75,7 +78,7 @@ const webSocket = (path: string, protocols: string[] = []) => {
   return new WebSocket(address, protocols, { ca: fixture.pki.caPem, headers });
 };
 
-it("passes WebSockets on, but not the token", async () => {
+it("the proxy forwards WebSockets, but not the bearer token", async () => {
   const echo = new WebSocketServer({ server: web });
   echo.on("connection", (client, { url }) => client.on("message", (data) => client.send(`${url} ${data}`)));
   const token = Buffer.from(fixture.pki.adminToken).toString("base64url");
@@ -88,7 +91,7 @@ it("passes WebSockets on, but not the token", async () => {
   echo.close();
 });
 
-it("serves watches over WebSocket, one event in each message", async () => {
+it("the API server serves watches over WebSocket, one event in each message", async () => {
   const client = webSocket("/api/v1/namespaces/default/pods?watch=true");
   const messages = on(client, "message");
   const next = async () => JSON.parse(String((await messages.next()).value[0]));
@@ -104,7 +107,7 @@ it("serves watches over WebSocket, one event in each message", async () => {
   await once(client, "close");
 });
 
-it("serves logs over WebSocket", async () => {
+it("the API server serves logs over WebSocket", async () => {
   const client = webSocket("/api/v1/namespaces/default/pods/p/log", ["binary.k8s.io"]);
   let text = "";
   client.on("message", (data) => {
@@ -114,12 +117,12 @@ it("serves logs over WebSocket", async () => {
   expect([text, client.protocol]).toEqual(["one\ntwo\n", "binary.k8s.io"]);
 });
 
-it("refuses other requests over WebSocket with their own reason", async () => {
+it("a WebSocket request for the log of a missing pod gets 404", async () => {
   const refused = async (path: string) => (await once(webSocket(path), "error"))[0].message;
   expect(await refused("/api/v1/namespaces/default/pods/none/log")).toBe("Unexpected server response: 404");
 });
 
-it("publishes the key of its tokens", async () => {
+it("OpenID discovery publishes the key that verifies service-account tokens", async () => {
   const { token } = await fixture.tokens.issueToken({ namespace: "default", serviceAccount: "default" });
   const [header = "", claims = "", signature = ""] = token.split(".");
   const { body: configuration } = await call("GET", "/.well-known/openid-configuration");

@@ -51,12 +51,12 @@ const matches: [what: string, rule: PolicyRule, attributes: Attributes, isAllowe
   ],
 ];
 
-describe("rules", () => {
+describe("RBAC rule matching", () => {
   it.each(matches)("%s", (_what, policy, attributes, isAllowed) => {
     expect(ruleAllows(policy, attributes)).toBe(isAllowed);
   });
 
-  it("what is not covered is named piece by piece", () => {
+  it("lists exactly the permissions that the held rules do not cover", () => {
     const held = [rule({ verbs: ["get", "list"] })];
     expect(uncovered(held, [rule({ verbs: ["list"] })])).toEqual([]);
     expect(uncovered(held, [rule({ verbs: ["get", "watch"] })])).toEqual([rule({ verbs: ["watch"] })]);
@@ -64,7 +64,7 @@ describe("rules", () => {
   });
 });
 
-describe("the authorizer", () => {
+describe("the RBAC authorizer", () => {
   let registry: ApiRegistry;
   let rbac: Rbac;
   const jane: UserInfo = { username: "jane", groups: ["dev", "system:authenticated"] };
@@ -85,7 +85,7 @@ describe("the authorizer", () => {
     rbac = openRbac(registry);
   });
 
-  it("lets masters do anything and others nothing", () => {
+  it("allows the administrator's request, and denies a user without bindings", () => {
     expect(rbac.decide(adminUser, ask({ verb: "delete" })).isAllowed).toBe(true);
     expect(rbac.decide(jane, ask())).toEqual({ isAllowed: false, reason: "" });
   });
@@ -94,7 +94,7 @@ describe("the authorizer", () => {
     ["true", true],
     ["false", false],
   ])(
-    "gives default roles the rules that they lack if autoupdate is %s, and keeps their own",
+    "adds missing rules to default roles if autoupdate is %s, and keeps their other rules",
     async (text, isUpdated) => {
       const roles = `clusterroles.${rbacGroup}` as const;
       const name = "system:discovery";
@@ -112,7 +112,7 @@ describe("the authorizer", () => {
     },
   );
 
-  it("grants a role in its namespace only, and says why", async () => {
+  it("grants a Role only in its namespace, and names the binding as the reason", async () => {
     await bind({ kind: "User", name: "jane", apiGroup: rbacGroup }, "Role", "r");
     expect(rbac.decide(jane, ask())).toEqual({
       isAllowed: true,
@@ -122,7 +122,7 @@ describe("the authorizer", () => {
     expect(rbac.decide(jane, ask({ namespace: "" })).isAllowed).toBe(false);
   });
 
-  it("knows groups and service accounts as subjects, and forgets a deleted binding", async () => {
+  it("matches groups and service accounts as subjects, and forgets a deleted binding", async () => {
     await bind({ kind: "ServiceAccount", name: "robot", namespace: "a" }, "ClusterRole", "view");
     expect(rbac.decide(robot, ask({ verb: "list" })).isAllowed).toBe(true);
     expect(rbac.decide(robot, ask({ resource: "secrets" })).isAllowed).toBe(false);
@@ -132,7 +132,7 @@ describe("the authorizer", () => {
     expect(rbac.decide(jane, ask()).isAllowed).toBe(true);
   });
 
-  it("looks for a service account without a namespace in that of the binding", async () => {
+  it("looks up a service account without a namespace in the binding's namespace", async () => {
     await bind({ kind: "ServiceAccount", name: "robot" }, "ClusterRole", "view");
     expect(rbac.decide(robot, ask({ verb: "list" })).isAllowed).toBe(true);
     const subjects = [{ kind: "ServiceAccount", name: "robot" }];
@@ -151,7 +151,7 @@ describe("the authorizer", () => {
     expect(reason).toBe('RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found');
   });
 
-  it("aggregates the rules of roles that are labelled for it", async () => {
+  it("aggregates the rules of ClusterRoles that an aggregation rule selects", async () => {
     const stop = aggregateClusterRoles(registry);
     const aggregated = new Promise<void>((resolve) => {
       registry.subscribe(`clusterroles.${rbacGroup}`, ({ object }) => {
@@ -183,7 +183,7 @@ describe("the authorizer", () => {
   });
 });
 
-describe("refusals", () => {
+describe("the Forbidden message", () => {
   const jane: UserInfo = { username: "jane", groups: [] };
   it.each([
     [ask(), 'pods is forbidden: User "jane" cannot get resource "pods" in API group "" in the namespace "a"'],
@@ -196,7 +196,7 @@ describe("refusals", () => {
       'nodes is forbidden: User "jane" cannot list resource "nodes" in API group "" at the cluster scope',
     ],
     [{ verb: "get", path: "/metrics" }, 'forbidden: User "jane" cannot get path "/metrics"'],
-  ] satisfies [Attributes, string][])("%#", (attributes, message) => {
+  ] satisfies [Attributes, string][])("names the user and the denied action, case %#", (attributes, message) => {
     expect(forbidden(jane, attributes).message).toBe(message);
   });
 });

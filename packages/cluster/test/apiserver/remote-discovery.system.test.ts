@@ -7,7 +7,7 @@ import { testPlan } from "./fixture.ts";
 
 const resource = "apiservices.apiregistration.k8s.io";
 
-it("forgets a list when its APIService is deleted, even if the answer comes later", async () => {
+it("the discovery cache drops a deleted APIService, and ignores a late response for it", async () => {
   const registry = await openRegistry({ plan: testPlan });
   const told = new RemoteDiscovery(registry, new AbortController().signal);
   const spec = { group: "sea.example", version: "v1", groupPriorityMinimum: 1, versionPriority: 1 };
@@ -21,7 +21,7 @@ it("forgets a list when its APIService is deleted, even if the answer comes late
   await registry.close();
 });
 
-it("reads long lists in one pass", () => {
+it("the resource list of an aggregated API server is parsed in linear time", () => {
   let reads = 0;
   const row = (name) => ({
     get name() {

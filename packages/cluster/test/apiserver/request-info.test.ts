@@ -30,7 +30,7 @@ describe("parseRequest", () => {
     expect(parseRequest(method, url)).toMatchObject(meaning);
   });
 
-  it("refuses an address that can't be decoded", () => {
+  it("refuses a URL that can't be decoded", () => {
     expect(() => parseRequest("GET", "/api/v1/namespaces/%E0%A4%A/pods")).toThrow(/invalid URL escape/);
   });
 });

@@ -25,7 +25,7 @@ const add = (name: string, ...cidrs: string[]) =>
 const serve = (name: string, spec: object) =>
   client("POST", services, { body: { metadata: { name }, spec: { ports: [{ port: 80 }], ...spec } } });
 
-it("gives Services addresses from a second range, and keeps it until they have gone", async () => {
+it("a second ServiceCIDR gives Services addresses, and stays until those Services are deleted", async () => {
   expect((await serve("early", { clusterIP: "127.77.2.9" })).status).toBe(422);
   const { status, body } = await add("more", "127.77.2.8/30");
   expect([status, body.status.conditions[0].status]).toEqual([201, "True"]);
@@ -43,7 +43,7 @@ it("gives Services addresses from a second range, and keeps it until they have g
   await expect.poll(async () => (await client("GET", `${ranges}/more`)).status).toBe(404);
 });
 
-it("lets a range go at once if another contains its addresses", async () => {
+it("a ServiceCIDR in use can be deleted if another one contains its addresses", async () => {
   await add("small", "127.77.2.16/30");
   await serve("two", { clusterIP: "127.77.2.17" });
   await add("large", "127.77.2.0/25");
@@ -51,7 +51,7 @@ it("lets a range go at once if another contains its addresses", async () => {
   await expect.poll(async () => (await client("GET", `${ranges}/small`)).status).toBe(404);
 });
 
-it("keeps a range whose addresses it can't use, and says so", async () => {
+it("a ServiceCIDR outside the cluster's network is stored with a warning, and gives no addresses", async () => {
   const { status, body, headers } = await add("foreign", "10.96.0.0/24");
   const why = "Services get no address of 10.96.0.0/24: this cluster can only use 127.77.2.1-";
   expect([status, body.status.conditions[0]]).toMatchObject([201, { status: "False", reason: "OutsideNetwork" }]);
@@ -73,11 +73,11 @@ it.each([
     ["10.9.0.0/24", "10.8.0.0/24", "fd00::/64"],
     'spec.cidrs: Invalid value: {"CIDRs":["10.9.0.0/24","10.8.0.0/24","fd00::/64"]}: may only hold up to 2 values',
   ],
-])("refuses the ranges %s", async (cidrs, why) => {
+])("a ServiceCIDR with the ranges %s is refused", async (cidrs, why) => {
   expect((await add("bad", ...cidrs)).body.message).toBe(`ServiceCIDR.networking.k8s.io "bad" is invalid: ${why}`);
 });
 
-it("takes a second family later, and no other change", async () => {
+it("a ServiceCIDR may gain a second IP family, but its range can't change", async () => {
   await add("dual", "10.7.0.0/24");
   const headers = { "content-type": "application/merge-patch+json" };
   const change = (...cidrs: string[]) => client("PATCH", `${ranges}/dual`, { headers, body: { spec: { cidrs } } });

@@ -5,7 +5,7 @@ import { freePort } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { startFixture } from "./fixture.ts";
 
-it("ends connections that never began to speak, on both of its ports, and frees the ports", async () => {
+it("stopping the API server closes connections without a TLS handshake, and frees both ports", async () => {
   const secondPort = await freePort();
   const { server, stop } = await startFixture({ secondPort, limits: { handshakeTimeoutMs: 600_000 } });
   expect(server.hasSecondPort).toBe(true);

@@ -256,7 +256,7 @@ const rows: [key: string, object: ApiObject, cells: Record<string, unknown>][] =
   ["gadgets.example.org", {}, { Name: "x", "Created At": "2026-01-01T00:00:00Z" }],
 ];
 
-describe("tables", () => {
+describe("the table rows of kubectl get", () => {
   it.each(rows)("%s", (key, object, cells) => {
     expect(row(key, object)).toMatchObject(cells);
   });

@@ -44,7 +44,7 @@ describe("service-account tokens", () => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
-  it("become invalid with their account, even if one of the same name is created", async () => {
+  it("become invalid when their account is deleted, even if one of the same name is created", async () => {
     const { token } = await tokens.issueToken(account);
     await registry.delete("serviceaccounts", "default", "robot");
     expect(tokens.authenticate(token)).toBeUndefined();
@@ -52,7 +52,7 @@ describe("service-account tokens", () => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
-  it("become invalid with their pod", async () => {
+  it("become invalid when their pod is deleted", async () => {
     await registry.create("pods", {
       metadata: { name: "p", namespace: "default" },
       spec: { containers: [{ name: "c", image: "i" }] },
@@ -63,20 +63,20 @@ describe("service-account tokens", () => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
-  it("are good for their audience only", async () => {
+  it("are valid only for their audience", async () => {
     const { token } = await tokens.issueToken({ ...account, audiences: ["vault"] });
     expect(tokens.authenticate(token)).toBeUndefined();
     expect(tokens.authenticate(token, ["vault", "other"])?.audiences).toEqual(["vault"]);
   });
 
-  it("are refused for what does not exist", async () => {
+  it("are not issued for an account or a pod that does not exist", async () => {
     await expect(tokens.issueToken({ ...account, serviceAccount: "x" })).rejects.toMatchObject({ reason: "NotFound" });
     await expect(tokens.issueToken({ ...account, pod: "x" })).rejects.toMatchObject({ reason: "NotFound" });
   });
 });
 
-describe("forgeries", () => {
-  it.each(["", "x", "a.b.c", "a.b.c.d", "x".repeat(100_000)])("%# is nobody's", (token) => {
+describe("forged tokens", () => {
+  it.each(["", "x", "a.b.c", "a.b.c.d", "x".repeat(100_000)])("malformed token %# authenticates nobody", (token) => {
     expect(tokens.authenticate(token)).toBeUndefined();
   });
 
@@ -96,7 +96,7 @@ describe("forgeries", () => {
     expect(tokens.authenticate(`${body}.${der}`)).toBeUndefined();
   });
 
-  it("the administrator's token is compared whole", () => {
+  it("a prefix of the administrator's token is refused", () => {
     expect(tokens.authenticate(pki.adminToken)?.user.groups).toContain("system:masters");
     expect(tokens.authenticate(pki.adminToken.slice(0, -1))).toBeUndefined();
   });

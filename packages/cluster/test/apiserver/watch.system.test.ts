@@ -44,14 +44,14 @@ describe("watch", () => {
     response.destroy();
   });
 
-  it("resumes after a version", async () => {
+  it("resumes after a resourceVersion", async () => {
     const { metadata } = await create("w2");
     await create("w2b");
     const [line] = await take(`${maps}?watch=1&resourceVersion=${metadata.resourceVersion}`, 1);
     expect(line).toMatchObject({ type: "ADDED", object: { metadata: { name: "w2b" } } });
   });
 
-  it("answers a version that is gone with an event, and a bad selector with a refusal", async () => {
+  it("sends a 410 Expired event for a compacted resourceVersion, and 400 for a bad selector", async () => {
     const small = await startFixture({ clock }, { historyLimit: 2 });
     const ask = clientOf(small);
     for (let i = 0; i < 5; i += 1) {
@@ -120,7 +120,7 @@ describe("watch", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  it("sends tables whose first has the columns", async () => {
+  it("sends Tables with column definitions in the first event only", async () => {
     await create("w3");
     const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
     const response = await call.open(`${maps}?watch=1&labelSelector=watched%3Dw3`, { headers: { accept } });
@@ -137,7 +137,7 @@ describe("watch", () => {
     response.destroy();
   });
 
-  it("cuts a watcher that does not read", async () => {
+  it("disconnects a watcher that does not read", async () => {
     const response = await call.open(`${maps}?watch=1&labelSelector=watched%3Dbig`);
     response.pause();
     const isCut = new Promise<void>((resolve) =>

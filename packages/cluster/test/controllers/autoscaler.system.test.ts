@@ -36,7 +36,7 @@ const memory = (averageValue: string): MetricSpec => ({
   resource: { name: "memory", target: { type: "AverageValue", averageValue } },
 });
 
-describe("measure", () => {
+describe("the autoscaler's replica count for one metric", () => {
   it.each([
     ["twice the target doubles", cpu(50), [sample(usage(200)), sample(usage(200))], 2, 4],
     ["half the target halves", cpu(50), [sample(usage(50)), sample(usage(50))], 2, 1],
@@ -61,7 +61,7 @@ describe("measure", () => {
     expect(measure(metric, samples, replicas, nowMs)).toMatchObject({ replicas: expected });
   });
 
-  it("reports what is missing", () => {
+  it("reports what is missing to compute it", () => {
     expect(measure(cpu(50), [sample(undefined)], 1, nowMs)).toEqual({
       failure:
         "failed to get cpu utilization: unable to get metrics for resource cpu: no metrics returned from resource metrics API",
@@ -76,7 +76,7 @@ describe("measure", () => {
   });
 });
 
-describe("recommend", () => {
+describe("the autoscaler's recommendation", () => {
   const none: Memory = { recommendations: [], changes: [] };
   const spec = (extra: Partial<HorizontalPodAutoscalerSpec> = {}) =>
     ({
@@ -146,7 +146,7 @@ describe("HorizontalPodAutoscaler", () => {
     },
   };
 
-  it("shrinks nothing that it has just found before the window is over", async () => {
+  it("does not scale a newly seen target down before the stabilization window ends", async () => {
     const world = await openWorld({ metrics: { usage: async () => usage(10) } });
     await world.apply(statefulSet("web", { replicas: 3, template: template({ containers: [requesting] }) }), scaler);
     const size = () => world.object("statefulsets.apps", "default", "web").spec.replicas;
@@ -156,7 +156,7 @@ describe("HorizontalPodAutoscaler", () => {
     expect(size()).toBeLessThan(3);
   });
 
-  it("does nothing if another one controls the same pods, as in Kubernetes", async () => {
+  it("does nothing if another autoscaler controls the same pods, as in Kubernetes", async () => {
     const world = await openWorld({ metrics: { usage: async () => usage(400) } });
     const rival = { ...scaler, metadata: { name: "also", namespace: "default" } };
     await world.apply(statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }));
@@ -169,7 +169,7 @@ describe("HorizontalPodAutoscaler", () => {
     );
   });
 
-  it("scales by measured use, up at once and down after five minutes", async () => {
+  it("scales by measured usage, up at once and down after five minutes", async () => {
     let milli = 100;
     const world = await openWorld({ metrics: { usage: async () => usage(milli) } });
     await world.apply(statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }), scaler);
@@ -193,7 +193,7 @@ describe("HorizontalPodAutoscaler", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("scales into its bounds at once, whatever is measured", async () => {
+  it("scales to minReplicas or maxReplicas at once if the target is outside them", async () => {
     const world = await openWorld();
     const sized = { ...scaler, spec: { ...scaler.spec, minReplicas: 3 } };
     await world.apply(statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }), sized);

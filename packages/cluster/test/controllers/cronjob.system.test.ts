@@ -33,7 +33,7 @@ const finishAll = async (world: World, phase: "Succeeded" | "Failed" = "Succeede
 const nameAt = (time: string) => `backup-${Date.parse(time) / minute}`;
 
 describe("CronJob", () => {
-  it("creates a job at each time and notes it", async () => {
+  it("creates a Job at each scheduled time, and records it in the status", async () => {
     const world = await openWorld();
     await world.apply(cronJob());
     await world.advance(5 * minute - 1);
@@ -70,7 +70,7 @@ describe("CronJob", () => {
     expect(jobs(world)[0]).toBe(nameAt(expected));
   });
 
-  it("does nothing while suspended and takes the last missed time when resumed", async () => {
+  it("creates no Job while suspended, and runs the last missed schedule when resumed", async () => {
     const world = await openWorld();
     await world.apply(cronJob({ suspend: true }));
     await world.advance(17 * minute);
@@ -93,7 +93,7 @@ describe("CronJob", () => {
     expect(jobs(world)).toEqual([]);
   });
 
-  it("leaves a job alone that somebody made from it by hand, and says so", async () => {
+  it("records UnexpectedJob for a Job created from it by hand, and keeps that Job", async () => {
     const world = await openWorld();
     await world.apply(cronJob());
     const made = jobFor(world.object("cronjobs.batch", "default", "backup") as Stored<CronJob>, 0);
@@ -105,7 +105,7 @@ describe("CronJob", () => {
     expect(jobs(world)).toEqual(["manual"]);
   });
 
-  it("keeps as many finished jobs as its limits say", async () => {
+  it("keeps as many finished Jobs as its history limits allow", async () => {
     const world = await openWorld();
     await world.apply(cronJob({ successfulJobsHistoryLimit: 2 }));
     for (let i = 0; i < 4; i += 1) {
@@ -116,7 +116,7 @@ describe("CronJob", () => {
   });
 });
 
-describe("schedules", () => {
+describe("cron schedules", () => {
   const at = (time: string) => Date.parse(time);
 
   it("follow the time zone", () => {
@@ -129,7 +129,7 @@ describe("schedules", () => {
     ["@hourly", "2026-01-01T01:00:00Z"],
     ["@every 90m", "2026-01-01T01:30:00Z"],
     ["30 2 * * 5", "2026-01-02T02:30:00Z"],
-  ])("%s", (schedule, expected) => {
+  ])("compute the next time of %s", (schedule, expected) => {
     expect(parseSchedule(schedule, "Etc/UTC").next(at("2026-01-01T00:00:00Z"))).toBe(at(expected));
   });
 

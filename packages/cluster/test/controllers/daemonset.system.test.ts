@@ -18,7 +18,7 @@ const places = (world: World) =>
 const statusOf = (world: World) => world.object("daemonsets.apps", "default", "agent").status;
 
 describe("DaemonSet", () => {
-  it("runs one pod on every node, new ones too, and none where it may not", async () => {
+  it("runs one pod on every node, new ones too, except on nodes with an untolerated taint", async () => {
     const world = await openWorld({ nodes: ["a", "b"] });
     await world.apply(daemonSet());
     expect(places(world)).toEqual(["a", "b"]);

@@ -99,7 +99,7 @@ describe("planRollout", () => {
     ["25%", "25%", 1, { surge: 1, unavailable: 0 }],
     [0, 0, 3, { surge: 0, unavailable: 1 }],
     ["30%", 0, 10, { surge: 3, unavailable: 0 }],
-  ])("bounds %s and %s of %d", (maxSurge, maxUnavailable, replicas, expected) => {
+  ])("resolves maxSurge %s and maxUnavailable %s for %d replicas", (maxSurge, maxUnavailable, replicas, expected) => {
     expect(bounds(deployment({ replicas, strategy: { rollingUpdate: { maxSurge, maxUnavailable } } }))).toEqual(
       expected,
     );
@@ -125,7 +125,7 @@ const condition = (world: World, type: string) =>
   statusOf(world).conditions.find((each: { type: string }) => each.type === type);
 
 describe("Deployment", () => {
-  it("makes a replica set with a hash and reports completion", async () => {
+  it("creates a ReplicaSet named by the template's hash, and reports completion", async () => {
     const world = await openWorld();
     await world.apply(deployment());
     const [only] = setsOf(world);
@@ -163,7 +163,7 @@ describe("Deployment", () => {
     expect(statusOf(world)).toMatchObject({ observedGeneration: 3, updatedReplicas: 4, replicas: 4 });
   });
 
-  it("shares a scale-up in proportion to the sizes before it", async () => {
+  it("scales its ReplicaSets proportionally during a rollout", async () => {
     const world = await openWorld();
     const strategy = { rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } };
     await world.apply(deployment({ replicas: 10, strategy }));
@@ -177,7 +177,7 @@ describe("Deployment", () => {
     expect(revisions(world)).toEqual(["1: 20", "2: 13"]);
   });
 
-  it("counts revisions beyond the whole numbers of JavaScript", async () => {
+  it("increments revisions beyond Number.MAX_SAFE_INTEGER", async () => {
     const world = await openWorld();
     await world.apply(deployment());
     const name = setsOf(world)[0]?.metadata.name ?? "";
@@ -189,7 +189,7 @@ describe("Deployment", () => {
     expect(revisions(world)).toEqual(["9007199254740993: 0", "9007199254740994: 4"]);
   });
 
-  it("stops at a bad template with enough pods left, and says so after the deadline", async () => {
+  it("keeps enough pods when a rollout is stuck, and reports ProgressDeadlineExceeded", async () => {
     const world = await openWorld();
     await world.apply(deployment({ progressDeadlineSeconds: 60, minReadySeconds: 5 }));
     await world.advance(10_000);
@@ -249,7 +249,7 @@ describe("Deployment", () => {
     expect(revisions(world)).toEqual(["3: 0", "4: 1"]);
   });
 
-  it("replaces lost pods and goes with all it has", async () => {
+  it("replaces a deleted pod, and its deletion removes its ReplicaSets and pods", async () => {
     const world = await openWorld();
     await world.apply(deployment());
     await world.registry.delete("pods", "default", world.podNames()[0]!);
@@ -262,7 +262,7 @@ describe("Deployment", () => {
   });
 });
 
-describe("chooseVictims", () => {
+describe("a ReplicaSet that scales down", () => {
   const candidate = (name: string, extra: object) =>
     ({
       ...pod(name),
@@ -275,7 +275,7 @@ describe("chooseVictims", () => {
       ...extra,
     }) as never;
 
-  it("prefers pods that serve nobody, then cheap, then young ones", () => {
+  it("deletes pending and unready pods first, then those of low deletion cost, then young ones", () => {
     const cheap = {
       metadata: {
         creationTimestamp: "2026-01-01T00:00:00Z",

@@ -18,7 +18,7 @@ describe("PodDisruptionBudget", () => {
     [{ maxUnavailable: 1 }, { expectedPods: 3, desiredHealthy: 2, disruptionsAllowed: 1 }],
     [{ maxUnavailable: "34%" }, { expectedPods: 3, desiredHealthy: 1, disruptionsAllowed: 2 }],
     [{ minAvailable: 3 }, { expectedPods: 3, desiredHealthy: 3, disruptionsAllowed: 0 }],
-  ])("%o", async (spec, expected) => {
+  ])("computes its status for %o", async (spec, expected) => {
     const world = await openWorld();
     await world.apply(budget(spec), statefulSet("web"));
     expect(statusOf(world)).toMatchObject({ ...expected, currentHealthy: 3, observedGeneration: 1 });
@@ -32,7 +32,7 @@ describe("PodDisruptionBudget", () => {
     ]);
   });
 
-  it("follows the pods' health", async () => {
+  it("allows fewer disruptions when a pod becomes unready", async () => {
     const world = await openWorld();
     await world.apply(budget({ minAvailable: 2 }), statefulSet("web"));
     await world.kubelet.makeUnready("web-1");
@@ -40,7 +40,7 @@ describe("PodDisruptionBudget", () => {
     expect(statusOf(world)).toMatchObject({ currentHealthy: 2, disruptionsAllowed: 0 });
   });
 
-  it("counts the evictions that were granted, until they show or time out", async () => {
+  it("counts a pod in disruptedPods as unhealthy until the entry times out", async () => {
     const world = await openWorld();
     await world.apply(budget({ minAvailable: 1 }), statefulSet("web"));
     const granted = new Date(world.clock.now()).toISOString();

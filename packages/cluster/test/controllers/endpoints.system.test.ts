@@ -15,8 +15,8 @@ const web = (name: string, labels: Record<string, string> = { app: "web" }) =>
   pod(name, { labels, spec: { containers: [container({ ports: [{ name: "http", containerPort: 8080 }] })] } });
 const selecting = { selector: { app: "web" }, ports: [{ port: 80, targetPort: "http" }] };
 
-describe("endpoints", () => {
-  it("lists ready pods with resolved named ports", async () => {
+describe("the endpoints controllers", () => {
+  it("list ready pods with resolved named ports", async () => {
     const world = await openWorld();
     await world.apply(service("web", selecting), web("a"), web("b"));
     expect(addresses(world, "web")).toEqual(["a", "b"]);
@@ -34,7 +34,7 @@ describe("endpoints", () => {
     expect(slice?.endpoints[0]).toMatchObject({ conditions: { ready: true, serving: true, terminating: false } });
   });
 
-  it("follows readiness", async () => {
+  it("follow changes of a pod's readiness", async () => {
     const world = await openWorld();
     await world.apply(service("web", selecting), web("a"));
     await world.kubelet.makeUnready("a");
@@ -47,7 +47,7 @@ describe("endpoints", () => {
     expect(addresses(world, "web")).toEqual(["a"]);
   });
 
-  it("follows a label from one pod to another", async () => {
+  it("follow a label that moves from one pod to another", async () => {
     const world = await openWorld();
     await world.apply(
       service("master", { selector: { role: "master" }, ports: [{ port: 5555 }] }),
@@ -66,7 +66,7 @@ describe("endpoints", () => {
     ).toEqual(["b"]);
   });
 
-  it("publishes pods that are not ready, with host names, for a headless service that asks for it", async () => {
+  it("publish unready pods, with host names, for a headless Service that asks for it", async () => {
     const world = await openWorld();
     const named = web("a");
     Object.assign(named.spec!, { hostname: "a", subdomain: "peers" });
@@ -77,7 +77,7 @@ describe("endpoints", () => {
     expect(slices(world, "peers")[0]?.endpoints).toMatchObject([{ hostname: "a", conditions: { ready: true } }]);
   });
 
-  it("shows a terminating pod as such in slices and drops it from endpoints", async () => {
+  it("mark a terminating pod in EndpointSlices, and drop it from Endpoints", async () => {
     const world = await openWorld();
     await world.apply(service("web", selecting), web("a"));
     world.kubelet.holdStop("a");
@@ -94,7 +94,7 @@ describe("endpoints", () => {
     expect(slices(world, "web")[0]?.endpoints).toEqual([]);
   });
 
-  it("splits services with more than a hundred pods into slices", async () => {
+  it("split a Service with more than a hundred pods into several EndpointSlices", async () => {
     const world = await openWorld();
     await world.apply(service("web", selecting));
     await Promise.all(Array.from({ length: 105 }, (_, i) => world.registry.create("pods", web(`p${i}`))));
@@ -107,7 +107,7 @@ describe("endpoints", () => {
     expect(addresses(world, "web")).toHaveLength(105);
   });
 
-  it("leaves manual endpoints alone and mirrors them to a slice", async () => {
+  it("leave manual Endpoints unchanged, and mirror them to an EndpointSlice", async () => {
     const world = await openWorld();
     const subsets = [{ addresses: [{ ip: "10.0.0.7" }], ports: [{ port: 9000 }] }];
     const manual = { apiVersion: "v1", kind: "Endpoints", metadata: { name: "db", namespace: "default" }, subsets };
@@ -119,7 +119,7 @@ describe("endpoints", () => {
     expect(slices(world, "db")).toEqual([]);
   });
 
-  it("removes both with the service", async () => {
+  it("delete the Endpoints and EndpointSlices of a deleted Service", async () => {
     const world = await openWorld();
     await world.apply(service("web", selecting), web("a"));
     await world.registry.delete("services", "default", "web");
@@ -128,7 +128,7 @@ describe("endpoints", () => {
     expect(slices(world, "web")).toEqual([]);
   });
 
-  it("leaves endpoints alone that have no service", async () => {
+  it("leave Endpoints without a Service unchanged", async () => {
     const world = await openWorld();
     const subsets = [{ addresses: [{ ip: "10.0.0.24" }], ports: [{ port: 80 }] }];
     await world.apply({
@@ -140,7 +140,7 @@ describe("endpoints", () => {
     expect(world.registry.get("endpoints", "default", "own")).toBeDefined();
   });
 
-  it("keeps the kubernetes service pointing at the API server", async () => {
+  it("keep the kubernetes Service pointing at the API server", async () => {
     const world = await openWorld({ apiServer: { host: "127.10.0.1", port: 6443 } });
     expect(world.object("services", "default", "kubernetes").spec.ports[0]).toMatchObject({
       name: "https",

@@ -16,8 +16,8 @@ async function openRecorder() {
 const about = (world: World) =>
   world.registry.list("events").filter(({ involvedObject }) => involvedObject.name === "p");
 
-describe("events", () => {
-  it("have Kubernetes' shape", async () => {
+describe("Events", () => {
+  it("have the same fields as in Kubernetes", async () => {
     const { world, record, created, drain } = await openRecorder();
     record(created, "Warning", "BackOff", "Back-off restarting", "kubelet", "node-1");
     await drain();
@@ -49,7 +49,7 @@ describe("events", () => {
     ]);
   });
 
-  it("of many messages are combined from the eleventh on", async () => {
+  it("with different messages are combined from the eleventh on", async () => {
     const { world, record, created, drain } = await openRecorder();
     for (let i = 0; i < 14; i += 1) record(created, "Warning", "Unhealthy", `probe ${i}`, "kubelet");
     await drain();
@@ -57,7 +57,7 @@ describe("events", () => {
     expect(about(world).at(-1)).toMatchObject({ count: 4, message: "(combined from similar events): probe 13" });
   });
 
-  it("of one object are held back after 25, then let through every five minutes", async () => {
+  it("of one object are rate-limited: a burst of 25, then one every five minutes", async () => {
     const { world, record, created, drain } = await openRecorder();
     for (let i = 0; i < 40; i += 1) record(created, "Warning", "BackOff", "again", "kubelet");
     await drain();
@@ -68,14 +68,14 @@ describe("events", () => {
     expect(about(world)[0]?.count).toBe(26);
   });
 
-  it("never fail the caller", async () => {
+  it("that can't be written never fail the caller", async () => {
     const { world, record, created, drain } = await openRecorder();
     record({ ...created, metadata: { ...created.metadata, namespace: "nowhere" } }, "Normal", "X", "x", "test");
     await drain();
     expect(about(world)).toEqual([]);
   });
 
-  it("stay for an hour, too, when they report what was long ago", async () => {
+  it("expire an hour after they were written, even with an old lastTimestamp", async () => {
     const { world, created } = await openRecorder();
     const { namespace = "", name, uid } = created.metadata;
     const event = {
@@ -90,7 +90,7 @@ describe("events", () => {
     expect(world.registry.get("events", namespace, "old")).toBeUndefined();
   });
 
-  it("go an hour after they were last seen", async () => {
+  it("expire an hour after they were last seen", async () => {
     const { world, record, created, drain } = await openRecorder();
     record(created, "Normal", "Started", "started", "kubelet");
     await drain();

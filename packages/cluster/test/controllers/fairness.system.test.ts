@@ -49,7 +49,7 @@ it("every cluster has Kubernetes' flow schemas and priority levels", async () =>
   ]);
 });
 
-it("kubectl lists flow schemas in the order in which requests are compared with them", async () => {
+it("kubectl lists flow schemas in the order of their matching precedence", async () => {
   const { registry } = await openWorld({ nodes: [] });
   const printer = builtInRows.find(({ key }) => key === schemas)?.printer as Printer;
   const table = renderTable(
@@ -85,7 +85,7 @@ it("a flow schema says whether its priority level exists", async () => {
   expect(condition()).toMatchObject({ status: "False", reason: "Found" });
 });
 
-it("defaults that somebody deletes come back", async () => {
+it("deleted default objects of API Priority and Fairness are recreated", async () => {
   const { registry, settle } = await openWorld({ nodes: [] });
   await registry.delete(schemas, "", "probes");
   await registry.delete(levels, "", "system");

@@ -57,7 +57,7 @@ describe("Job policies", () => {
     expect(world.registry.get("namespaces", "", "shop")).toBeUndefined();
   });
 
-  it("tries an index again after its own back-off, and counts its failures on its pods", async () => {
+  it("retries an index after its own back-off, and counts its failures on its pods", async () => {
     const world = await openWorld();
     await world.apply(job({ ...indexed, backoffLimitPerIndex: 1 }));
     await finish(world, "Failed", ["1"]);
@@ -71,7 +71,7 @@ describe("Job policies", () => {
     expect(statusOf(world).failedIndexes).toBe("1");
   });
 
-  it("fails at once by a FailJob rule, and tells why", async () => {
+  it("fails the Job at once by a FailJob rule, and reports why", async () => {
     const world = await openWorld();
     const rules = [
       { action: "Ignore", onPodConditions: [{ type: "DisruptionTarget", status: "True" }] },

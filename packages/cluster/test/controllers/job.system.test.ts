@@ -64,7 +64,7 @@ describe("Job", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("keeps parallelism pods at work until the completions are reached", async () => {
+  it("keeps `parallelism` pods running until the completions are reached", async () => {
     const world = await openWorld();
     await world.apply(job({ parallelism: 2, completions: 3 }));
     expect(active(world)).toHaveLength(2);
@@ -159,7 +159,7 @@ describe("Job", () => {
     expect(statusOf(world)).toMatchObject({ completedIndexes: "0-2", succeeded: 3 });
   });
 
-  it("goes after its ttl, and its pods with it", async () => {
+  it("is deleted with its pods after ttlSecondsAfterFinished", async () => {
     const world = await openWorld();
     await world.apply(job({ ttlSecondsAfterFinished: 60 }));
     await finishAll(world, "Succeeded");
@@ -192,7 +192,7 @@ describe("Job", () => {
 });
 
 describe("completion indexes", () => {
-  it.each(["", "0", "0,1", "0-2", "0-2,5,7-9"])("%s", (text) => {
+  it.each(["", "0", "0,1", "0-2", "0-2,5,7-9"])("round-trip through parsing and formatting: %s", (text) => {
     expect(formatIndexes(parseIndexes(text))).toBe(text);
   });
 });

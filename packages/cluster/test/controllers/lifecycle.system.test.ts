@@ -10,7 +10,7 @@ const configMap = (name: string, namespace: string, extra: object = {}) => ({
 const namespace = (name: string) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
 
 describe("namespaces", () => {
-  it("gives each a service account and the root certificates", async () => {
+  it("each get a default service account and the root certificates", async () => {
     const world = await openWorld();
     await world.apply(namespace("shop"));
     expect(world.object("serviceaccounts", "shop", "default")).toBeDefined();
@@ -69,7 +69,7 @@ describe("garbage collection", () => {
       expect(world.registry.get("configmaps", "default", name)).toBeUndefined();
   });
 
-  it("removes an object whose owner was never there, and keeps one whose owner's kind is unknown", async () => {
+  it("deletes an object whose owner never existed, and keeps one whose owner's kind is unknown", async () => {
     const world = await openWorld();
     await world.apply(owned("dangling", { metadata: { name: "nobody", uid: "0" } }));
     expect(world.registry.get("configmaps", "default", "dangling")).toBeUndefined();
@@ -78,7 +78,7 @@ describe("garbage collection", () => {
     expect(world.registry.get("configmaps", "default", "foreign")).toBeDefined();
   });
 
-  it("drops a lost owner while another remains", async () => {
+  it("removes the reference to a deleted owner while another owner remains", async () => {
     const world = await openWorld();
     await world.apply(configMap("a", "default"), configMap("b", "default"));
     const [a, b] = ["a", "b"].map((name) => world.object("configmaps", "default", name));
@@ -93,7 +93,7 @@ describe("garbage collection", () => {
     ]);
   });
 
-  it("keeps the owner until its blocking dependents are gone in the foreground", async () => {
+  it("keeps the owner in a foreground deletion until its blocking dependents are gone", async () => {
     const world = await openWorld();
     await world.apply(statefulSet("web", { replicas: 1 }));
     world.kubelet.holdStop("web-0");
@@ -106,7 +106,7 @@ describe("garbage collection", () => {
     expect(world.registry.get("statefulsets.apps", "default", "web")).toBeUndefined();
   });
 
-  it("ends where three own each other in a circle", async () => {
+  it("completes a foreground deletion in an ownership cycle of three objects", async () => {
     const world = await openWorld();
     const names = ["a", "b", "c"];
     await world.apply(...names.map((name) => configMap(name, "default")));
@@ -129,7 +129,7 @@ describe("garbage collection", () => {
     for (const name of names) expect(world.registry.get("configmaps", "default", name)).toBeUndefined();
   });
 
-  it("waits for grandchildren in the foreground", async () => {
+  it("waits for grandchildren in a foreground deletion", async () => {
     const world = await openWorld();
     await world.apply(configMap("owner", "default"));
     await world.apply(owned("child", world.object("configmaps", "default", "owner")));

@@ -18,7 +18,7 @@ describe("node lifecycle", () => {
     expect(taintKeys(world, "node-1")).toEqual([]);
   });
 
-  it("marks a silent node and its pods, evicts after the toleration, and starts the pod elsewhere once it is let go", async () => {
+  it("marks a node without heartbeats, and evicts its pod when the toleration expires", async () => {
     const world = await openWorld({ nodes: ["a", "b"] });
     const nodeName = { nodeSelector: { "kubernetes.io/hostname": "a" } };
     await world.apply(service("web", { selector: { app: "web" }, ports: [{ port: 80 }] }));
@@ -47,7 +47,7 @@ describe("node lifecycle", () => {
     expect(world.events("web-0")).toContain("TaintManagerEviction: Marking for deletion Pod default/web-0");
   });
 
-  it("reverts everything when the node reports again", async () => {
+  it("makes a node and its pod ready, and removes the taints, when heartbeats resume", async () => {
     const world = await openWorld({ nodes: ["a"] });
     await world.apply(pod("p"));
     await world.advance(20_000);
@@ -64,7 +64,7 @@ describe("node lifecycle", () => {
     expect(ready.status).toBe("True");
   });
 
-  it("evicts after the cluster's own time where the pod says nothing", async () => {
+  it("evicts a pod without tolerations of its own after the cluster's default time", async () => {
     const world = await openWorld({ nodes: ["a"], evictionTolerationMs: 20_000, nodeGracePeriodMs: 10_000 });
     await world.apply(pod("p"));
     world.kubelet.stopNode("a");
@@ -74,7 +74,7 @@ describe("node lifecycle", () => {
     expect(world.object("pods", "default", "p").metadata.deletionTimestamp).toBeDefined();
   });
 
-  it("evicts by a taint without a time once the pod has tolerated it for long enough", async () => {
+  it("evicts tolerationSeconds after it first sees a taint that has no timeAdded", async () => {
     const world = await openWorld({ nodes: ["a"] });
     const toleration = { key: "k", operator: "Exists", effect: "NoExecute", tolerationSeconds: 3 };
     await world.apply(pod("p", { spec: { tolerations: [toleration] } }));
@@ -112,7 +112,7 @@ describe("node lifecycle", () => {
     expect(world.object("pods", "default", "web-0").spec.nodeName).toBe(other);
   });
 
-  it("removes the pods of a node that was deleted, after a while", async () => {
+  it("deletes the pods of a deleted node after 40 seconds", async () => {
     const world = await openWorld({ nodes: ["a"] });
     await world.apply(pod("p"));
     await world.registry.delete("nodes", "", "a");
@@ -122,7 +122,7 @@ describe("node lifecycle", () => {
     expect(world.podNames()).toEqual([]);
   });
 
-  it("keeps only so many ended pods", async () => {
+  it("deletes the oldest terminated pods beyond maxTerminatedPods", async () => {
     const world = await openWorld({ maxTerminatedPods: 2 });
     for (const name of ["a", "b", "c"]) {
       await world.apply(pod(name));
@@ -134,8 +134,8 @@ describe("node lifecycle", () => {
   });
 });
 
-describe("taints", () => {
-  it("follow cordon and uncordon, and leave others alone", () => {
+describe("node taints", () => {
+  it("follow cordon and uncordon, which leave other taints unchanged", () => {
     const other = { key: "team", effect: "NoSchedule" };
     const cordoned = { ...nodeObject("a"), spec: { unschedulable: true, taints: [other] } };
     const taints = wantedTaints(cordoned, "t");
@@ -156,7 +156,7 @@ describe("taints", () => {
     ],
     ["the shortest of several", [{ operator: "Exists" }, { operator: "Exists", tolerationSeconds: 5 }], since + 5_000],
   ];
-  it.each(cases)("evict with %s", (_, tolerations, expected) => {
+  it.each(cases)("set the eviction time of a pod with %s", (_, tolerations, expected) => {
     expect(evictionTime(pod("p", { spec: { tolerations } }), [taint], 7_000, since)).toBe(expected);
   });
 });

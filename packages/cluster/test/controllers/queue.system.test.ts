@@ -10,7 +10,7 @@ function openQueue(process: (key: string) => Promise<number | undefined>, concur
 }
 
 describe("WorkQueue", () => {
-  it("takes a key once however often it was added", async () => {
+  it("processes a key once, however often it was added", async () => {
     const taken: string[] = [];
     const { queue } = openQueue(async (key) => void taken.push(key) as undefined);
     for (const key of ["a", "b", "a", "a"]) queue.add(key);
@@ -72,11 +72,11 @@ describe("WorkQueue", () => {
     expect(failures.at(-1)).toEqual(["a", 5]);
   });
 
-  it("bounds the delay", () => {
+  it("caps the retry delay", () => {
     expect(backOffMs(30)).toBe(60_000);
   });
 
-  it("comes back when asked to, at the earliest of several times", async () => {
+  it("processes a key that was added with several delays once, after the shortest", async () => {
     const taken: number[] = [];
     const { queue, clock } = openQueue(async () => void taken.push(clock.now()) as undefined);
     const start = clock.now();

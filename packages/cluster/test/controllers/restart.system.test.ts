@@ -33,7 +33,7 @@ const busy = async (): Promise<World> => {
 };
 
 describe("controllers", () => {
-  it("write nothing once everything is as it should be, nor after a restart", async () => {
+  it("write nothing once the cluster has converged, nor after a restart", async () => {
     const world = await busy();
     const before = world.registry.resourceVersion;
     await world.settle();
@@ -47,7 +47,7 @@ describe("controllers", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("do after a restart what became due meanwhile", async () => {
+  it("replace a pod that was deleted while they were stopped", async () => {
     const world = await busy();
     await world.controllers.stop();
     await world.registry.delete("pods", "default", "db-1");

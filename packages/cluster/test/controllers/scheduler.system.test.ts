@@ -50,13 +50,13 @@ describe("a host port", () => {
     ["127.0.0.1", "0.0.0.0", false],
     ["127.0.0.1", "127.0.0.1", false],
     ["127.0.0.1", "127.0.0.2", true],
-  ])("of %s leaves that of %s: %s", (taken, wanted, isFree) => {
+  ])("in use on host IP %s is free for host IP %s: %s", (taken, wanted, isFree) => {
     const found = decideNode(listening("p", wanted), view([node("a"), listening("x", taken)]));
     expect("node" in found).toBe(isFree);
   });
 });
 
-describe("decideNode", () => {
+describe("the scheduler's choice of a node", () => {
   const cases: [string, Pod, ClusterView, object][] = [
     ["the only node", pod("p"), view(node("a")), { node: "a" }],
     ["the emptier node", pod("p"), view([node("a"), pod("x")], node("b")), { node: "b" }],
@@ -157,7 +157,7 @@ describe("decideNode", () => {
     expect(decideNode(incoming, cluster)).toEqual(expected);
   });
 
-  it("keeps a pod away from those of the namespaces that its selector means", () => {
+  it("applies pod anti-affinity only to the namespaces that its namespaceSelector matches", () => {
     const lonely = structuredClone(apart);
     const terms = lonely.spec!.affinity!.podAntiAffinity!.requiredDuringSchedulingIgnoredDuringExecution!;
     lonely.spec!.affinity!.podAntiAffinity!.requiredDuringSchedulingIgnoredDuringExecution = terms.map((term) => ({
@@ -173,7 +173,7 @@ describe("decideNode", () => {
   });
 });
 
-describe("spread constraints", () => {
+describe("topology spread constraints", () => {
   const zoned = (name: string, zone: string, extra: Partial<Node> = {}) => ({
     ...node(name, extra),
     metadata: { name, labels: { zone } },
@@ -222,7 +222,7 @@ describe("spread constraints", () => {
   });
 });
 
-it("counts the pods of all domains once for a decision, not once for each node", () => {
+it("the scheduler counts the pods of all domains once per decision, not once per node", () => {
   let reads = 0;
   const running = {
     spec: { containers: [] },
@@ -246,7 +246,7 @@ it("counts the pods of all domains once for a decision, not once for each node",
   expect(reads).toBeLessThanOrEqual(4 * nodes.length);
 });
 
-describe("tolerates", () => {
+describe("whether a toleration matches a taint", () => {
   const taint = { key: "k", value: "v", effect: "NoSchedule" };
   it.each([
     [{ key: "k", operator: "Exists" }, true],
@@ -261,7 +261,7 @@ describe("tolerates", () => {
 });
 
 describe("scheduler", () => {
-  it("binds, says so, and marks the pod scheduled", async () => {
+  it("binds a pod, records a Scheduled event, and sets PodScheduled", async () => {
     const world = await openWorld();
     await world.apply(pod("p"));
     const { spec, status } = world.object("pods", "default", "p");
@@ -282,7 +282,7 @@ describe("scheduler", () => {
     ).toEqual(["a", "b", "c"]);
   });
 
-  it("explains a pod that fits nowhere, once, and places it when a node comes", async () => {
+  it("reports an unschedulable pod once, and binds it when a matching node is added", async () => {
     const world = await openWorld();
     await world.apply(pod("p", { spec: { nodeSelector: { disk: "ssd" } } }));
     const message = `0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector.${notHelpful(1)}`;
@@ -295,7 +295,7 @@ describe("scheduler", () => {
     expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-2");
   });
 
-  it("waits for the claim of a pod", async () => {
+  it("waits for a pod's PersistentVolumeClaim", async () => {
     const world = await openWorld();
     await world.apply(
       pod("p", { spec: { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] } }),
@@ -326,7 +326,7 @@ describe("preemption", () => {
   const placed = (world: World) =>
     world.registry.list("pods").flatMap(({ metadata, spec }) => (spec?.nodeName ? [metadata.name] : []));
 
-  it("ends the least important pods to make room for a more important one", async () => {
+  it("evicts the pods of lowest priority to make room for one of higher priority", async () => {
     const world = await openRanked("a", "b");
     await world.apply(
       using("kept", "3", "high", "a"),
@@ -360,7 +360,7 @@ describe("preemption", () => {
     expect(world.podNames()).toEqual([kept, "new"].sort());
   });
 
-  it("makes room for one of two pods that try at the same time", async () => {
+  it("makes room for one of two pods that preempt at the same time", async () => {
     const world = await openRanked("a");
     const cordon = async (unschedulable: boolean) => {
       await world.registry.modify("nodes", "", "a", (draft) => {
@@ -377,7 +377,7 @@ describe("preemption", () => {
     expect(world.podNames()).toEqual(["one", "two"]);
   });
 
-  it("frees the room of a pod that a more important one has overtaken", async () => {
+  it("clears a pod's nominated node when a pod of higher priority takes its room", async () => {
     const world = await openRanked("a");
     await world.apply(using("old", "3", "low"));
     world.kubelet.holdStop("old");

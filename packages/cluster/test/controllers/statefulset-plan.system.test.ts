@@ -114,7 +114,7 @@ describe("planStatefulSet", () => {
     expect(plan(spec, pods)).toEqual(expected);
   });
 
-  it("comes back when the next pod becomes available", () => {
+  it("asks to be requeued when the next pod becomes available", () => {
     const set = statefulSet("web", { minReadySeconds: 10 });
     const sight = { set, pods: [pod(0, "fresh")], currentRevision: "new", updateRevision: "new", now };
     expect(planStatefulSet(sight).againInMs).toBe(5_000);

@@ -126,7 +126,7 @@ describe("StatefulSet", () => {
     );
   });
 
-  it("makes claims from the templates and keeps them when it shrinks", async () => {
+  it("creates claims from volumeClaimTemplates, and keeps them on scale-down", async () => {
     const world = await openWorld();
     await world.apply(statefulSet("web", { volumeClaimTemplates: [claimTemplate("data")] }));
     const claims = () => world.registry.list("persistentvolumeclaims").map(({ metadata }) => metadata.name);
@@ -170,7 +170,7 @@ describe("StatefulSet", () => {
     expect(claimUid()).not.toBe(before);
   });
 
-  it("lets claims go with the pods where the policy says so", async () => {
+  it("deletes claims on scale-down and on deletion if the retention policy is Delete", async () => {
     const world = await openWorld();
     const policy = { whenScaled: "Delete", whenDeleted: "Delete" };
     const volumeClaimTemplates = [claimTemplate("data")];
@@ -206,7 +206,7 @@ describe("StatefulSet", () => {
     expect(status.currentRevision).not.toBe(currentRevision);
   });
 
-  it("holds ordinals below the partition back, new ones too", async () => {
+  it("does not update ordinals below the partition, not even new pods", async () => {
     const world = await openWorld();
     await world.apply(
       statefulSet("web", { updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 2 } } }),
@@ -219,7 +219,7 @@ describe("StatefulSet", () => {
     expect(images(world)[0]).toBe("web-0 app:1");
   });
 
-  it("replaces nothing with OnDelete until somebody deletes", async () => {
+  it("replaces no pod under OnDelete until the pod is deleted", async () => {
     const world = await openWorld();
     await world.apply(statefulSet("web", { updateStrategy: { type: "OnDelete" } }));
     await setImage(world, "app:2");
@@ -230,7 +230,7 @@ describe("StatefulSet", () => {
     expect(images(world)).toEqual(["web-0 app:1", "web-1 app:2", "web-2 app:1"]);
   });
 
-  it("goes back to a kept revision on rollback", async () => {
+  it("reuses an existing ControllerRevision on rollback", async () => {
     const world = await openWorld();
     await world.apply(statefulSet("web"));
     const first = statusOf(world).updateRevision;

@@ -26,6 +26,6 @@ it.each([
     ["ERROR: <input>:1:12: undefined field 'replicsa'\n | object.spec.replicsa > 1\n | ...........^"],
   ],
   ["object.spec.parts.exists(part, part.nam == 'x')", [expect.stringContaining("undefined field 'nam'")]],
-])("%s", (expression, expected) => {
+])("finds the undefined fields in the CEL expression %s", (expression, expected) => {
   expect(undefinedFields(expression, { object })).toEqual(expected);
 });

@@ -33,8 +33,8 @@ const exists = (path: string) =>
     () => false,
   );
 
-describe("volumes", () => {
-  it("has a default class that provisions a folder and binds at once", async () => {
+describe("the volume controllers", () => {
+  it("provision a folder for a claim of the default StorageClass, and bind it at once", async () => {
     const world = await openWorld();
     expect(world.object("storageclasses.storage.k8s.io", "", "standard").metadata.annotations).toEqual({
       "storageclass.kubernetes.io/is-default-class": "true",
@@ -59,7 +59,7 @@ describe("volumes", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("leaves claims of a class that does not exist until it does", async () => {
+  it("leave a claim unbound until its StorageClass exists", async () => {
     const world = await openWorld();
     await world.apply(claim("data", { storageClassName: "fast-ssd" }));
     expect(world.object("persistentvolumeclaims", "default", "data").status.phase).toBe("Pending");
@@ -75,7 +75,7 @@ describe("volumes", () => {
     expect(world.object("persistentvolumes", "", bound.spec.volumeName).spec.storageClassName).toBe("fast-ssd");
   });
 
-  it("provisions nothing for the empty class, and binds the volume when it comes", async () => {
+  it("provision nothing for an empty storageClassName, and bind a matching volume when it is created", async () => {
     const world = await openWorld();
     await world.apply(claim("data", { storageClassName: "" }));
     expect(world.object("persistentvolumeclaims", "default", "data").status.phase).toBe("Pending");
@@ -86,7 +86,7 @@ describe("volumes", () => {
     expect(world.object("persistentvolumeclaims", "default", "data").spec.volumeName).toBe("pv");
   });
 
-  it("takes the smallest existing volume that is large enough", async () => {
+  it("bind the smallest existing volume that is large enough", async () => {
     const world = await openWorld();
     await world.apply(volume("large", "10Gi"), volume("small", "512Mi"), volume("fitting", "1Gi"));
     await world.apply(claim("data", { storageClassName: "manual" }));
@@ -94,7 +94,7 @@ describe("volumes", () => {
     expect(world.object("persistentvolumes", "", "large").status.phase).toBe("Available");
   });
 
-  it("keeps a claim that a pod uses until the pod is gone, then removes volume and data", async () => {
+  it("keep a deleted claim until its pod is gone, then delete the volume and its data", async () => {
     const world = await openWorld();
     await world.apply(claim("data"));
     await world.apply(
@@ -114,7 +114,7 @@ describe("volumes", () => {
     expect(await exists(spec!.hostPath!.path)).toBe(false);
   });
 
-  it("keeps a claim while a pod that ended still refers to it", async () => {
+  it("keep a claim while a terminated pod still refers to it", async () => {
     const world = await openWorld();
     await world.apply(claim("data"));
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
@@ -134,7 +134,7 @@ describe("volumes", () => {
     expect(world.registry.get("persistentvolumeclaims", "default", "data")).toBeUndefined();
   });
 
-  it("gives an ephemeral volume a claim of its own, never one that was there before", async () => {
+  it("create a claim for an ephemeral volume, and never reuse an existing one", async () => {
     const world = await openWorld();
     await world.apply(claim("p-data"));
     const { spec } = claimTemplate("data");
@@ -149,7 +149,7 @@ describe("volumes", () => {
     expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-1");
   });
 
-  it("releases a retained volume", async () => {
+  it("mark a volume with the policy Retain as Released", async () => {
     const world = await openWorld();
     await world.apply(volume("pv", "1Gi"), claim("data", { storageClassName: "manual" }));
     await world.registry.delete("persistentvolumeclaims", "default", "data");
@@ -157,7 +157,7 @@ describe("volumes", () => {
     expect(world.object("persistentvolumes", "", "pv").status.phase).toBe("Released");
   });
 
-  it("refuses to remove a folder that is not one of its own", async () => {
+  it("refuse to delete a folder outside the volumes folder", async () => {
     const world = await openWorld();
     for (const path of ["/etc", world.volumesDir, join(world.volumesDir, "..", "other")])
       await expect(removeFolder(world.volumesDir, path)).rejects.toThrow("is not under");

@@ -26,7 +26,7 @@ const exists = (name: string) => cluster.registry.get("configmaps", "default", n
 const list = `api("GET", "${maps}")`;
 const statusOf = (agent: Agent, call = list) => agent.run(`return (await ${call}).status`);
 
-test("api-error answers one pod's calls with an error, as often as it is told", async () => {
+test("the fault api-error fails one pod's matching API calls, `count` times", async () => {
   const { id } = await cluster.faults.add({
     kind: "api-error",
     pods: ["first"],
@@ -48,14 +48,14 @@ test("api-error answers one pod's calls with an error, as often as it is told", 
   await cluster.faults.clear(id);
 });
 
-test("an outdated watch is told so with 410 Expired", async () => {
+test("the fault api-error with code 410 answers a watch with Expired", async () => {
   const { id } = await cluster.faults.add({ kind: "api-error", pods: ["first"], code: 410, verbs: ["watch"] });
   const answer = await first.run(`return await api("GET", "${maps}?watch=1")`);
   expect(answer).toMatchObject({ status: 410, body: { reason: "Expired" } });
   await cluster.faults.clear(id);
 });
 
-test("api-hang leaves calls unanswered and undone, and cuts them when it is cleared", async () => {
+test("the fault api-hang neither answers nor performs API calls until it is cleared", async () => {
   const { id } = await cluster.faults.add({ kind: "api-hang", serviceAccount: "default" });
   const impatient = create("hanging").replace("body:", "signal: AbortSignal.timeout(200), body:");
   expect(await first.codeOf(`await ${impatient}`)).toBe("ABORT_ERR");
@@ -64,7 +64,7 @@ test("api-hang leaves calls unanswered and undone, and cuts them when it is clea
   expect(await statusOf(first)).toBe(200);
 });
 
-test("calls that hang are cut when the fault is cleared", async () => {
+test("clearing the fault api-hang resets the connections of hanging calls", async () => {
   const impatient = list.replace(")", ", { signal: AbortSignal.timeout(100) })");
   const attempt = async () => {
     const { id } = await cluster.faults.add({ kind: "api-hang", serviceAccount: "default" });
@@ -77,7 +77,7 @@ test("calls that hang are cut when the fault is cleared", async () => {
   await poll(attempt, (code) => code === "ECONNRESET");
 });
 
-test("api-lose-answer performs the call and cuts the connection", async () => {
+test("the fault api-lose-answer performs the API call, then resets the connection", async () => {
   const { id } = await cluster.faults.add({ kind: "api-lose-answer", pods: ["first"], verbs: ["create"] });
   expect(await first.codeOf(`await ${create("lost")}`)).toBe("ECONNRESET");
   expect(exists("lost")).toBe(true);
@@ -85,7 +85,7 @@ test("api-lose-answer performs the call and cuts the connection", async () => {
   await cluster.faults.clear(id);
 });
 
-test("api-delay performs the call later", async () => {
+test("the fault api-delay performs the API call after a delay", async () => {
   const { id } = await cluster.faults.add({ kind: "api-delay", userAgent: "agent/", delayMs: 200 });
   const took = `const began = performance.now(); await ${create("late")}; return performance.now() - began`;
   expect(await first.run(took)).toBeGreaterThanOrEqual(199);
@@ -100,7 +100,7 @@ const watch = `new Promise((resolve) => api("GET", "${maps}?watch=1", { wantsStr
     stream.on("end", () => resolve("ended"));
   }, ({ code }) => resolve(code)))`;
 
-test("api-drop-watches cuts the watches that are open, and new ones after a while", async () => {
+test("the fault api-drop-watches resets a pod's open watches, and new ones after afterMs", async () => {
   await first.run(`kept.watch = ${watch}; await ${list}`);
   await second.run(
     `kept.watch = ${watch}; kept.isOpen = true; kept.watch.then(() => (kept.isOpen = false)); await ${list}`,
@@ -113,7 +113,7 @@ test("api-drop-watches cuts the watches that are open, and new ones after a whil
   await cluster.faults.clear(id);
 });
 
-test("faults aimed at everybody spare discovery and the faults themselves", async () => {
+test("an API fault for all clients exempts discovery and the Fault objects", async () => {
   const { id } = await cluster.faults.add({ kind: "api-error", code: 503 });
   expect(await statusOf(first)).toBe(503);
   expect(await statusOf(first, `api("GET", "/apis")`)).toBe(200);

@@ -10,11 +10,11 @@ function faultsWith(deleted: () => Promise<void>) {
   return openFaults(registry, { settled: async () => undefined });
 }
 
-it("a fault that is gone already is cleared", async () => {
+it("clearing a fault that no longer exists succeeds", async () => {
   await faultsWith(() => Promise.reject(new StatusError("NotFound", "gone"))).clear("pause-1");
 });
 
-it("clear rejects when the fault stays in force", async () => {
+it("clearing faults rejects if a Fault object can't be deleted", async () => {
   const refusal = new StatusError("InternalError", "the disk is full");
   await expect(faultsWith(() => Promise.reject(refusal)).clear()).rejects.toBe(refusal);
 });

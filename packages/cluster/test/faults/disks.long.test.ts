@@ -9,7 +9,7 @@ import { hasProc } from "../../src/kubelet/process/proc.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
 import { type Agent, openCluster, startAgent } from "./agent.ts";
 
-describe.each(isolationLevels)("with isolation %s", (isolation) => {
+describe.each(isolationLevels)("disk faults with isolation %s", (isolation) => {
   let cluster: Cluster;
   let first: Agent;
   let second: Agent;
@@ -35,7 +35,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     stream: `await require("stream/promises").pipeline(["x"], fs.createWriteStream(file))`,
   };
 
-  test.runIf(hasProc)("volume-full lets every way to write to the volume fail, and only to that volume", async () => {
+  test.runIf(hasProc)("volume-full fails every kind of write with ENOSPC, and only on that volume", async () => {
     for (const form of Object.values(writes)) expect(await first.codeOf(write(form, "DATA"))).toBeUndefined();
     await first.run(`require("fs").writeFileSync(process.env.DATA + "/old", "kept")`);
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"], volume: "data" });
@@ -55,7 +55,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     );
   });
 
-  test("volume-full without a volume is for all of them, not for what the program prints", async () => {
+  test("volume-full without a volume name applies to any volume, but not to stdout and stderr", async () => {
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"] });
     await poll(
       () => first.codeOf(write(writes.sync as string, "OTHER")),
@@ -78,7 +78,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     "O_SYNC by stream": `await require("stream/promises").pipeline(["x"], fs.createWriteStream(file, { flags: "as" }))`,
   };
 
-  test.runIf(hasProc)("fsync-error lets syncs fail and writes succeed", async () => {
+  test.runIf(hasProc)("fsync-error fails syncs with EIO, while writes succeed", async () => {
     const { id } = await cluster.faults.add({ kind: "fsync-error", pods: ["second"], volume: "data" });
     await poll(
       () => second.codeOf(write(syncs.sync as string, "DATA")),
@@ -92,7 +92,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     await cluster.faults.clear(id);
   });
 
-  test.runIf(hasProc)("fsync-delay lets syncs take longer", async () => {
+  test.runIf(hasProc)("fsync-delay slows syncs down", async () => {
     const { id } = await cluster.faults.add({ kind: "fsync-delay", pods: ["second"], volume: "data", delayMs: 200 });
     for (const form of Object.values(syncs)) {
       const timed = `const began = performance.now(); ${write(form, "DATA")}; return performance.now() - began`;

@@ -31,7 +31,7 @@ const addressOf = (name: string) => cluster.registry.get("services", "default", 
 const ask = (agent: Agent, name: string) =>
   agent.run(`return require("dns").promises.lookup("${name}").then(({ address }) => address, ({ code }) => code)`);
 
-testOnePod("dns-error refuses names that one pod asks for", async () => {
+testOnePod("the fault dns-error fails the DNS queries of one pod", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-error", pods: ["first"], names: ["web.default"] });
   expect(await ask(first, "web")).toBe("EAI_AGAIN");
   expect(await ask(first, "kubernetes")).toBe(addressOf("kubernetes"));
@@ -40,21 +40,21 @@ testOnePod("dns-error refuses names that one pod asks for", async () => {
   expect(await ask(first, "web")).toBe(addressOf("web"));
 });
 
-test("dns-error may also deny that the name exists", async () => {
+test("the fault dns-error can answer NXDOMAIN", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-error", names: ["svc.cluster.local"], code: "NXDOMAIN" });
   // With the final dot, the machine's resolvers are not asked, which can't be reached offline.
   expect(await ask(second, "web.default.svc.cluster.local.")).toBe("ENOTFOUND");
   await cluster.faults.clear(id);
 });
 
-testOnePod("dns-delay answers late", async () => {
+testOnePod("the fault dns-delay delays DNS answers", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-delay", pods: ["first"], delayMs: 200 });
   const took = `const began = performance.now(); await require("dns").promises.lookup("web"); return performance.now() - began`;
   expect(await first.run(took)).toBeGreaterThanOrEqual(199);
   await cluster.faults.clear(id);
 });
 
-testOnePod("dns-stale answers with what was true before, until it is cleared", async () => {
+testOnePod("the fault dns-stale serves outdated records to one pod until it is cleared", async () => {
   const before = addressOf("web");
   const { id } = await cluster.faults.add({ kind: "dns-stale", pods: ["first"], ageMs: 3_600_000 });
   await cluster.registry.delete("services", "default", "web");
@@ -67,7 +67,7 @@ testOnePod("dns-stale answers with what was true before, until it is cleared", a
   expect(await ask(first, "web")).toBe("ENOTFOUND");
 });
 
-test("dns-stale catches up after its age", async () => {
+test("the fault dns-stale serves a new record after ageMs", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-stale", ageMs: 100 });
   await createService("later");
   await poll(
@@ -77,7 +77,7 @@ test("dns-stale catches up after its age", async () => {
   await cluster.faults.clear(id);
 });
 
-testOnePod("dns-negative-cache goes on denying what was once denied", async () => {
+testOnePod("the fault dns-negative-cache keeps answering NXDOMAIN after the Service is created", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-negative-cache", pods: ["first"], ttlMs: 3_600_000 });
   expect(await ask(first, "missing")).toBe("ENOTFOUND");
   await createService("missing");

@@ -65,7 +65,7 @@ test("a fault that is deleted right after it was created is injected and then un
   expect(done).toEqual(["freeze default/a", "thaw default/a"]);
 });
 
-test("when its time is up a fault is undone, stays listed for a minute, and is then gone", async () => {
+test("a fault is undone after its duration, stays listed for a minute, and is then deleted", async () => {
   const faults = await injection.start(machines);
   const { id } = await faults.add({ kind: "pause", pods: ["a"], durationMs: 5000 });
   time.advance(4999);
@@ -94,7 +94,7 @@ async function changeOf(isWanted: (fault: Fault, type: string) => boolean): Prom
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("faults of a cluster that crashed are removed, and what it left paused continues", async () => {
+test("faults left by a crashed cluster are deleted at the start, and paused pods resume", async () => {
   const spec = { kind: "pause", pods: ["a"] } as const;
   await registry.create(FAULT_RESOURCE, {
     apiVersion: FAULT_API_VERSION,
@@ -114,7 +114,7 @@ test("faults of a cluster that crashed are removed, and what it left paused cont
   expect(done).toEqual(["thaw default/a"]);
 });
 
-test("stopping undoes what is in force", async () => {
+test("stopping the injector undoes all active faults", async () => {
   const faults = await injection.start(machines);
   await faults.add({ kind: "pause", selector: "!x" });
   await faults.add({ kind: "partition", pods: ["a"] });

@@ -16,9 +16,9 @@ it.each([
   [{ pods: ["kvstore-0"] }, "in the namespace default. To reach kvstore/kvstore-0, set namespace=kvstore."],
   [{ pods: ["stopped"] }, "in the namespace default. See: kubectl get pods --all-namespaces"],
   [{ pods: ["nobody"] }, "in the namespace default. See: kubectl get pods --all-namespaces"],
-])("reports where the pods are if it finds none of %o", (target, told) =>
+])("the fault pause names the pods' namespace if none matches %o", (target, told) =>
   expect(() => pause(target, world)).toThrow(`None of these pods runs ${told}`),
 );
 
-it("names the pods that it has paused", () =>
+it("the fault pause reports the pods that it has paused", () =>
   expect(pause({ namespace: "kvstore", pods: ["kvstore-0"] }, world).affected).toEqual(["kvstore/kvstore-0"]));

@@ -101,7 +101,7 @@ async function runStateful(): Promise<void> {
 
 const nodeOf = (pod: Pod | undefined): string => pod?.spec?.nodeName ?? "";
 
-test("a stopped node loses its processes, is not ready, and its pods are evicted; started again, what is stale goes", async () => {
+test("a stopped node loses its processes and its pods are evicted; its restart removes the stale pods", async () => {
   await deploy("web", 3, { affinity: apart("web") });
   expect(pods().map(nodeOf).sort()).toEqual(names);
   const lost = pods().find((pod) => nodeOf(pod) === "node-2") as Stored<Pod>;
@@ -121,7 +121,7 @@ test("a stopped node loses its processes, is not ready, and its pods are evicted
 });
 
 test.runIf(hasProc)(
-  "a stopped node's processes have ended, also one whose memory takes the kernel long to free",
+  "stopping a node waits until its processes have exited, even one with 400 MB of memory",
   async () => {
     const fill = "globalThis.held = Buffer.alloc(400e6, 1); setInterval(() => {}, 1e6)";
     await deploy("large", 1, { containers: [{ name: "large", image: "node", command: ["node", "-e", fill] }] });
@@ -149,7 +149,7 @@ test("a node that returns before its pods are evicted starts them again", async 
   expect(await after.run(`return require("fs").readFileSync(process.env.DATA + "/value", "utf8")`)).toBe("kept");
 });
 
-test("out of service, a pod of a StatefulSet moves to another node with its volume", async () => {
+test("a StatefulSet's pod moves with its volume when its node is marked out of service", async () => {
   await runStateful();
   const before = await agentOf(cluster, "db-0");
   await before.run(`require("fs").writeFileSync(process.env.DATA + "/value", "moved")`);
@@ -178,7 +178,7 @@ describe.skipIf(kubectlPath === undefined)("kubectl", () => {
     return stdout;
   };
 
-  test("cordon, drain and uncordon", async () => {
+  test("cordons, drains and uncordons a node", async () => {
     await deploy("web", 4);
     expect(await kubectl("cordon", "node-1")).toBe("node/node-1 cordoned\n");
     expect(await kubectl("get", "node", "node-1", "--no-headers")).toMatch(/Ready,SchedulingDisabled/);
@@ -190,7 +190,7 @@ describe.skipIf(kubectlPath === undefined)("kubectl", () => {
     await until(cluster, "nodes", () => taints("node-1").length === 0);
   });
 
-  test("taints keep pods away, tolerations let them in", async () => {
+  test("taints a node, which then runs only pods that tolerate it", async () => {
     for (const name of ["node-1", "node-2"]) await kubectl("taint", "node", name, "only=guests:NoSchedule");
     await deploy("host", 2);
     expect(new Set(pods().map(nodeOf))).toEqual(new Set(["node-3"]));
@@ -201,7 +201,7 @@ describe.skipIf(kubectlPath === undefined)("kubectl", () => {
     expect(taints("node-1")).toEqual([]);
   });
 
-  test("faults are objects: created, shown and deleted like any other", async () => {
+  test("creates, shows and deletes faults like any other object", async () => {
     await deploy("web", 1);
     const [pod] = pods();
     const file = join(dir, "fault.json");

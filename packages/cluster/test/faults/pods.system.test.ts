@@ -30,7 +30,7 @@ const statesOf = (agent: Agent) => {
   return processesOf(containerID.slice(containerID.indexOf("//") + 2)).map((pid) => statOf(pid)?.state);
 };
 
-test("kill ends the programs and the kubelet starts them again", async () => {
+test("the fault kill ends a pod's processes, and the kubelet restarts them", async () => {
   const { status } = await cluster.faults.add({ kind: "kill", pods: ["first"] });
   expect(status).toMatchObject({ phase: "Over", affected: ["default/first"] });
   const container = () => first.pod().status?.containerStatuses?.[0];
@@ -38,7 +38,7 @@ test("kill ends the programs and the kubelet starts them again", async () => {
   expect(container()?.lastState?.terminated).toMatchObject({ exitCode: 137, reason: "Error" });
 });
 
-test.runIf(hasProc)("pause stops every process of a pod until it is cleared", async () => {
+test.runIf(hasProc)("the fault pause stops every process of a pod until it is cleared", async () => {
   const fault = await cluster.faults.add({ kind: "pause", pods: ["first"] });
   expect(new Set(statesOf(first))).toEqual(new Set(["T"]));
   await cluster.faults.clear(fault.id);
@@ -46,7 +46,7 @@ test.runIf(hasProc)("pause stops every process of a pod until it is cleared", as
   expect(await first.run("return 1 + 1")).toBe(2);
 });
 
-test("a fault ends when its time is up", async () => {
+test("a fault ends after its duration", async () => {
   const { id } = await cluster.faults.add({ kind: "pause", pods: ["first"], durationMs: 50 });
   await until(cluster, "faults.faults.coracle.dev", () =>
     cluster.faults.list().some((fault) => fault.id === id && fault.status.phase === "Over"),
@@ -64,7 +64,7 @@ const dial = (from: Agent, to: Agent) =>
     socket.on("error", ({ code }) => resolve(code));
   })`);
 
-test("a partition is a NetworkPolicy that cuts pods off, and goes with the fault", async () => {
+test("a partition is a NetworkPolicy that isolates pods, and is deleted with the fault", async () => {
   expect(await dial(first, second)).toBe("connected");
   const { id } = await cluster.faults.add({ kind: "partition", pods: ["first"], from: ["second"] });
   expect(cluster.registry.list("networkpolicies.networking.k8s.io")).toHaveLength(1);
@@ -116,7 +116,7 @@ async function connectOutside(protocol: "net" | "tls") {
 }
 
 test.each(["net", "tls"] as const)(
-  "a partition is silent for %s, and what was written arrives after it",
+  "a partition stalls connections of %s without an error, and delivers their data when it heals",
   async (protocol) => {
     const { socket, bothSaw } = await connectOutside(protocol);
     const id = await isolateFirst();
@@ -131,7 +131,7 @@ test.each(["net", "tls"] as const)(
   },
 );
 
-test("a peer learns only after the partition that a connection was given up, and an attempt to connect continues", async () => {
+test("a close during a partition reaches the peer only after it heals, and a pending connect succeeds", async () => {
   const { bothSaw } = await connectOutside("net");
   const id = await isolateFirst();
   await first.run(`kept.socket.write("never"); await require("events").once(kept.socket.destroy(), "close");
@@ -144,7 +144,7 @@ test("a peer learns only after the partition that a connection was given up, and
   await first.run("await kept.attempt; kept.socket.destroy()");
 });
 
-test("a partition with reset tells both sides at once", async () => {
+test("a partition with `reset` resets connections on both sides at once", async () => {
   const { bothSaw } = await connectOutside("net");
   const id = await isolateFirst({ reset: true });
   await eventually(async () => expect(await bothSaw()).toEqual({ pod: "<ECONNRESET>", peer: "<ECONNRESET>" }));
@@ -155,7 +155,7 @@ test("a partition with reset tells both sides at once", async () => {
   );
 });
 
-test("a one-way partition leaves the other way open", async () => {
+test("a one-way partition leaves the other direction open", async () => {
   await first.run(`require("net").createServer((socket) => socket.on("error", () => {})).listen(7000)`);
   const { id } = await cluster.faults.add({ kind: "partition", selector: "name=first", direction: "in" });
   await poll(
@@ -166,7 +166,7 @@ test("a one-way partition leaves the other way open", async () => {
   await cluster.faults.clear(id);
 });
 
-test("network-delay keeps what is received back, in order", async () => {
+test("the fault network-delay delays received data, and keeps its order", async () => {
   const exchange = () =>
     first.run(`return new Promise((resolve, reject) => {
       const socket = require("net").connect({ host: "${second.ip}", port: 7000 });
@@ -186,7 +186,7 @@ test("network-delay keeps what is received back, in order", async () => {
   await poll(exchange, ({ firstMs }) => firstMs < 299);
 });
 
-test("network-delay also reaches an HTTP server", async () => {
+test("the fault network-delay also affects an HTTP server", async () => {
   const { id } = await cluster.faults.add({ kind: "network-delay", pods: ["second"], delayMs: 100 });
   const tookMs = async () => {
     const began = performance.now();
@@ -197,7 +197,7 @@ test("network-delay also reaches an HTTP server", async () => {
   await cluster.faults.clear(id);
 });
 
-test("clock-skew moves Date, also one that the program has kept, and leaves monotonic time alone", async () => {
+test("the fault clock-skew shifts Date, also through saved references, but not monotonic time", async () => {
   const hourMs = 3_600_000;
   const times = `const started = performance.now(); await new Promise((resolve) => setTimeout(resolve, 10));
     return { now: Date.now(), made: new Date().getTime(), kept: kept.now(), said: new Date(Date()).getTime(),
@@ -219,7 +219,7 @@ test("clock-skew moves Date, also one that the program has kept, and leaves mono
   );
 });
 
-test("clock-skew by a rate lets time run faster", async () => {
+test("the fault clock-skew with a rate makes time run faster", async () => {
   const { id } = await cluster.faults.add({ kind: "clock-skew", pods: ["second"], rate: 1000 });
   await poll(
     () => second.run("return Date.now()"),
@@ -257,11 +257,11 @@ test.each<[FaultSpec, string]>([
   [{ kind: "api-hang", resources: ["faults"] }, "Calls for faults are never affected."],
   [{ kind: "api-hang", probability: 0 }, "no call is affected"],
   [{ kind: "api-drop-watches", verbs: ["get"] }, "no watch is closed"],
-])("%j would do nothing, and is refused", async (spec, reason) => {
+])("the fault %j is refused, because it would have no effect", async (spec, reason) => {
   await expect(cluster.faults.add(spec)).rejects.toThrow(reason);
 });
 
-test("force injects a fault for pods that come later, and keeps the objection", async () => {
+test("`force` injects a fault that matches no pod yet, and keeps the warning in its status", async () => {
   const { id, status } = await cluster.faults.add({ ...skew, selector: "app=later", force: true });
   expect(status).toMatchObject({ phase: "Active", affected: [], message: expect.stringMatching(/^None of these/) });
   await cluster.faults.clear(id);

@@ -88,22 +88,27 @@ const isDisturbed = () =>
 const codeOf = (write: string) =>
   agent.run(`try { ${write} } catch (error) { return (error.cause ?? error).code ?? String(error) }`);
 
-describe.runIf(hasProc).each(Object.entries(throughNode))("%s", (_, way) => {
-  test("fsync-error fails it", async () => expect(await withFault(faults["fsync-error"], way, codeOf)).toBe("EIO"));
+describe.runIf(hasProc).each(Object.entries(throughNode))("a write through %s", (_, way) => {
+  test("fsync-error fails it with EIO", async () =>
+    expect(await withFault(faults["fsync-error"], way, codeOf)).toBe("EIO"));
 
-  test("volume-full fails it", async () => expect(await withFault(faults["volume-full"], way, codeOf)).toBe("ENOSPC"));
+  test("volume-full fails it with ENOSPC", async () =>
+    expect(await withFault(faults["volume-full"], way, codeOf)).toBe("ENOSPC"));
 
-  test("fsync-delay slows it", async () => {
+  test("fsync-delay slows it down", async () => {
     const timed = (write: string) =>
       agent.run(`const began = performance.now(); ${write} return performance.now() - began`);
     expect(await withFault(faults["fsync-delay"], way, timed)).toBeGreaterThanOrEqual(delayMs - 1);
   });
 });
 
-test.runIf(hasProc).each(Object.entries(throughAddOns))("%s writes by itself, so no fault fails it", async (_, way) => {
-  for (const fault of [faults["fsync-error"], faults["volume-full"]])
-    expect(await withFault(fault, way, codeOf)).toBeUndefined();
-});
+test.runIf(hasProc).each(Object.entries(throughAddOns))(
+  "%s writes through a native add-on, so disk faults do not fail it",
+  async (_, way) => {
+    for (const fault of [faults["fsync-error"], faults["volume-full"]])
+      expect(await withFault(fault, way, codeOf)).toBeUndefined();
+  },
+);
 
 test.runIf(hasProc)("volume-full shows no free space on that volume", async () => {
   const free = (write: string) =>

@@ -7,7 +7,7 @@ import { commonParameters, faultTable } from "../../src/faults/index.ts";
 import { validateFault, validateFaultUpdate } from "../../src/machinery/kinds/fault/validation.ts";
 import { delayFrom, diskVerdict, joined, skewed } from "../../src/network/preload/faults/pod-faults.ts";
 
-test("every kind says what it does, how, and how it ends; no parameter means two things", () => {
+test("every kind of fault is documented, and a parameter takes the same type in all kinds", () => {
   const meanings = new Map<string, string>();
   for (const { summary, means, undone, parameters } of Object.values(faultTable)) {
     expect([summary, means, undone].every((text) => text.length > 5)).toBe(true);
@@ -20,11 +20,11 @@ test("every kind says what it does, how, and how it ends; no parameter means two
   }
 });
 
-describe("validation", () => {
+describe("validation of faults", () => {
   const refusals = (spec: object | undefined) =>
     validateFault({ metadata: { name: "f" }, spec }).map(({ field, body }) => `${field}: ${body}`);
 
-  test("accepts what the table describes", () => {
+  test("accepts valid specs", () => {
     expect(refusals({ kind: "pause", pods: ["a"], durationMs: 5 })).toEqual([]);
     expect(refusals({ kind: "api-error", code: 409, probability: 0.5, resources: ["leases"] })).toEqual([]);
     expect(refusals({ kind: "partition", selector: "app=web", fromSelector: "app in (a, b)" })).toEqual([]);
@@ -52,18 +52,18 @@ describe("validation", () => {
   });
 });
 
-describe("how often a fault strikes", () => {
+describe("how often a fault takes effect", () => {
   const strikes = (budget: Parameters<typeof striker>[0], times: number): boolean[] => {
     const strike = striker(budget);
     return Array.from({ length: times }, strike);
   };
 
-  test("always, or a number of times", () => {
+  test("always by default, or `count` times", () => {
     expect(strikes({}, 3)).toEqual([true, true, true]);
     expect(strikes({ count: 2 }, 4)).toEqual([true, true, false, false]);
   });
 
-  test("with a probability, the same calls for the same seed", () => {
+  test("with a probability, for the same calls given the same seed", () => {
     const some = strikes({ probability: 0.3, seed: 7 }, 1000);
     const share = some.filter(Boolean).length / 1000;
     expect(share).toBeGreaterThan(0.25);
@@ -74,8 +74,8 @@ describe("how often a fault strikes", () => {
   });
 });
 
-describe("what a pod reads", () => {
-  test("time is offset and stretched, and several skews add up", () => {
+describe("faults inside a pod", () => {
+  test("clock skew offsets and scales time, and several skews add up", () => {
     expect(skewed(undefined, 1000)).toBe(1000);
     expect(skewed([{ offsetMs: -50, rate: 1, sinceMs: 0 }], 1000)).toBe(950);
     expect(skewed([{ offsetMs: 0, rate: 2, sinceMs: 900 }], 1000)).toBe(1100);
@@ -87,7 +87,7 @@ describe("what a pod reads", () => {
     expect(skewed(both, 1000)).toBe(1025);
   });
 
-  test("a disk fault meets its own kind of call below its folders", () => {
+  test("a disk fault applies only to its kind of call, and only below its folders", () => {
     const faults = [
       { on: "write", folders: ["/data"], code: "ENOSPC" },
       { on: "sync", delayMs: 5 },
@@ -100,7 +100,7 @@ describe("what a pod reads", () => {
     expect(diskVerdict(faults, "sync", "/tmp/a")).toEqual({ delayMs: 5, code: undefined });
   });
 
-  test("delays of one peer add up", () => {
+  test("network delays for the same peer add up", () => {
     const faults = [{ delayMs: 5 }, { delayMs: 7, peers: ["10.0.0.1"] }];
     expect([delayFrom(faults, "10.0.0.1"), delayFrom(faults, "10.0.0.2"), delayFrom(undefined, "")]).toEqual([
       12, 5, 0,
@@ -115,7 +115,7 @@ describe("what a pod reads", () => {
   });
 });
 
-describe("clients of the API", () => {
+describe("the client filter of API faults", () => {
   const pod = { metadata: { name: "db-0", namespace: "demo", uid: "u0" }, status: { podIP: "127.9.16.1" } };
   const registry = { list: () => [pod] } as never;
   const call = (changes: { user?: object; info?: object; agent?: string; address?: string } = {}) =>
@@ -147,7 +147,7 @@ describe("clients of the API", () => {
     [{ namespace: "demo", pods: ["db-0"] }, { address: "127.9.16.1" }, true],
     [{ namespace: "demo", pods: ["db-0"] }, {}, false],
     [{ namespace: "demo", pods: ["db-1"] }, withToken, false],
-  ])("%j takes in a call with %j: %s", (target, changes, expected) => {
+  ])("%j matches a call with %j: %s", (target, changes, expected) => {
     expect(clientFilter(target, registry)(call(changes))).toBe(expected);
   });
 });

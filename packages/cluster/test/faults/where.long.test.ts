@@ -31,7 +31,7 @@ const reasons: Readonly<Record<string, RegExp>> = {
   "refused (2)": /DNS can't tell which pod asks/,
 };
 
-test("the table has every kind once, and none of them on a real cluster", () => {
+test("the docs' table of faults lists every kind once, each as refused on a real cluster", () => {
   const listed = rows.flatMap(([kinds = ""]) => [...kinds.matchAll(/`(.*?)`/g)].map(([, kind]) => kind));
   expect(listed.toSorted()).toEqual(faultKinds.toSorted());
   expect(head).toEqual(["kind", "Node.js pod", "Node.js pod, one address", "other pod", "real cluster"]);
@@ -189,7 +189,7 @@ async function tryCell(subject: Subject, kind: FaultKind, cell: string): Promise
 }
 
 test.runIf(canRun).concurrent.each(places)(
-  "%s: each fault works or is refused, as the table says",
+  "%s: each fault works or is refused, as the table in the docs says",
   async (place) => {
     const cluster = clusters.get(place) as Cluster;
     await cluster.registry.create("clusterrolebindings.rbac.authorization.k8s.io", {

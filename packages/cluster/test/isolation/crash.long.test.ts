@@ -145,7 +145,7 @@ const get = (url: string): Promise<string> =>
   });
 
 describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (level) => {
-  it("loses nothing that it acknowledged, and no pod", { timeout: limitMs }, async () => {
+  it("loses no acknowledged write and no pod", { timeout: limitMs }, async () => {
     const dir = mkdtempSync(join(tmpdir(), "coracle-crash-"));
     const acknowledged = new Set<string>();
     let cluster = await start(dir, level);
@@ -179,7 +179,7 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
     expect(existsSync(dir)).toBe(false);
   });
 
-  it("leaves pods that can be ended without another cluster", { timeout: limitMs }, async () => {
+  it("leaves pods that can be killed without starting another cluster", { timeout: limitMs }, async () => {
     const dir = mkdtempSync(join(tmpdir(), "coracle-crash-"));
     const cluster = await start(dir, level);
     await Promise.all(["a", "b", "c"].map((name) => call(cluster, "POST", "pods", sleeper(name))));
@@ -196,7 +196,9 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
     rmSync(dir, { recursive: true });
   });
 
-  it("ends what a cluster left that was killed while pods were starting", { timeout: limitMs }, async () => {
+  it("while pods are starting leaves no duplicate or orphaned process after a restart", {
+    timeout: limitMs,
+  }, async () => {
     const dir = mkdtempSync(join(tmpdir(), "coracle-crash-"));
     let cluster = await start(dir, level);
     const names = ["a", "b", "c", "d", "e", "f"];

@@ -43,7 +43,7 @@ const worlds = [false, ...(isRoot ? [true] : [])].flatMap((isOrdinary) =>
   ["namespaces", "plain"].map((level) => ({ level, isOrdinary, who: isOrdinary ? "an ordinary user" : "this user" })),
 );
 
-describe.runIf(kubectl !== undefined)("exec lines", () => {
+describe.runIf(kubectl !== undefined)("typical kubectl exec command lines", () => {
   for (const { level, isOrdinary, who } of worlds.filter((each) => canRun(each.isOrdinary, each.level)))
     it(`work with isolation ${level} as ${who}`, { timeout: limitMs }, async () => {
       const answers = await ask(level, isOrdinary);

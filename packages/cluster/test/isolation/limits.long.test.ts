@@ -6,7 +6,7 @@ import { type Fixture, isolationLevels, openFixture, phaseIs, sh } from "../kube
 
 const lastEnd = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0]?.lastState?.terminated;
 
-describe.each(isolationLevels)("limits with isolation %s", (level) => {
+describe.each(isolationLevels)("resource limits with isolation %s", (level) => {
   let fixture: Fixture;
   beforeAll(async () => {
     fixture = await openFixture(level, { timing: { memoryCheckMs: 50, volumeCheckMs: 50 } });
@@ -22,14 +22,14 @@ describe.each(isolationLevels)("limits with isolation %s", (level) => {
     },
   ];
 
-  it("a container over its memory limit is ended: OOMKilled", async () => {
+  it("a container over its memory limit is OOMKilled", async () => {
     await fixture.run("greedy", { containers: eater(200) });
     const pod = await fixture.until("greedy", (each) => lastEnd(each) !== undefined);
     expect(lastEnd(pod)).toMatchObject({ exitCode: 137, reason: "OOMKilled" });
     await fixture.registry.delete("pods", "default", "greedy");
   });
 
-  it("processes whose parent has ended count as well", async () => {
+  it("orphaned processes count towards the memory limit", async () => {
     const [{ command, ...main }] = eater(200);
     const script = `setsid "$0" -e "$1" & sleep 0.1; exit`;
     const text = `(sh -c '${script}' "$0" "$1"); exec sleep 1000`;
@@ -39,7 +39,7 @@ describe.each(isolationLevels)("limits with isolation %s", (level) => {
     await fixture.registry.delete("pods", "default", "orphans");
   });
 
-  it("the largest container of a pod that exceeds the pod's limit is killed too", async () => {
+  it("a pod over its own memory limit has its largest container OOMKilled", async () => {
     const [{ resources, ...main }] = eater(200);
     const small = { ...main, name: "small", command: ["node", "-e", "setInterval(() => {}, 1000)"] };
     await fixture.run("crowd", { resources, containers: [main, small] });
@@ -54,7 +54,7 @@ describe.each(isolationLevels)("limits with isolation %s", (level) => {
     await fixture.registry.delete("pods", "default", "crowd");
   });
 
-  it("one within it is left alone", async () => {
+  it("a container within its memory limit is not restarted", async () => {
     await fixture.run("modest", { containers: eater(20) });
     const ready = await fixture.until("modest", phaseIs("Running"));
     // Once another pod has been measured and killed, this one has been measured too.
@@ -81,11 +81,13 @@ describe.each(isolationLevels)("limits with isolation %s", (level) => {
   });
 });
 
-describe("what Node is told of its limit", () => {
+describe("the heap size option for Node.js", () => {
   it.each([
     [undefined, "", undefined],
     [512 * 2 ** 20, "", "--max-old-space-size=256"],
     [16 * 2 ** 20, "", "--max-old-space-size=32"],
     [512 * 2 ** 20, "--max-old-space-size=100", undefined],
-  ])("%s bytes with %j: %s", (bytes, options, told) => expect(heapOption(bytes, options)).toBe(told));
+  ])("a limit of %s bytes and NODE_OPTIONS %j give %s", (bytes, options, told) =>
+    expect(heapOption(bytes, options)).toBe(told),
+  );
 });

@@ -13,7 +13,7 @@ const program = { command: [], user: 0 };
 const metadata = { name: "pod", namespace: "default", uid: "1" };
 
 describe("runAsUser", () => {
-  it("is the container's before the pod's, and none when nobody asks", () => {
+  it("of the container overrides the pod's, and is unset by default", () => {
     const spec = { containers: [], securityContext: { runAsUser: 1000, fsGroup: 2000, supplementalGroups: [4000] } };
     expect(wantedUser({ metadata, spec }, container, program)).toEqual({ uid: 1000, gid: 0, groups: [0, 4000, 2000] });
     const own = { ...container, securityContext: { runAsUser: 7, runAsGroup: 8 } };
@@ -21,7 +21,7 @@ describe("runAsUser", () => {
     expect(wantedUser({ metadata, spec: { containers: [] } }, container, program)).toBeUndefined();
   });
 
-  it("must not be root where the pod says so", () => {
+  it("must not be root under runAsNonRoot", () => {
     const pod = { metadata, spec: { containers: [], securityContext: { runAsNonRoot: true } } };
     const message = 'container has runAsNonRoot and image will run as root (pod: "pod_default(1)", container: main)';
     expect(() => wantedUser(pod, container, program)).toThrow(message);
@@ -31,7 +31,7 @@ describe("runAsUser", () => {
     expect(wantedUser(pod, container, { command: [] })).toBeUndefined();
   });
 
-  it("does not get a program that it could not read", () => {
+  it("gets the cluster's programs mounted at a path that the user can read", () => {
     const closed = mkdtempSync(join(tmpdir(), "coracle-closed-"));
     const spec = { hostname: "", command: [], workingDir: "/", isRootReadOnly: false, hasTty: false };
     const env = { PATH: `${closed}/cluster/programs:/usr/bin` };
@@ -54,7 +54,7 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
   });
   afterAll(() => fixture.close());
 
-  it("runs the program and what is executed, and owns the volumes with its group", async () => {
+  it("runs the container and exec commands, and fsGroup owns the volumes", async () => {
     await fixture.run("demo", {
       securityContext: { runAsUser: 1000, runAsGroup: 3000, fsGroup: 2000 },
       volumes: [
@@ -87,7 +87,7 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
     expect(stdout).toBe("1000\n1000 2000\n440 2000\nno\n");
   });
 
-  it("may listen on low ports", async () => {
+  it("may listen on privileged ports", async () => {
     await fixture.run("low", { securityContext: { runAsUser: 1000 }, containers: [sh("main", "exec sleep 100")] });
     await fixture.until("low", isReady);
     const script = "require('net').createServer().listen(81, '127.0.0.97', () => process.exit(process.getuid() / 100))";

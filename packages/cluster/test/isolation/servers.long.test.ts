@@ -18,7 +18,7 @@ const mayTakePort80 = await new Promise<boolean>((resolve) => {
 });
 if (!mayTakePort80) console.warn("SKIPPED: this user may not listen on port 80, so nginx and httpd are not tested");
 
-describe.each(isolationLevels)("servers with isolation %s", (level) => {
+describe.each(isolationLevels)("stand-ins for server images, with isolation %s", (level) => {
   let fixture: Fixture;
   beforeAll(async () => {
     const environment = (podIp: string, pod: Pod) => preloadEnvironment({ plan, podIp, pod });
@@ -40,7 +40,7 @@ describe.each(isolationLevels)("servers with isolation %s", (level) => {
     return { status: response.status, text: await response.text() };
   };
 
-  it.runIf(mayTakePort80)("nginx welcomes, takes what is put into its folder, and logs", async () => {
+  it.runIf(mayTakePort80)("nginx serves its welcome page and the files in its root, and logs requests", async () => {
     const ip = await up("nginx", { containers: [{ name: "main", image: "nginx:1.27" }] });
     expect((await get(`http://${ip}/`)).text).toContain("<title>Welcome to nginx!</title>");
     await fixture.exec("nginx", "sh", "-c", "echo hi from $(hostname) > /usr/share/nginx/html/index.html");
@@ -88,12 +88,12 @@ describe.each(isolationLevels)("servers with isolation %s", (level) => {
     expect((await get(`http://${plainIp}/page`)).text).toBe("mounted");
   });
 
-  it.runIf(mayTakePort80)("httpd works", async () => {
+  it.runIf(mayTakePort80)("httpd serves HTTP requests", async () => {
     const ip = await up("httpd", { containers: [{ name: "main", image: "httpd:2.4" }] });
     expect((await get(`http://${ip}/`)).text).toContain("It works!");
   });
 
-  it("small servers tell about requests and themselves", async () => {
+  it("whoami, agnhost and echoserver report the request and their host name", async () => {
     const port = (containerPort: number) => [{ containerPort }];
     const whoami = await up("whoami", {
       containers: [{ name: "main", image: "traefik/whoami:v1.10", args: ["--port=8081"], ports: port(8081) }],
@@ -134,7 +134,7 @@ describe.each(isolationLevels)("servers with isolation %s", (level) => {
     expect((await get(`http://${ip}//`)).status).toBe(502);
   });
 
-  it("goproxy survives what it can't forward", async () => {
+  it("goproxy survives requests that it can't forward", async () => {
     const image = "registry.k8s.io/goproxy:0.1";
     const host = await up("goproxy", { containers: [{ name: "main", image, ports: [{ containerPort: 8080 }] }] });
     const statusOf = (path: string) =>
@@ -169,14 +169,14 @@ describe.each(isolationLevels)("servers with isolation %s", (level) => {
     );
   });
 
-  it("stress takes the memory that it is told to take", async () => {
+  it("stress allocates the requested memory", async () => {
     const args = ["--vm", "1", "--vm-bytes", "100M", "--vm-hang", "1"];
     await fixture.run("stress", { containers: [{ name: "main", image: "polinux/stress", command: ["stress"], args }] });
     const used = async () => (await fixture.kubelet.usage({ namespace: "default", name: "stress" }))?.[0]?.memoryBytes;
     await expect.poll(used).toBeGreaterThan(100 * 2 ** 20);
   });
 
-  it.runIf(program("redis-server"))("two redis pods keep to their own addresses", async () => {
+  it.runIf(program("redis-server"))("two redis pods on the same port have separate data", async () => {
     const containers = [{ name: "main", image: "redis:7-alpine", ports: [{ containerPort: 6379 }] }];
     await up("redis-a", { containers });
     await up("redis-b", { containers });

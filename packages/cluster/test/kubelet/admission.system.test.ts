@@ -41,12 +41,12 @@ it.each([
     {},
     "TaintToleration: Pod was rejected: Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate",
   ],
-])("a pod that %s", (_, container, spec, expected) => {
+])("the kubelet's admission of a pod that %s", (_, container, spec, expected) => {
   const other = pod({ resources: { requests: { cpu: "1" } }, ...port });
   const refusal = reasonFor(pod(container, spec), { node, pods: [other] });
   expect(refusal && `${refusal.reason}: ${refusal.message}`).toBe(expected);
 });
 
-it("refuses more pods than the node takes", () => {
+it("the kubelet refuses a pod beyond the node's pod capacity with OutOfpods", () => {
   expect(reasonFor(pod({}, { tolerations }), { node, pods: [pod({}), pod({})] })?.reason).toBe("OutOfpods");
 });

@@ -19,4 +19,4 @@ it.each([
   ["sh:0 tini:1 node:2 esbuild:3", ["node"]],
   ["sh:0 sh:1 redis-server:2 node:2", ["redis-server", "node"]],
   ["sh:0 sleep:1", []],
-])("the programs of %s are %j", (tree, expected) => expect(programsIn(tree)).toEqual(expected));
+])("the process tree %s has the main programs %j", (tree, expected) => expect(programsIn(tree)).toEqual(expected));

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import type { VolumeContext } from "../../src/kubelet/volumes/types.ts";
 import { mountVolumes } from "../../src/kubelet/volumes/volumes.ts";
 
-it("mounts the claim that was created for the pod, and no other of that name", async () => {
+it("an ephemeral volume mounts only a claim that its pod owns", async () => {
   const folder = await mkdtemp(join(tmpdir(), "coracle-ephemeral-"));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const mount = (owner: string) => {

@@ -14,7 +14,7 @@ const options = {
   hostPath: process.env.PATH ?? "",
 };
 
-describe("tags", () => {
+describe("image tags", () => {
   it.each([
     "latest",
     "1",
@@ -28,14 +28,14 @@ describe("tags", () => {
     "3.12-slim-bookworm",
     "3.13rc1",
     "lts-alpine",
-  ])("%s may exist", (tag) => expect(isPlausibleTag(tag)).toBe(true));
+  ])("%s is plausible", (tag) => expect(isPlausibleTag(tag)).toBe(true));
 
   it.each(["nonexistent", "1.161", "does-not-exist", "broken", "1.27-nope", "bad-tag", "latests"])(
-    "%s does not",
+    "%s is treated as not found",
     (tag) => expect(isPlausibleTag(tag)).toBe(false),
   );
 
-  it("knows how far a row's versions go", () => {
+  it("a version beyond the image's newest is treated as not found", () => {
     expect(isPlausibleTag("9.9.9", 1)).toBe(false);
     expect(() => resolveImage("nginx:99", options)).toThrow(/nginx:99: not found.*`images`/);
   });
@@ -47,7 +47,7 @@ describe("the files of an image", () => {
   it("are in the folder that the config file names", () =>
     expect(filesOfImage("quay.io/acme/model:v2", table)).toBe("/srv/model"));
 
-  it("need no program, and a missing folder comes with advice", () => {
+  it("can be mapped without a program, and the error for a missing mapping says what to set", () => {
     const { program } = resolveImage("quay.io/acme/model", { ...options, table });
     expect(() => commandLine({ name: "main" }, program)).toThrow("no command specified");
     expect(() => filesOfImage("quay.io/acme/other", table)).toThrow(/no files on this machine: .*`files`.*`images`/);
@@ -55,7 +55,7 @@ describe("the files of an image", () => {
 });
 
 describe("well-known images", () => {
-  it.each(Object.entries(wellKnown))("%s has something to run", (_, row) => {
+  it.each(Object.entries(wellKnown))("%s has a command", (_, row) => {
     expect(commandLine({ name: "main" }, row).length).toBeGreaterThan(0);
   });
 
@@ -63,13 +63,13 @@ describe("well-known images", () => {
     expect(resolveImage(image, options).path).toContain("/programs:");
   });
 
-  it("gives args to the image's entry point, and takes a command instead of it", () => {
+  it("args go to the image's entry point, and a command replaces it", () => {
     const echo = wellKnown["http-echo"] ?? expect.fail();
     expect(commandLine({ name: "main", args: ["-text=hi"] }, echo)).toEqual(["http-echo", "-text=hi"]);
     expect(commandLine({ name: "main", command: ["sh"] }, echo)).toEqual(["sh"]);
   });
 
-  it("finds the image's program where the machine has it, whatever its path in the image", () => {
+  it("the image's program is found on this machine, whatever its path in the image", () => {
     const etcd = { command: ["etcd"], executable: "etcd" };
     const line = (file: string) => commandLine({ name: "main", command: [file, "--debug"] }, etcd);
     expect(line("/nowhere/bin/etcd")).toEqual(["etcd", "--debug"]);
@@ -91,7 +91,7 @@ describe("nginx's configuration", () => {
       location ~ \\.php$ { return 403; }
     }`;
 
-  it("is read as far as it is understood", () => {
+  it("is parsed for the supported directives", () => {
     const [site] = parseNginx(text);
     expect(site).toMatchObject({ ports: [8080], root: "/srv/www" });
     const at = (path: string) => site && matchLocation(site, path);
@@ -101,7 +101,7 @@ describe("nginx's configuration", () => {
     expect(at("/healthz/x")?.answer?.status).toBe(200);
   });
 
-  it("parses any text without crashing", () => {
+  it("is parsed without a crash, whatever the text", () => {
     for (const broken of ["", "}", "server {", "server { location", '"', "server { listen ; }"])
       expect(() => parseNginx(broken)).not.toThrow();
   });
@@ -118,5 +118,5 @@ describe("curl's arguments", () => {
     ],
     [["--fail", "web"], ["web"]],
     [["--version"], []],
-  ])("%j names %j", (args, hosts) => expect(hostsOf(args)).toEqual(hosts));
+  ])("%j name the hosts %j", (args, hosts) => expect(hostsOf(args)).toEqual(hosts));
 });

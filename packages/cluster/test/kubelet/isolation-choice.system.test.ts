@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { chooseIsolation } from "../../src/kubelet/isolation/choose.ts";
 
-it("refuses namespaces where there are none, instead of doing without them", async () => {
+it("namespace isolation is refused on macOS, where `auto` chooses plain isolation", async () => {
   await expect(chooseIsolation("namespaces", "/unused", "darwin")).rejects.toThrow(
     "only Linux has the namespaces that this needs: choose isolation `plain` or `auto`",
   );

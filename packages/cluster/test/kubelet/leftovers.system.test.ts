@@ -26,8 +26,8 @@ function environmentOf(pid: number): string {
 const marked = (value: string, script: string) => ({ ...sh("main", script), env: [{ name: "TEST_POD", value }] });
 const busy = "while :; do sleep 0.05; done";
 
-describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation %s", (isolation) => {
-  it("kills a process that could not be recorded", async () => {
+describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolation %s", (isolation) => {
+  it("kills a process whose record could not be written to disk", async () => {
     const name = `unwritten-${isolation}-${process.pid}`;
     const startLimitMs = 29_999;
     let starts = 0;
@@ -86,7 +86,7 @@ describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation 
     expect(withVariable(name)).toEqual([]);
   });
 
-  it("refuses an exec that comes too late, and ends one that is under way", async () => {
+  it("refuses a new exec, and ends a running one", async () => {
     const name = `exec-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     await fixture.run("pod", { containers: [marked(name, busy)] });

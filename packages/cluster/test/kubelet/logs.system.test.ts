@@ -59,7 +59,7 @@ describe("readLog", () => {
   const read = (options: LogOptions): Promise<string> =>
     textOf(readLog(log, options, now, new AbortController().signal));
 
-  it("selects by lines, time and bytes", async () => {
+  it("filters by line count, time and byte limit", async () => {
     await write("one\n", start + 1000);
     await write("two\n", start + 10_000);
     await write("three\npart", start + 20_000);
@@ -82,7 +82,7 @@ describe("readLog", () => {
     expect(await following).toBe("one\ntwo\n");
   });
 
-  it("leaves nothing behind on the signal of a reader that follows for long", async () => {
+  it("leaves no abort listeners on the signal of a follower", async () => {
     const { signal } = new AbortController();
     for (let change = 1; change <= 3; change++) {
       const changed = log.changed(signal);
@@ -107,7 +107,7 @@ describe("readLog", () => {
     expect(lines.join("").endsWith(kept)).toBe(true);
   });
 
-  it("remembers times over a restart of the cluster", async () => {
+  it("keeps timestamps across a restart of the cluster", async () => {
     await write("one\n", start + 1000);
     log.close();
     const again = new ContainerLog(log.path, { now: () => start + 99_000, after: () => () => undefined });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { Members } from "../../src/kubelet/process/members.ts";
 
-it("the process that gets the pid of another one does not inherit its container", () => {
+it("a process that reuses a pid is not assigned to the former process's container", () => {
   const pid = 7;
   let present = { containerID: "a", startTicks: "1" };
   const members = new Members({

@@ -5,7 +5,7 @@ import { systemClock as clock } from "../../src/machinery/clock.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import { testPlan } from "../apiserver/fixture.ts";
 
-it("offers devices that are added to a node's capacity, and keeps what others change at the same time", async () => {
+it("a device added to a node's capacity becomes allocatable, without undoing a concurrent change", async () => {
   const registry = await openRegistry({ plan: testPlan });
   const change = (amounts, kind) =>
     registry.modify(

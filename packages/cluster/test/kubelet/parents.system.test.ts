@@ -21,14 +21,14 @@ function mount(mountPath: string, volume: string) {
 
 const own = (path: string): string => join(dir, "own", path);
 
-it("lead to the volumes, also after a restart of the container", async () => {
+it("the parent folder of mount paths links to the volumes, also after a container restart", async () => {
   const mounts = [mount("/coracle-app/home/config", "config"), mount("/coracle-app/home/data", "data")];
   await linkParents(mounts, own);
   const home = mapPaths("/coracle-app/home", [...(await linkParents(mounts, own)), ...mounts]);
   expect(["config", "data"].map((name) => readFileSync(join(home, name, "name"), "utf8"))).toEqual(["config", "data"]);
 });
 
-it("never hide a folder of the machine or another volume", async () => {
+it("a parent folder of mount paths never hides a host folder or another volume", async () => {
   const mounts = [mount("/usr/coracle-app", "a"), mount("/coracle-app", "b"), mount("/coracle-app/x/y", "c")];
   expect(await linkParents(mounts, own)).toEqual([]);
 });

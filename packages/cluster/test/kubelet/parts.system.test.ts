@@ -33,15 +33,15 @@ it.each([
   ["$$$(A)", "$1"],
   ["$(toString)", "$(toString)"],
   ["$A $ x$", "$A $ x$"],
-])("expands %s to %s", (text, expected) => expect(expand(text, { A: "1" })).toBe(expected));
+])("variable expansion turns %s into %s", (text, expected) => expect(expand(text, { A: "1" })).toBe(expected));
 
 it.each([
   ["90", 90_000],
   ["2m", 120_000],
   ["99d", 2 ** 31 - 1],
-])("stress runs for %s", (time, ms) => expect(msOf(time)).toBe(ms));
+])("stress parses the timeout %s", (time, ms) => expect(msOf(time)).toBe(ms));
 
-describe("a file of variables", () => {
+describe("an env file", () => {
   const text = "# first\n\n  A='1'  # one\nMULTI='x\ny=2'\r\nEMPTY= 'z'\nLAST=''";
   it.each([
     ["A", "1"],
@@ -49,7 +49,7 @@ describe("a file of variables", () => {
     ["EMPTY", ""],
     ["LAST", ""],
     ["y", undefined],
-  ])("gives %s", (key, expected) => expect(valueIn(text, key)).toBe(expected));
+  ])("yields the value of %s", (key, expected) => expect(valueIn(text, key)).toBe(expected));
 
   it.each([
     ["A=1", "line 1: NAME='value'"],
@@ -75,7 +75,7 @@ describe("the downward API", () => {
     ["status.hostIP", "127.77.1.1"],
   ])("reads %s", (path, expected) => expect(fieldValue(pod, path, addresses)).toBe(expected));
 
-  it("refuses other paths", () =>
+  it("refuses unsupported field paths", () =>
     expect(() => fieldValue(pod, "spec.constructor", addresses)).toThrow("unsupported fieldPath"));
 
   const node = { cpu: "4", memory: "8Gi" };
@@ -91,7 +91,7 @@ describe("the downward API", () => {
   });
 });
 
-it("names Services in variables", () => {
+it("Services are described in environment variables, except headless ones", () => {
   const spec = {
     clusterIP: "127.77.128.1",
     ports: [
@@ -110,7 +110,7 @@ it("names Services in variables", () => {
   });
 });
 
-describe("images", () => {
+describe("image resolution", () => {
   const kvstore = { command: ["kvstore"], args: ["server"], pathDirs: ["/opt/kvstore/bin"] };
   const table = {
     system: (name: string) => (name === "kvstore" ? kvstore : undefined),
@@ -123,18 +123,20 @@ describe("images", () => {
     ["ghcr.io:443/acme/coracle/kvstore@sha256:".concat("0".repeat(64)), "kvstore"],
     ["yourregistry/kvstore", "kvstore"],
     ["acme/tool:2", "tool"],
-  ])("maps %s", (image, command) => expect(resolveImage(image, options).program.command).toEqual([command]));
+  ])("maps %s to its program", (image, command) =>
+    expect(resolveImage(image, options).program.command).toEqual([command]),
+  );
 
   it("puts the program's folder first on PATH", () => {
     expect(resolveImage("coracle/kvstore", options).path).toMatch(/^\/opt\/kvstore\/bin:.*:\/applets$/);
   });
 
-  it("reports how to map what maps to nothing", () => {
+  it("says how to configure an unknown image, and refuses an invalid reference", () => {
     expect(() => resolveImage("acme/tool:3", options)).toThrow(/`images` in the cluster's config file/);
     expect(() => resolveImage("Bad Image", options)).toThrow("invalid reference format");
   });
 
-  it("keeps a registry's port apart from the tag", () => {
+  it("does not mistake a registry's port for a tag", () => {
     expect(parseImage("localhost:5000/a/b:v1")).toEqual({
       repository: "localhost:5000/a/b",
       name: "b",
@@ -174,8 +176,8 @@ it.each(["", "a b", "it's", "$(rm -rf)", "a\nb", "`x`", "\\"])("quotes %j for th
   expect(execFileSync("/bin/sh", ["-c", `printf %s ${quote(word)}`], { encoding: "utf8" })).toBe(word);
 });
 
-describe("the private root", () => {
-  it("puts an overlay over a folder, unless there are mounts inside", () => {
+describe("a container's private root file system", () => {
+  it("puts an overlay over a host folder, unless there are mounts inside", () => {
     const entries = hostTree([
       { path: "/", type: "ext4" },
       { path: "/usr/local/share", type: "nfs4" },
@@ -186,14 +188,14 @@ describe("the private root", () => {
     expect(entries.filter(({ path }) => path.startsWith("/tmp") || path.startsWith("/var"))).toEqual([]);
   });
 
-  it("follows the host's links", () => {
+  it("resolves paths through the host's symbolic links", () => {
     expect(resolveInRoot("/var/run/secrets/x")).toBe("/run/secrets/x");
     expect(resolveInRoot("/tmp/x/y")).toBe("/tmp/x/y");
     expect(resolveInRoot("/no/such/place")).toBe("/no/such/place");
   });
 });
 
-describe("pod files", () => {
+describe("pod setup", () => {
   const pod = { metadata: { name: "web-0", namespace: "shop" }, spec: { subdomain: "web", containers: [] } };
 
   it("writes resolv.conf by the DNS policy", () => {
@@ -207,13 +209,13 @@ describe("pod files", () => {
     );
   });
 
-  it("makes localhost mean the pod", () => {
+  it("resolves localhost to the pod's address", () => {
     const text = hostsFile(pod, "127.77.16.1", plan);
     expect(text).toContain("127.77.16.1\tlocalhost\n");
     expect(text).toContain("127.77.16.1\tweb-0.web.shop.svc.cluster.local\tweb-0\n");
   });
 
-  it("adds the service account's volume unless it is there or not wanted", () => {
+  it("adds the service account's volume, unless it is present or automounting is off", () => {
     const bare = { spec: { containers: [{ name: "c" }] } };
     const added = withServiceAccount(bare);
     expect(added.spec?.containers[0]?.volumeMounts?.[0]?.mountPath).toBe(
@@ -224,7 +226,7 @@ describe("pod files", () => {
     expect(withServiceAccount(refusing)).toBe(refusing);
   });
 
-  it("gives each pod its own address, and the old one back", () => {
+  it("gives each pod its own address, and a pod its former one again", () => {
     const addresses = new PodAddressPool({ ...plan.pods, size: 3 });
     const [first, second] = [addresses.take(), addresses.take()];
     expect(first).not.toBe(second);
@@ -245,7 +247,7 @@ describe("volumes", () => {
   const files = (contents: Record<string, string>) =>
     new Map(Object.entries(contents).map(([path, content]) => [path, { content, mode: 0o640 }]));
 
-  it("swaps a set of files by one link", async () => {
+  it("replaces a set of files atomically by swapping the ..data link", async () => {
     const place = join(folder, "v");
     expect(await writeAtomically(place, files({ a: "1", "sub/b": "2" }))).toBe(true);
     const before = readlinkSync(join(place, "..data"));
@@ -276,7 +278,7 @@ describe("volumes", () => {
     expect(() => safeRelativePath(path, "path")).toThrow("must be a relative path without '..'");
   });
 
-  it("refuses a subPath whose link leads out", async () => {
+  it("refuses a subPath whose symbolic link leads out of the volume", async () => {
     symlinkSync("/etc", join(folder, "out"));
     await expect(resolveBelow(folder, "out/passwd", "subPath")).rejects.toThrow("leads outside of the volume");
   });
@@ -296,7 +298,7 @@ describe("volumes", () => {
   });
 });
 
-it("asks a gRPC server for its health", async () => {
+it("the gRPC probe asks a server for its health", async () => {
   let status = 2;
   const server = createHttp2((_, response) => {
     response.setHeader("content-type", "application/grpc");

@@ -7,7 +7,7 @@ import { type Fixture, isolationLevels, isReady, openFixture, phaseIs, sh } from
 const statusOf = (pod: Pod | undefined, index = 0) => pod?.status?.containerStatuses?.[index];
 const forever = "trap 'exit 0' TERM; while :; do sleep 0.05; done";
 
-describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
+describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   // Defines a test for one isolation level. It does not exist at the other level, so it is not reported as skipped
   // there.
   const only = (level: string) => (name: string, run: () => Promise<void>) => isolation === level && it(name, run);
@@ -29,12 +29,12 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     await fixture.until(name, (pod) => pod === undefined);
   };
 
-  it("takes the level asked for", () => expect(fixture.kubelet.isolation).toBe(isolation));
+  it("uses the requested isolation", () => expect(fixture.kubelet.isolation).toBe(isolation));
 
   it("registers nodes with a spec, since clients read their taints without looking", () =>
     expect(fixture.registry.list("nodes").map(({ spec }) => spec)).toEqual([{}]));
 
-  it("refuses a pod that is too large, and keeps no room for it", async () => {
+  it("fails a pod that is too large with OutOfcpu, and reserves nothing for it", async () => {
     const using = (cpu: string) => ({
       restartPolicy: "Never",
       containers: [{ ...sh("main", "true"), resources: { requests: { cpu } } }],
@@ -45,7 +45,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(status?.phase).toBe("Succeeded");
   });
 
-  it("runs init containers in order, then the main container to its end", async () => {
+  it("runs init containers in order, then the main container to completion", async () => {
     const work = { volumeMounts: [{ name: "work", mountPath: "/work-dir" }] };
     await fixture.run("job", {
       restartPolicy: "Never",
@@ -63,7 +63,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(inits).toEqual(["Completed", "Completed"]);
   });
 
-  it("has variables from a file that an init container wrote, and those whose names no shell could set", async () => {
+  it("sets variables from an init container's env file, and those with names invalid in a shell", async () => {
     await fixture.run("variables", {
       restartPolicy: "Never",
       volumes: [{ name: "work", emptyDir: {} }],
@@ -100,7 +100,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     await removed("variables");
   });
 
-  it("restarts a container by its own rules where its pod does not", async () => {
+  it("restarts a container by its own restart rules, against the pod's policy", async () => {
     await fixture.run("rules", {
       restartPolicy: "Never",
       volumes: [{ name: "d", emptyDir: {} }],
@@ -116,7 +116,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(statusOf(await fixture.until("rules", phaseIs("Succeeded")))?.restartCount).toBe(1);
   });
 
-  it("is ready at once without probes, and ends by TERM on deletion", async () => {
+  it("makes a pod without probes ready at once, and stops it with SIGTERM on deletion", async () => {
     await fixture.run("web", { terminationGracePeriodSeconds: 10, containers: [sh("main", forever)] });
     const pod = await fixture.until("web", isReady);
     const address = expect.stringMatching(/^127\./);
@@ -131,7 +131,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(fixture.events.map(({ reason }) => reason)).toContain("Killing");
   });
 
-  it("ends what ignores TERM by KILL after the grace period: 137", async () => {
+  it("kills a container that ignores SIGTERM after the grace period, with exit code 137", async () => {
     await fixture.run("stubborn", { containers: [sh("main", "trap '' TERM; while :; do sleep 0.05; done")] });
     await fixture.until("stubborn", isReady);
     const codes: (number | undefined)[] = [];
@@ -143,7 +143,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(codes).toContain(137);
   });
 
-  it("restarts with a back-off and shows the last end", async () => {
+  it("restarts a crashing container with CrashLoopBackOff, and reports its last state", async () => {
     await fixture.run("crash", { containers: [sh("main", "echo run; exit 7")] });
     const backingOff = (each: Pod | undefined) =>
       statusOf(each)?.state?.waiting?.reason === "CrashLoopBackOff" && (statusOf(each)?.restartCount ?? 0) >= 2;
@@ -156,7 +156,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     await removed("crash");
   });
 
-  it("does not restart what succeeded under OnFailure", async () => {
+  it("does not restart a successful container under OnFailure", async () => {
     await fixture.run("once", { restartPolicy: "OnFailure", containers: [sh("main", "exit 0")] });
     const pod = await fixture.until("once", phaseIs("Succeeded"));
     expect(statusOf(pod)).toMatchObject({ restartCount: 0, state: { terminated: { reason: "Completed" } } });
@@ -249,7 +249,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     await removed("volumes");
   });
 
-  it("shows labels that change, and makes a working folder that is missing", async () => {
+  it("updates labels in a downward API volume, and creates a missing workingDir", async () => {
     const info = { path: "role", fieldRef: { fieldPath: "metadata.labels['role']" } };
     const main = {
       ...sh("main", forever),
@@ -313,7 +313,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(kubeconfig.users[0].user.tokenFile).toMatch(/\/volumes\/kube-api-access[^/]*\/token$/);
   });
 
-  it("gives the pod its token", async () => {
+  it("gives the pod its service-account token", async () => {
     const script =
       "cat /var/run/secrets/kubernetes.io/serviceaccount/token; echo; cat /var/run/secrets/kubernetes.io/serviceaccount/namespace";
     await fixture.run("token", { restartPolicy: "Never", containers: [sh("main", script)] });
@@ -321,7 +321,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(await fixture.logs("token")).toBe("token-of-default\ndefault");
   });
 
-  it("executes commands with their exit codes, streams apart", async () => {
+  it("runs exec commands, and returns exit code, stdout and stderr separately", async () => {
     await fixture.run("shell", { containers: [{ ...sh("main", forever), env: [{ name: "COLOR", value: "blue" }] }] });
     await fixture.until("shell", isReady);
     const ended = await fixture.exec("shell", "sh", "-c", "echo $COLOR; echo bad >&2; exit 42");
@@ -355,7 +355,7 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     );
   });
 
-  it("is ready when its readiness probe succeeds, and restarts when liveness fails", async () => {
+  it("makes a pod ready by its readiness probe, and restarts it when liveness fails", async () => {
     const server = createServer((_, response) => response.writeHead(healthy ? 200 : 503).end());
     let healthy = false;
     const listening = new Promise<number>((resolve) => {
@@ -409,13 +409,13 @@ describe.each(isolationLevels)("pods with isolation %s", (isolation) => {
     expect(readFileSync(`${folder}/log`, "utf8")).toBe("started\nstopping\n");
   });
 
-  it("ends a pod at its deadline", async () => {
+  it("stops a pod after activeDeadlineSeconds", async () => {
     await fixture.run("late", { activeDeadlineSeconds: 1, containers: [sh("main", forever)] });
     const pod = await fixture.until("late", phaseIs("Failed"));
     expect(pod.status).toMatchObject({ reason: "DeadlineExceeded" });
   });
 
-  it("measures what a pod uses", async () => {
+  it("measures a pod's resource usage", async () => {
     await fixture.run("busy", { containers: [sh("main", forever)] });
     await fixture.until("busy", isReady);
     const [usage] = (await fixture.kubelet.usage({ namespace: "default", name: "busy" })) ?? [];

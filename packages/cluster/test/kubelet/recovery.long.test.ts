@@ -9,7 +9,7 @@ import { type Fixture, isolationLevels, isReady, openFixture, phaseIs, sh } from
 const statusOf = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const ticking = "trap 'exit 0' TERM; n=0; while :; do n=$((n+1)); echo tick $n; sleep 0.05; done";
 
-describe.each(isolationLevels)("the kubelet's end with isolation %s", (isolation) => {
+describe.each(isolationLevels)("a kubelet that crashes or stops, with isolation %s", (isolation) => {
   let fixture: Fixture;
   beforeEach(async () => {
     fixture = await openFixture(isolation);
@@ -31,7 +31,7 @@ describe.each(isolationLevels)("the kubelet's end with isolation %s", (isolation
       .identity;
   };
 
-  it("adopts what still runs, with its address, log and exit code", async () => {
+  it("adopts running pods after a restart, with their address, log and exit code", async () => {
     await fixture.run("steady", { restartPolicy: "Never", containers: [sh("main", `${ticking}`)] });
     const before = await fixture.until("steady", isReady);
     const identity = await identityOf("steady");
@@ -57,7 +57,7 @@ describe.each(isolationLevels)("the kubelet's end with isolation %s", (isolation
     expect(statusOf(ended)?.state?.terminated?.exitCode).toBe(137);
   });
 
-  it("restarts what ended meanwhile, and counts it", async () => {
+  it("restarts containers that exited while it was down, and counts the restart", async () => {
     await fixture.run("fallen", { containers: [sh("main", ticking)] });
     const identity = await identityOf("fallen");
     await fixture.kubelet.stop(1000);
@@ -67,7 +67,7 @@ describe.each(isolationLevels)("the kubelet's end with isolation %s", (isolation
     expect(statusOf(pod)?.lastState?.terminated).toMatchObject({ exitCode: 0 });
   });
 
-  it("keeps a pod's address from a newcomer that the registry lists first", async () => {
+  it("does not give a running pod's address to a new pod after a restart", async () => {
     await fixture.run("old", { containers: [sh("main", ticking)] });
     const before = await fixture.until("old", isReady);
     fixture.crash();
@@ -79,7 +79,7 @@ describe.each(isolationLevels)("the kubelet's end with isolation %s", (isolation
     expect(newcomer.status?.podIP).not.toBe(before.status?.podIP);
   });
 
-  it("ends processes whose pod has been removed meanwhile", async () => {
+  it("kills the processes of pods that were deleted while it was down", async () => {
     await fixture.run("orphan", { containers: [sh("main", ticking)] });
     const pod = await fixture.until("orphan", isReady);
     const identity = await identityOf("orphan");

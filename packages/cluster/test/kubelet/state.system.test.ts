@@ -84,8 +84,8 @@ const describeAction = (action: Action): string =>
 
 const named = (name: string, more: Partial<Container> = {}): Container => ({ name, image: "busybox", ...more });
 
-describe("starting", () => {
-  it("prepares once, then starts the containers together", () => {
+describe("starting a pod", () => {
+  it("prepares the pod once, then starts its containers together", () => {
     const machine = new Machine({ containers: [named("a"), named("b")] });
     expect(machine.actions).toEqual(["prepare"]);
     expect(machine.tell({ type: "preparing" }).actions).toEqual([]);
@@ -93,7 +93,7 @@ describe("starting", () => {
     expect(machine.tell({ type: "starting", name: "a" }).actions).toEqual(["start b"]);
   });
 
-  it("tries a failed mount again with growing delays", () => {
+  it("retries a failed mount with growing delays", () => {
     const machine = new Machine({}).tell({ type: "preparing" }, { type: "prepareFailed", message: "no" });
     expect(machine.actions).toEqual([]);
     expect(machine.wakesIn).toBe(0.5);
@@ -103,7 +103,7 @@ describe("starting", () => {
     expect(machine.events).toEqual(["FailedMount", "FailedMount"]);
   });
 
-  it("tries at once when what it waited for has changed", () => {
+  it("retries at once when a missing ConfigMap appears", () => {
     const failure = { reason: "CreateContainerConfigError", message: 'configmap "x" not found' };
     const machine = new Machine({})
       .prepare()
@@ -128,7 +128,7 @@ describe("starting", () => {
     expect(machine.condition("Initialized")?.status).toBe("True");
   });
 
-  it("lets a sidecar run beside the containers after it, and ends it last", () => {
+  it("runs a sidecar beside the later containers, and stops it last", () => {
     const sidecar = { ...named("side"), restartPolicy: "Always" } as Container;
     const machine = new Machine({ restartPolicy: "Never", initContainers: [sidecar, named("init")] }).prepare();
     expect(machine.actions).toEqual(["start side"]);
@@ -142,7 +142,7 @@ describe("starting", () => {
   });
 });
 
-describe("restarting", () => {
+describe("restarting a container", () => {
   it.each([
     ["Always", 0, ["start main"], "Running"],
     ["Always", 1, ["start main"], "Running"],
@@ -156,7 +156,7 @@ describe("restarting", () => {
     expect(machine.status.phase).toBe(phase);
   });
 
-  it("waits 0, 10, 20, 40 ... 300 seconds, and starts over after ten good minutes", () => {
+  it("backs off 0, 10, 20, 40 ... 300 seconds, and resets after a run of ten minutes", () => {
     const machine = new Machine({}).prepare();
     const delays = Array.from({ length: 8 }, () => {
       machine.start().exit(1);
@@ -171,7 +171,7 @@ describe("restarting", () => {
     expect(machine.actions).toEqual(["start main"]);
   });
 
-  it("shows the end first, then CrashLoopBackOff with the delay", () => {
+  it("shows the terminated state first, then CrashLoopBackOff with the delay", () => {
     const machine = new Machine({}).prepare().start().exit(1).start().exit(2);
     expect(machine.status.containerStatuses?.[0]).toMatchObject({
       restartCount: 1,
@@ -197,7 +197,7 @@ describe("restarting", () => {
     expect(machine.status.phase).toBe("Failed");
   });
 
-  it("tries an image again: ErrImagePull, then ImagePullBackOff", () => {
+  it("retries an image pull: ErrImagePull, then ImagePullBackOff", () => {
     const failure = { type: "startFailed", name: "main", reason: "ErrImagePull", message: "maps to nothing" } as const;
     const machine = new Machine({}).prepare().tell({ type: "starting", name: "main" }, failure);
     expect(machine.status.containerStatuses?.[0]?.state?.waiting).toEqual({
@@ -213,12 +213,12 @@ describe("restarting", () => {
   });
 });
 
-describe("probes", () => {
+describe("probing a container", () => {
   const probe = { tcpSocket: { port: 1 } };
   const probed = (kind: "startup" | "liveness" | "readiness", ok: boolean) =>
     ({ type: "probed", name: "main", kind, ok, output: "refused" }) as const;
 
-  it("leaves the status alone unless it passes or fails for the first time", () => {
+  it("changes the pod's status only when readiness changes", () => {
     const machine = new Machine({ containers: [{ name: "main", image: "busybox", readinessProbe: {} }] });
     machine.prepare().start();
     const answers = [true, true, false, false, false, false].map((ok) => {
@@ -238,7 +238,7 @@ describe("probes", () => {
     expect(machine.tell(probed("startup", true)).actions).toEqual(["probe main liveness", "probe main readiness"]);
   });
 
-  it("waits for the initial delay, and asks readiness eagerly in the first period only", () => {
+  it("waits for the initial delay, then probes readiness at growing intervals up to the period", () => {
     const main = named("main", { readinessProbe: { ...probe, initialDelaySeconds: 5 } });
     const machine = new Machine({ containers: [main] }).prepare().start();
     expect(machine.wakesIn).toBe(5);
@@ -267,7 +267,7 @@ describe("probes", () => {
     });
   });
 
-  it("ends the container when liveness has failed too often, with the probe's own grace", () => {
+  it("stops the container after too many liveness failures, with the probe's grace period", () => {
     const main = named("main", {
       livenessProbe: { ...probe, terminationGracePeriodSeconds: 3 } as Container["livenessProbe"],
     });
@@ -281,8 +281,8 @@ describe("probes", () => {
   });
 });
 
-describe("ending", () => {
-  it("is unready at once on deletion, stops, then removes", () => {
+describe("terminating a pod", () => {
+  it("makes it unready at once on deletion, stops its containers, then removes it", () => {
     const machine = new Machine({}).prepare().start();
     expect(machine.condition("Ready")?.status).toBe("True");
     machine.tell({ type: "deleted", graceMs: 5000 });
@@ -304,13 +304,13 @@ describe("ending", () => {
     expect(machine.state.deletion?.graceMs).toBe(0);
   });
 
-  it("waits for a start under way before it removes", () => {
+  it("waits for a starting container, and then stops it", () => {
     const machine = new Machine({}).prepare().tell({ type: "starting", name: "main" }, { type: "deleted", graceMs: 0 });
     expect(machine.actions).toEqual([]);
     expect(machine.tell({ type: "started", name: "main", containerID: "x" }).actions).toEqual(["stop main 0"]);
   });
 
-  it("removes a pod that has never begun", () => {
+  it("removes a pod that never started", () => {
     expect(new Machine({}).tell({ type: "deleted", graceMs: 30_000 }).actions).toEqual(["remove"]);
   });
 
@@ -325,7 +325,7 @@ describe("ending", () => {
   });
 });
 
-describe("the status", () => {
+describe("a pod's status", () => {
   it("keeps the time of a condition that has not changed", () => {
     const machine = new Machine({}).prepare().start();
     const pod = { ...machine.pod, status: machine.status };
@@ -335,7 +335,7 @@ describe("the status", () => {
     );
   });
 
-  it("holds readiness back for a gate", () => {
+  it("is not ready until its readiness gate is true", () => {
     const machine = new Machine({ readinessGates: [{ conditionType: "example.com/ok" }] }).prepare().start();
     expect(machine.condition("ContainersReady")?.status).toBe("True");
     expect(machine.condition("Ready")).toMatchObject({ status: "False", reason: "ReadinessGatesNotReady" });

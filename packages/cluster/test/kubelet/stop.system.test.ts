@@ -4,7 +4,7 @@ import { rm } from "node:fs/promises";
 import { expect, it } from "vitest";
 import { openFixture, sh } from "./cluster-fixture.ts";
 
-it("waits for volumes that are being made, so that nothing is written into a folder that has gone", async () => {
+it("stopping the kubelet waits for volume setup, so nothing is written to a deleted folder", async () => {
   let release = (): void => undefined;
   const gate = new Promise<void>((resolve) => {
     release = resolve;

@@ -35,7 +35,7 @@ function deferred<T>() {
   return { promise, resolve };
 }
 
-describe.each(isolationLevels)("terminals with isolation %s", (isolation) => {
+describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) => {
   let fixture: Fixture;
   const pod = { namespace: "default", name: "host" };
   beforeAll(async () => {
@@ -45,7 +45,7 @@ describe.each(isolationLevels)("terminals with isolation %s", (isolation) => {
   });
   afterAll(() => fixture.close());
 
-  it("passes stdin to an executed command, and its end", async () => {
+  it("passes stdin and its EOF to an exec command", async () => {
     const wants = { command: ["sh", "-c", "cat; exit 5"], stdin: true, tty: false };
     const session = await fixture.kubelet.exec(pod, wants, new AbortController().signal);
     const heard = listenTo(session);
@@ -54,7 +54,7 @@ describe.each(isolationLevels)("terminals with isolation %s", (isolation) => {
     expect(await heard("hello")).toBe("hello");
   });
 
-  it("ends an executed command when its owner lets go", async () => {
+  it("kills an exec command when its request is aborted", async () => {
     const abort = new AbortController();
     const session = await fixture.kubelet.exec(
       pod,
@@ -66,7 +66,7 @@ describe.each(isolationLevels)("terminals with isolation %s", (isolation) => {
     expect(await session.exitCode).toBe(137);
   });
 
-  it.runIf(hasScript)("gives an executed command a terminal with a size", async () => {
+  it.runIf(hasScript)("gives an exec command a terminal with a size", async () => {
     const wants = {
       command: ["sh", "-c", "test -t 0 && echo tty; until stty size | grep '37 101'; do sleep 0.05; done; exit 3"],
       stdin: true,
@@ -80,7 +80,7 @@ describe.each(isolationLevels)("terminals with isolation %s", (isolation) => {
     expect(await session.exitCode).toBe(3);
   });
 
-  it("attaches to the main process: its output so far, its input, and 0 at its end, as Kubernetes has it", async () => {
+  it("attaches to the main process: replays its output, passes input, and exits with 0 as in Kubernetes", async () => {
     const main = { ...sh("main", "echo ready; read line; echo got $line; exit 4"), stdin: true, stdinOnce: true };
     await fixture.run("talk", { restartPolicy: "Never", containers: [main] });
     await fixture.until("talk", isReady);

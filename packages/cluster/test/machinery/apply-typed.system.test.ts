@@ -50,7 +50,7 @@ it.each(cases)("server-side apply refuses %s", async (_, spec, answer) => {
   expect(refusal.message).toContain(answer);
 });
 
-it("an item without its key is refused by name", async () => {
+it("server-side apply refuses a list item without its merge key, and names the missing field", async () => {
   const registry = await openRegistry({ plan, clock: fixedClock(), schemas: schemasOfModels(openModels()) });
   const config = { apiVersion: "v1", kind: "Pod", metadata: { name: "x" }, spec: { containers: [{ image: "a" }] } };
   await expect(
@@ -62,7 +62,7 @@ it.each([
   ["storage.k8s.io", "CSIDriver", "spec", "serviceAccountTokenInSecrets"],
   ["apiextensions.k8s.io", "CustomResourceDefinition", "status", "observedGeneration"],
   ["", "Pod", "status", "allocatedResources"],
-])("of Kubernetes 1.36, %s/%s has the field %s.%s", (group, kind, part, name) => {
+])("as in Kubernetes 1.36, the schema of %s/%s has the field %s.%s", (group, kind, part, name) => {
   const schema = schemasOfModels(openModels()).schemaOf({ group, version: "v1", kind });
   const fields = schema?.type === "struct" ? schema.field(part) : undefined;
   expect(fields?.type === "struct" && fields.field(name)).toBeTruthy();

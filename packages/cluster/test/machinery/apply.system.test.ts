@@ -35,8 +35,8 @@ const owners = (object: ApiObject) =>
     ]),
   );
 
-describe("apply", () => {
-  it("creates, and owns what it names", async () => {
+describe("server-side apply", () => {
+  it("creates the object, and owns the applied fields", async () => {
     const { object, created } = await apply("configmaps", data({ x: "1" }));
     expect(created).toBe(true);
     expect(object.metadata.managedFields).toEqual([
@@ -68,7 +68,7 @@ describe("apply", () => {
     expect((await apply("configmaps", bare)).object.data).toBeUndefined();
   });
 
-  it("keeps what another owns too, and fields of others", async () => {
+  it("keeps fields that another manager also owns, and those of other managers", async () => {
     await apply("configmaps", data({ x: "1" }));
     await apply("configmaps", data({ x: "1", z: "3" }), "bob");
     const { object } = await apply("configmaps", data({ y: "2" }));
@@ -79,7 +79,7 @@ describe("apply", () => {
     });
   });
 
-  it("refuses to change what another applied", async () => {
+  it("reports a conflict for a field that another manager applied", async () => {
     await apply("configmaps", data({ x: "1" }));
     await expect(apply("configmaps", data({ x: "2" }), "bob")).rejects.toMatchObject({
       code: 409,
@@ -88,7 +88,7 @@ describe("apply", () => {
     });
   });
 
-  it("names the version of those who wrote without apply", async () => {
+  it("names the API version in a conflict with a manager that did not use apply", async () => {
     await registry.create("configmaps", configMap("a", { x: "1" }), { fieldManager: "kubectl-client-side-apply" });
     await expect(apply("configmaps", data({ x: "2" }))).rejects.toMatchObject({
       message: 'Apply failed with 1 conflict: conflict with "kubectl-client-side-apply" using v1: .data.x',
@@ -114,7 +114,7 @@ describe("apply", () => {
     });
   });
 
-  it("needs a manager and a whole configuration", async () => {
+  it("requires a fieldManager and a complete configuration", async () => {
     await expect(apply("configmaps", data({}), "")).rejects.toMatchObject({
       code: 422,
       message: 'PatchOptions.meta.k8s.io "" is invalid: fieldManager: Required value: is required for apply patch',
@@ -132,8 +132,8 @@ const setData = (key: string) => (draft: ConfigMap) => {
   draft.data = { ...draft.data, [key]: "1" };
 };
 
-describe("ownership of other writes", () => {
-  it("goes to whoever changes a field", async () => {
+describe("field ownership after an update", () => {
+  it("goes to the manager that changes a field", async () => {
     await apply("configmaps", data({ x: "1", y: "1" }));
     await registry.modify("configmaps", "default", "a", (draft) => void Object.assign(draft.data ?? {}, { x: "2" }), {
       fieldManager: "edit",
@@ -144,13 +144,13 @@ describe("ownership of other writes", () => {
     });
   });
 
-  it("ends with the field", async () => {
+  it("ends when the field is removed", async () => {
     await apply("configmaps", data({ x: "1" }));
     await registry.update("configmaps", configMap("a", {}), { fieldManager: "edit" });
     expect(owners(registry.get("configmaps", "default", "a")!)).not.toHaveProperty("alice Apply");
   });
 
-  it("is not more than a bounded number of updaters", async () => {
+  it("merges the oldest managers into ancient-changes, to bound their number", async () => {
     await registry.create("configmaps", configMap("a"), { fieldManager: "m" });
     for (let i = 0; i < 20; i++)
       await registry.modify("configmaps", "default", "a", setData(`k${i}`), { fieldManager: `m${i}` });
@@ -159,7 +159,7 @@ describe("ownership of other writes", () => {
     expect(managers).toContain("ancient-changes Update");
   });
 
-  it("is handed over when a client sends it", async () => {
+  it("can be transferred by patching managedFields", async () => {
     await registry.create("configmaps", configMap("a", { x: "1" }), { fieldManager: "kubectl-client-side-apply" });
     const [entry] = registry.get("configmaps", "default", "a")?.metadata.managedFields ?? [];
     const managedFields = [{ ...entry, manager: "kubectl", operation: "Apply" }];
@@ -172,7 +172,7 @@ describe("ownership of other writes", () => {
   });
 });
 
-describe("apply to keyed lists", () => {
+describe("server-side apply on lists with merge keys", () => {
   const deployment = (containers: ApiObject[], replicas?: number): ApiObject => ({
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -209,14 +209,14 @@ describe("apply to keyed lists", () => {
     });
   });
 
-  it("leaves defaults to nobody and keeps them", async () => {
+  it("keeps defaulted values that the configuration omits", async () => {
     await apply("deployments.apps", deployment([{ name: "a", image: "a:1" }]));
     const { object } = await apply("deployments.apps", deployment([{ name: "a", image: "a:2" }]));
     expect(object.spec.template.spec.containers[0]).toMatchObject({ image: "a:2", imagePullPolicy: "IfNotPresent" });
     expect(object.spec.replicas).toBe(1);
   });
 
-  it("takes away an item that it added, not one of another", async () => {
+  it("removes an item that it added, but not one of another manager", async () => {
     await apply(
       "deployments.apps",
       deployment([
@@ -243,7 +243,7 @@ describe("apply to keyed lists", () => {
     });
   });
 
-  it("leaves the replicas to an autoscaler that took them", async () => {
+  it("leaves replicas to an autoscaler that took that field over", async () => {
     await apply("deployments.apps", deployment([{ name: "a", image: "a:1" }], 1));
     await registry.modify(
       "deployments.apps",
@@ -260,7 +260,7 @@ describe("apply to keyed lists", () => {
   });
 });
 
-it("whoever creates a pod owns what it asked for and the defaults, but not what the server adds", async () => {
+it("a pod's creator owns its own fields and the defaults, but not those that admission adds", async () => {
   const spec = { containers: [{ name: "c", image: "i" }] };
   const { object } = await registry.post(
     descriptor(registry, "pods"),

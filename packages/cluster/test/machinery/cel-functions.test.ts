@@ -27,7 +27,7 @@ it.each([
   ],
   ["[3, 4].transformList(i, v, i > 0, string(v)).join()", "4"],
   ["optional.of('a').optMap(x, x + 'b').orValue('c') + optional.none().optMap(x, 'b').orValue('c')", "abc"],
-])("%s", (expression, expected) => expect(answer(expression)).toBe(expected));
+])("CEL evaluates %s", (expression, expected) => expect(answer(expression)).toBe(expected));
 
 it.each([
   "ip.isCanonical('127.0.0.1') && !ip.isCanonical('2001:DB8::1')",
@@ -47,7 +47,7 @@ it.each([
   "{'a': 1}.transformMap(k, v, v + 1) == {'a': 2} && {'a': 'b'}.transformMapEntry(k, v, {v: k}) == {'b': 'a'}",
   "!optional.ofNonZeroValue('').hasValue() && optional.of(1) == optional.of(1) && optional.of(1) != optional.none()",
   "optional.unwrap([optional.of(1), optional.none()]) == [1]",
-])("%s", (expression) => expect(answer(expression)).toBe(true));
+])("CEL evaluates to true: %s", (expression) => expect(answer(expression)).toBe(true));
 
 it.each([
   ["'%s'.format([])", /out of range/],
@@ -55,15 +55,15 @@ it.each([
   ["{'a': 1, 'b': 2}.transformMapEntry(k, v, {'x': v})", /already exists/],
   ["[1].all(i, v, v / 0 == 1)", /zero/],
   ["'a'.charAt(2)", /out of range/],
-])("%s is refused", (expression, reason) => expect(() => answer(expression)).toThrow(reason));
+])("the CEL expression %s fails", (expression, reason) => expect(() => answer(expression)).toThrow(reason));
 
-it("reads no item after the one that decides", () => {
+it("CEL's exists with two variables stops at the first match", () => {
   const items = [1n, 2n];
   Object.defineProperty(items, 1, { get: () => expect.unreachable() });
   expect(run("items.exists(i, v, true)", { items }, ruleBudget())).toBe(true);
 });
 
-it("charges loops with two variables for each turn", () => {
+it("CEL's loops with two variables are charged for each iteration", () => {
   const budget = { left: 2_000 };
   const items = new Array(1_000).fill(1n);
   expect(() => run("items.all(i, v, v > 0)", { items }, budget)).toThrow(/cost/);

@@ -24,6 +24,6 @@ it.each([
   ["url('https://example.com:80/a%20b?k=1&k=2').getEscapedPath()", "/a%20b"],
   ["url('https://example.com/?k=1&k=2').getQuery()['k'][1]", "2"],
   ["isURL('/path') && !isURL('../path')", true],
-])("%s", (expression, expected) => {
+])("CEL evaluates %s", (expression, expected) => {
   expect(run(expression, variables, ruleBudget())).toEqual(expected);
 });

@@ -10,7 +10,7 @@ const numbers = Array.from({ length: 20_000 }, (_, i) => i);
 const keyed = Object.fromEntries(numbers.map((i) => [`key${i}`, i]));
 const long = "a".repeat(300_000);
 
-describe("an expression", () => {
+describe("a CEL expression", () => {
   it.each<[string, unknown, unknown]>([
     ["self.all(x, x >= 0)", numbers, true],
     ["self.exists(x, x == 19999)", numbers, true],
@@ -54,12 +54,12 @@ describe("an expression", () => {
     ["self.all(x, self.size() > 0)", keyed],
     ["self.all(x, optional.ofNonZeroValue(self).hasValue())", keyed],
     ["cel.bind(s, self + self, cel.bind(t, s + s, cel.bind(u, t + t, u + u + u + u + u))).size() > 0", long],
-  ])("%s is ended", (expression, self) => {
+  ])("%s is stopped at the cost limit", (expression, self) => {
     expect(() => evaluate(expression, self)).toThrow(exceeded);
   });
 });
 
-it("expressions share a budget, and none runs once it is overdrawn", () => {
+it("CEL expressions share a cost budget, and none runs once it is exhausted", () => {
   const budget = conditionBudget();
   const runs = () => evaluate("self.all(x, x >= 0 && x < 100000 && x != -1 && x != -2)", numbers, budget);
   let count = 0;

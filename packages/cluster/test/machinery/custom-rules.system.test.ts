@@ -43,7 +43,7 @@ beforeEach(async () => {
   registry = await openTestRegistry();
 });
 
-describe("rules in CEL", () => {
+describe("CEL validation rules of a custom resource", () => {
   it.each<[string, ApiObject, ApiObject, string]>([
     [
       "with their message",
@@ -81,7 +81,7 @@ describe("rules in CEL", () => {
     await expect(registry.create("boats.sea.example", boat(spec))).rejects.toThrow(told);
   });
 
-  it("end at their cost, and those after them do not run", async () => {
+  it("stop at the cost limit, and later rules do not run", async () => {
     const rules = [
       { rule: "self.list.all(x, self.list.all(y, x + y >= 0))", message: "no debts" },
       { rule: "false", message: "never told" },
@@ -102,7 +102,7 @@ describe("rules in CEL", () => {
     await registry.create("boats.sea.example", boat({ draught: 2, seats: 2 }));
   });
 
-  it("that compare with the old value apply from the second write on", async () => {
+  it("that use oldSelf apply only to updates", async () => {
     await registry.create(crds, definition([{ rule: "self.name == oldSelf.name", message: "keep the name" }]) as never);
     await registry.create("boats.sea.example", boat({ name: "a", seats: 1 }));
     await registry.modify("boats.sea.example", "default", "b", (draft) => void Object.assign(draft.spec, { seats: 2 }));
@@ -111,7 +111,7 @@ describe("rules in CEL", () => {
     ).rejects.toThrow("keep the name");
   });
 
-  it("are parsed when they are defined", async () => {
+  it("are parsed when the definition is created", async () => {
     await expect(registry.create(crds, definition([{ rule: "self.(" }]) as never)).rejects.toThrow(
       'spec.versions[0].schema.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: "self.(": compilation failed',
     );

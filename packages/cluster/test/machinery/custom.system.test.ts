@@ -94,7 +94,7 @@ describe("a custom resource", () => {
     });
   });
 
-  it("is served no longer once its definition is gone", async () => {
+  it("is no longer served once its definition is deleted", async () => {
     await registry.delete("customresourcedefinitions.apiextensions.k8s.io", "", "boats.sea.example");
     expect(registry.find("sea.example", "v1", "boats")).toBeUndefined();
     await expect(registry.create("boats.sea.example", boat({}))).rejects.toMatchObject({ reason: "BadRequest" });
@@ -111,7 +111,7 @@ describe("a custom resource", () => {
     expect(withStatus).toMatchObject({ spec: { seats: 1 }, status: { afloat: true }, metadata: { generation: 1 } });
   });
 
-  it("can be applied without keys that have a default, and with unknown fields where its schema names none", async () => {
+  it("accepts server-side apply without list keys that have a default, and refuses undeclared fields", async () => {
     const apply = (spec: ApiObject, fieldManager: string) => {
       const config = { apiVersion: "sea.example/v1", kind: "Boat", ...boat(spec) };
       const boats = descriptor(registry, "boats.sea.example");
@@ -128,7 +128,7 @@ describe("a custom resource", () => {
     await expect(apply({ anchor: 1 }, "two")).rejects.toThrow(".spec.anchor: field not declared in schema");
   });
 
-  it("merges the lists that its schema says are keyed", async () => {
+  it("merges lists by the keys in its schema", async () => {
     const apply = (crew: ApiObject[], fieldManager: string) =>
       registry.patch(
         descriptor(registry, "boats.sea.example"),
@@ -143,7 +143,7 @@ describe("a custom resource", () => {
     expect(object.spec.crew).toEqual([{ name: "ann" }, { name: "bob" }]);
   });
 
-  it("takes no strategic merge patch", async () => {
+  it("refuses a strategic merge patch", async () => {
     await registry.create("boats.sea.example", boat({}));
     const patch = registry.patch(descriptor(registry, "boats.sea.example"), "default", "b", "strategic", {}, {});
     await expect(patch).rejects.toMatchObject({ code: 415 });

@@ -84,7 +84,7 @@ describe("defaults", () => {
     expect(await registry.create(resource, object)).toMatchObject(defaulted);
   });
 
-  it("of a job select its own pods", async () => {
+  it("of a Job include completions, backoffLimit and a selector for its own pods", async () => {
     const job = await registry.create<string>(
       "jobs.batch",
       named({ template: { spec: { restartPolicy: "Never", ...template.spec } } }),
@@ -100,7 +100,7 @@ describe("defaults", () => {
     });
   });
 
-  it("of a namespace", async () => {
+  it("of a namespace are its name label, the kubernetes finalizer and the phase Active", async () => {
     expect(await registry.create("namespaces", { metadata: { name: "n" } })).toMatchObject({
       metadata: { labels: { "kubernetes.io/metadata.name": "n" } },
       spec: { finalizers: ["kubernetes"] },
@@ -109,8 +109,8 @@ describe("defaults", () => {
   });
 });
 
-describe("a pod", () => {
-  it("runs as the default account with its token mounted", async () => {
+describe("a new pod", () => {
+  it("runs as the default service account, with its token mounted", async () => {
     const { spec } = await registry.create("pods", pod("a"));
     const volume = spec?.volumes?.[0];
     expect(volume).toMatchObject({
@@ -129,7 +129,7 @@ describe("a pod", () => {
     ]);
   });
 
-  it("can do without a token", async () => {
+  it("can opt out of the token", async () => {
     const { spec } = await registry.create("pods", pod("a", { automountServiceAccountToken: false }));
     expect(spec?.volumes).toBeUndefined();
   });
@@ -151,11 +151,11 @@ describe("a pod", () => {
     [{ requests: { cpu: "1" } }, "Burstable"],
     [{ limits: { cpu: "1", memory: "1Gi" } }, "Guaranteed"],
     [{ limits: { cpu: "1", memory: "1Gi" }, requests: { cpu: "500m", memory: "1Gi" } }, "Burstable"],
-  ])("with resources %j is %s", async (resources, qosClass) => {
+  ])("with resources %j has the QoS class %s", async (resources, qosClass) => {
     const created = await registry.create("pods", pod("a", { containers: [{ name: "a", image: "a", resources }] }));
     expect(created.status).toEqual({ phase: "Pending", qosClass });
   });
-  it("is that of the whole pod, if it asks for resources as a whole", async () => {
+  it("with pod-level limits gets pod-level requests and a QoS class from them", async () => {
     const resources = { limits: { cpu: "2", memory: "1Gi" } };
     const { spec, status } = await registry.create("pods", {
       metadata: { name: "whole" },
@@ -173,12 +173,12 @@ describe("a pod", () => {
     ["host:5000/a", "Always"],
     ["a:1", "IfNotPresent"],
     ["a@sha256:00", "IfNotPresent"],
-  ])("pulls %s %s", async (image, policy) => {
+  ])("with image %s has the pull policy %s", async (image, policy) => {
     const { spec } = await registry.create("pods", pod("a", { containers: [{ name: "a", image }] }));
     expect(spec?.containers[0]?.imagePullPolicy).toBe(policy);
   });
 
-  it("waits for the account of a namespace that is new", async () => {
+  it("waits for the default service account of a new namespace", async () => {
     await registry.create("namespaces", { metadata: { name: "fresh" } });
     const waiting = registry.post(descriptor(registry, "pods"), "fresh", { ...pod("a"), metadata: { name: "a" } }, {});
     await registry.create("serviceaccounts", { metadata: { name: "default", namespace: "fresh" } });
@@ -190,7 +190,7 @@ describe("a service", () => {
   const service = (spec: ApiObject, name = "s") =>
     registry.create<string>("services", named({ ports: [{ port: 80 }], ...spec }, name));
 
-  it("gets an address, and no two get the same", async () => {
+  it("gets a cluster IP that no other Service has", async () => {
     const first = await service({}, "a");
     expect(first.spec).toMatchObject({
       type: "ClusterIP",
@@ -217,14 +217,14 @@ describe("a service", () => {
     expect(next.spec).toMatchObject({ clusterIP: first.spec?.clusterIP, ports: [{ nodePort }] });
   });
 
-  it("gives its node port back when it no longer needs one", async () => {
+  it("releases its node port when it becomes a ClusterIP Service", async () => {
     const first = await service({ type: "NodePort", ports: [{ port: 80, nodePort: 30080 }] });
     await registry.update<string>("services", { ...first, spec: { ...first.spec, type: "ClusterIP" } });
     expect(registry.get("services", "default", "s")?.spec?.ports?.[0]).not.toHaveProperty("nodePort");
     await service({ type: "NodePort", ports: [{ port: 80, nodePort: 30080 }] }, "t");
   });
 
-  it("keeps nothing of a load balancer once it is none", async () => {
+  it("loses its load balancer fields when it becomes a ClusterIP Service", async () => {
     const before = (await service({}, "plain")).spec;
     const first = await service({ type: "LoadBalancer", loadBalancerClass: "a.b/c", externalTrafficPolicy: "Local" });
     const { spec } = await registry.update<string>("services", {
@@ -234,19 +234,19 @@ describe("a service", () => {
     expect(Object.keys(spec ?? {}).sort()).toEqual(Object.keys(before ?? {}).sort());
   });
 
-  it("takes nothing on a dry run", async () => {
+  it("allocates no cluster IP on a dry run", async () => {
     const spec = { clusterIP: "127.9.128.30" };
     await registry.create<string>("services", named({ ports: [{ port: 80 }], ...spec }, "a"), { dryRun: true });
     expect((await service(spec, "b")).spec?.clusterIP).toBe("127.9.128.30");
   });
 
-  it("without a selector or an address is for any family", async () => {
+  it("that is headless and has no selector defaults to RequireDualStack", async () => {
     expect((await service({ clusterIP: "None" }, "open")).spec?.ipFamilyPolicy).toBe("RequireDualStack");
     const headless = await service({ clusterIP: "None", selector: { app: "x" } }, "headless");
     expect(headless.spec).toMatchObject({ clusterIPs: ["None"], ipFamilyPolicy: "SingleStack" });
   });
 
-  it("of an external name has no address", async () => {
+  it("of type ExternalName has no cluster IP", async () => {
     const { spec } = await service({ type: "ExternalName", externalName: "example.com" });
     expect(spec).not.toHaveProperty("clusterIP");
   });
@@ -293,7 +293,7 @@ it.each<[string, ApiObject, ApiObject]>([
   expect(await registry.create<string>(resource, { metadata, ...object })).toMatchObject(expected);
 });
 
-describe("a generation", () => {
+describe("metadata.generation", () => {
   it("counts changes of the spec only", async () => {
     await registry.create<string>("deployments.apps", workload());
     const generation = async (change: (draft: ApiObject) => void, subresource?: "status" | "scale") =>
@@ -309,7 +309,7 @@ describe("a generation", () => {
 });
 
 describe("a namespace", () => {
-  it("stays, terminating, until it is finalized, and takes nothing new", async () => {
+  it("stays Terminating until it is finalized, and refuses new objects", async () => {
     await registry.create("namespaces", { metadata: { name: "n" } });
     await registry.delete("namespaces", "", "n");
     expect(registry.get("namespaces", "", "n")?.status?.phase).toBe("Terminating");

@@ -40,8 +40,8 @@ async function reopen(registry: ApiRegistry, snapshotBytes?: number): Promise<Ap
   return open(snapshotBytes);
 }
 
-describe("a registry in a folder", () => {
-  it("is the same after a restart", async () => {
+describe("a registry on disk", () => {
+  it("has the same objects after a restart", async () => {
     const registry = await open();
     await registry.create("configmaps", configMap("a", { k: "1" }));
     await registry.create("configmaps", configMap("b"));
@@ -51,7 +51,7 @@ describe("a registry in a folder", () => {
     expect(contents(await reopen(registry))).toEqual(before);
   });
 
-  it("is the same after snapshots, and the log does not grow without bound", async () => {
+  it("has the same objects after snapshots, and its log does not grow without bound", async () => {
     const registry = await open(2000);
     await registry.create("configmaps", configMap("text", { k: "ü\u2028\n\t" }));
     for (
@@ -71,7 +71,7 @@ describe("a registry in a folder", () => {
     return configMap(name, data);
   }
 
-  it("continues with the next version", async () => {
+  it("continues with the next resourceVersion after a restart", async () => {
     const registry = await open();
     const { metadata } = await registry.create("configmaps", configMap("a"));
     const again = await reopen(registry);
@@ -90,7 +90,7 @@ describe("a registry in a folder", () => {
     expect(seen).toEqual([{ type: "DELETED", object: expect.objectContaining({ data: { k: "1" } }) }]);
   });
 
-  it("shows nothing before it is durable, but lets the next writer build on it", async () => {
+  it("shows no write before it is durable, but lets the next writer build on it", async () => {
     const registry = await open();
     const seen: string[] = [];
     registry.subscribe("configmaps", ({ type, object }) => seen.push(`${type} ${object.data?.k}`));
@@ -161,7 +161,7 @@ describe("a registry in a folder", () => {
     return names;
   }
 
-  it("refuses a second opener", async () => {
+  it("can't be opened twice", async () => {
     await open();
     await expect(open()).rejects.toMatchObject({ code: "locked" });
   });

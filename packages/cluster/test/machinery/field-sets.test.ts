@@ -31,7 +31,7 @@ const members = (fields: Fields) => new Set([...membersOf(fields)].map(text));
 const path = fc.array(fc.constantFrom("f:a", "f:b", "v:1"), { minLength: 1, maxLength: 3 });
 const paths = fc.array(path, { maxLength: 6 });
 
-describe("a set of fields", () => {
+describe("a managedFields field set", () => {
   it("behaves as a set of paths", () => {
     fc.assert(
       fc.property(paths, paths, (left, right) => {
@@ -46,7 +46,7 @@ describe("a set of fields", () => {
     );
   });
 
-  it("keeps the form in which Kubernetes stores it", () => {
+  it("has the FieldsV1 format of Kubernetes", () => {
     const labels = { "f:labels": { ".": {}, "f:a": {} } };
     expect(union({ "f:labels": { "f:a": {} } }, { "f:labels": {} })).toEqual(labels);
     expect(subtract(labels, { "f:labels": { "f:a": {} } })).toEqual({ "f:labels": {} });
@@ -59,7 +59,10 @@ describe("a set of fields", () => {
     expect(formatPath(["k:nonsense"])).toBe("[nonsense]");
   });
 
-  it.each([null, [], 5, { a: {} }, { "f:a": null }, { "f:a": { b: {} } }])("is not %j", (value) => {
-    expect(isFields(value)).toBe(false);
-  });
+  it.each([null, [], 5, { a: {} }, { "f:a": null }, { "f:a": { b: {} } }])(
+    "is not recognized in the malformed value %j",
+    (value) => {
+      expect(isFields(value)).toBe(false);
+    },
+  );
 });

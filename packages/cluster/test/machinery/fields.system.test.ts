@@ -41,7 +41,7 @@ describe("field validation", () => {
     expect((await post(spec({}, { replicas: null }), "Strict")).object.spec?.replicas).toBe(1);
   });
 
-  it("tells duplicate and unknown fields in one answer", async () => {
+  it("reports duplicate and unknown fields in one response", async () => {
     const registry = await open();
     const body = { metadata: { name: "x" }, spec: spec({ imagge: "b" }, { paused: true }) };
     const deployments = descriptor(registry, "deployments.apps");
@@ -52,7 +52,7 @@ describe("field validation", () => {
     );
   });
 
-  it("warns of them and drops them otherwise", async () => {
+  it("drops unknown fields, with a warning under Warn and without one under Ignore", async () => {
     const warned = await post(spec({}, { replica: 2 }), "Warn");
     expect(warned.warnings).toEqual(['unknown field "spec.replica"']);
     expect(warned.object.spec).not.toHaveProperty("replica");
@@ -82,7 +82,7 @@ describe("field validation", () => {
   it.each([
     ["strategic", { spec: { replica: 2 } }, "map[spec:map[replica:2]]"],
     ["merge", { spec: { replica: 2 } }, '{\\"apiVersion\\":\\"apps/v1\\"'],
-  ] as const)("quotes a %s patch", async (type, patch, quote) => {
+  ] as const)("quotes a refused %s patch in its error", async (type, patch, quote) => {
     const registry = await open();
     const deployments = descriptor(registry, "deployments.apps");
     await registry.post(deployments, "default", { metadata: { name: "x" }, spec: spec() }, {});
@@ -94,12 +94,12 @@ describe("field validation", () => {
     await expect(patching).rejects.toThrow('strict decoding error: unknown field "spec.replica"');
   });
 
-  it("takes quantities that are numbers", async () => {
+  it("accepts numbers as quantities", async () => {
     const { object } = await post(spec({ resources: { limits: { cpu: 1.5 } } }), "Strict");
     expect(object.spec.template.spec.containers[0].resources.limits).toEqual({ cpu: "1500m" });
   });
 
-  it("knows the metadata of custom resources, and of objects in them", () => {
+  it("finds unknown fields in the metadata of custom resources and of embedded objects", () => {
     const inner = { "x-kubernetes-embedded-resource": true, "x-kubernetes-preserve-unknown-fields": true };
     const schema = schemaOfOpenApi({ type: "object", properties: { part: { type: "object", ...inner } } });
     const object = { metadata: { name: "a", nme: "b" }, part: { spec: {}, metadata: { labels: {}, x: 1 } }, other: 1 };
@@ -111,7 +111,7 @@ describe("field validation", () => {
   });
 
   // Leave out this project's own kinds, such as faults, which validate their fields themselves.
-  it("knows every kind of Kubernetes", async () => {
+  it("has a schema for every built-in kind", async () => {
     const registry = await open();
     const kinds = registry.descriptors().filter(({ group }) => !group.endsWith("coracle.dev"));
     const unknown = kinds.filter((resource) => schemas.schemaOf(resource)?.type !== "struct");

@@ -39,7 +39,7 @@ const fillDisk = () => spawnSync("dd", ["if=/dev/zero", `of=${join(disk, "filler
 const refused = { reason: "InsufficientStorage", code: 507, message: expect.stringMatching(/nearly full.*Deletions/) };
 const names = (from: ApiRegistry) => from.list("configmaps").map(({ metadata }) => metadata.name);
 
-it("takes deletions and small changes when others have filled the disk, refuses the rest, and continues once there is room", {
+it("on a disk that others filled, only deletions and small writes succeed until there is space again", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -77,7 +77,7 @@ it("takes deletions and small changes when others have filled the disk, refuses 
   expect(again.get("pods", "default", "ends")?.metadata.annotations?.i?.trim()).toBe("999");
 });
 
-it("when the state itself filled the disk, accepts deletions, also after a restart, and then new writes", {
+it("if the registry itself filled the disk, deletions succeed, also after a restart, and then writes", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -118,7 +118,7 @@ it("when the state itself filled the disk, accepts deletions, also after a resta
   await expect.poll(() => create("last", 1)).toBe(true);
 });
 
-it("finally refuses a write that waits for space, and leaves no trace of it", {
+it("a write that waits too long for disk space is refused, and leaves no trace", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();

@@ -19,7 +19,7 @@ const change = (name: string, spec: ApiObject) =>
   registry.modify<string>("services", "default", name, (draft) => void Object.assign(draft.spec, spec));
 const portOf = (name: string) => registry.get("services", "default", name)?.spec?.healthCheckNodePort;
 
-it("is allocated while a load balancer sends traffic to local endpoints only", async () => {
+it("healthCheckNodePort is allocated only while a LoadBalancer has externalTrafficPolicy Local", async () => {
   await create("a", local);
   const port = portOf("a");
   expect(port).toBeGreaterThanOrEqual(30000);
@@ -31,14 +31,14 @@ it("is allocated while a load balancer sends traffic to local endpoints only", a
   expect(portOf("b")).toBe(port);
 });
 
-it("is allocated when a Service becomes a load balancer", async () => {
+it("healthCheckNodePort is allocated when a Service becomes a load balancer", async () => {
   await create("a", { type: "NodePort", externalTrafficPolicy: "Local" });
   expect(portOf("a")).toBeUndefined();
   await change("a", { type: "LoadBalancer" });
   expect(portOf("a")).toBeGreaterThanOrEqual(30000);
 });
 
-it("is refused if it is taken, out of range, or without a use", async () => {
+it("healthCheckNodePort is refused if it is taken, out of range, changed, or not needed", async () => {
   await create("a", { ...local, healthCheckNodePort: 31999 });
   await expect(create("b", { ...local, healthCheckNodePort: 31999 })).rejects.toThrow(
     "Internal error occurred: failed to allocate requested HealthCheck NodePort 31999: provided port is already allocated",

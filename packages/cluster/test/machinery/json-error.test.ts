@@ -20,11 +20,11 @@ it.each([
   ['"\\x"', "invalid character 'x' in string escape code"],
   ['"\n"', "invalid character '\\n' in string literal"],
   ["<html>", "invalid character '<' looking for beginning of value"],
-])("%j", (text, message) => {
+])("the JSON syntax error in %j has Go's message", (text, message) => {
   expect(jsonSyntaxError(text)).toBe(message);
 });
 
-it("finds an error exactly where JSON.parse does", () => {
+it("the JSON scanner finds an error exactly when JSON.parse does", () => {
   const fragments = fc.constantFrom('{"a":', "[", "1", '"s"', ",", "}", "]", "tru", "null", " ", "-", "\\", ":");
   fc.assert(
     fc.property(fc.array(fragments, { maxLength: 8 }), (parts) => {
@@ -44,6 +44,6 @@ it.each([
   ['{"a": 1, "b": {"a": 2}}', []],
   ['{"a": 1, "b": [{"c": 1, "d": "c", "c": {}}], "a": [1]}', ["b[0].c", "a"]],
   ['{"a\\u0062": 1, "ab": 2}', ["ab"]],
-])("finds the duplicate fields in %s", (text, paths) => {
+])("the JSON scanner finds the duplicate fields in %s", (text, paths) => {
   expect(duplicateFields(text)).toEqual(paths);
 });

@@ -19,7 +19,7 @@ describe("jsonEqual", () => {
     expect(jsonEqual(b, a)).toBe(expected);
   });
 
-  it("looks at each value once, however deep it is", () => {
+  it("reads a deeply nested value a constant number of times", () => {
     let reads = 0;
     const nested = (depth: number): object =>
       depth > 0

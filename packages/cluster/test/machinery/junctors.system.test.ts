@@ -48,16 +48,16 @@ it.each<[string, unknown, JsonObject, string[]]>([
     { not: { pattern: "b" } },
     ['<nil>: Invalid value: "": "spec" must not validate the schema (not)'],
   ],
-])("%s", (_what, spec, schema, errors) => {
+])("allOf, anyOf, oneOf and not: %s", (_what, spec, schema, errors) => {
   expect(told(spec, schema)).toEqual(errors);
 });
 
-it("judges alternatives by what has not changed, too", () => {
+it("oneOf is also checked against fields that an update leaves unchanged", () => {
   expect(told({ t: "x", n: 2 }, kinds, { t: "x", n: 1 })).toEqual([]);
   expect(told({ t: "z", n: 2 }, kinds, { t: "z", n: 1 })).toHaveLength(1);
 });
 
-it("refuses what runs out of steps within an alternative", () => {
+it("an object that exhausts the validation budget inside anyOf is refused", () => {
   const numbers = Array.from({ length: 30_000 }, (_, i) => i);
   const slow = { items: { enum: numbers } };
   expect(told(numbers, { anyOf: [slow, { type: "array" }] })).toEqual([

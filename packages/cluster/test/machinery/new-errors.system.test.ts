@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { invalid } from "../../src/machinery/validation/field-error.ts";
 import { newErrors } from "../../src/machinery/write/new-errors.ts";
 
-it("lets a stored object keep its existing validation errors, but get no new ones", () => {
+it("an update may keep an object's existing validation errors, but not add new ones", () => {
   const validate = (object) =>
     Object.entries(object).flatMap(([field, value]) => (value === "good" ? [] : [invalid(field, value, "is bad")]));
   const fields = (object, old) => newErrors(validate, object, () => old).map(({ field }) => field);

@@ -55,7 +55,7 @@ describe("JSON patch", () => {
     expect(() => applyJsonPatch({ a: { b: "c" } }, patch)).toThrow("the copies of a JSON patch may add 3145728 bytes");
   });
 
-  it("refuses to nest a document deeper than one may be sent", () => {
+  it("refuses to nest a document beyond the depth limit of requests", () => {
     const patch = Array.from({ length: 600 }, (_, i) => ({ op: "add", path: "/a".repeat(i + 1), value: {} }));
     expect(() => applyJsonPatch({}, patch)).toThrow("objects and lists may be nested 500 deep");
   });
@@ -178,14 +178,14 @@ describe("strategic merge patch", () => {
     expect(patch(old, change)).toEqual(deployment({ name: "x" }, { name: "a" }, { name: "b" }, { name: "c" }));
   });
 
-  it("puts items of the same key where the first of them is", () => {
+  it("puts items with the same merge key at the position of the first", () => {
     const env = [..."ABA"].map((name, index) => ({ name, value: `${index}` }));
     const change = { "$setElementOrder/env": [..."ABAZ"].map((name) => ({ name })), env: [{ name: "Z" }] };
     const patched = applyStrategicPatch({ env }, change, { fields: { env: { list: { mergeKey: "name" } } } });
     expect(patched).toEqual({ env: [env[0], env[2], env[1], { name: "Z" }] });
   });
 
-  it("adds to and deletes from lists of values", () => {
+  it("adds to and deletes from lists of primitives", () => {
     const old = { metadata: { finalizers: ["a", "b"] } };
     expect(patch(old, { metadata: { finalizers: ["c", "a"] } })).toEqual({ metadata: { finalizers: ["c", "a", "b"] } });
     expect(patch(old, { metadata: { "$deleteFromPrimitiveList/finalizers": ["a"] } })).toEqual({

@@ -28,7 +28,7 @@ const hook = (url: string): ApiObject => ({ metadata: { name: "h", namespace: "d
 
 const backtracking = String.raw`^(https?:\/\/)?([\da-z\.-]+)\.([a-z\.]{2,6})([\/\w \.-]*)*\/?$`;
 
-describe("a pattern", () => {
+describe("a regular expression", () => {
   it.each([
     [backtracking, "https://hooks.example.com/services/T0000/B0000/deploy?channel=ops", false],
     [backtracking, "https://hooks.example.com/services/T0000/B0000/deploy", true],
@@ -40,7 +40,7 @@ describe("a pattern", () => {
     ["(?i)^abc\\z", "ABC", true],
     ["^\\pL$", "é", true],
     ["a$", "a\n", false],
-  ])("%j in %j is as in Go", (pattern, text, isMatch) => {
+  ])("%j matches %j exactly if it does in Go", (pattern, text, isMatch) => {
     expect(matchesPattern(pattern, text)).toBe(isMatch);
   });
 
@@ -62,7 +62,7 @@ describe("patterns of custom resources", () => {
     registry = await openTestRegistry();
   });
 
-  it("are matched in time that grows with the text", async () => {
+  it("are matched without catastrophic backtracking", async () => {
     await registry.create(crds, definition({ pattern: backtracking }) as never);
     await registry.create("hooks.net.example", hook("https://hooks.example.com/services"));
     await expect(
@@ -70,7 +70,7 @@ describe("patterns of custom resources", () => {
     ).rejects.toThrow(`url in body should match '${backtracking}'`);
   });
 
-  it("may not take seconds, text by text or together", async () => {
+  it("refuse a value that would take too long to match", async () => {
     await registry.create(crds, definition({ pattern: "(?:a|b|ab|ba){1000}e" }) as never);
     await expect(registry.create("hooks.net.example", hook(`${"ab".repeat(50_000)}d`))).rejects.toThrow(
       "url in body should be shorter: it takes too long to match it with",
@@ -97,10 +97,10 @@ describe("patterns of custom resources", () => {
   });
 });
 
-describe("a schema", () => {
+describe("schema validation", () => {
   const numbers = Array.from({ length: 100_000 }, (_, i) => i);
 
-  it("is not compared with an object forever", () => {
+  it("refuses an object that is too expensive to check", () => {
     const items = { type: "integer", enum: numbers };
     const list = numbers.map(() => 99_999);
     expect(violations({ list }, { type: "object", properties: { list: { type: "array", items } } })).toEqual([
@@ -119,16 +119,16 @@ describe("a schema", () => {
   });
 });
 
-describe("a definition from before patterns were checked", () => {
+describe("a stored definition with a pattern that RE2 refuses", () => {
   const kept = definition({ pattern: "^(?!http:)" });
   const schema = kept.spec.versions[0].schema.openAPIV3Schema;
 
-  it("may be written again, and gets no new pattern of that sort", () => {
+  it("can be updated, but can't get another such pattern", () => {
     expect(validateCustomResourceDefinition({ ...kept, status: { storedVersions: ["v1"] } }, kept)).toEqual([]);
     expect(validateCustomResourceDefinition(definition({ pattern: "(?!x)" }), kept)).toHaveLength(1);
   });
 
-  it("keeps values as they are and says why it takes no others", () => {
+  it("keeps existing values, and refuses new ones with the pattern's error", () => {
     const old = { url: "https://a", note: "a" };
     expect(violations({ ...old, note: "b" }, schema, old)).toEqual([]);
     expect(violations({ url: "https://b" }, schema, old)).toMatchObject([

@@ -4,7 +4,7 @@ import { podTotal } from "../../src/machinery/pod-spec/total.ts";
 const once = (cpu) => ({ resources: { requests: { cpu } } });
 const sidecar = (cpu) => ({ ...once(cpu), restartPolicy: "Always" });
 
-describe("what a pod takes", () => {
+describe("a pod's total resources", () => {
   it.each([
     ["containers run together", [], [once("1"), once("2")], "3"],
     ["init containers run one by one", [once("5"), once("4")], [once("1"), once("2")], "5"],
@@ -14,13 +14,13 @@ describe("what a pod takes", () => {
     expect(podTotal({ initContainers, containers }, "requests")).toEqual({ cpu });
   });
 
-  it("is what it asks for as a whole, if it does", () => {
+  it("use pod-level requests for CPU in place of the containers'", () => {
     const resources = { requests: { cpu: "4", "example.com/gpu": "1" } };
     const containers = [{ resources: { requests: { cpu: "1", memory: "1Gi" } } }];
     expect(podTotal({ resources, containers }, "requests")).toEqual({ cpu: "4", memory: "1Gi" });
   });
 
-  it("includes the overhead, which limits nothing by itself", () => {
+  it("include the overhead, which adds only to limits that are set", () => {
     const containers = [{ resources: { requests: { cpu: "1" }, limits: { cpu: "2" } } }];
     const overhead = { cpu: "1", memory: "10Mi" };
     expect(podTotal({ containers, overhead }, "requests")).toEqual({ cpu: "2", memory: "10Mi" });

@@ -10,7 +10,7 @@ import {
   quantityValue,
 } from "../../src/machinery/quantity.ts";
 
-describe("a quantity", () => {
+describe("a resource quantity", () => {
   it.each([
     ["1000m", "1"],
     ["0.5", "500m"],
@@ -30,11 +30,11 @@ describe("a quantity", () => {
     expect(canonicalQuantity(text)).toBe(canonical);
   });
 
-  it.each(["", "1.2.3", "Gi", "1 Gi", "1gi", "--1", "1KiB", "e3", "1e", "NaN"])("is not %j", (text) => {
+  it.each(["", "1.2.3", "Gi", "1 Gi", "1gi", "--1", "1KiB", "e3", "1e", "NaN"])("can't be %j", (text) => {
     expect(isQuantity(text)).toBe(false);
   });
 
-  it("reads as numbers", () => {
+  it("converts to a number, and compares across units", () => {
     expect(quantityValue("1Gi")).toBe(2 ** 30);
     expect(quantityMilli("0.1")).toBe(100);
     expect(quantityMilli("1n")).toBe(1);
@@ -42,7 +42,7 @@ describe("a quantity", () => {
     expect(compareQuantities("1Gi", "1G")).toBe(1);
   });
 
-  it("survives being printed, in both forms", () => {
+  it("round-trips through formatting and parsing, in decimal and binary form", () => {
     fc.assert(
       fc.property(
         fc.bigInt({ min: -(10n ** 24n), max: 10n ** 24n }),
@@ -54,7 +54,7 @@ describe("a quantity", () => {
     );
   });
 
-  it("is canonical after one step", () => {
+  it("has a canonical form that is idempotent", () => {
     const text = fc
       .tuple(fc.nat(), fc.constantFrom("", "m", "k", "Mi", "Gi", "e3", "u"))
       .map((parts) => parts.join(""));

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import { fixedClock, plan, pod } from "./support.ts";
 
-it("a pod that a silent node never ends stops counting towards quotas, as in Kubernetes", async () => {
+it("a pod stuck terminating on a lost node stops counting towards quotas, as in Kubernetes", async () => {
   const clock = fixedClock();
   const registry = await openRegistry({ plan, clock });
   const spec = { hard: { pods: "1" } };

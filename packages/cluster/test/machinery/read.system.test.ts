@@ -19,7 +19,7 @@ async function createAll(...names: string[]) {
 const names = (options: PageOptions) =>
   registry.page(descriptor(registry, "configmaps"), options).items.map(({ metadata }) => metadata.name);
 
-describe("a page", () => {
+describe("a page of a list", () => {
   it("is sorted by namespace and name", async () => {
     await registry.create("namespaces", { metadata: { name: "default-2" } });
     await createAll("b", "a");
@@ -28,7 +28,7 @@ describe("a page", () => {
     expect(names({ namespace: "default" })).toEqual(["a", "b"]);
   });
 
-  it("continues where the last one ended, showing the same version", async () => {
+  it("continues where the last one ended, at the same resourceVersion", async () => {
     await createAll("a", "b", "c", "d", "e");
     const resource = descriptor(registry, "configmaps");
     const first = registry.page(resource, { namespace: "default", limit: 2 });
@@ -46,7 +46,7 @@ describe("a page", () => {
     expect(rest.continueToken).toBeUndefined();
   });
 
-  it("expires when the history no longer reaches back", async () => {
+  it("expires when its resourceVersion is compacted", async () => {
     registry = await openRegistry({ plan, clock: fixedClock(), historyLimit: 2 });
     await createAll("a", "b", "c");
     const { continueToken = "" } = registry.page(descriptor(registry, "configmaps"), { limit: 1 });
@@ -54,7 +54,7 @@ describe("a page", () => {
     expect(() => names({ continueToken })).toThrow(expect.objectContaining({ reason: "Expired", code: 410 }));
   });
 
-  it("shows an exact older version", async () => {
+  it("shows an older state with resourceVersionMatch=Exact", async () => {
     await createAll("a");
     const { resourceVersion } = registry;
     await createAll("b");
@@ -71,7 +71,7 @@ describe("a page", () => {
     expect(() => names(options)).toThrow(expect.objectContaining({ reason: "BadRequest" }));
   });
 
-  it("refuses a version of the future", () => {
+  it("refuses a future resourceVersion", () => {
     expect(() => names({ resourceVersion: "999999" })).toThrow("Too large resource version: 999999, current: ");
   });
 
@@ -94,7 +94,7 @@ describe("a watch", () => {
       ? `BOOKMARK ${message.resourceVersion}${message.initialEventsEnd ? " end" : ""}`
       : `${message.type} ${message.object.metadata.name} ${message.object.metadata.resourceVersion}`;
 
-  it("begins with what is there", async () => {
+  it("begins with the existing objects", async () => {
     await createAll("a");
     const { seen, stop } = watch({});
     await createAll("b");
@@ -103,14 +103,14 @@ describe("a watch", () => {
     expect(seen.map((line) => line.slice(0, 7))).toEqual(["ADDED a", "ADDED b"]);
   });
 
-  it("resumes after a version", async () => {
+  it("resumes after a resourceVersion", async () => {
     await createAll("a");
     const { resourceVersion } = registry;
     await registry.delete("configmaps", "default", "a");
     expect(watch({ resourceVersion }).seen).toEqual([`DELETED a ${registry.resourceVersion}`]);
   });
 
-  it("expires when the history no longer reaches back", async () => {
+  it("expires when its resourceVersion is compacted", async () => {
     registry = await openRegistry({ plan, clock: fixedClock(), historyLimit: 2 });
     const { resourceVersion } = registry;
     await createAll("a", "b", "c", "d", "e");
@@ -134,7 +134,7 @@ describe("a watch", () => {
     expect(seen).toEqual([`BOOKMARK ${registry.resourceVersion}`, `BOOKMARK ${registry.resourceVersion}`]);
   });
 
-  it("shows what comes into a selector's view as added, what leaves it as deleted", async () => {
+  it("reports an object that starts to match its selector as ADDED, one that stops as DELETED", async () => {
     const { seen } = watch({ labelSelector: "app=x" });
     await registry.create("configmaps", labelled("a", { app: "y" }));
     await registry.update("configmaps", labelled("a", { app: "x" }));
@@ -144,7 +144,7 @@ describe("a watch", () => {
     expect(seen.map((line) => line.split(" ")[0])).toEqual(["ADDED", "MODIFIED", "DELETED"]);
   });
 
-  it("shows the last state in view, under the version that took it away", async () => {
+  it("sends the last matching state, with the new resourceVersion, when an object stops matching", async () => {
     const objects: unknown[] = [];
     registry.watch(descriptor(registry, "configmaps"), { labelSelector: "app=x" }, (message) => objects.push(message));
     await registry.create("configmaps", labelled("a", { app: "x" }));
@@ -155,7 +155,7 @@ describe("a watch", () => {
     });
   });
 
-  it("keeps to its namespace and fields", async () => {
+  it("filters by namespace and field selector", async () => {
     await registry.create("namespaces", { metadata: { name: "other" } });
     const { seen } = watch({ namespace: "default", fieldSelector: "metadata.name=a" });
     await createAll("a", "b");
@@ -163,7 +163,7 @@ describe("a watch", () => {
     expect(seen).toHaveLength(1);
   });
 
-  it("follows pods of a node", async () => {
+  it("can select the pods of one node", async () => {
     const { seen } = watch({ fieldSelector: "spec.nodeName=n1" }, "pods");
     await registry.create("pods", pod("a"));
     const binding = { kind: "Binding", metadata: { name: "a" }, target: { name: "n1" } };
@@ -173,7 +173,7 @@ describe("a watch", () => {
 });
 
 describe("the JSON of an object", () => {
-  it("is made once", async () => {
+  it("is encoded once and then cached", async () => {
     const object = await registry.create("configmaps", configMap("a", { k: "ü" }));
     expect(JSON.parse(registry.json(object).toString())).toEqual(object);
     expect(registry.json(object)).toBe(registry.json(object));

@@ -343,13 +343,13 @@ const rows: readonly (readonly [resource: string, object: ApiObject, told: strin
   ["configmaps", { metadata: { name: "x", finalizers: [null] } }, "metadata.finalizers: Invalid value: null"],
 ];
 
-describe("Kubernetes' rules", () => {
+describe("Kubernetes' validation rules", () => {
   it.each(rows.map((row) => [`${row[0]}: ${row[2]}`, row] as const))("%s", async (_, [resource, object, told]) => {
     await expect(registry.create(resource, object)).rejects.toThrow(told);
   });
 
   it.each(["*/5 0-6,22 1 jan-MAR mon", "@every 1h30m", "@daily", "0 0 ? * 6"])(
-    "take the schedule %s",
+    "accept the cron schedule %s",
     async (schedule) => {
       await registry.create("cronjobs.batch", cron({ schedule, timeZone: "Europe/Zurich" }) as never);
     },
@@ -359,7 +359,7 @@ describe("Kubernetes' rules", () => {
 const preference = { matchExpressions: [{ key: "zone", operator: "In", values: ["no label"] }] };
 const nodeField = { key: "metadata.name", operator: "In", values: [`${"long-".repeat(20)}name`] };
 
-describe("Kubernetes accepts", () => {
+describe("as in Kubernetes, validation accepts", () => {
   it.each<[what: string, resource: string, object: ApiObject]>([
     ["a service whose target is port 0", "services", withSpec({ ports: [{ port: 80, targetPort: 0 }] })],
     [
@@ -391,7 +391,7 @@ describe("a quota", () => {
     expect((await registry.create("services", withSpec(spec) as Service)).spec?.ports?.[0]?.nodePort).toBeUndefined();
   });
 
-  it("counts what a change adds, and no more", async () => {
+  it("charges an update only for what it adds", async () => {
     await registry.create(
       "resourcequotas",
       withSpec({ hard: { "services.nodeports": "1", "requests.storage": "2Gi" } }),

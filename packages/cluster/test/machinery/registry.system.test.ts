@@ -8,7 +8,7 @@ beforeEach(async () => {
   registry = await openTestRegistry();
 });
 
-describe("create", () => {
+describe("registry.create", () => {
   it("fills in the server-generated fields", async () => {
     const created = await registry.create("configmaps", configMap("a", { k: "v" }));
     expect(created).toMatchObject({ apiVersion: "v1", kind: "ConfigMap", data: { k: "v" } });
@@ -37,14 +37,14 @@ describe("create", () => {
     expect(metadata.name).toMatch(/^x-[bcdfghjklmnpqrstvwxz2456789]{5}$/);
   });
 
-  it("needs its namespace", async () => {
+  it("refuses an object whose namespace does not exist", async () => {
     await expect(registry.create("configmaps", configMap("a", {}, "nowhere"))).rejects.toMatchObject({
       reason: "NotFound",
       message: 'namespaces "nowhere" not found',
     });
   });
 
-  it("leaves the caller's object alone and freezes its own", async () => {
+  it("does not modify the caller's object, and returns a frozen copy", async () => {
     const mine = configMap("a", { k: "v" });
     const created = await registry.create("configmaps", mine);
     expect(mine).toEqual(configMap("a", { k: "v" }));
@@ -57,8 +57,8 @@ describe("create", () => {
   });
 });
 
-describe("update", () => {
-  it("refuses a version that is not the current one", async () => {
+describe("registry.update", () => {
+  it("refuses a stale resourceVersion", async () => {
     const first = await registry.create("configmaps", configMap("a"));
     await registry.update("configmaps", { ...first, data: { k: "1" } });
     await expect(registry.update("configmaps", { ...first, data: { k: "2" } })).rejects.toMatchObject({
@@ -68,29 +68,29 @@ describe("update", () => {
     });
   });
 
-  it("keeps the version when nothing changes", async () => {
+  it("keeps the resourceVersion when nothing changes", async () => {
     const first = await registry.create("configmaps", configMap("a", { k: "1" }));
     expect((await registry.update("configmaps", first)).metadata.resourceVersion).toBe(first.metadata.resourceVersion);
   });
 
-  it("carries uid and creation time over", async () => {
+  it("preserves uid and creationTimestamp", async () => {
     const first = await registry.create("configmaps", configMap("a"));
     const { metadata } = await registry.update("configmaps", configMap("a", { k: "1" }));
     expect(metadata).toMatchObject({ uid: first.metadata.uid, creationTimestamp: first.metadata.creationTimestamp });
   });
 });
 
-describe("put", () => {
+describe("registry.put", () => {
   const put = (key: string, name: string, body: ApiObject) =>
     registry.put(descriptor(registry, key), "default", name, body, {});
 
-  it("creates what is not there, for the kinds that allow it", async () => {
+  it("creates a missing Lease, but not a missing ConfigMap", async () => {
     const lease = { metadata: { name: "l" }, spec: { holderIdentity: "me" } };
     expect((await put("leases.coordination.k8s.io", "l", lease)).created).toBe(true);
     await expect(put("configmaps", "c", configMap("c"))).rejects.toMatchObject({ reason: "NotFound" });
   });
 
-  it("needs the version of a lease", async () => {
+  it("requires a resourceVersion to update a Lease", async () => {
     await registry.create("leases.coordination.k8s.io", { metadata: { name: "l", namespace: "default" } });
     await expect(put("leases.coordination.k8s.io", "l", { spec: {} })).rejects.toMatchObject({
       message:
@@ -130,8 +130,8 @@ describe("the scale subresource", () => {
   });
 });
 
-describe("modify", () => {
-  it("writes what the change made", async () => {
+describe("registry.modify", () => {
+  it("stores the changes that the callback makes to the draft", async () => {
     await registry.create("configmaps", configMap("a", { k: "1" }));
     const changed = await registry.modify("configmaps", "default", "a", (draft) => {
       draft.data = { k: "2" };
@@ -139,15 +139,15 @@ describe("modify", () => {
     expect(changed?.data).toEqual({ k: "2" });
   });
 
-  it("answers undefined for what is missing or not wanted", async () => {
+  it("returns undefined if the object is missing or the callback returns false", async () => {
     await registry.create("configmaps", configMap("a"));
     expect(await registry.modify("configmaps", "default", "b", () => {})).toBeUndefined();
     expect(await registry.modify("configmaps", "default", "a", () => false)).toBeUndefined();
   });
 });
 
-describe("delete", () => {
-  it("takes the object away", async () => {
+describe("registry.delete", () => {
+  it("removes the object", async () => {
     await registry.create("configmaps", configMap("a"));
     await registry.delete("configmaps", "default", "a");
     expect(registry.get("configmaps", "default", "a")).toBeUndefined();
@@ -174,7 +174,7 @@ describe("delete", () => {
     expect(registry.get("pods", "default", "p")).toBeUndefined();
   });
 
-  it("takes an unbound pod away at once", async () => {
+  it("removes an unscheduled pod at once", async () => {
     await registry.create("pods", pod("p"));
     await registry.delete("pods", "default", "p");
     expect(registry.get("pods", "default", "p")).toBeUndefined();
@@ -191,7 +191,7 @@ describe("delete", () => {
   });
 });
 
-describe("subscribe", () => {
+describe("registry.subscribe", () => {
   it("emits the existing objects, then every change in order", async () => {
     await registry.create("configmaps", configMap("a"));
     const seen: string[] = [];
@@ -204,7 +204,7 @@ describe("subscribe", () => {
     expect(seen).toEqual(["ADDED a", "ADDED b", "MODIFIED b", "DELETED a"]);
   });
 
-  it("keeps the order foreverybody when a listener writes", async () => {
+  it("keeps the order of events for every listener when one listener writes", async () => {
     const seen: string[] = [];
     let echo: Promise<unknown> | undefined;
     registry.subscribe("configmaps", ({ object }) => {

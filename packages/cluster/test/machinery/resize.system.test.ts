@@ -20,7 +20,7 @@ const resize = (container: ApiObject) =>
     { subresource: "resize" },
   );
 
-it("changes the CPU and memory of a container", async () => {
+it("a pod's resize subresource changes the CPU and memory of a container", async () => {
   const { object } = await resize({ resources: { requests: { cpu: "150m" }, limits: { memory: "1Gi" } } });
   expect(object.spec.containers[0].resources).toEqual({
     requests: { cpu: "150m", memory: "64Mi" },
@@ -41,6 +41,6 @@ it.each([
   ],
   [{ image: "alpine" }, "spec: Forbidden: only cpu and memory resources are mutable"],
   [{ name: "other", image: "busybox" }, "spec.containers: Forbidden: containers may not be added or removed on resize"],
-])("refuses %o", async (container, message) => {
+])("a pod's resize subresource refuses %o", async (container, message) => {
   await expect(resize(container)).rejects.toThrow(message);
 });

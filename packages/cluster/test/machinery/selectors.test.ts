@@ -11,7 +11,7 @@ import {
 
 const labels = { app: "web", tier: "front", "example.com/n": "5" };
 
-describe("a selector in kubectl's syntax", () => {
+describe("a label selector in kubectl's syntax", () => {
   it.each([
     ["", true],
     ["app=web", true],
@@ -39,7 +39,7 @@ describe("a selector in kubectl's syntax", () => {
     expect(() => parseSelector(text)).toThrow(expect.objectContaining({ reason: "BadRequest" }));
   });
 
-  it("survives being printed", () => {
+  it("round-trips through formatting and parsing", () => {
     const word = fc.stringMatching(/^[a-z]([-a-z0-9]{0,8}[a-z0-9])?$/);
     const listed = fc.record({
       key: word,
@@ -69,7 +69,7 @@ it.each([
   ["app=(a)", "unable to parse requirement: found '(', expected: identifier"],
   ["app=a b", "found 'b', expected: ',' or 'end of string'"],
   ["a/b/c=d", /"a\/b\/c": a qualified name must consist of .* with an optional DNS subdomain prefix/],
-])("%s is refused as by kube-apiserver", (text, refusal) => {
+])("the label selector %s is refused as by kube-apiserver", (text, refusal) => {
   expect(() => parseSelector(text)).toThrow(refusal);
 });
 
@@ -80,7 +80,7 @@ describe("a LabelSelector", () => {
     expect(matchesSelector(nothing, undefined)).toBe(false);
   });
 
-  it("needs all its labels and expressions", () => {
+  it("matches only if all its labels and expressions do", () => {
     const expression = (operator: string, values?: string[]) => ({ key: "tier", operator, ...(values && { values }) });
     const matches = (...matchExpressions: ReturnType<typeof expression>[]) =>
       matchesSelector(selectorOf({ matchLabels: { app: "web" }, matchExpressions }), labels);
@@ -90,14 +90,14 @@ describe("a LabelSelector", () => {
 });
 
 describe("a long selector", () => {
-  it("has any number of values", () => {
+  it("may have any number of values", () => {
     const values = Array.from({ length: 5_000 }, (_, i) => `v${i}`).join(",");
     expect(matchesSelector(parseSelector(`a in (${values})`), { a: "v4999" })).toBe(true);
     expect(matchesSelector(parseSelector(`a in (${values})`), { a: "v5000" })).toBe(false);
     expect(matchesSelector(parseSelector(`a notin (${values})`), { a: "v5000" })).toBe(true);
   });
 
-  it("has at most 1,000 requirements", () => {
+  it("may have at most 1,000 requirements", () => {
     const text = (length: number) => Array.from({ length }, (_, i) => `!k${i}`).join(",");
     expect(parseSelector(text(1_000))).toHaveLength(1_000);
     expect(() => parseSelector(text(1_001))).toThrow("a selector may have 1000 requirements");

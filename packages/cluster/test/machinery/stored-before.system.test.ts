@@ -28,7 +28,7 @@ async function storeBefore(resource: string, object: ApiObject, change: (stored:
 const relabel = (resource: string) =>
   registry.modify<ApiObject>(resource, "default", "x", (draft) => void Object.assign(draft.metadata, { labels }));
 
-describe("an object of an earlier version", () => {
+describe("an object stored by an earlier release", () => {
   it.each<[resource: string, object: ApiObject, change: (stored: ApiObject) => void]>([
     ["secrets", { data: { a: "" } }, ({ data }) => Object.assign(data, { a: "plain-text" })],
     ["configmaps", { binaryData: { a: "" } }, ({ binaryData }) => Object.assign(binaryData, { a: "plain-text" })],

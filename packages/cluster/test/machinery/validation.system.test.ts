@@ -153,13 +153,13 @@ const refusals: [what: string, resource: string, object: ApiObject, message: str
   ],
 ];
 
-describe("creation refuses", () => {
+describe("validation on create refuses", () => {
   it.each(refusals)("%s", async (_, resource, object, message) => {
     await expect(registry.create(resource, object)).rejects.toMatchObject({ message });
   });
 });
 
-describe("change refuses", () => {
+describe("validation on update refuses", () => {
   const changes: [string, string, ApiObject, (draft: ApiObject) => void, string][] = [
     [
       "a new selector",

@@ -43,7 +43,7 @@ const read = (name: string) => whenConverted(() => registry.read(boats(name), "d
 const create = (fields: ApiObject, at = "v1") =>
   registry.post(boats(at), "default", { metadata: { name: "b" }, ...fields }, {});
 
-describe("versions that differ in name only", () => {
+describe("custom resource versions without a conversion webhook", () => {
   beforeEach(() => registry.create(definitions, definition()));
 
   it("show each object under the version that was asked for", async () => {
@@ -54,13 +54,13 @@ describe("versions that differ in name only", () => {
     expect(registry.page(boats("v1"), {}).items).toMatchObject([{ apiVersion: "sea.example/v1", color: "red" }]);
   });
 
-  it("can be written by the cluster's own parts, whatever the version", async () => {
+  it("can be modified through the registry, whichever version created the object", async () => {
     await create({}, "v2");
     await registry.modify(key, "default", "b", (draft: ApiObject) => void Object.assign(draft, { seats: 1 }));
     expect(await read("v2")).toMatchObject({ seats: 1 });
   });
 
-  it("are stored in the one that the definition names", async () => {
+  it("are stored in the definition's storage version", async () => {
     const { object } = await create({ seats: 3 }, "v2");
     expect([object.apiVersion, registry.get(key, "default", "b").apiVersion]).toEqual([
       "sea.example/v2",
@@ -128,7 +128,7 @@ describe("a conversion webhook", () => {
     server.closeAllConnections();
   });
 
-  it("makes the other version for readers and writers", async () => {
+  it("converts objects for reads and patches in another version", async () => {
     await create({ place: "port" });
     expect(await read("v2")).toMatchObject({ metadata: { name: "b", labels: { converted: "yes" } }, spot: "port" });
     const { object } = await registry.patch(boats("v2"), "default", "b", "merge", { spot: "sea" }, {});
@@ -136,13 +136,13 @@ describe("a conversion webhook", () => {
     expect(await read("v1")).toMatchObject({ apiVersion: "sea.example/v1", place: "sea" });
   });
 
-  it("makes the stored version of what was written in another", async () => {
+  it("converts a new object to the storage version", async () => {
     const { object } = await create({ spot: "port" }, "v2");
     expect(object).toMatchObject({ apiVersion: "sea.example/v2", spot: "port" });
     expect(registry.get(key, "default", "b")).toMatchObject({ apiVersion: "sea.example/v1", place: "port" });
   });
 
-  it("loses no write that comes while it converts another", async () => {
+  it("loses no concurrent write during a conversion", async () => {
     await create({ place: "port" });
     const add = (name: string, value: string, at: string) =>
       registry.patch(boats(at), "default", "b", "merge", { [name]: value }, {});
@@ -152,7 +152,7 @@ describe("a conversion webhook", () => {
     expect(twice.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected"]);
   });
 
-  it("makes it for watchers too, in order", async () => {
+  it("converts watch events, in order", async () => {
     await create({ place: "port" });
     const seen: string[] = [];
     const note = (message: WatchMessage) =>
@@ -164,7 +164,7 @@ describe("a conversion webhook", () => {
     stop();
   });
 
-  it("makes no bookmark pass over changes that still wait for it", async () => {
+  it("never lets a bookmark overtake changes that wait for conversion", async () => {
     await create({ place: "port" });
     const seen: WatchMessage[] = [];
     const stop = registry.watch(boats("v2"), { allowBookmarks: true }, (message) => void seen.push(message));
@@ -176,7 +176,7 @@ describe("a conversion webhook", () => {
     stop();
   });
 
-  it("is asked several times for a list that is larger than an answer may be", async () => {
+  it("converts a list that is larger than its response limit", async () => {
     const cargo = "x".repeat(1_000_000);
     for (const name of ["a", "b", "c", "d"]) await create({ metadata: { name }, cargo });
     const { items } = await whenConverted(() => registry.page(boats("v2"), {}));
@@ -190,7 +190,7 @@ describe("a conversion webhook", () => {
     expect(registry.get(key, "default", "b")).toBeUndefined();
   });
 
-  it("is quoted when it fails", async () => {
+  it("that fails has its message quoted in the error", async () => {
     await create({ place: "port" });
     answer = () => ({ result: { status: "Failed", message: "no idea" } });
     await expect(read("v2")).rejects.toThrow("conversion webhook for Boat.sea.example failed: no idea");

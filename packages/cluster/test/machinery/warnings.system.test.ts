@@ -37,9 +37,9 @@ const ofPod = [
   "spec.containers[0].ports[2]: overlapping port definition with spec.containers[0].ports[1]",
 ];
 
-it("warns about a pod", () => expect(warningsOf("pods", pod)).toEqual(ofPod));
+it("the API server warns about questionable settings of a pod", () => expect(warningsOf("pods", pod)).toEqual(ofPod));
 
-it("warns about a pod template, and not again while it is unchanged", () => {
+it("the API server warns about a pod template, and not again while it is unchanged", () => {
   const job = { spec: { template: pod } };
   expect(warningsOf("jobs.batch", job)).toEqual(
     ofPod.map((text) => text.replace(/\b(spec|metadata)\./g, "spec.template.$1.")),
@@ -47,12 +47,12 @@ it("warns about a pod template, and not again while it is unchanged", () => {
   expect(warningsOf("jobs.batch", { ...job, metadata: { labels: {} } }, job)).toEqual([]);
 });
 
-it("warns about duplicate ports, with a limit on their number", () => {
+it("the API server warns about duplicate ports, up to a limit", () => {
   const ports = Array.from({ length: 100_000 }, () => ({ containerPort: 80 }));
   expect(warningsOf("pods", { spec: { containers: [{ name: "a", ports }] } }).length).toBeLessThan(20_000);
 });
 
-it("warns about volumes that this cluster can't mount", () => {
+it("the API server warns about volumes that this cluster can't mount", () => {
   const volumes = [
     { name: "i", csi: { driver: "a" } },
     { name: "e", emptyDir: {} },
@@ -62,7 +62,7 @@ it("warns about volumes that this cluster can't mount", () => {
   ]);
 });
 
-it("warns about terms that match no pod", () => {
+it("the API server warns about affinity terms and spread constraints with a null labelSelector", () => {
   const term = { topologyKey: "zone" };
   const affinity = {
     podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ ...term, labelSelector: {} }, term] },
@@ -76,7 +76,7 @@ it("warns about terms that match no pod", () => {
   ]);
 });
 
-it("warns about capabilities and sysctls, which no container gets", () => {
+it("the API server warns about capabilities and sysctls, which no container gets", () => {
   const container = (name: string, capabilities: object) => ({ name, securityContext: { capabilities } });
   const containers = [container("a", { drop: ["ALL"] }), container("b", { add: ["NET_ADMIN"] })];
   const securityContext = { sysctls: [{ name: "net.core.somaxconn", value: "1024" }] };
@@ -86,7 +86,7 @@ it("warns about capabilities and sysctls, which no container gets", () => {
   ]);
 });
 
-it("warns about other kinds", () => {
+it("the API server warns about deprecated or ineffective fields of kinds other than pods", () => {
   expect(warningsOf("services", { spec: { externalIPs: ["010.0.0.1", "10.0.0.10"] } })).toEqual([
     'spec.externalIPs[0]: non-standard IP address "010.0.0.1" will be considered invalid in a future Kubernetes release: use "10.0.0.1"',
     "spec.externalIPs: this cluster stores the field, but it has no effect",

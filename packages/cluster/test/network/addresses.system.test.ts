@@ -3,7 +3,7 @@ import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork } from "../../src/network/claim.ts";
 import { test } from "./real-addresses.ts";
 
-test("the plan's ranges do not overlap, and each recognises its own addresses", () => {
+test("the address ranges of pods, Services and load balancers do not overlap", () => {
   const plan = addressPlan(12);
   expect(plan).toMatchObject({ apiServer: "127.12.0.1", dns: "127.12.0.10", dnsPort: 53, domain: "cluster.local" });
   expect([plan.node(0), plan.pods.at(0), plan.pods.at(254)]).toEqual(["127.12.1.1", "127.12.16.1", "127.12.17.1"]);

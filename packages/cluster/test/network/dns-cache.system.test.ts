@@ -28,7 +28,7 @@ function open() {
   return { clock, ask, move };
 }
 
-test("a name that was asked for too early is denied to everybody for 30 s", () => {
+test("NXDOMAIN is cached for 30 s, even if the name is created meanwhile", () => {
   const { clock, ask, move } = open();
   move("127.9.16.1");
   expect(ask()).toMatchObject({ rcode: rcodes.nxDomain, authorities: [{ type: "SOA", ttl: 30 }] });

@@ -13,7 +13,7 @@ async function lookUp(respond: Responder) {
   return decode((await respond(query, "udp", "127.0.0.1"))!);
 }
 
-it("answers SERVFAIL if there is no route to the host's resolver", async () => {
+it("cluster DNS answers SERVFAIL if there is no route to the host's resolver", async () => {
   // Node.js reports ENETUNREACH to the callback of `connect`, and emits no error.
   vi.spyOn(Socket.prototype, "connect").mockImplementation((...args: unknown[]) =>
     process.nextTick(args.at(-1) as () => void, new Error("connect ENETUNREACH")),
@@ -23,7 +23,7 @@ it("answers SERVFAIL if there is no route to the host's resolver", async () => {
   expect(await lookUp(createResponder(authority, forwarder))).toMatchObject({ id: 7, rcode: "SERVFAIL" });
 });
 
-it("answers SERVFAIL and logs the error if answering fails", async () => {
+it("cluster DNS answers SERVFAIL and logs the error if answering fails", async () => {
   const log = vi.spyOn(console, "error").mockImplementation(() => undefined);
   const error = new Error("broken");
   expect(await lookUp(withServFail(() => Promise.reject(error)))).toMatchObject({ id: 7, rcode: "SERVFAIL" });

@@ -117,7 +117,7 @@ async function askUdp(bytes: Buffer): Promise<Packet> {
 const query = (name: string, type: "A" | "SRV", extra: Partial<Packet> = {}) =>
   encode({ type: "query", id: 7, flags: 0x100, questions: [{ name, type }], ...extra });
 
-describe("services", () => {
+describe("DNS records of Services", () => {
   test("a ClusterIP service has an A record, an SRV record and a PTR record", async () => {
     const name = "web.default.svc.cluster.local";
     expect(await resolver.resolve4(name)).toEqual([plan.services.at(0)]);
@@ -128,7 +128,7 @@ describe("services", () => {
     expect(await resolver.reverse(plan.services.at(0))).toEqual([name]);
   });
 
-  test("a pod behind a ClusterIP service has a name below it", async () => {
+  test("a ready pod behind a ClusterIP service has an A record below the service's name", async () => {
     registry.put("services", service("front", { clusterIP: plan.services.at(9), ports: [{ name: "http", port: 80 }] }));
     const backends = [{ address: plan.pods.at(70) }, { address: plan.pods.at(71), ready: false }];
     registry.put("endpointslices.discovery.k8s.io", slice("front", backends, []));
@@ -138,7 +138,7 @@ describe("services", () => {
     expect(await resolver.resolve4("front.default.svc.cluster.local")).toEqual([plan.services.at(9)]);
   });
 
-  test("a headless service names its ready pods", async () => {
+  test("a headless service resolves to its ready pods", async () => {
     const name = "db-headless.default.svc.cluster.local";
     expect((await resolver.resolve4(name)).sort()).toEqual([plan.pods.at(0), plan.pods.at(1)]);
     expect(await resolver.resolve4(`db-1.${name}`)).toEqual([plan.pods.at(1)]);
@@ -155,12 +155,12 @@ describe("services", () => {
     expect(await resolver.reverse(plan.pods.at(7))).toEqual([`${plan.pods.at(7).replaceAll(".", "-")}.${name}`]);
   });
 
-  test("SRV answers bring the addresses of their targets", async () => {
+  test("SRV answers include the addresses of their targets", async () => {
     const reply = await askUdp(query("_client._tcp.early.default.svc.cluster.local", "SRV"));
     expect(reply.additionals).toMatchObject([{ type: "A", data: plan.pods.at(7) }]);
   });
 
-  test("nslookup shows every alias on the way, as BIND's does", async () => {
+  test("nslookup shows every CNAME in a chain, as BIND's does", async () => {
     vi.stubEnv("CORACLE_POD_IP", plan.pods.at(0));
     vi.stubEnv("CORACLE_DNS", `${plan.dns}:${plan.dnsPort}`);
     const written = vi.spyOn(process.stdout, "write").mockReturnValue(true);
@@ -186,7 +186,7 @@ describe("services", () => {
     expect(await resolver.resolve4("alias.default.svc.cluster.local")).toEqual([plan.services.at(0)]);
   });
 
-  test("follows changes: a pod that becomes ready, a service that goes", async () => {
+  test("are updated when a pod becomes ready or a service is deleted", async () => {
     const name = "moving.default.svc.cluster.local";
     const at = (ready: boolean) => slice("moving", [{ address: plan.pods.at(50), hostname: "m-0", ready }], []);
     registry.put("services", service("moving", { clusterIP: "None" }));
@@ -199,8 +199,8 @@ describe("services", () => {
   });
 });
 
-describe("names", () => {
-  test("pod addresses, the version and the name server", async () => {
+describe("DNS names", () => {
+  test("pod A records, dns-version and the name server's record resolve", async () => {
     const dashed = plan.pods.at(3).replaceAll(".", "-");
     expect(await resolver.resolve4(`${dashed}.default.pod.cluster.local`)).toEqual([plan.pods.at(3)]);
     await expect(resolver.resolve4(`${dashed}.nowhere.pod.cluster.local`)).rejects.toMatchObject({ code: "ENOTFOUND" });
@@ -208,7 +208,7 @@ describe("names", () => {
     expect(await resolver.resolve4("ns.dns.cluster.local")).toEqual([plan.dns]);
   });
 
-  test("what exists without that record is NODATA, what does not exist is NXDOMAIN; both carry the SOA", async () => {
+  test("a name without the record type gets NODATA, an unknown name NXDOMAIN with the SOA", async () => {
     await expect(resolver.resolve6("web.default.svc.cluster.local")).rejects.toMatchObject({ code: "ENODATA" });
     await expect(resolver.resolve4("default.svc.cluster.local")).rejects.toMatchObject({ code: "ENODATA" });
     await expect(resolver.resolve4("web.nowhere.svc.cluster.local")).rejects.toMatchObject({ code: "ENOTFOUND" });
@@ -217,11 +217,11 @@ describe("names", () => {
     expect(missing.authorities).toMatchObject([{ type: "SOA", name: "cluster.local" }]);
   });
 
-  test("a large answer from outside comes whole over TCP", async () => {
+  test("a large upstream answer arrives complete over TCP", async () => {
     expect(await resolver.resolve4("large.test")).toHaveLength(50);
   });
 
-  test("case does not matter, and the question's spelling comes back", async () => {
+  test("are case-insensitive, and the answer keeps the question's case", async () => {
     const reply = await askUdp(query("WeB.Default.SVC.cluster.LOCAL", "A"));
     expect(reply.answers).toMatchObject([{ name: "WeB.Default.SVC.cluster.LOCAL", data: plan.services.at(0) }]);
   });
@@ -238,8 +238,8 @@ describe("names", () => {
   });
 });
 
-describe("the wire", () => {
-  test("an answer that does not fit is truncated, and whole over TCP", async () => {
+describe("the DNS wire protocol", () => {
+  test("an answer too large for UDP is truncated, and complete over TCP", async () => {
     const short = await askUdp(query("many.default.svc.cluster.local", "A"));
     expect(short).toMatchObject({ flag_tc: true });
     expect(short.answers?.length).toBeGreaterThan(0);
@@ -247,7 +247,7 @@ describe("the wire", () => {
     expect(await resolver.resolve4("many.default.svc.cluster.local")).toHaveLength(60);
   });
 
-  test("garbage gets FORMERR or silence, and the server lives on", async () => {
+  test("a malformed query gets FORMERR or no answer, and the server keeps running", async () => {
     const broken = Buffer.concat([
       query("web.default.svc.cluster.local", "A").subarray(0, 12),
       Buffer.from([63, 1, 2]),
@@ -260,14 +260,14 @@ describe("the wire", () => {
     socket.close();
   });
 
-  test("a query that brings thousands of records gets FORMERR", async () => {
+  test("a query with thousands of records gets FORMERR", async () => {
     const answers = Array.from({ length: 2_000 }, () => ({ type: "A", name: "a.b", data: "127.0.0.1" }) as const);
     const questions = [{ type: "A", name: "web.default.svc.cluster.local" }] as const;
     const bytes = encode({ type: "query", id: 7, questions: [...questions], answers });
     expect(await askUdp(bytes)).toMatchObject({ rcode: "FORMERR", id: 7 });
   });
 
-  test("several queries on one TCP connection, in pieces, answered in order", async () => {
+  test("pipelined and fragmented queries on one TCP connection are answered in order", async () => {
     const framed = (message: Buffer) =>
       Buffer.concat([Buffer.from([message.length >> 8, message.length & 255]), message]);
     const bytes = Buffer.concat([

@@ -48,7 +48,7 @@ const podRunning = (name: string, program: string, ports: readonly number[]): Po
   } as Pod["spec"],
 });
 
-describe.each(isolationLevels)("isolation %s", (isolation) => {
+describe.each(isolationLevels)("the cluster's network with isolation %s", (isolation) => {
   let cluster: Cluster;
 
   beforeAll(async () => {
@@ -96,7 +96,7 @@ describe.each(isolationLevels)("isolation %s", (isolation) => {
   const running = (name: string) =>
     eventually(() => expect(cluster.registry.get("pods", "default", name)?.status?.phase).toBe("Running"));
 
-  test("NetworkPolicy silences a live connection, keeps new ones out, lets the kubelet's probes in, and goes", async () => {
+  test("a NetworkPolicy stalls open connections and blocks new ones, but not probes, until it is deleted", async () => {
     await running("dialer");
     const says = follow();
     await says("connected");

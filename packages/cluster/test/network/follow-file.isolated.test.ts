@@ -11,7 +11,7 @@ function missingFolder(): string {
   return join(parent, "live");
 }
 
-it("polls a file that can't be watched, and reports only changes", () => {
+it("the file follower polls a file that can't be watched, and reports only changes", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const dir = missingFolder();
@@ -27,7 +27,7 @@ it("polls a file that can't be watched, and reports only changes", () => {
   expect(seen).toEqual(["present", "absent"]);
 });
 
-it("writes a file again whose last write failed", () => {
+it("a settings file for pods is written again after a failed write", () => {
   const dir = missingFolder();
   const files = new LiveFiles(dir);
   const texts = new Map([[join(dir, "policy.json"), "1"]]);

@@ -49,7 +49,7 @@ function ingress(name: string, rules: Record<string, Path[]>, options: Options =
 const choose = (ingresses: readonly Stored<Ingress>[], host: string, path: string) =>
   chooseBackend(mergeRoutes(ingresses), host, path)?.replace(/^default\/(.*):80$/, "$1");
 
-describe("paths", () => {
+describe("Ingress path matching", () => {
   // The examples in the Kubernetes documentation, and cases that it leaves open.
   const cases: [rules: Path[], path: string, service: string | undefined][] = [
     [[["/", "Prefix", "a"]], "/any/path", "a"],
@@ -113,7 +113,7 @@ describe("paths", () => {
     expect(choose([ingress("one", { "": rules })], "any.test", path)).toBe(service);
   });
 
-  test("dot segments are resolved before a rule is looked for, and targets that are no paths have none", () => {
+  test("dot segments are resolved before matching, and the request target * has no path", () => {
     expect(pathOf("/public/../admin?x=/y")).toBe("/admin");
     expect(pathOf("/public/%2e%2e/admin")).toBe("/admin");
     expect(pathOf("http://a.test/x")).toBe("/x");
@@ -122,7 +122,7 @@ describe("paths", () => {
   });
 });
 
-describe("hosts", () => {
+describe("Ingress host matching", () => {
   const rules = ingress("hosts", {
     "foo.bar.com": [["/", "Prefix", "exact"]],
     "*.bar.com": [["/wild", "Prefix", "wild"]],
@@ -147,7 +147,7 @@ describe("hosts", () => {
 });
 
 describe("several Ingresses", () => {
-  test("their rules add up; where two claim a path, the older has it", () => {
+  test("their rules are merged, and the older one wins a duplicate path", () => {
     const older = ingress("z", { "a.test": [["/x", "Prefix", "old"]] }, { age: 1 });
     const younger = ingress(
       "a",
@@ -186,7 +186,7 @@ describe("several Ingresses", () => {
     expect(ownIngresses(all, [foreign]).map(({ metadata }) => metadata.name)).toEqual(["c", "d"]);
   });
 
-  test("a second catch-all gets an address of its own, and keeps it", () => {
+  test("a second one with only a default backend gets its own address, and keeps it", () => {
     const rpc = ingress("rpc", {}, { age: 1, fallback: "rpc" });
     const ws = ingress("ws", {}, { age: 2, fallback: "ws", ip: "10.0.0.8" });
     const late = ingress("late", {}, { age: 3, fallback: "late" });
@@ -202,7 +202,7 @@ describe("several Ingresses", () => {
   });
 });
 
-test("a path of very many slashes is read once", () => {
+test("an Ingress path of 500,000 slashes is normalized without hanging", () => {
   const slashes = "/".repeat(500_000);
   const rules: Path[] = [
     [`${slashes}a`, "ImplementationSpecific", "a"],

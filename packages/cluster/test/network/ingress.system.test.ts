@@ -127,8 +127,8 @@ async function ask({ host = "main.test", path = "/", method, headers, body, loca
   return response;
 }
 
-describe("requests", () => {
-  test("reach the endpoint as they are, with where they came from", async () => {
+describe("requests through an Ingress", () => {
+  test("reach the endpoint with X-Forwarded headers, and without hop-by-hop headers", async () => {
     const caller = plan.pods.at(40);
     const headers = { "x-own": "1", "x-forwarded-for": "6.6.6.6", connection: "x-hop", "x-hop": "1", te: "gzip" };
     const response = await ask({ path: "/a?b=c", method: "POST", headers, body: "hello", localAddress: caller });
@@ -160,7 +160,7 @@ describe("requests", () => {
     expect(await json(response)).toMatchObject({ method: "DELETE", body: "one two" });
   });
 
-  test("without a rule 404, without endpoints or Service 503, and refused connections go to the next endpoint", async () => {
+  test("get 404 without a rule, 503 without endpoints, and the next endpoint if one refuses", async () => {
     expect(await text(await ask({ host: "unknown.test" }))).toBe("default backend - 404\n");
     put("bare", { rules: [rule("bare.test", "/none", "nobody"), rule("bare.test", "/empty", "empty")] });
     publish("empty", [{ address: plan.pods.at(9), ready: false }]);
@@ -174,7 +174,7 @@ describe("requests", () => {
     await eventually(async () => expect((await ask({ host: "half.test" })).statusCode).toBe(502));
   });
 
-  test("an answer that breaks off is not passed off as whole", async () => {
+  test("a truncated backend response aborts the client's response", async () => {
     const server = createServer((_request, response) => {
       response.writeHead(200, { "Content-Length": 100 });
       response.write("part", () => response.destroy());
@@ -189,7 +189,7 @@ describe("requests", () => {
     });
   });
 
-  test("garbage is refused, and the gateway lives on", async () => {
+  test("malformed requests are refused, and the gateway keeps running", async () => {
     const { hostname, port: at } = urlOf("http");
     const socket = connect(Number(at || 80), hostname);
     socket.end("this is not HTTP\r\n\r\n");
@@ -197,7 +197,7 @@ describe("requests", () => {
     expect((await ask()).statusCode).toBe(200);
   });
 
-  test.each(oddAnswers)("a backend that answers with %s harms nobody", async (_what, answer, status) => {
+  test.each(oddAnswers)("a backend that answers with %s does not break the gateway", async (_what, answer, status) => {
     const odd = createRawServer((socket) => {
       socket.on("error", () => {}).once("data", () => socket.end(Buffer.from(answer, "latin1")));
     });
@@ -221,7 +221,7 @@ describe("requests", () => {
     expect((await ask()).statusCode).toBe(200);
   });
 
-  test("requests with odd bytes harm nobody", async () => {
+  test("requests with unusual bytes do not break the gateway", async () => {
     const { hostname, port: at } = urlOf("http");
     for (const head of oddRequests) {
       const socket = connect(Number(at || 80), hostname).on("error", () => {});
@@ -231,27 +231,27 @@ describe("requests", () => {
     expect((await ask()).statusCode).toBe(200);
   });
 
-  test("megabytes go both ways", async () => {
+  test("bodies of megabytes pass in both directions", async () => {
     const body = "coracle ".repeat(1 << 20);
     const response = await ask({ method: "PUT", body });
     expect((await json(response)) as object).toMatchObject({ body });
   });
 
-  test("127.0.0.1 serves the same", async () => {
+  test("are also served on 127.0.0.1", async () => {
     const response = await ask({ address: "127.0.0.1" });
     expect(await json(response)).toMatchObject({ pod: 0 });
   });
 });
 
-describe("objects", () => {
-  test("the class coracle is there and is the default", () => {
+describe("Ingress objects", () => {
+  test("the IngressClass coracle exists and is the default", () => {
     const [found] = registry.list("ingressclasses.networking.k8s.io");
     expect(found?.metadata.name).toBe("coracle");
     expect(found?.metadata.annotations).toEqual({ "ingressclass.kubernetes.io/is-default-class": "true" });
     expect(found?.spec?.controller).toBe("coracle.dev/ingress");
   });
 
-  test("the status goes when the class becomes another's, and nothing is served any more", async () => {
+  test("lose their status and routes when their class is another controller's", async () => {
     put("moving", { ingressClassName: "other", rules: [rule("moving.test", "/", "main")] });
     await eventually(() => expect(addressOf("moving")).toBe(base));
     expect((await ask({ host: "moving.test" })).statusCode).toBe(200);
@@ -263,7 +263,7 @@ describe("objects", () => {
     await eventually(async () => expect((await ask({ host: "moving.test" })).statusCode).toBe(404));
   });
 
-  test("two that are nothing but a default backend have an address each", async () => {
+  test("two with only a default backend get an address each", async () => {
     publish("second", [await pod(5)]);
     const backendOf = (name: string) => ({ service: { name, port: { number: 80 } } });
     put("rpc", { defaultBackend: backendOf("main") });
@@ -279,7 +279,7 @@ describe("objects", () => {
   });
 });
 
-describe("TLS", () => {
+describe("TLS at an Ingress", () => {
   const putSecret = (name: string, hosts: readonly string[]): void => {
     const { certificatePem, keyPem } = pki.issue(hosts);
     const data = { "tls.crt": certificatePem, "tls.key": keyPem };
@@ -304,7 +304,7 @@ describe("TLS", () => {
     return { names, isTrusted };
   }
 
-  test("each host is shown its Secret's certificate, by SNI; the rest one of the cluster's own", async () => {
+  test("SNI selects the certificate of the host's Secret, or else one from the cluster's CA", async () => {
     putSecret("one", ["one.test"]);
     putSecret("wild", ["*.wild.test", "extra.test"]);
     put("secure", {
@@ -327,7 +327,7 @@ describe("TLS", () => {
     await eventually(async () => expect((await shown("later.test")).names).toBe("DNS:later.test"));
   });
 
-  test("the backend hears that it was https", async () => {
+  test("the backend is told that the request used https", async () => {
     const options = { headers: { host: "one.test" }, servername: "one.test", ca: pki.caPem, agent: false } as const;
     const outgoing = secureRequest(urlOf("https"), options).end();
     const [response] = (await once(outgoing, "response")) as [IncomingMessage];
@@ -337,7 +337,7 @@ describe("TLS", () => {
   });
 });
 
-describe("WebSocket", () => {
+describe("a WebSocket through an Ingress", () => {
   let echo: WebSocketServer;
   const sockets = new Set<Socket>();
 
@@ -366,7 +366,7 @@ describe("WebSocket", () => {
     return new WebSocket(`ws://${url.host}${path}`, { headers: { host: "ws.test", ...headers } });
   };
 
-  test("is upgraded, carries messages, survives a change of rules, and ends when its endpoint goes", async () => {
+  test("is upgraded, carries messages, survives a change of rules, and closes with its endpoint", async () => {
     const socket = open("/chat");
     await once(socket, "open");
     socket.send("ahoy");
@@ -382,14 +382,14 @@ describe("WebSocket", () => {
     expect((await ended)[0]).toBe(1006);
   });
 
-  test("a refusal reaches the client", async () => {
+  test("gets the backend's 403 response if the upgrade is refused", async () => {
     const socket = open("/refused");
     const [, response] = (await once(socket, "unexpected-response")) as [unknown, IncomingMessage];
     expect(response.statusCode).toBe(403);
     expect(await text(response)).toBe("no");
   });
 
-  test("no rule: 404", async () => {
+  test("gets 404 if no rule matches", async () => {
     const socket = open("/", { host: "nowhere.test" });
     const [, response] = (await once(socket, "unexpected-response")) as [unknown, IncomingMessage];
     expect(response.statusCode).toBe(404);

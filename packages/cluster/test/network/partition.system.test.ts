@@ -110,7 +110,7 @@ test("a partition with reset ends live connections, drops new ones, and heals", 
   expect(await readdir(dir)).toEqual([]);
 });
 
-test("a connection to a pod that is deleted is reset, although the policy alone would silence it", async () => {
+test("a connection to a deleted pod is reset, although the policy alone would only stall it", async () => {
   registry.put("pods", podNamed(2));
   registry.put("networkpolicies.networking.k8s.io", {
     metadata: { name: "members", namespace: "default" },
@@ -137,7 +137,7 @@ const udpClient = (host: string) => `
   socket.on("message", (bytes) => console.log("answer " + bytes));
   setInterval(() => socket.send("ping", 7001, "${host}", () => console.log("sent")), 20);`;
 
-test("UDP: an isolated pod gets answers to what it asks, and nothing else", async () => {
+test("a pod isolated by a NetworkPolicy receives only replies to its own UDP datagrams", async () => {
   const isolated = { podSelector: { matchLabels: { ordinal: "1" } }, policyTypes: ["Ingress"] };
   const put = (name: string, spec: object) =>
     registry.put("networkpolicies.networking.k8s.io", {

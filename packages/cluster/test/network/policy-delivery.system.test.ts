@@ -62,13 +62,13 @@ function isolate(app: string): void {
   });
 }
 
-test("without a policy there is no file and nothing to do, whatever pods come", async () => {
+test("without a NetworkPolicy, new pods cause no policy file to be written", async () => {
   for (let index = 0; index < 10; index++) registry.put("pods", podNamed(index, `127.9.16.${index}`));
   expect(deliver()).toBe(0);
   await expect(table()).rejects.toMatchObject({ code: "ENOENT" });
 });
 
-test("many changes are batched into one delivery, with a delay that grows with the pods; heartbeats cause none", async () => {
+test("changes are batched into one write of the policy file, later with more pods; heartbeats cause none", async () => {
   isolate("db");
   deliver();
   for (let index = 0; index < 100; index++) registry.put("pods", podNamed(index, `127.9.16.${index}`));
@@ -83,7 +83,7 @@ test("many changes are batched into one delivery, with a delay that grows with t
   expect(Object.keys((await table()).pods)).toHaveLength(99);
 });
 
-test("a pod under a policy finds itself in the file before it starts, its status written or not", async () => {
+test("a pod is in the policy file before it starts, even if its status is not written yet", async () => {
   isolate("db");
   deliver();
   registry.put("pods", podNamed(1));
@@ -91,7 +91,7 @@ test("a pod under a policy finds itself in the file before it starts, its status
   expect((await table()).pods["127.9.16.1"]).toEqual({ ingress: [] });
 });
 
-test("an address that another pod had before comes with its new owner's rules", async () => {
+test("a reused address gets the rules of its new pod", async () => {
   isolate("db");
   registry.put("pods", podNamed(1, "127.9.16.1"));
   deliver();
@@ -106,7 +106,7 @@ test("an address that another pod had before comes with its new owner's rules", 
   expect((await table()).pods["127.9.16.1"]).toEqual({ egress: [] });
 });
 
-test("the file goes with the last policy", async () => {
+test("the policy file is deleted with the last NetworkPolicy", async () => {
   isolate("db");
   deliver();
   await table();

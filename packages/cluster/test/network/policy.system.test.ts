@@ -37,7 +37,7 @@ const compile = (policies: readonly NetworkPolicy[]): PolicyTable =>
 const judge = (own: Pod, policies: readonly NetworkPolicy[], asked: Flow): boolean =>
   permits(compile(policies), own.status?.podIP ?? "", asked);
 
-describe("ingress", () => {
+describe("NetworkPolicy ingress", () => {
   const cases: [string, NetworkPolicy["spec"], Pod | string, number, boolean][] = [
     ["an empty policy denies all", { podSelector: {} }, web, 80, false],
     ["an empty rule permits all", { podSelector: {}, ingress: [{}] }, web, 80, true],
@@ -143,15 +143,15 @@ describe("ingress", () => {
     expect(judge(db0, policies, flow("ingress", peer, port))).toBe(expected);
   });
 
-  test("policies add up", () => {
+  test("several policies allow the union of their rules", () => {
     const deny = policy({ podSelector: {} });
     const open = policy({ podSelector: selectDb, ingress: [{ ports: [{ port: 80 }] }] });
     expect(judge(db0, [deny, open], flow("ingress", web, 80))).toBe(true);
   });
 });
 
-describe("egress", () => {
-  test("only what a rule names may be reached; a named port is the destination's", () => {
+describe("NetworkPolicy egress", () => {
+  test("allows only the listed peers, and resolves a named port on the destination", () => {
     const rule = { to: [{ podSelector: selectDb }], ports: [{ port: "client" as const }] };
     const policies = [policy({ podSelector: {}, policyTypes: ["Egress"], egress: [rule] })];
     expect(judge(web, policies, flow("egress", db0, 5555))).toBe(true);
@@ -211,14 +211,14 @@ describe("egress", () => {
     expect(judge(web, policies, flow("egress", peer, port))).toBe(expected);
   });
 
-  test("what the destination would drop is not sent", () => {
+  test("is denied at the sender if the destination's ingress rules deny it", () => {
     const policies = [policy({ podSelector: selectDb, ingress: [{ from: [{ podSelector: selectDb }] }] })];
     expect(judge(web, policies, flow("egress", db0, 5555))).toBe(false);
     expect(judge(db1, policies, flow("egress", db0, 5555))).toBe(true);
     expect(judge(web, policies, flow("egress", monitor, 80))).toBe(true);
   });
 
-  test("what the caller may not reach is not accepted: a Service's proxy connects it to any endpoint", () => {
+  test("is also enforced at the receiver, since a Service's proxy may pick any endpoint", () => {
     const ofWeb = { podSelector: { matchLabels: { app: "web" } }, policyTypes: ["Egress"] };
     const policies = [policy({ ...ofWeb, egress: [{ to: [{ podSelector: { matchLabels: { app: "monitor" } } }] }] })];
     expect(judge(db0, policies, flow("ingress", web, 5555))).toBe(false);
@@ -243,18 +243,18 @@ describe("egress", () => {
   });
 });
 
-test("the node itself is always let in", () => {
+test("a NetworkPolicy always allows traffic from the node itself", () => {
   const table = { ...compile([policy({ podSelector: {} })]), nodeAddresses: ["127.0.0.1"] };
   expect(permits(table, "127.10.16.1", flow("ingress", "127.0.0.1", 80))).toBe(true);
 });
 
-test("a pod that has ended is no longer a peer: another may have its address", () => {
+test("a terminated pod is no longer a NetworkPolicy peer, since its address may be reused", () => {
   expect(policyPod({ ...web, status: { ...web.status, phase: "Succeeded" } })).toBeUndefined();
   expect(policyPod({ ...web, status: {} })).toBeUndefined();
   expect(policyPod({ ...web, status: {} }, "127.10.16.9")).toMatchObject({ address: "127.10.16.9" });
 });
 
-test("work grows with policies times pods, not with pairs of pods", () => {
+test("compiling NetworkPolicies takes work in policies times pods, not in pairs of pods", () => {
   let looks = 0;
   const counted = Array.from({ length: 200 }, (_, index) => ({
     namespace: "default",
@@ -274,7 +274,7 @@ test("work grows with policies times pods, not with pairs of pods", () => {
   expect(looks).toBe(2 * 5 * 200);
 });
 
-describe("a fault's policy", () => {
+describe("the NetworkPolicy of a partition fault", () => {
   const owner = { apiVersion: "faults.coracle.dev/v1", kind: "Fault", name: "cut", uid: "1" };
   const fault = (spec: NetworkPolicy["spec"]): NetworkPolicy => ({
     metadata: { name: "fault-cut", namespace: "default", ownerReferences: [owner] },
@@ -292,7 +292,7 @@ describe("a fault's policy", () => {
       expect(judge(db0, policies, flow("ingress", db1, 80))).toBe(false);
   });
 
-  test("opens nothing that another fault forbids", () => {
+  test("allows nothing that another fault forbids", () => {
     const without = (peer: Pod) => ({ cidr: "0.0.0.0/0", except: [`${peer.status?.podIP}/32`] });
     const cuts = [web, monitor].map((peer) =>
       fault({ podSelector: selectDb, ingress: [{ from: [{ ipBlock: without(peer) }] }] }),
@@ -304,7 +304,7 @@ describe("a fault's policy", () => {
     ]);
   });
 
-  test("opens nothing that another policy forbids", () => {
+  test("allows nothing that another policy forbids", () => {
     const others = { cidr: "0.0.0.0/0", except: ["127.10.16.2/32"] };
     const cut = fault({ podSelector: selectDb, ingress: [{ from: [{ ipBlock: others }] }] });
     expect(judge(db0, [cut], flow("ingress", web, 80))).toBe(true);

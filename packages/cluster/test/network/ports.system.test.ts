@@ -54,7 +54,7 @@ const server = `
 const ask = (host: string) => `await text(net.connect(80, "${host}")).catch((error) => error.message)`;
 const portOf = (address: string): number | undefined => map.portOf("tcp", { address, port: 80 });
 
-test("pods listen on the same port, and see each other's addresses", async () => {
+test("with only 127.0.0.1, pods can listen on the same port, and see each other's addresses", async () => {
   const started = await Promise.all([inPod(a, server), inPod(b, server)]);
   expect(started.map(({ said }) => said)).toEqual([a, b].map((address) => ({ address, family: "IPv4", port: 80 })));
   const { said } = await inPod(
@@ -68,7 +68,7 @@ test("pods listen on the same port, and see each other's addresses", async () =>
   expect(await text(connect(portOf(a) as number, "127.0.0.1"))).toBe(`${a}:80 sees 127.0.0.1`);
 });
 
-test("a name is taken while its process runs, refuses connections after a kill, and can be used again", async () => {
+test("a virtual address is in use while its process runs, refuses after a kill, and can be reused", async () => {
   const { child } = await inPod(a, server);
   expect((await inPod(a, server)).said).toBe("EADDRINUSE");
   await kill(child);
@@ -78,7 +78,7 @@ test("a name is taken while its process runs, refuses connections after a kill, 
   expect((await inPod(b, `say(${ask(a)})`)).said).toBe(`${a}:80 sees ${b}`);
 });
 
-test("closed and reset sockets leave only the port to try next time", async () => {
+test("closed and reset sockets leave only the listener's last port in the port map", async () => {
   await inPod(
     a,
     `const servers = [80, 0].map((port) => net.createServer((s) => s.on("error", () => {}).resume()).listen(port));
@@ -95,7 +95,7 @@ test("closed and reset sockets leave only the port to try next time", async () =
   expect(map.listener("tcp", { address: a, port: 80 })).toMatchObject({ isOpen: false });
 });
 
-test("datagrams carry the names of both ends, and a connected socket learns that nobody listens", async () => {
+test("datagrams carry virtual addresses, and a connected UDP socket gets ECONNREFUSED from a closed port", async () => {
   await inPod(
     a,
     `const socket = dgram.createSocket("udp4");
@@ -115,14 +115,14 @@ test("datagrams carry the names of both ends, and a connected socket learns that
   expect(said).toEqual([[`${b}:7`, a, 53], [`${b}:8`, a, 53], "ECONNREFUSED"]);
 });
 
-test("the sweep removes what a killed process has left, unless the address is still in use", async () => {
+test("sweeping the port map removes a killed process's entries, unless the address is still in use", async () => {
   const [first, second] = await Promise.all([inPod(a, server), inPod(b, server), inPod(plan.pods.at(2), server)]);
   await Promise.all([kill(first.child), kill(second.child)]);
   map.sweep((address) => address === a);
   expect(readdirSync(map.location.dir).sort()).toEqual([`tcp-${a}:80`, `tcp-${plan.pods.at(2)}:80`]);
 });
 
-test("a node's address leads to the machine's own ports", () => {
+test("a node's address maps to the same port of the host", () => {
   expect([portOf(plan.node(0)), portOf(plan.services.at(0)), portOf(a)]).toEqual([80, undefined, undefined]);
 });
 
@@ -132,11 +132,11 @@ test.each([
   [{ port: 4000, isOpen: false }, false, 0],
   [{ port: 4000, isOpen: true }, true, 4000],
   [{ port: 4000, isOpen: true }, false, undefined],
-])("after the listener %j, whose port is free: %s, a name gets port %s", (former, isFree, port) => {
+])("with the former listener %j, whose port is free: %s, a virtual address binds port %s", (former, isFree, port) => {
   expect(portToBind(former, () => isFree)).toBe(port);
 });
 
-test("the variable forces the mode, and other values are refused", async () => {
+test("CORACLE_SINGLE_ADDRESS=1 forces single-address mode, and an invalid value is refused", async () => {
   expect(await isSingleAddress({ CORACLE_SINGLE_ADDRESS: "1" })).toBe(true);
   await expect(isSingleAddress({ CORACLE_SINGLE_ADDRESS: "yes" })).rejects.toThrow(/CORACLE_SINGLE_ADDRESS is "yes"/);
 });

@@ -65,7 +65,7 @@ async function inPod(program: string, name = "program.mjs"): Promise<unknown> {
 
 const code = (promise: string) => `await ${promise}.then(() => "found", (error) => error.code)`;
 
-test("lookup knows the pod, its hosts, its namespace's services and their pods, in every spelling", async () => {
+test("dns.lookup in a pod resolves the pod, host aliases and Services, in all forms of the call", async () => {
   const found = await inPod(`
     import dns, { lookup, promises } from "node:dns";
     import { promisify } from "node:util";
@@ -100,7 +100,7 @@ test("lookup knows the pod, its hosts, its namespace's services and their pods, 
   });
 });
 
-test("resolve functions and new Resolvers ask cluster DNS", async () => {
+test("dns.resolve and new Resolvers in a pod query cluster DNS", async () => {
   const found = await inPod(
     `
     const dns = require("dns");
@@ -119,7 +119,7 @@ test("resolve functions and new Resolvers ask cluster DNS", async () => {
   expect(found).toEqual({ callback: 2, promise: 1, resolver: [5555, 5555], isResolver: true, servers: [asShown] });
 });
 
-test("unspecified and localhost mean the pod's address, and connections leave from it", async () => {
+test("in a pod, 0.0.0.0 and localhost bind to the pod's address, which is also the source address", async () => {
   const found = await inPod(`
     import { createServer, connect } from "node:net";
     import { once } from "node:events";
@@ -144,7 +144,7 @@ test("unspecified and localhost mean the pod's address, and connections leave fr
   expect(found).toEqual(Object.fromEntries(hosts.map((host) => [host, [pod, pod]])));
 });
 
-test("two pods listen on the same port", async () => {
+test("two pods can listen on the same port", async () => {
   const other = createServer();
   other.listen(45_555, plan.pods.at(0));
   await once(other, "listening");
@@ -189,7 +189,7 @@ test("UDP is bound to the pod and reaches it by localhost", async () => {
   expect(found).toEqual(["hello", plan.pods.at(1), plan.pods.at(1)]);
 });
 
-test("worker threads and child processes are in the pod, too", async () => {
+test("worker threads and child processes use the pod's network, too", async () => {
   const found = await inPod(`
     import { execFileSync } from "node:child_process";
     import { once } from "node:events";
@@ -202,7 +202,7 @@ test("worker threads and child processes are in the pod, too", async () => {
   expect(found).toEqual([plan.services.at(0), plan.services.at(0)]);
 });
 
-test("outside a pod the preload changes nothing", async () => {
+test("outside a pod, the preloaded network module changes nothing", async () => {
   const { NODE_OPTIONS } = environment();
   const program =
     "require('net').createServer().listen(0, '127.0.0.1', function () { console.log(this.address().address); this.close() })";

@@ -102,8 +102,8 @@ const refusal = (host: string, at = 80): Promise<void> =>
     expect(code).toBe("ECONNREFUSED");
   });
 
-describe("TCP", () => {
-  test("spreads connections over ready endpoints, and the pod sees who calls", async () => {
+describe("the Service proxy for TCP", () => {
+  test("spreads connections over ready endpoints, and preserves the client's address", async () => {
     const [a, b, c] = [await pod(0), await pod(1), await pod(2)];
     const ip = publish("spread", [{ address: a }, { address: b }, { address: c, ready: false }]);
     const caller = plan.pods.at(99);
@@ -116,7 +116,7 @@ describe("TCP", () => {
     expect([...heard].sort()).toEqual([`pod-0 hears ${caller}`, `pod-1 hears ${caller}`]);
   });
 
-  test("carries megabytes both ways and passes on the end of data in each direction", async () => {
+  test("carries megabytes both ways, and forwards a half-close in each direction", async () => {
     const ip = publish("bulk", [{ address: await pod(0) }]);
     const socket = await reach(ip);
     const payload = Buffer.alloc(8 << 20, "coracle");
@@ -125,7 +125,7 @@ describe("TCP", () => {
     expect(echoed.subarray(echoed.indexOf(10) + 1).equals(payload)).toBe(true);
   });
 
-  test("refuses at once without endpoints, and serves when one comes", async () => {
+  test("refuses connections without endpoints, and serves once there is one", async () => {
     const ip = publish("late", []);
     await refusal(ip);
     registry.put("endpointslices.discovery.k8s.io", slice("late", [{ address: await pod(0) }], tcp));
@@ -174,7 +174,7 @@ describe("TCP", () => {
     socket.destroy();
   });
 
-  test("ClientIP affinity keeps a client where it was", async () => {
+  test("ClientIP affinity keeps a client on the same endpoint", async () => {
     const pods = [await pod(0), await pod(1), await pod(2)];
     const ip = publish(
       "sticky",
@@ -190,7 +190,7 @@ describe("TCP", () => {
     expect(heard.size).toBe(1);
   });
 
-  test("a client that aborts takes its upstream connection along", async () => {
+  test("closes the upstream connection when the client aborts", async () => {
     const server = createServer();
     servers.push(server.listen(port, plan.pods.at(8)));
     const ip = publish("abort", [{ address: plan.pods.at(8) }]);
@@ -203,7 +203,7 @@ describe("TCP", () => {
     expect((await failed)[0]).toMatchObject({ code: "ECONNRESET" });
   });
 
-  test("each port leads to its own, at target ports that differ from pod to pod", async () => {
+  test("forwards each Service port to its target port, which may differ between pods", async () => {
     const serve = async (index: number, at: number): Promise<string> => {
       const server = createServer((socket) => track(socket).end(`pod-${index}:${at}\n`));
       servers.push(server.listen(at, plan.pods.at(index)));
@@ -249,7 +249,7 @@ describe("TCP", () => {
   });
 });
 
-describe("outside addresses", () => {
+describe("external addresses of Services", () => {
   test("NodePort answers on node addresses and on 127.0.0.1", async () => {
     for (const index of [0, 1]) {
       const status = { addresses: [{ type: "InternalIP", address: plan.node(index) }] };
@@ -284,7 +284,7 @@ describe("outside addresses", () => {
     await eventually(() => expect(ipOf("lb")).toBeUndefined());
   });
 
-  test("says so when a host port is taken, and serves the rest", async () => {
+  test("a host port that is taken is reported, and the other addresses are still served", async () => {
     const taken = createServer();
     servers.push(taken.listen(17_090, "127.0.0.1"));
     await once(taken, "listening");
@@ -295,7 +295,7 @@ describe("outside addresses", () => {
   });
 });
 
-describe("UDP", () => {
+describe("the Service proxy for UDP", () => {
   const sent = new Set<UdpSocket>();
   afterEach(() => {
     for (const socket of sent) socket.close();

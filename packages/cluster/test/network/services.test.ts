@@ -24,7 +24,7 @@ const spec = (extra: Partial<ServiceSpec> = {}): ServiceSpec => ({
 const rowsOf = (own: ServiceSpec, endpoints: readonly EndpointSpec[]) =>
   serviceRows(service("web", own), [slice("web", endpoints, tcp)], context);
 
-describe("a traffic policy", () => {
+describe("a Service's traffic policy", () => {
   const placed = { ...slice("web", [{ address: "1" }, { address: "2" }], tcp) };
   placed.endpoints[0]!.nodeName = "node-1";
   placed.endpoints[1]!.nodeName = "node-3";
@@ -35,7 +35,7 @@ describe("a traffic policy", () => {
     return endpointsFor(row!, at, client).map(({ address }) => address);
   };
 
-  test("Local for what comes from outside: a node serves its own endpoints alone", () => {
+  test("externalTrafficPolicy Local sends external traffic only to the node's own endpoints", () => {
     const local = { externalTrafficPolicy: "Local" };
     expect(reached(local, "127.9.1.1", "10.0.0.1")).toEqual(["1"]);
     expect(reached(local, "127.9.1.2", "10.0.0.1")).toEqual([]);
@@ -44,7 +44,7 @@ describe("a traffic policy", () => {
     expect(reached({}, "127.9.1.2", "10.0.0.1")).toEqual(["1", "2"]);
   });
 
-  test("Local for pods: each reaches the endpoints of its own node", () => {
+  test("internalTrafficPolicy Local sends a pod's traffic only to endpoints on its node", () => {
     const local = { internalTrafficPolicy: "Local" };
     expect(reached(local, "127.9.128.1", "127.9.16.1")).toEqual(["1"]);
     expect(reached(local, "127.9.128.1", "127.0.0.1")).toEqual(["1", "2"]);
@@ -52,7 +52,7 @@ describe("a traffic policy", () => {
   });
 });
 
-describe("conditions", () => {
+describe("endpoint conditions", () => {
   const at = (address: string, conditions: Partial<EndpointSpec> = {}): EndpointSpec => ({ address, ...conditions });
   const unready = { ready: false };
   const last = { ready: false, serving: true, terminating: true };
@@ -88,13 +88,13 @@ describe("conditions", () => {
   });
 });
 
-describe("addresses", () => {
+describe("the addresses of a Service", () => {
   const listen = (own: ServiceSpec): string[] =>
     rowsOf(own, []).flatMap((row) =>
       row.listen.map(({ address, port, optional }) => `${address}:${port}${optional ? "?" : ""}`),
     );
 
-  test("a node port is at every node and at 127.0.0.1", () => {
+  test("a node port listens on every node and on 127.0.0.1", () => {
     const ports = [{ name: "main", port: 80, nodePort: 30_080 }];
     expect(listen(spec({ type: "NodePort", ports }))).toEqual([
       "127.9.128.1:80",
@@ -104,12 +104,12 @@ describe("addresses", () => {
     ]);
   });
 
-  test("headless and ExternalName Services are at none", () => {
+  test("headless and ExternalName Services listen on none", () => {
     expect(rowsOf(spec({ clusterIP: "None" }), [{ address: "1" }])).toEqual([]);
     expect(rowsOf({ type: "ExternalName", externalName: "a.test" }, [])).toEqual([]);
   });
 
-  test("each port is a row with its own endpoints, at target ports that may differ from pod to pod", () => {
+  test("each port has its own endpoints, whose target ports may differ between pods", () => {
     const ports = [
       { name: "web", port: 80, targetPort: "web" },
       { name: "dns", port: 53, protocol: "UDP" },
@@ -142,7 +142,7 @@ describe("session affinity", () => {
   const endpoints = ["1", "2", "3"].map((address) => ({ address, port: 80 }));
   const seconds = 10;
 
-  test("a client stays until it has been away for the timeout, or its endpoint goes", () => {
+  test("a client keeps its endpoint until it is idle for the timeout, or the endpoint is removed", () => {
     const balancer = new Balancer();
     const choose = (client: string, now: number, among = endpoints) =>
       balancer.choose(among, client, now, seconds)?.address;
@@ -155,7 +155,7 @@ describe("session affinity", () => {
     expect(left.map(({ address }) => address)).toContain(choose("a", 28_003, left));
   });
 
-  test("the Service's timeout reaches the row; three hours by default", () => {
+  test("uses the Service's timeoutSeconds, three hours by default", () => {
     const sticky = { sessionAffinity: "ClientIP" };
     expect(rowsOf(spec(sticky), [])[0]?.affinitySeconds).toBe(10_800);
     const timed = { ...sticky, sessionAffinityConfig: { clientIP: { timeoutSeconds: 5 } } };

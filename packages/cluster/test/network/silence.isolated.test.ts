@@ -21,7 +21,7 @@ test.each([
   ["keep-alive", 5000, nothing, 15_000, "ETIMEDOUT"],
   ["unsent data", 5000, (silence) => silence.write(Buffer.from("x"), nothing, nothing), 925_000, "ETIMEDOUT"],
   ["a close to tell", undefined, (silence) => silence.closeLater("close"), 120_000, "close"],
-])("a connection with %s ends in time", (_, keepAliveDelayMs, use, afterMs, how) => {
+])("a partitioned connection with %s times out", (_, keepAliveDelayMs, use, afterMs, how) => {
   const { silence, done } = silent(keepAliveDelayMs);
   use(silence);
   vi.advanceTimersByTime(afterMs - 1);
@@ -30,13 +30,13 @@ test.each([
   expect(done).toEqual([how]);
 });
 
-test("an idle connection without keep-alive waits forever", () => {
+test("a partitioned idle connection without keep-alive waits forever", () => {
   const { done } = silent();
   vi.advanceTimersByTime(3_600_000);
   expect(done).toEqual([]);
 });
 
-test("a write beyond the buffer succeeds only when everything is sent", () => {
+test("during a partition, a write beyond the send buffer completes only after it heals", () => {
   const { silence, done } = silent();
   const send = (bytes: Buffer, sent: () => void) => {
     done.push(`sent ${bytes.length}`);

@@ -24,7 +24,7 @@ afterAll(async () => {
   await api?.stop();
 });
 
-test("exec: input, output, error output and exit code", async () => {
+test("the JavaScript client's exec carries stdin, stdout, stderr and the exit code", async () => {
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const output = text(stdout);
   const errors = text(stderr);
@@ -38,7 +38,7 @@ test("exec: input, output, error output and exit code", async () => {
   expect(await errors).toBe("oops\n");
 });
 
-test("port-forward in channels", async () => {
+test("the JavaScript client's port-forward carries data both ways", async () => {
   const input = new PassThrough();
   const output = new PassThrough();
   const errors = new PassThrough();

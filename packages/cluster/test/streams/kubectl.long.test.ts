@@ -78,7 +78,7 @@ describe.runIf(hasKubectl).each([
     expect(stdout.equals(input)).toBe(true);
   });
 
-  test("a process that does not read its input still ends well", async () => {
+  test("exec -i succeeds even if the process does not read its input", async () => {
     const { code, stdout } = await kubectl(sh("echo enough", "-i"), Buffer.alloc(1 << 20, "x"));
     expect([code, String(stdout)]).toEqual([0, "enough\n"]);
   });
@@ -88,19 +88,19 @@ describe.runIf(hasKubectl).each([
     expect([code, stdout.length]).toEqual([3, 5_000_000]);
   });
 
-  test("a client that vanishes takes its process along", async () => {
+  test("the process of an exec is killed when the client disconnects", async () => {
     const child = start(sh("echo $$; exec sleep 60"));
     const [chunk] = (await once(child.stdout!, "data")) as [Buffer];
     child.kill("SIGKILL");
     await vi.waitFor(() => expect(() => process.kill(Number(chunk), 0)).toThrow("ESRCH"), { timeout: 10_000 });
   });
 
-  test("attach joins the process", async () => {
+  test("attach connects to the container's process", async () => {
     const { code, stdout } = await kubectl(["attach", "-i", "shell"], "typed\n");
     expect([code, String(stdout)]).toEqual([0, "attached\ntyped\n"]);
   });
 
-  test("what the kubelet refuses is what kubectl prints", async () => {
+  test("prints the kubelet's error if it refuses a request", async () => {
     const { code, stderr } = await kubectl(["exec", "shell", "--", "missing"]);
     expect(code).toBe(1);
     expect(stderr).toContain("container main has not started");

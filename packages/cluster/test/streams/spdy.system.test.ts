@@ -56,8 +56,8 @@ function parseInPieces(whole: Buffer, sizes: readonly number[]): Frame[] {
   return result;
 }
 
-describe("frames", () => {
-  test("every frame survives being written, cut anywhere and read", () => {
+describe("SPDY frames", () => {
+  test("round-trip through encoding and parsing, however the bytes are split", () => {
     fc.assert(
       fc.property(
         fc.array(frames, { maxLength: 8 }),
@@ -71,7 +71,7 @@ describe("frames", () => {
     );
   });
 
-  test("any bytes parse or fail with a StreamError, the same however they are cut", () => {
+  test("any bytes parse or fail with a StreamError, however they are split", () => {
     const control = fc.tuple(fc.constantFrom(0x80030001, 0x80030004, 0x80030007, 0x80020001, 1), bytes);
     const input = fc.oneof(
       bytes,
@@ -105,18 +105,18 @@ describe("frames", () => {
     );
   });
 
-  test("an oversized control frame is refused before it is kept", () => {
+  test("an oversized control frame is refused before it is buffered", () => {
     const head = Buffer.from([0x80, 3, 0, 1, 0, 0xff, 0xff, 0xff]);
     expect(() => [...new FrameParser().push(head)]).toThrow(/exceeds 65536/);
   });
 });
 
-describe("headers", () => {
-  test("the dictionary is SPDY/3's: its checksum is in every block's head", () => {
+describe("SPDY headers", () => {
+  test("the dictionary has the checksum of SPDY/3's", () => {
     expect(deflateSync(Buffer.alloc(4), { dictionary }).subarray(2, 6).toString("hex")).toBe("e3c6a7c2");
   });
 
-  test("blocks survive compression, one after another", async () => {
+  test("consecutive blocks round-trip through compression", async () => {
     const codec = new HeaderCodec();
     const peer = new HeaderCodec();
     const blocks: Headers[] = [
@@ -141,7 +141,7 @@ describe("headers", () => {
     );
   });
 
-  test("a bomb and garbage are refused", async () => {
+  test("a decompression bomb and invalid data are refused", async () => {
     const bomb = deflateSync(Buffer.alloc(4 << 20), { dictionary });
     await expect(new HeaderCodec().decode(bomb)).rejects.toMatchObject({ code: "TooLarge" });
     await expect(new HeaderCodec().decode(Buffer.from("garbage"))).rejects.toMatchObject({ code: "Protocol" });
@@ -173,8 +173,8 @@ async function connections(): Promise<{ client: SpdyConnection; server: SpdyConn
   return { client: new SpdyConnection(near, "client"), server: new SpdyConnection(far, "server") };
 }
 
-describe("connections", () => {
-  test("streams carry megabytes both ways at once and end each direction by itself", async () => {
+describe("SPDY connections", () => {
+  test("streams carry megabytes both ways at once, and half-close independently", async () => {
     const { client, server } = await connections();
     server.on("stream", (stream) => stream.pipe(stream));
     const payloads = [1, 2, 3].map((seed) => Buffer.alloc(1 << 20, `payload ${seed} `));
@@ -237,7 +237,7 @@ describe("connections", () => {
     ]);
   });
 
-  test("a peer that keeps windows is not sent more than its window", async () => {
+  test("a peer that uses flow control is not sent more than its window", async () => {
     const [near, far] = await pair();
     const server = new SpdyConnection(far, "server");
     const codec = new HeaderCodec();
@@ -264,7 +264,7 @@ describe("connections", () => {
     server.close();
   });
 
-  test("ids out of order end the connection", async () => {
+  test("stream ids out of order close the connection", async () => {
     const [near, far] = await pair();
     const server = new SpdyConnection(far, "server");
     const codec = new HeaderCodec();
@@ -274,7 +274,7 @@ describe("connections", () => {
   });
 });
 
-test("a stream that begins with its end is readable to that end", async () => {
+test("a SPDY stream opened with FIN reads as empty", async () => {
   const [near, far] = await pair();
   const server = new SpdyConnection(far, "server");
   const accepted = once(server, "stream") as Promise<[SpdyStream]>;
