@@ -63,8 +63,8 @@ export interface Cluster {
   /** The isolation that is in use. */
   readonly isolation: "namespaces" | "plain";
   /**
-   * Whether the addresses of pods and Services are names for ports of 127.0.0.1, as on macOS. Pods and the thread that
-   * started the cluster can use them like addresses. Other programs need `reach`.
+   * Whether the addresses of pods and Services are virtual and mapped to ports of 127.0.0.1, as on macOS. Pods and the
+   * thread that started the cluster can use them like addresses. Other programs need `reach`.
    */
   readonly isSingleAddress: boolean;
   /**

@@ -1,4 +1,4 @@
-/** For other processes that use the addresses of a cluster, on machines where these are names for ports of 127.0.0.1. */
+/** Lets other processes reach a cluster on machines where its addresses are mapped to ports of 127.0.0.1. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { portsFolder } from "./network/ports/port-map.ts";

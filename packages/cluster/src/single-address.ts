@@ -1,4 +1,4 @@
-/** What the start of a cluster must consider if 127.0.0.1 is the only loopback address. */
+/** Prepares a cluster's start where 127.0.0.1 is the only loopback address, so its addresses are mapped to ports. */
 import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";

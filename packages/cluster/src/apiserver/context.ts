@@ -1,3 +1,4 @@
+/** The types that the API server passes to its request handlers. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Kubelet, PodRef } from "../kubelet/types.ts";
@@ -77,8 +78,8 @@ export interface RemoteApis {
   forward(call: Call, api: RemoteApi): Promise<void>;
   /** Does the same for a request that switches protocols. */
   upgrade(call: UpgradeCall, api: RemoteApi): Promise<void>;
-  /** Asks the server of an APIService which resources it has. Rejects with the reason if it does not tell. */
+  /** Asks the server of an APIService which resources it has. Rejects with the reason if it does not answer. */
   discover(name: string): Promise<void>;
-  /** What the other servers serve, as far as they have told. */
+  /** What the aggregated API servers serve, according to their cached discovery documents. */
   served(): readonly (ServedVersion & { readonly group: string })[];
 }

@@ -1,4 +1,4 @@
-/** The groups of Kubernetes with their priority. In this order, kubectl tries them and shows their objects. */
+/** The API groups of Kubernetes with their priority. In this order, kubectl tries them and shows their objects. */
 const groupPriorities: ReadonlyMap<string, number> = new Map([
   ["", 18000],
   ["apiregistration.k8s.io", 18000],

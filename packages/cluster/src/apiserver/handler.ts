@@ -1,4 +1,4 @@
-/** What the handlers of resources and subresources have in common. */
+/** The types of the API server's handlers for resources and subresources, and the lookup of the requested object. */
 import type { ResourceDescriptor } from "../machinery/descriptor.ts";
 import { notFound } from "../machinery/resources/refusals.ts";
 import type { ApiObject, Stored } from "../machinery/types.ts";

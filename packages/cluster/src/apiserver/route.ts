@@ -1,4 +1,4 @@
-/** Finds the handler of a request. */
+/** Routes an API request to its handler. */
 import type { ResourceDescriptor } from "../machinery/descriptor.ts";
 import { keyOfResource } from "../machinery/resources/row.ts";
 import { whenConverted } from "../machinery/versions/unconverted.ts";

@@ -1,4 +1,4 @@
-/** What is served, as discovery presents it. */
+/** The types that describe API groups, versions and resources for discovery. */
 import type { ResourceDescriptor } from "../machinery/descriptor.ts";
 
 /** How discovery describes a subresource. */

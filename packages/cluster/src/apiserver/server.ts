@@ -38,7 +38,7 @@ export interface ApiServerOptions {
   readonly tokens: Tokens;
   readonly plan: AddressPlan;
   readonly clock?: Clock | undefined;
-  /** The address to listen on; default: the API server's address in the plan. */
+  /** The address to listen on; default: the API server's address in the cluster's address plan. */
   readonly host?: string | undefined;
   /** Default 6443; 0 chooses a free port. */
   readonly port?: number | undefined;

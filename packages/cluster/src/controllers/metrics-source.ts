@@ -1,4 +1,4 @@
-/** The source of the pods' usage, such as the kubelet. */
+/** The source of the pods' CPU and memory usage, such as the kubelet. */
 export interface MetricsSource {
   /** The usage of a running pod's containers. Undefined if the pod is not running. */
   usage(pod: { readonly namespace: string; readonly name: string }): Promise<readonly ContainerUsage[] | undefined>;

@@ -1,3 +1,4 @@
+/** The options of the controllers, and their defaults. */
 import { isAbsolute } from "node:path";
 import { messageOf } from "@coracle/base";
 import { ClusterError } from "../errors.ts";

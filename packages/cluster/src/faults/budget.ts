@@ -1,4 +1,4 @@
-/** How often a fault takes effect. */
+/** Limits how often an injected fault takes effect: by a count, and by a seeded probability. */
 
 export interface Budget {
   readonly count?: number | undefined;

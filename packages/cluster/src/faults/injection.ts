@@ -25,7 +25,7 @@ export interface FaultInjection {
   readonly api: RequestFaults;
   /** Injects faults into the cluster's DNS server. */
   readonly dns: DnsIntercept;
-  /** The file of faults for the preload of a pod. */
+  /** The file from which a pod's Node.js processes read their faults. */
   fileFor(pod: Pod): string;
   /**
    * Begins to follow the fault objects, and removes those of an earlier run. Call this once, when the kubelet is

@@ -1,4 +1,7 @@
-/** Gives each kind of fault its effect. The API describes the kinds, in `machinery/fault-spec/table.ts`. */
+/**
+ * Maps each kind of fault to the function that injects it. The API describes the kinds, in
+ * `machinery/fault-spec/table.ts`.
+ */
 import type { Parameters, ValuesOf } from "../machinery/fault-spec/parameter.ts";
 import { type FaultDescription, type FaultKind, faultDescriptions, faultKinds } from "../machinery/fault-spec/table.ts";
 import * as api from "./effects/api.ts";

@@ -1,4 +1,4 @@
-/** Passes faults to running pods. Each pod has a small file, which its preload follows. */
+/** Passes faults to running pods through one JSON file each, which a module preloaded into Node.js watches. */
 
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";

@@ -28,7 +28,7 @@ type Check = (settings: Settings, world: World) => readonly string[];
 
 const MAX_OBJECTIONS = 3;
 
-/** Undefined if nothing speaks against the fault. Only the first check that objects is heard. */
+/** The message of the first check that fails. Undefined if all pass. */
 export function objectionTo(spec: FaultSpec, world: World): string | undefined {
   for (const check of [idleSettings, absentPods, absentParts, otherPrograms, absentClients]) {
     const found = check(spec, world);

@@ -1,4 +1,4 @@
-/** What the effects of faults are given, and what they return. */
+/** The types of the functions that inject faults: the components that they can use, and their result. */
 import type { Machines } from "../kubelet/types.ts";
 import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { ApiRegistry } from "../machinery/api-registry.ts";

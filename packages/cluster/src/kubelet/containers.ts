@@ -1,4 +1,4 @@
-/** The containers in a pod's spec. */
+/** Lists the init, sidecar, main and ephemeral containers of a pod's spec. */
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
 
 /** `kubectl debug` adds ephemeral containers to a running pod. They don't affect when the pod ends. */

@@ -1,3 +1,4 @@
+/** The kubelet's errors about containers and volumes. */
 import { StatusError } from "../machinery/errors.ts";
 
 /**

@@ -1,4 +1,4 @@
-/** What all pods of the kubelet share. */
+/** The state that the kubelet shares among its pods, and the sources of their variables and volumes. */
 import { cpus, totalmem } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";

@@ -84,6 +84,6 @@ export interface Machines {
 
 export interface RunningProgram {
   readonly name: string;
-  /** Whether it runs on Node.js with the preload, which makes it feel network, clock and disk faults. */
+  /** Whether it runs on Node.js with `network/preload`, which subjects it to network, clock and disk faults. */
   readonly isNodeJs: boolean;
 }

@@ -6,7 +6,7 @@
  * .0 or .255 are not used.
  */
 export interface AddressPlan {
-  /** Only set if the addresses are names for ports of 127.0.0.1: where the map from names to ports is. */
+  /** Only set if the addresses are virtual and mapped to ports of 127.0.0.1: where that map is. */
   readonly ports?: PortMapLocation;
   readonly apiServer: string;
   readonly dns: string;

@@ -1,6 +1,6 @@
 /**
- * The registry as the API server uses it. Its methods take every option that HTTP requests can have, and kinds that are
- * known only at run time.
+ * The interface of the registry (the cluster's object store) for the API server. Its methods take every option that
+ * HTTP requests can have, and kinds that are known only at run time.
  */
 
 import type { ResourceDescriptor } from "./descriptor.ts";
@@ -120,8 +120,8 @@ export interface ApiRegistry extends Registry {
     options: DeleteOptions & Pick<RequestOptions, "user">,
   ): Promise<{ readonly object: Stored<ApiObject>; readonly gone: boolean }>;
   /**
-   * Asks webhooks and policies about a connection to the object. Undefined if none of them wants to be asked, otherwise
-   * rejects with the refusal.
+   * Runs admission webhooks and policies for a connection to the object. Undefined if none matches, otherwise a promise
+   * that rejects if one denies it.
    */
   connect(
     resource: ResourceDescriptor,

@@ -1,3 +1,4 @@
+/** The real clock. Its timers don't keep the process alive. */
 import { inBackground } from "./background.ts";
 import type { Clock } from "./types.ts";
 

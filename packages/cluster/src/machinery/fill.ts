@@ -1,3 +1,4 @@
+/** Helpers that fill in the defaults of API objects, and normalize their quantities. */
 import { DecodeError } from "./errors.ts";
 import { canonicalQuantity, isQuantity, QUANTITY_PATTERN } from "./quantity.ts";
 import type { ApiObject } from "./types.ts";

@@ -1,3 +1,4 @@
+/** Generates the random suffixes of `metadata.generateName`, and encodes hashes for use in names. */
 import { randomInt } from "node:crypto";
 
 /**

@@ -1,3 +1,4 @@
+/** Opens the registry, the cluster's store of API objects, in memory or in a folder. */
 import type { AddressPlan } from "./address-plan.ts";
 import type { ApiRegistry } from "./api-registry.ts";
 import { systemClock } from "./clock.ts";

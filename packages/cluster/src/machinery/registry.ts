@@ -1,4 +1,7 @@
-/** The registry. It serves both the typed calls of the cluster's own parts, and the requests that came over HTTP. */
+/**
+ * The registry: the cluster's store of API objects, with admission, validation and watches. It serves both typed calls
+ * from controllers and the kubelet, and requests that came over HTTP.
+ */
 
 import type {
   ApiRegistry,

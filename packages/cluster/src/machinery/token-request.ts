@@ -1,4 +1,4 @@
-/** What the kubelet asks of the API server for the tokens of its pods, and what it gets. */
+/** The request for a service-account token that the kubelet makes for a pod, and its result. */
 
 export interface TokenRequest {
   readonly namespace: string;

@@ -1,6 +1,6 @@
 /**
- * The types that all parts of the cluster share: objects, resource names, and the registry. Controllers, the kubelet,
- * DNS and the proxy read and write objects through the registry.
+ * The types that all parts of the cluster share: objects, resource names, and the registry (the object store).
+ * Controllers, the kubelet, DNS and the proxy read and write objects through the registry.
  */
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";

@@ -1,3 +1,4 @@
+/** Divides a cluster's network 127.<net>.0.0/16 into ranges for nodes, pods, Services and load balancers. */
 import type { AddressPlan, AddressRange } from "../machinery/address-plan.ts";
 import { NetworkError } from "./errors.ts";
 

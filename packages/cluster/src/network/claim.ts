@@ -1,7 +1,7 @@
 /**
  * Claims a network 127.<net>.0.0/16 for a cluster. The claim is a listening socket. So it needs no file, works across
  * users and processes, and the kernel releases it however the process ends. On a machine that doesn't have these
- * addresses, they are only names that mean something within one cluster. Then they must only differ within a process.
+ * addresses, they are virtual, and only mean something within one cluster. Then they must only differ within a process.
  */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
@@ -28,7 +28,7 @@ export interface NetworkClaim {
 
 export interface ClaimOptions {
   readonly preferred?: number | undefined;
-  /** Whether the addresses will be names for ports of 127.0.0.1. */
+  /** Whether the addresses will be virtual and mapped to ports of 127.0.0.1. */
   readonly isSingleAddress?: boolean;
 }
 

@@ -1,3 +1,5 @@
+/** The errors of the cluster's network code. */
+
 export type NetworkErrorCode =
   /** The arguments don't describe a valid network, for example because the second octet is outside 1-254. */
   | "InvalidNetwork"
@@ -10,7 +12,7 @@ export type NetworkErrorCode =
   /** The internals of this Node.js release differ from those that the preload for pods modifies. */
   | "UnsupportedRuntime";
 
-/** Errors below the API: addresses, listeners and the data path. The message says what to do. */
+/** An error about addresses, listeners or the forwarding of traffic. The message says what to do. */
 export class NetworkError extends Error {
   override readonly name = "NetworkError";
   readonly code: NetworkErrorCode;

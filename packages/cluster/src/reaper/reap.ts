@@ -1,4 +1,7 @@
-/** The reaper's program (see start.ts). Its argument is the folder of a temporary cluster whose process has ended. */
+/**
+ * The program that cleans up after a temporary cluster: its pods and its folder (see start.ts). Its argument is that
+ * folder.
+ */
 import { join } from "node:path";
 import { endPodsIn } from "../kubelet/pod/left-pods.ts";
 import { removeFolder } from "./remove-folder.ts";

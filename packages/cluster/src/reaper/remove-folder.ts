@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
 
-/** Tries several times, because a process that was just killed may still create a file. */
+/** Removes a folder. Tries several times, because a process that was just killed may still create a file. */
 export const removeFolder = (path: string): Promise<void> =>
   rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 });

@@ -1,3 +1,4 @@
+/** What port-forward over SPDY and over WebSocket share: parsing ports, error messages, and piping streams. */
 import type { Duplex } from "node:stream";
 import { messageOf } from "@coracle/base";
 import type { PodRef } from "../kubelet/types.ts";

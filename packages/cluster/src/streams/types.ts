@@ -1,3 +1,4 @@
+/** The types of `kubectl exec`, `attach` and `port-forward` requests. */
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Kubelet, PodRef } from "../kubelet/types.ts";

@@ -1,4 +1,4 @@
-/** Reads what another server says about its resources. Pure. */
+/** Parses the discovery document (APIResourceList) of an aggregated API server. Pure. */
 import { items } from "../../machinery/fill.ts";
 import { isObject } from "../../machinery/json.ts";
 import type { ApiObject } from "../../machinery/types.ts";

@@ -1,4 +1,4 @@
-/** The headers in which the server tells others who makes a request. Pure. */
+/** The `X-Remote-*` headers that tell an aggregated API server which user makes a proxied request. Pure. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { withoutToken } from "../auth/authenticate.ts";
 import type { UserInfo } from "../auth/user.ts";

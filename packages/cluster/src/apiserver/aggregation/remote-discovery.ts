@@ -1,4 +1,4 @@
-/** What other servers have told about their resources, for as long as their APIServices exist. */
+/** Caches the discovery documents of aggregated API servers, for as long as their APIServices exist. */
 import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
 import type { ServedResource } from "../served.ts";
 
@@ -16,7 +16,7 @@ export class RemoteDiscovery {
     stopping.addEventListener("abort", stop, { once: true });
   }
 
-  /** How many servers have told something. */
+  /** The number of cached documents. */
   get size(): number {
     return this.#lists.size;
   }

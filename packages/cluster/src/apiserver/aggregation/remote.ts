@@ -1,6 +1,7 @@
 /**
- * APIs that other servers serve. Requests for the group and version of an APIService go to its Service, with the
- * identity of the user (https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/).
+ * The aggregation layer: APIs that other servers serve. Requests for the group and version of an APIService go to its
+ * Service, with the identity of the user
+ * (https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/).
  */
 import { pipeline } from "node:stream/promises";
 import { withTimeout } from "@coracle/base/async";
@@ -22,7 +23,7 @@ import { RemoteDiscovery } from "./remote-discovery.ts";
 const RESOURCE = "apiservices.apiregistration.k8s.io";
 const DISCOVERY_TIMEOUT_MS = 5000;
 
-/** The user as which this server itself asks. */
+/** The user name of this server's own requests. */
 const aggregator: UserInfo = { username: "system:kube-aggregator", groups: ["system:masters"] };
 
 export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSignal): RemoteApis {

@@ -1,3 +1,4 @@
+/** The types of authorization: the attributes of a request, the decision, and the Forbidden error. */
 import { StatusError } from "../../machinery/errors.ts";
 import type { UserInfo } from "./user.ts";
 

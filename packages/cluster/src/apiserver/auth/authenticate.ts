@@ -1,3 +1,4 @@
+/** Authenticates API requests by client certificate or bearer token, and handles impersonation. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { StatusError } from "../../machinery/errors.ts";
 import { type Authorizer, forbidden, type ResourceAttributes } from "./attributes.ts";

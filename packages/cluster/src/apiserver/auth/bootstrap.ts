@@ -1,3 +1,4 @@
+/** Creates the default RBAC roles and bindings, and maintains aggregated ClusterRoles. */
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterRole, PolicyRule } from "kubernetes-types/rbac/v1.js";
 import { inNextTurn } from "../../machinery/background.ts";

@@ -1,6 +1,6 @@
 /**
- * The review kinds. A client asks a question by creating an object, and gets the answer in its status. Nothing is
- * stored.
+ * Token reviews and access reviews, such as SubjectAccessReview. A client asks a question by creating an object, and
+ * gets the answer in its status. Nothing is stored.
  */
 import type { PolicyRule } from "kubernetes-types/rbac/v1.js";
 import { StatusError } from "../../machinery/errors.ts";

@@ -1,4 +1,4 @@
-/** Builds the default roles from short texts. */
+/** Shorthands for writing the default RBAC roles and their rules. */
 import type { ClusterRole, PolicyRule } from "kubernetes-types/rbac/v1.js";
 
 export const metadata = (name: string, labels: Record<string, string> = {}) => ({

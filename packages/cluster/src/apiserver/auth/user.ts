@@ -1,4 +1,4 @@
-/** Authenticated users. */
+/** The users of the API: the administrator, the anonymous user, and the names and groups of service accounts. */
 import type { Author } from "../../machinery/api-registry.ts";
 
 export type UserInfo = Author;

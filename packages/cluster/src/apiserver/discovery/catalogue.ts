@@ -1,4 +1,4 @@
-/** Groups everything that is served as discovery presents it. Pure. */
+/** Sorts the served resources into API groups and versions, in the order in which discovery lists them. Pure. */
 
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";

@@ -1,3 +1,4 @@
+/** The handlers of API discovery: `/api`, `/apis`, and the document of each group and version. */
 import type { ApiContext, Call } from "../context.ts";
 import { notServed } from "../http/refusals.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
@@ -41,7 +42,7 @@ export function serveGroup(context: ApiContext, { response }: Call, name: string
   sendJson(response, 200, apiGroup(group));
 }
 
-/** Serves `/api/v1` and `/apis/GROUP/VERSION`. Another server tells itself what it has. */
+/** Serves `/api/v1` and `/apis/GROUP/VERSION`. An aggregated API server answers for its own version. */
 export function serveVersion(
   context: ApiContext,
   call: Call,

@@ -1,4 +1,4 @@
-/** Passes a request that switches protocols on to another server. */
+/** Proxies an HTTP Upgrade request, such as a WebSocket handshake, to another server. */
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";

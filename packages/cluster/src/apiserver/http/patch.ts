@@ -1,3 +1,4 @@
+/** Parses the body of a PATCH request: JSON patch, merge patch, strategic merge patch or server-side apply. */
 import type { PatchType } from "../../machinery/api-registry.ts";
 import { StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";

@@ -1,3 +1,4 @@
+/** The API server's 404 and 405 errors for unknown paths and methods, with the messages of Kubernetes. */
 import { StatusError } from "../../machinery/errors.ts";
 import { isKubernetesGroup } from "../groups.ts";
 

@@ -1,4 +1,4 @@
-/** Writes responses. */
+/** Writes the API server's HTTP responses. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";

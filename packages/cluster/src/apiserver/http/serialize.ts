@@ -1,4 +1,7 @@
-/** Builds lists and watch events from the JSON of stored objects, which the registry encodes once for all readers. */
+/**
+ * Builds lists and watch events from the JSON of stored objects, which the registry (the object store) encodes once for
+ * all readers.
+ */
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ApiObject, Stored, WatchEventType } from "../../machinery/types.ts";
 

@@ -1,4 +1,6 @@
-/** Asks webhooks and policies about a connection to a pod or a Service: exec, attach, port-forward and proxies. */
+/**
+ * Runs admission webhooks and policies for a connection to a pod or a Service: exec, attach, port-forward and proxies.
+ */
 import type { ApiObject } from "../../machinery/types.ts";
 import type { UserInfo } from "../auth/user.ts";
 import type { ApiContext } from "../context.ts";
@@ -12,7 +14,7 @@ const optionsKinds: Readonly<Record<string, string>> = {
   "services/proxy": "ServiceProxyOptions",
 };
 
-/** Undefined if nobody wants to be asked. Otherwise rejects with the refusal. */
+/** Undefined if no webhook or policy matches. Otherwise a promise that rejects if one denies the connection. */
 export function admitConnection(
   { registry }: Pick<ApiContext, "registry">,
   user: UserInfo,

@@ -39,7 +39,10 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
   sendJson(response, 201, { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 });
 };
 
-/** Returns the options for the deletion. The mark gives the pod another version, so the one that was asked for is met. */
+/**
+ * Returns the options for the deletion. Marking the pod changes its resourceVersion, so a precondition on it is
+ * updated.
+ */
 async function mark(
   context: Deps,
   pod: Stored<Pod>,

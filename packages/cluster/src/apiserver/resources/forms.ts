@@ -1,4 +1,4 @@
-/** The alternative forms of a response: tables for people, and bare metadata for programs that need nothing else. */
+/** The alternative formats of a response: Table for `kubectl get`, and PartialObjectMetadata. */
 import type { IncomingMessage } from "node:http";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";

@@ -1,3 +1,4 @@
+/** Serves token reviews and access reviews as resources of the API. */
 import { StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import type { ApiObject } from "../../machinery/types.ts";

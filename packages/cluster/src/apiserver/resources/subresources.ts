@@ -1,4 +1,4 @@
-/** Subresources other than `status`: one row each, with their description for discovery and their handler. */
+/** The table of subresources other than `status`, each with its discovery entry and its handler. */
 
 import type { ResourceKey } from "../../machinery/descriptor.ts";
 import { StatusError } from "../../machinery/errors.ts";

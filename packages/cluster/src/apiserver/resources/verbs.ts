@@ -1,4 +1,4 @@
-/** The verbs that all resources share, one row each. */
+/** The handlers of the API verbs that all resources share, such as get, list, create and delete. */
 
 import type { PageOptions, PatchType, RequestOptions, WriteResult } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";

@@ -1,3 +1,4 @@
+/** The HorizontalPodAutoscaler controller. */
 import type { HorizontalPodAutoscalerStatus, MetricSpec } from "kubernetes-types/autoscaling/v2.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";

@@ -1,5 +1,5 @@
 /**
- * Whether a pod's CPU usage comes from its start and must not count as load. This is the rule of Kubernetes'
+ * Whether a pod's CPU usage comes from its start-up and must not count as load. This is the rule of Kubernetes'
  * autoscaler, with its defaults.
  */
 import type { Pod } from "kubernetes-types/core/v1.js";

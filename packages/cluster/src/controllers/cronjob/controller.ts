@@ -1,3 +1,4 @@
+/** The CronJob controller. */
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import type { ObjectReference } from "kubernetes-types/core/v1.js";
 import { isStatus } from "../../machinery/errors.ts";

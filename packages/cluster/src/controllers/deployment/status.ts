@@ -1,3 +1,4 @@
+/** Computes a Deployment's status: replica counts, conditions and the progress deadline. */
 import type { Deployment, DeploymentCondition, DeploymentStatus } from "kubernetes-types/apps/v1.js";
 import { parseTime, SECOND_MS, timestamp } from "../../machinery/time.ts";
 import { findCondition, withCondition, withoutCondition } from "../harness/conditions.ts";

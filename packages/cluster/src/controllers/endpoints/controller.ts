@@ -1,3 +1,4 @@
+/** The controllers that maintain the Endpoints and EndpointSlices of Services. */
 import type { Endpoints, Pod } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";

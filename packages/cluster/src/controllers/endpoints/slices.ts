@@ -1,3 +1,4 @@
+/** Computes the EndpointSlices that a Service should have, and the writes that lead to them. */
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { Endpoint, EndpointPort, EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";

@@ -1,3 +1,4 @@
+/** The garbage collector's decision about one object, from its owner references and finalizers. */
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { ApiObject } from "../../machinery/types.ts";
 

@@ -1,3 +1,4 @@
+/** The garbage collector's index from owners to their dependents. */
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { ApiObject } from "../../machinery/types.ts";
 import { formatKey } from "../harness/watch.ts";

@@ -1,3 +1,4 @@
+/** Adoption and release of objects by label selector, as when a ReplicaSet adopts pods. */
 import type { LabelSelector, ObjectMeta } from "kubernetes-types/meta/v1.js";
 import type { Registry, ResourceName, Stored } from "../../machinery/types.ts";
 import { controllerOf, controllerReference, isControlledBy, isDeleting } from "./owners.ts";

@@ -1,3 +1,4 @@
+/** Reads and updates the `status.conditions` of objects. */
 import { timestamp } from "../../machinery/time.ts";
 
 /** The fields that conditions of all kinds share. */

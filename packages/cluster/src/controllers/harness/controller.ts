@@ -1,3 +1,4 @@
+/** The interface of a controller, and the loop that runs it with a work queue. */
 import { isStatus } from "../../machinery/errors.ts";
 import type { ControllerContext } from "./context.ts";
 import { WorkQueue } from "./queue.ts";

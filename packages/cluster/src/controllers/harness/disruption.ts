@@ -3,9 +3,10 @@ import type { Clock, Registry, Stored } from "../../machinery/types.ts";
 import { withCondition } from "./conditions.ts";
 
 /**
- * Notes in the status of a pod that it has to go for reasons that are not its own. Whoever replaces it can tell this from a
- * failure, as the podFailurePolicy of a Job does. The reasons and messages are those of Kubernetes. Resolves with the
- * marked pod; undefined if it is gone. `check` gets the newest state of the pod, and may throw.
+ * Sets a pod's DisruptionTarget condition: it is about to be deleted through no fault of its own. Whoever replaces it
+ * can tell this from a failure, as the podFailurePolicy of a Job does. The reasons and messages are those of
+ * Kubernetes. Resolves with the marked pod; undefined if it is gone. `check` gets the newest state of the pod, and may
+ * throw.
  */
 export async function markDisrupted(
   { registry, clock }: { readonly registry: Registry; readonly clock: Clock },

@@ -1,3 +1,4 @@
+/** Hashes pod templates, for the names of ReplicaSets and ControllerRevisions. */
 import { safeEncode } from "../../machinery/names.ts";
 
 /** FNV-1a, 32 bits. */

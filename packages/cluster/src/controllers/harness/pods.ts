@@ -1,3 +1,4 @@
+/** What controllers ask about pods (ready, available, active), and the creation of a pod from a template. */
 import type { Pod, PodCondition, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";

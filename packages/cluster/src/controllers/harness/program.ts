@@ -1,6 +1,6 @@
 /**
- * Sets the names of the controllers in `managedFields`. As in Kubernetes, all controllers belong to one program, except
- * for the scheduler.
+ * Sets the field manager of the controllers' writes. As in Kubernetes, it is `kube-controller-manager` for all of them,
+ * except for `kube-scheduler`.
  */
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 

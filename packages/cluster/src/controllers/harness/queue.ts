@@ -1,3 +1,4 @@
+/** The controllers' work queue, with deduplication, delays and exponential back-off, like that of client-go. */
 import type { Clock } from "../../machinery/types.ts";
 
 /** Handles a key. If the key must be handled again later, resolves with the number of milliseconds. */

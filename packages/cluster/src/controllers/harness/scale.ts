@@ -1,3 +1,4 @@
+/** Finds the desired number of replicas of the workload that owns a pod. */
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { Registry, ResourceName } from "../../machinery/types.ts";
 import { controllerOf } from "./owners.ts";

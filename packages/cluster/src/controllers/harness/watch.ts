@@ -1,3 +1,4 @@
+/** Maps changes of watched objects to the keys that a controller must reconcile. */
 import type { LabelSelector, ObjectMeta } from "kubernetes-types/meta/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ApiObject, Change, ResourceName, ResourceTypes } from "../../machinery/types.ts";

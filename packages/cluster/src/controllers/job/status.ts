@@ -1,3 +1,4 @@
+/** Computes a Job's status and conditions. */
 import type { Job, JobCondition, JobStatus } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { timestamp } from "../../machinery/time.ts";

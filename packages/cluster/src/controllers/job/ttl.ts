@@ -1,3 +1,4 @@
+/** Kubernetes' TTL-after-finished controller for Jobs. */
 import type { Job } from "kubernetes-types/batch/v1.js";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import { findCondition } from "../harness/conditions.ts";

@@ -12,9 +12,9 @@ const NAME = "node-controller";
 const POD_REASON = "NodeNotReady";
 
 /**
- * Detects nodes whose kubelet is silent. Their Ready condition becomes Unknown, they get taints, and their pods become
- * unready. The silence is measured with the clock of this process, from when it last saw a heartbeat, so the kubelet's
- * clock does not matter.
+ * Detects nodes whose kubelet sends no heartbeats. Their Ready condition becomes Unknown, they get taints, and their
+ * pods become unready. The silence is measured with the clock of this process, from when it last saw a heartbeat, so
+ * the kubelet's clock does not matter.
  */
 export function nodeLifecycleController(context: ControllerContext): Controller {
   const { registry, clock, record, options } = context;

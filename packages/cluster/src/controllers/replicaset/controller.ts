@@ -1,3 +1,4 @@
+/** The controllers of ReplicaSets and ReplicationControllers. */
 import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";

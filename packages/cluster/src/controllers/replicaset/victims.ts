@@ -1,3 +1,4 @@
+/** Chooses which pods a ReplicaSet deletes when it scales down. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { isReady, podCondition } from "../harness/pods.ts";

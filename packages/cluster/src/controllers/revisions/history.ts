@@ -1,3 +1,4 @@
+/** Lists, creates and prunes the ControllerRevisions of a StatefulSet or DaemonSet. */
 import type { PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { isStatus } from "../../machinery/errors.ts";

@@ -1,3 +1,4 @@
+/** The scheduler's checks of node affinity, pod affinity and anti-affinity. A domain is a topology domain. */
 import type { Node, NodeSelectorTerm, Pod, PodAffinityTerm } from "kubernetes-types/core/v1.js";
 import { hasLabels, type Labels, selects } from "../harness/selectors.ts";
 import type { ClusterView, NodeView } from "./view.ts";

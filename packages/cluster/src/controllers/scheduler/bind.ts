@@ -1,3 +1,4 @@
+/** Writes the scheduler's decisions: binds a pod, preempts others for it, or sets its PodScheduled condition. */
 import type { Pod, PodCondition } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { withCondition } from "../harness/conditions.ts";

@@ -26,7 +26,7 @@ export function schedulerController(context: ControllerContext): Controller {
   const { registry, record } = context;
   /** The nodes of pods whose binding is still being written. Other decisions must count these pods already. */
   const assumed = new Map<string, string>();
-  /** The nodes on which pods make room, until their status says so. No two pods may count on the same room. */
+  /** The nodes nominated for preempting pods, until their status says so. No two pods may count on the same room. */
   const reserved = new Map<string, string>();
 
   async function reconcile({ namespace, name: podName }: ObjectKey): Promise<number | undefined> {

@@ -1,3 +1,4 @@
+/** The scheduler's choice of a node for one pod, or the reason why none fits. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { controllerOf } from "../harness/owners.ts";
 import { countInDomain, matchesNodeTerm } from "./affinity.ts";
@@ -105,7 +106,7 @@ const counted = (counts: ReadonlyMap<string, number>) =>
 
 const ON_PREEMPTION = " no new claims to deallocate, preemption: ";
 
-/** The message for a pod that others make room for. */
+/** The message for a pod that is preempting others. */
 export const withoutPreemption = (message: string): string => message.split(ON_PREEMPTION)[0] ?? "";
 
 /** The complete message that users know from kubectl. */

@@ -1,4 +1,4 @@
-/** Makes room for a pod: finds the node on which the least important pods have to end for it. Pure. */
+/** Preemption: finds the node on which evicting pods of the lowest priority makes room for a pod. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";

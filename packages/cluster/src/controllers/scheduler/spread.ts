@@ -1,3 +1,4 @@
+/** The scheduler's checks of `topologySpreadConstraints`. A domain is a topology domain, such as a zone. */
 import type { Pod, TopologySpreadConstraint } from "kubernetes-types/core/v1.js";
 import { selects } from "../harness/selectors.ts";
 import { matchesNodeAffinity } from "./affinity.ts";

@@ -1,3 +1,4 @@
+/** The scheduler's snapshot of nodes, pods and claims, and the sums of their resource requests. */
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { podTotal } from "../../machinery/pod-spec/total.ts";

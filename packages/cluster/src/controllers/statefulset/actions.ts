@@ -1,4 +1,4 @@
-/** Carries out the actions of the plan, and records the same events as Kubernetes. */
+/** Carries out the actions that `plan.ts` chose for a StatefulSet, and records the same events as Kubernetes. */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";

@@ -1,4 +1,4 @@
-/** The claims of a StatefulSet's pods, and their owners (persistentVolumeClaimRetentionPolicy). */
+/** The PersistentVolumeClaims of a StatefulSet's pods, and their owners (persistentVolumeClaimRetentionPolicy). */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";

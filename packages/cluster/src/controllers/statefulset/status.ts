@@ -1,3 +1,4 @@
+/** Computes a StatefulSet's status: its replica counts and revisions. */
 import type { StatefulSet, StatefulSetStatus } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { isDeleting } from "../harness/owners.ts";

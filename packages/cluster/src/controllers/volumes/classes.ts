@@ -1,3 +1,4 @@
+/** The default StorageClass, and the controller that creates it. */
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";

@@ -1,3 +1,4 @@
+/** The host folders that hold the data of provisioned PersistentVolumes. */
 import { chmod, mkdir, rm } from "node:fs/promises";
 import { basename, join, resolve, sep } from "node:path";
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";

@@ -1,4 +1,4 @@
-/** Protects claims that are in use: a deleted claim stays until no pod uses it. */
+/** Protects PersistentVolumeClaims that are in use: a deleted claim stays until no pod uses it. */
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";

@@ -1,4 +1,4 @@
-/** Decides what happens to a volume whose claim is gone. */
+/** Applies the reclaim policy of a PersistentVolume whose claim is gone. */
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";

@@ -1,5 +1,6 @@
 /**
- * Faults inside pods. Node.js programs cause them themselves: their preload follows a file that describes the faults.
+ * Faults inside pods. Node.js programs cause them themselves: a module that is preloaded into them (`network/preload`)
+ * watches a file that describes the faults.
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { hasProc } from "../../kubelet/process/proc.ts";

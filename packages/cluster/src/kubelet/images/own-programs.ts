@@ -1,4 +1,7 @@
-/** The folder of Coracle's own programs (see ../programs). It is put in front of every container's PATH. */
+/**
+ * The folder of Coracle's imitations of common programs, such as wget and nc (see ../programs). It is put in front of
+ * every container's PATH.
+ */
 
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -38,7 +41,7 @@ const addressed: Readonly<Record<string, string>> = {
   "redis-cli": 'case " $* " in *" -h "*|*" -u "*|*" -s "*) ;; *) set -- -h "$CORACLE_POD_IP" "$@";; esac',
 };
 
-/** The same where the cluster's addresses are names for ports of 127.0.0.1. */
+/** The same where the cluster's addresses are mapped to ports of 127.0.0.1. */
 const translated: Readonly<Record<string, string>> = {
   "redis-server": `port=6379 before=
 [ -f "$1" ] && port=$(awk 'BEGIN { port = 6379 } $1 == "port" { port = $2 } END { print port }' "$1")

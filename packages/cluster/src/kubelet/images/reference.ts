@@ -1,3 +1,4 @@
+/** Parses container image references, such as `ghcr.io/acme/app:1.0`. */
 import { createHash } from "node:crypto";
 
 export interface ImageReference {

@@ -1,4 +1,4 @@
-/** Finds the program that runs here for an image. */
+/** Finds the local program that runs in place of a container image. */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { Container } from "kubernetes-types/core/v1.js";

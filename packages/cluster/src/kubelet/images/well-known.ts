@@ -1,6 +1,6 @@
 /**
- * Common images that run as one of Coracle's own programs or as a program of this machine. To add one, add a row. The
- * key is the last part of the image's name.
+ * Common images that run as one of Coracle's imitations (see ../programs) or as a program of this machine. To add one,
+ * add a row. The key is the last part of the image's name.
  */
 import type { Program } from "./types.ts";
 

@@ -1,4 +1,4 @@
-/** Determines once which isolation this machine supports. */
+/** Detects, once, how containers can be isolated on this machine: by Linux namespaces, or only by rewriting paths. */
 
 import { spawn } from "node:child_process";
 import { mkdirSync } from "node:fs";

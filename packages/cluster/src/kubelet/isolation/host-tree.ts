@@ -1,6 +1,6 @@
 /**
- * Decides which parts of the host's file system a container's private root shows, and how. Pure, except that it reads
- * the file system.
+ * Decides which parts of the host's file system a container's private root file system shows, and how. Pure, except
+ * that it reads the file system.
  */
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,7 +1,7 @@
 /**
- * Without a private root, only the mount paths in a container's texts are replaced. But a program may be given the
- * folder above its mounts, such as `--home /mnt/app` for `/mnt/app/config` and `/mnt/app/data`. If the machine has no
- * such folder, the container gets one with links to the volumes.
+ * Without a mount namespace, mount paths are only rewritten in a container's command and environment. But a program may
+ * be given the folder above its mounts, such as `--home /mnt/app` for `/mnt/app/config` and `/mnt/app/data`. If the
+ * machine has no such folder, the container gets one with links to the volumes.
  */
 import { existsSync } from "node:fs";
 import { mkdir, rm, symlink } from "node:fs/promises";

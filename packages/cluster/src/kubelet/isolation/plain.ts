@@ -1,4 +1,4 @@
-/** Isolation without help from the kernel: mount paths are replaced in every text that the container gets. */
+/** Isolation without namespaces: mount paths are replaced by host paths in a container's command and environment. */
 import { existsSync, readlinkSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";

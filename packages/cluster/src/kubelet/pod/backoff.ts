@@ -1,3 +1,4 @@
+/** The exponential back-off between a container's restarts, as in CrashLoopBackOff. */
 import type { Timing } from "../options.ts";
 
 export type BackoffTiming = Pick<Timing, "backoffBaseMs" | "backoffMaxMs" | "backoffResetMs">;

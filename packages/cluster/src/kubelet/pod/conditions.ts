@@ -1,4 +1,7 @@
-/** Pod conditions. Each row defines when a condition is true, and how Kubernetes explains it if it is not. */
+/**
+ * The table of pod conditions, such as Ready. Each entry defines when a condition is true, and how Kubernetes explains
+ * it if it is not.
+ */
 import type { Pod, PodCondition } from "kubernetes-types/core/v1.js";
 import { timestamp } from "../../machinery/time.ts";
 import { containersOf } from "../containers.ts";

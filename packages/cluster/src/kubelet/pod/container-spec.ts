@@ -35,8 +35,8 @@ export interface SpecContext {
 const nodeFolder = (program: string): string => dirname(program).replace(/(?<=.)\/bin$/, "");
 
 /**
- * Folders that every container needs. The preload is a file of this package that may import others, and Node programs
- * run with the same Node as the cluster.
+ * Folders that every container needs. The module that Node.js preloads (`network/preload`) is a file of this package
+ * that may import others, and Node programs run with the same Node as the cluster.
  */
 const ownCode = [fileURLToPath(new URL("../../../../..", import.meta.url)), nodeFolder(process.execPath)];
 

@@ -1,4 +1,4 @@
-/** The Kubernetes events that belong to each fact. Pure. */
+/** The Kubernetes Events to record for each step ("fact", see facts.ts) in the life of a pod. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { containerNamed } from "../containers.ts";
 import type { Fact } from "./facts.ts";

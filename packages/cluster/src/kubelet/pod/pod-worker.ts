@@ -1,4 +1,4 @@
-/** Runs one pod: turns events into facts and facts into state, and carries out the actions that `decide` returns. */
+/** Runs one pod: feeds what happens to it ("facts") into its state machine, and performs the actions of `decide`. */
 
 import { isDeepStrictEqual } from "node:util";
 import type { Pod } from "kubernetes-types/core/v1.js";

@@ -1,7 +1,7 @@
 /**
- * What the kubelet knows about one pod in addition to its spec. This is a plain value. Facts change it (`facts.ts`);
- * decisions (`decide.ts`) and the pod's status (`status.ts`) are derived from it. None of these reads a clock, a
- * process or a file.
+ * What the kubelet knows about one pod in addition to its spec. This is a plain value. Events ("facts") change it
+ * (`facts.ts`); decisions (`decide.ts`) and the pod's status (`status.ts`) are derived from it. None of these reads a
+ * clock, a process or a file.
  *
  * Invariants:
  * 1. A container in phase `running` or `stopping` has a process; in any other phase it has none.

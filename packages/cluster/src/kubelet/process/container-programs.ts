@@ -1,4 +1,4 @@
-/** Finds out which programs run in a container, and whether they have the cluster's preload. */
+/** Finds out which programs run in a container, and whether they have loaded `network/preload`. */
 import { execFileSync } from "node:child_process";
 import { readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
@@ -12,7 +12,7 @@ export interface ListedProcess extends RunningProgram {
   readonly file: string;
 }
 
-/** These start other programs, wait, or pass on output. Nobody means them by "the pod's program". */
+/** These start other programs, wait, or pass on output. They don't count as the pod's program. */
 const helpers = new Set(["sh", "ash", "bash", "dash", "zsh", "unshare", "script", "sleep", "cat", "tail", "tee"]);
 
 /** The programs of the container whose first process is `root`. Undefined if this machine does not list processes. */

@@ -1,7 +1,7 @@
 /**
  * Finds the processes of containers cheaply enough to do it every few seconds. Besides the descendants of a container's
- * first process, these are the processes that carry its mark. Without a process namespace, nothing else tells to whom a
- * process belongs whose parent has ended.
+ * first process, these are the processes that carry its environment variable (`container-mark.ts`). Without a process
+ * namespace, nothing else tells to whom a process belongs whose parent has ended.
  */
 import * as proc from "./proc.ts";
 

@@ -122,7 +122,10 @@ const childrenAmong = (processes: readonly ProcessStat[]) => (pid: number) =>
 /** The container's identifier without the name of the runtime in front. */
 export const bareID = (containerID: string): string => containerID.slice(containerID.indexOf("//") + 2);
 
-/** All processes with the container's mark in their environment, including those that left its process group. */
+/**
+ * All processes with the container's identifying variable in their environment, including those that left its process
+ * group.
+ */
 export const processesOf = (containerID: string): number[] => findProcesses(containerID).members;
 
 /**

@@ -63,7 +63,7 @@ async function directions(host: string): Promise<string> {
 }
 
 /**
- * The options for a value of `directions` if addresses are names for ports of 127.0.0.1. The first option that matches
+ * The options for a value of `directions` if addresses are mapped to ports of 127.0.0.1. The first option that matches
  * counts, and the last one leads to port 0, which refuses every connection.
  */
 function translated(map: PortMap, direction: string): string[] {

@@ -1,4 +1,7 @@
-/** UDP for nc. There is no connection that could end, so the options say when the program does. */
+/**
+ * The UDP mode of the imitation of nc (netcat). There is no connection that could end, so the options say when the
+ * program does.
+ */
 import { createSocket, type Socket } from "node:dgram";
 
 export interface Ending {
@@ -19,8 +22,8 @@ export const send = (address: string, port: number, ending: Ending): Promise<voi
   converse(ending, (socket, begin) => socket.connect(port, address, begin));
 
 /**
- * Prints what comes. Whoever writes first gets the input, and nobody else is heard. With `fromAll`, all are heard, and
- * nobody gets the input. Rejects if the port can't be opened.
+ * Prints received datagrams. The first sender gets the input, and other senders are ignored. With `fromAll`, all
+ * datagrams are printed, and the input is not sent. Rejects if the port can't be opened.
  */
 export const receive = (port: number, fromAll: boolean, onListening: () => void): Promise<void> =>
   converse({}, (socket, begin) => {

@@ -1,4 +1,4 @@
-/** Opens TCP connections for the client programs. */
+/** Opens TCP connections for the imitations of client programs, such as nc. */
 import dns from "node:dns";
 import { connect, type Socket } from "node:net";
 

@@ -1,4 +1,4 @@
-/** Stand-ins for two programs called httpd: Apache's, and the small one of busybox. */
+/** Imitations of two programs called httpd: Apache's, and the small one of busybox. */
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { STATUS_CODES } from "node:http";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * The entry point of Coracle's own programs: `node main.js NAME ARGUMENTS...`. Each program is only loaded when it is
- * needed, so that it starts quickly.
+ * The entry point of Coracle's imitations of programs in images: `node main.js NAME ARGUMENTS...`. Each program is only
+ * loaded when it is needed, so that it starts quickly.
  */
 import { complain, type OwnProgram, UsageError } from "./types.ts";
 

@@ -1,6 +1,6 @@
 /**
- * nc: tests a port (`-z`), connects, or listens. Supports the options that the versions of busybox, OpenBSD and GNU
- * have in common.
+ * An imitation of nc (netcat): tests a port (`-z`), connects, or listens. Supports the options that the versions of
+ * busybox, OpenBSD and GNU have in common.
  */
 import { spawn } from "node:child_process";
 import { createServer, type Socket } from "node:net";

@@ -1,4 +1,4 @@
-/** Parses the part of nginx's configuration language that the stand-in supports. Ignores everything else. Pure. */
+/** Parses the part of nginx's configuration language that `nginx.ts` supports. Ignores everything else. Pure. */
 
 export interface Location {
   readonly prefix: string;

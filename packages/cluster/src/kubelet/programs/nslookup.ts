@@ -1,5 +1,6 @@
 /**
- * nslookup. Unlike busybox's version, it also applies the search list to names with dots, as a pod's own lookups do.
+ * An imitation of nslookup. Unlike busybox's version, it also applies the search list to names with dots, as a pod's
+ * own lookups do.
  */
 import dns from "node:dns";
 import { candidates } from "../../network/preload/settings.ts";

@@ -1,6 +1,7 @@
 /**
- * `coracle-port`, for programs that are not Node.js. Where the cluster's addresses are names for ports of 127.0.0.1,
- * nothing translates their sockets, so they must be given the actual address. Elsewhere the address stays the same.
+ * `coracle-port`, for programs that are not Node.js. Where the cluster's addresses are virtual and mapped to ports of
+ * 127.0.0.1, nothing translates their sockets, so they must be given the actual address. Elsewhere the address stays
+ * the same.
  */
 import dns from "node:dns";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-/** Determines which DNS server to ask, and the search list. */
+/** Determines which DNS server a program in a pod asks, and its search list, as in resolv.conf. */
 import dns from "node:dns";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";

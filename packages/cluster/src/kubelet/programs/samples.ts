@@ -1,4 +1,4 @@
-/** The applications that Kubernetes' own tutorials run. */
+/** Imitations of the applications that Kubernetes' own tutorials run. */
 import { type IncomingMessage, request as resolveWith, type ServerResponse } from "node:http";
 import { commonLog, type Handler, serve } from "./serve.ts";
 import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";

@@ -1,4 +1,7 @@
-/** The common part of Coracle's own HTTP servers: listening, ending on a signal, and the lines of the access log. */
+/**
+ * The common part of the imitations of HTTP servers, such as nginx: listening, ending on a signal, and the lines of the
+ * access log.
+ */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { reasonOf } from "./dial.ts";
 

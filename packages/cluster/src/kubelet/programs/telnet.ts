@@ -1,4 +1,7 @@
-/** telnet, for what people use it for in clusters: to test whether a port responds, and to type text to a server. */
+/**
+ * An imitation of telnet, for what people use it for in clusters: to test whether a port responds, and to type text to
+ * a server.
+ */
 import { DialError, dial, find } from "./dial.ts";
 import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 

@@ -1,7 +1,7 @@
 /**
- * One of Coracle's own programs. They exist because images contain such programs, but the machine may lack them. They
- * run inside the container like any other program, with the pod's environment and the network preload. So they use the
- * cluster's DNS and the pod's address with any isolation.
+ * An imitation of a program such as nginx or wget. They exist because images contain such programs, but the machine may
+ * lack them. They run inside the container like any other program, with the pod's environment and `network/preload`. So
+ * they use the cluster's DNS and the pod's address with any isolation.
  */
 export interface OwnProgram {
   /** Resolves with the exit code; servers keep running. Rejects with UsageError for unknown arguments. */

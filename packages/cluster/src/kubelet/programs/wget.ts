@@ -1,4 +1,4 @@
-/** wget, with the messages of busybox's version. */
+/** An imitation of wget, with the messages of busybox's version. */
 import { createWriteStream } from "node:fs";
 import http from "node:http";
 import https from "node:https";

@@ -1,3 +1,4 @@
+/** Guards the paths inside a volume against traversal by `..` or symbolic links. */
 import { lstat, realpath } from "node:fs/promises";
 import { isAbsolute, join, normalize, sep } from "node:path";
 import { ContainerError } from "../errors.ts";

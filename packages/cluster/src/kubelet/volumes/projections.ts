@@ -1,6 +1,6 @@
 /**
- * Volumes whose content comes from the API: one row for each kind of source. Each can be a volume of its own or a part
- * of a `projected` volume.
+ * Volumes whose content comes from the API: ConfigMaps, Secrets, the downward API and tokens. Each can be a volume of
+ * its own or a part of a `projected` volume.
  */
 import type {
   ConfigMap,

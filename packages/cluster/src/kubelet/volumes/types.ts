@@ -1,3 +1,4 @@
+/** The types with which the kubelet sets up a pod's volumes. */
 import type { ConfigMap, PersistentVolume, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
 import type { IssuedToken } from "../../machinery/token-request.ts";
 import type { NodeCapacity, PodAddresses } from "../downward-api.ts";

@@ -1,4 +1,4 @@
-/** Computes sets of fields from objects: the fields that a value has, and those in which two values differ. */
+/** Computes the field sets of server-side apply: the fields that a value has, and those in which two values differ. */
 import { isObject, type JsonObject, jsonEqual } from "../json.ts";
 import { fieldOf, type ListShape, type Shape } from "../shape/shape.ts";
 import { fieldElement, isAssociative, itemElement, itemsByElement } from "./elements.ts";

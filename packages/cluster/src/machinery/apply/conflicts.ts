@@ -1,3 +1,4 @@
+/** Detects and reports the conflicts between field managers in server-side apply. */
 import { StatusError } from "../errors.ts";
 import { type Fields, formatPath, intersect, isEmptySet, membersOf } from "./fields.ts";
 import { type Entry, isSameOwner, type Owner } from "./managers.ts";

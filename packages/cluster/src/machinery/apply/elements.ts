@@ -1,4 +1,4 @@
-/** Path elements that identify the items of a list. */
+/** Path elements that identify the items of a list in `managedFields`, by key or by value. */
 import { isObject, type JsonObject } from "../json.ts";
 import { badRequest } from "../resources/refusals.ts";
 import type { ListShape } from "../shape/shape.ts";

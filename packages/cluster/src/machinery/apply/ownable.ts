@@ -1,3 +1,4 @@
+/** Selects the fields of an object that `managedFields` tracks. */
 import { isObject, type JsonObject } from "../json.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import type { ApiObject } from "../types.ts";

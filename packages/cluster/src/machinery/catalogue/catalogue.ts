@@ -1,4 +1,4 @@
-/** The rows of one cluster: the built-in kinds, and those that custom resource definitions add. */
+/** The resources that one cluster serves: the built-in kinds, and those that CustomResourceDefinitions add. */
 import type { ResourceDescriptor, ResourceKey } from "../descriptor.ts";
 import { badRequest } from "../resources/refusals.ts";
 import { keyOfResource, type ResourceRow } from "../resources/row.ts";

@@ -1,4 +1,4 @@
-/** Makes the rows of custom resources from their definitions. */
+/** Builds the served resources, one for each version, from a CustomResourceDefinition. */
 import { hasRules } from "../cel/load.ts";
 import { schemaOfOpenApi } from "../fields/openapi.ts";
 import { items } from "../fill.ts";

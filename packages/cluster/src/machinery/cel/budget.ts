@@ -1,4 +1,4 @@
-/** Cost limits of expressions, in the units and with the limits of Kubernetes (k8s.io/apiserver/pkg/apis/cel). */
+/** Cost limits of CEL expressions, in the units and with the limits of Kubernetes (k8s.io/apiserver/pkg/apis/cel). */
 
 export interface CostBudget {
   /** Negative once the budget is exceeded. No further expression runs then. */

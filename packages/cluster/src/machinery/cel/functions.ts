@@ -1,4 +1,4 @@
-/** How functions are added to CEL's environment. */
+/** Helpers for registering functions in an environment of CEL, the Common Expression Language. */
 import type { Environment } from "@marcbachmann/cel-js";
 
 /** A function's signature, in the syntax of the CEL library, and what it does. */

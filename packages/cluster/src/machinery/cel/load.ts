@@ -1,5 +1,6 @@
 /**
- * Loads the expression language on first use, since it takes about 8 MB. From then on it is available synchronously.
+ * Loads the library for CEL, the Common Expression Language, on first use, since it takes about 8 MB. From then on it
+ * is available synchronously.
  */
 type Cel = typeof import("./cel.ts");
 

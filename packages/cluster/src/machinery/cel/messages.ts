@@ -1,6 +1,6 @@
 /**
- * Messages in expressions, such as `Object.spec{replicas: 2}` and `JSONPatch{op: "add", path: "/a"}`. The CEL library
- * only knows maps, so each message is rewritten as a map: `{"replicas": 2}`.
+ * Message literals in CEL expressions, such as `Object.spec{replicas: 2}` and `JSONPatch{op: "add", path: "/a"}`. The
+ * CEL library only knows maps, so each message is rewritten as a map: `{"replicas": 2}`.
  */
 
 /** Matches string literals, which are copied unchanged, and every token that can matter between them. */

@@ -1,5 +1,5 @@
 /**
- * Counts the cost of an expression while it runs, and stops it at its limit. The prices are those of cel-go and
+ * Counts the cost of a CEL expression while it runs, and stops it at its limit. The prices are those of cel-go and
  * Kubernetes, except for functions that take longer here. The CEL library does not count costs, so its parsed
  * expressions are modified: each node is charged when it is evaluated, and each call is charged by its arguments before
  * it runs.

@@ -1,6 +1,6 @@
 /**
  * Functions that the CEL library has, but that behave otherwise in Kubernetes. It does not let others replace them, so
- * the meter calls these first. Undefined leaves the call to the library.
+ * `meter.ts`, which wraps every call, tries these first. Undefined leaves the call to the library.
  */
 import { textOf } from "./string-format.ts";
 import { matches } from "./text.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds fields in an expression that its variables don't have, such as a mistyped name. Values of unknown type are not
- * checked.
+ * Finds fields in a CEL expression that its variables don't have, such as a mistyped name. Values of unknown type are
+ * not checked.
  */
 import type { ASTNode } from "@marcbachmann/cel-js";
 import type { FieldSchema } from "../fields/schema.ts";

@@ -1,4 +1,4 @@
-/** Describes a write to webhooks and policies, and decides whether their rules match it. Pure. */
+/** Describes a write to admission webhooks and policies, and decides whether their rules match it. Pure. */
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { Author } from "../api-registry.ts";
 import type { JsonObject } from "../json.ts";

@@ -148,7 +148,7 @@ export class Gate {
     return this.#writer.remove(row, namespace, name, options);
   }
 
-  /** Undefined if nobody wants to be asked. */
+  /** Undefined if no webhook or policy matches. */
   connect(row: ResourceRow, namespace: string, name: string, connection: Connection): Promise<void> | undefined {
     if (this.#isOpen(row)) return undefined;
     const about = this.#about(row, "CONNECT", namespace, name, connection, connection.object);

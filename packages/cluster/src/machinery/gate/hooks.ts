@@ -1,4 +1,4 @@
-/** The registered webhooks: finds those that match a write, and calls them. */
+/** The registered admission webhooks: finds those that match a write, and calls them. */
 import { randomUUID } from "node:crypto";
 import { StatusError } from "../errors.ts";
 import { items } from "../fill.ts";

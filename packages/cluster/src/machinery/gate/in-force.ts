@@ -1,5 +1,6 @@
 /**
- * The policies that have bindings: which writes they match, with which parameters, and the values of their expressions.
+ * The admission policies that have bindings: which writes they match, with which parameters, and the values of their
+ * expressions.
  */
 import { ruleBudget } from "../cel/budget.ts";
 import { loadCel } from "../cel/load.ts";

@@ -1,4 +1,4 @@
-/** Reads the answer of a webhook without trusting its form. Pure. */
+/** Parses and checks the AdmissionReview with which a webhook responds. Pure. */
 import { ForeignStatusError, StatusError } from "../errors.ts";
 import { isObject, type JsonObject, jsonClone } from "../json.ts";
 import { parseJsonText } from "../json-text.ts";

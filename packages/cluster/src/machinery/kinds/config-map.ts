@@ -1,3 +1,4 @@
+/** The Kubernetes kind ConfigMap: its validation and columns in `kubectl get`. */
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { checkBase64 } from "../base64.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";

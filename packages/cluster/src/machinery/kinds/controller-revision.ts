@@ -1,3 +1,4 @@
+/** The Kubernetes kind ControllerRevision: its merge rules and columns in `kubectl get`. */
 import type { ControllerRevision } from "kubernetes-types/apps/v1.js";
 import { ageColumn, column, count, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind DaemonSet: its defaults, validation and columns in `kubectl get`. */
 import type { DaemonSet } from "kubernetes-types/apps/v1.js";
 import { fill, specOf } from "../fill.ts";
 import { jsonEqual } from "../json.ts";

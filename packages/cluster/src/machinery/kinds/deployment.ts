@@ -1,3 +1,4 @@
+/** The Kubernetes kind Deployment: its defaults, validation and columns in `kubectl get`. */
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import { fill, specOf } from "../fill.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind EndpointSlice: its defaults, validation and columns in `kubectl get`. */
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { fill, items } from "../fill.ts";
 import { ageColumn, column, firstThree, nameColumn, printer, UNSET } from "../print/columns.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Endpoints: its defaults, validation and columns in `kubectl get`. */
 import { isIPv6 } from "node:net";
 import type { Endpoints } from "kubernetes-types/core/v1.js";
 import { defaultPortProtocols, items } from "../fill.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Event: its merge rules and columns in `kubectl get`. */
 import type { Event } from "kubernetes-types/core/v1.js";
 import { column, printer, wide } from "../print/columns.ts";
 import { since } from "../print/duration.ts";

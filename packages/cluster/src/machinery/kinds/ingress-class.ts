@@ -1,3 +1,4 @@
+/** The Kubernetes kind IngressClass: its defaults, validation and columns in `kubectl get`. */
 import type { IngressClass } from "kubernetes-types/networking/v1.js";
 import { fill } from "../fill.ts";
 import { subdomainProblems } from "../name-formats.ts";

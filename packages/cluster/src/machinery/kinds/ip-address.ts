@@ -5,7 +5,10 @@ import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { immutable, present } from "../validation/rules.ts";
 
-/** The server keeps one for the cluster IP of each Service. Whoever creates another reserves that address. */
+/**
+ * The kind IPAddress. The server keeps one for the cluster IP of each Service. Whoever creates another reserves that
+ * address.
+ */
 export const ipAddress: Kind = {
   apiVersion: "networking.k8s.io/v1",
   kind: "IPAddress",

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Lease: its defaults, validation and columns in `kubectl get`. */
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import { DecodeError } from "../errors.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";

@@ -1,4 +1,4 @@
-/** Policies in CEL that change what is written, and where they apply. `gate/` evaluates them. */
+/** MutatingAdmissionPolicies, which change written objects by CEL, and their bindings. `gate/` evaluates them. */
 import { fill, items } from "../fill.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Namespace: its validation, merge rules and columns in `kubectl get`. */
 import type { Namespace } from "kubernetes-types/core/v1.js";
 import { admitNamespace, validatePodSecurityLabels } from "../pod-spec/security.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Node: its defaults, merge rules and columns in `kubectl get`. */
 import type { Node } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill } from "../fill.ts";
 import { ageColumn, column, NONE, nameColumn, printer, wide } from "../print/columns.ts";

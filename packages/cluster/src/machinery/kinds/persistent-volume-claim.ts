@@ -1,3 +1,4 @@
+/** The Kubernetes kind PersistentVolumeClaim: its defaults, validation and columns in `kubectl get`. */
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill } from "../fill.ts";
 import { jsonEqual } from "../json.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind PersistentVolume: its defaults, validation and columns in `kubectl get`. */
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill, items } from "../fill.ts";
 import { nodeTermWarnings } from "../pod-spec/label-warnings.ts";

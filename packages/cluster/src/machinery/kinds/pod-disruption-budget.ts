@@ -1,3 +1,4 @@
+/** The Kubernetes kind PodDisruptionBudget: its validation, merge rules and columns in `kubectl get`. */
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { ageColumn, column, count, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind PodTemplate: its defaults, merge rules and columns in `kubectl get`. */
 import type { PodTemplate } from "kubernetes-types/core/v1.js";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
 import { podTemplate as templateShape } from "../pod-spec/shape.ts";

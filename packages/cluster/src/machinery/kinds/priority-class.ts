@@ -1,3 +1,4 @@
+/** The Kubernetes kind PriorityClass: its defaults, validation and columns in `kubectl get`. */
 import type { PriorityClass } from "kubernetes-types/scheduling/v1.js";
 import { fill } from "../fill.ts";
 import { ageColumn, column, count, nameColumn, printer } from "../print/columns.ts";

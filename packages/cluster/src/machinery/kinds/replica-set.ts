@@ -1,3 +1,4 @@
+/** The Kubernetes kind ReplicaSet: its defaults, validation and columns in `kubectl get`. */
 import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import { fill, specOf } from "../fill.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";

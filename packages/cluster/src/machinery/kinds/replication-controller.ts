@@ -1,3 +1,4 @@
+/** The Kubernetes kind ReplicationController: its defaults, merge rules and columns in `kubectl get`. */
 import type { ReplicationController } from "kubernetes-types/core/v1.js";
 import { fill, specOf } from "../fill.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";

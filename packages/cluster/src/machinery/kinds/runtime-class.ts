@@ -1,3 +1,4 @@
+/** The Kubernetes kind RuntimeClass: its validation and columns in `kubectl get`. */
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Secret: its defaults, validation and columns in `kubectl get`. */
 import type { Secret } from "kubernetes-types/core/v1.js";
 import { checkBase64 } from "../base64.ts";
 import { fill } from "../fill.ts";

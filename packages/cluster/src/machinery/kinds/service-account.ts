@@ -1,3 +1,4 @@
+/** The Kubernetes kind ServiceAccount: its merge rules and columns in `kubectl get`. */
 import type { ServiceAccount } from "kubernetes-types/core/v1.js";
 import { ageColumn, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";

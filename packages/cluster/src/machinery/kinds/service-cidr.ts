@@ -1,3 +1,4 @@
+/** The Kubernetes kind ServiceCIDR: its validation and columns in `kubectl get`. */
 import { canonicalRange } from "../cel/addresses.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
 import type { Kind, WriteContext } from "../resources/kind.ts";

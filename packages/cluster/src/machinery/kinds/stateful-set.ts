@@ -1,3 +1,4 @@
+/** The Kubernetes kind StatefulSet: its defaults, validation and columns in `kubectl get`. */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { fill, items, specOf } from "../fill.ts";
 import { jsonEqual } from "../json.ts";

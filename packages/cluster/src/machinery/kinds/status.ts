@@ -1,4 +1,4 @@
-/** The status of new objects. */
+/** Helpers that give new objects their initial `status`. */
 
 import type { WriteContext } from "../resources/kind.ts";
 import { timestamp } from "../time.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind StorageClass: its defaults, validation and columns in `kubectl get`. */
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import { fill } from "../fill.ts";
 import { jsonEqual } from "../json.ts";

@@ -1,4 +1,4 @@
-/** Policies in CEL that refuse what is written, and where they apply. `gate/` evaluates them. */
+/** ValidatingAdmissionPolicies, which deny writes by CEL, and their bindings. `gate/` evaluates them. */
 import { items } from "../fill.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";

@@ -1,4 +1,7 @@
-/** Webhooks that may change or refuse what is written. `gate/` calls them. */
+/**
+ * The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration, which register admission webhooks. `gate/`
+ * calls them.
+ */
 import { fill, items } from "../fill.ts";
 import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";

@@ -1,3 +1,4 @@
+/** Applies a JSON patch, merge patch or strategic merge patch to an API object. */
 import type { PatchType } from "../api-registry.ts";
 import { isObject, jsonClone } from "../json.ts";
 import type { ResourceRow } from "../resources/row.ts";

@@ -1,3 +1,4 @@
+/** The errors for patches that are malformed, do not apply, or have an unsupported type. */
 import { StatusError } from "../errors.ts";
 
 /** The patch itself is malformed. */

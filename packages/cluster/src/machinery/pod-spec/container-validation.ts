@@ -1,4 +1,4 @@
-/** Rules of containers. */
+/** Validation of the containers in a pod's spec. */
 import { items } from "../fill.ts";
 import { qualifiedNameProblems } from "../name-formats.ts";
 import { compareQuantities } from "../quantity.ts";

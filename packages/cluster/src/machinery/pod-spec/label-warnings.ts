@@ -1,4 +1,4 @@
-/** Node labels that have been renamed. */
+/** Warnings about pod specs that use deprecated node labels. */
 import { items } from "../fill.ts";
 import type { ApiObject } from "../types.ts";
 

@@ -1,4 +1,6 @@
-/** The PodSecurity plug-in: a namespace's labels say which pods are allowed in it, and which cause a warning. */
+/**
+ * The PodSecurity admission plug-in: a namespace's labels say which pods are allowed in it, and which cause a warning.
+ */
 import type { WriteContext } from "../resources/kind.ts";
 import { forbiddenObject } from "../resources/refusals.ts";
 import type { ApiObject } from "../types.ts";

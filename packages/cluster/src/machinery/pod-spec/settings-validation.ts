@@ -1,4 +1,4 @@
-/** Rules for the settings of a pod other than containers and volumes: names, DNS, security, placement. */
+/** Validation of the settings of a pod other than containers and volumes: names, DNS, security, placement. */
 import { isIP } from "node:net";
 import { items } from "../fill.ts";
 import { qualifiedNameProblems, subdomainProblems } from "../name-formats.ts";

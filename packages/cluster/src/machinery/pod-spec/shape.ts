@@ -1,4 +1,4 @@
-/** How the lists and maps in pods and pod templates merge. */
+/** How the lists and maps of pods and pod templates merge, in strategic merge patches and server-side apply. */
 import { atomic, listBy, metadata, type Shape } from "../shape/shape.ts";
 
 const environment = listBy(["name"], {

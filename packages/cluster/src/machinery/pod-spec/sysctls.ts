@@ -1,4 +1,4 @@
-/** Rules of kernel settings that a pod asks for. */
+/** Validation of a pod's sysctls. */
 import { items } from "../fill.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, invalid, required } from "../validation/field-error.ts";

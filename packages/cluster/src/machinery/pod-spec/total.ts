@@ -1,3 +1,4 @@
+/** Sums the resource requests and limits of a pod. */
 import { type Amounts, add, max, pick } from "../amounts.ts";
 import { items } from "../fill.ts";
 import type { ApiObject } from "../types.ts";
@@ -7,8 +8,8 @@ const isOfWholePods = (resource: string): boolean =>
   resource === "cpu" || resource === "memory" || resource.startsWith("hugepages-");
 
 /**
- * What the containers of a pod take together at most at any time. They run at the same time. Init containers run before
- * them one by one, except sidecars, which go on running.
+ * The peak of the containers' summed requests or limits. They run at the same time. Init containers run before them one
+ * by one, except sidecars, which go on running.
  */
 export function containersTotal(spec: ApiObject | undefined, kind: "requests" | "limits"): Amounts {
   const amountsOf = ({ resources }: ApiObject): Amounts => resources?.[kind] ?? {};
@@ -23,8 +24,8 @@ export function containersTotal(spec: ApiObject | undefined, kind: "requests" | 
 }
 
 /**
- * What a pod counts for. What it asks for as a whole replaces the sum of its containers. The overhead of its RuntimeClass
- * comes on top, but limits only what is limited anyway.
+ * A pod's effective requests or limits. Pod-level resources replace the sum of its containers. The overhead of its
+ * RuntimeClass is added, but not to limits that are unset.
  */
 export function podTotal(spec: ApiObject | undefined, kind: "requests" | "limits"): Amounts {
   const own: Amounts = spec?.resources?.[kind] ?? {};

@@ -1,4 +1,4 @@
-/** Rules of pods and pod templates. */
+/** Validation of pods and pod templates. */
 import { items } from "../fill.ts";
 import { isObject } from "../json.ts";
 import type { ApiObject } from "../types.ts";

@@ -1,4 +1,4 @@
-/** What the kinds share that make pods from a template, and select the pods that they own. */
+/** Validation, warnings and merge rules that workloads such as Deployments and StatefulSets share. */
 
 import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { PodTemplateSpec, ReplicationController } from "kubernetes-types/core/v1.js";

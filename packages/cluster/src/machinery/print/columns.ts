@@ -1,4 +1,7 @@
-/** Building blocks of printers: columns, each with a function for its cells, and cells that many kinds share. */
+/**
+ * Building blocks of the tables of `kubectl get`: columns, each with a function for its cells, and cells that many
+ * kinds share.
+ */
 
 import type { Container, LoadBalancerStatus, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { LabelSelector, ObjectMeta } from "kubernetes-types/meta/v1.js";

@@ -1,3 +1,4 @@
+/** Parses and checks the `resourceVersion` of list and watch requests. */
 import { StatusError } from "../errors.ts";
 import { badRequest } from "../resources/refusals.ts";
 

@@ -45,8 +45,8 @@ export interface Allocations {
 }
 
 /**
- * The rules for writing objects of a kind. The hooks change the draft in place. They run in the order in which they
- * stand here. `old` is only set if an object is replaced.
+ * The rules for writing objects of a kind. The hooks change the draft (the object to be stored) in place. They run in
+ * the order in which they stand here. `old` is only set if an object is replaced.
  */
 export interface Strategy {
   /** The fields that field selectors may use, besides metadata.name and metadata.namespace. */

@@ -1,4 +1,4 @@
-/** A resource that is served: a built-in kind, or one version of a custom kind. */
+/** The description ("row") of a served resource: a built-in kind, or one version of a custom kind. */
 
 import type { ResourceDescriptor, ResourceKey } from "../descriptor.ts";
 import type { FieldSchema } from "../fields/schema.ts";

@@ -1,7 +1,7 @@
 /**
- * How the lists and maps of a kind merge. Kubernetes defines this with markers on Go types (`patchStrategy`,
- * `listType`, `mapType`). By default, maps merge key by key and lists are replaced as a whole; only exceptions are
- * written down.
+ * A "shape" says how the lists and maps of a kind merge, in strategic merge patches and server-side apply. Kubernetes
+ * defines this with markers on Go types (`patchStrategy`, `listType`, `mapType`). By default, maps merge key by key and
+ * lists are replaced as a whole; only exceptions are written down.
  */
 
 export interface Shape {

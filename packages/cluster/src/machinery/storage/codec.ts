@@ -1,6 +1,6 @@
 /**
- * Encodes journal records: operation, resource and JSON, one line each. The JSON of a deletion only identifies the
- * object.
+ * Encodes the records of the write-ahead log: operation, resource and JSON, one line each. The JSON of a deletion only
+ * identifies the object.
  */
 import { ClusterError } from "../../errors.ts";
 import { isObject } from "../json.ts";

@@ -1,3 +1,4 @@
+/** The in-memory index of one resource's objects, by namespace and name. */
 import type { ApiObject, Stored } from "../types.ts";
 
 type Item = Stored<ApiObject>;

@@ -1,7 +1,7 @@
 /**
- * Durability: a log of the changes since the last snapshot. Each change is one record and one version, so a record's
- * index in the log and its version differ by a constant. The version of a snapshot therefore tells which records are no
- * longer needed.
+ * Durability of the object store: a write-ahead log of the changes since the last snapshot. Each change is one record
+ * and one version, so a record's index in the log and its version differ by a constant. The version of a snapshot
+ * therefore tells which records are no longer needed.
  *
  * If the disk is short of room, a snapshot replaces the log as soon as it fits. The log reserves some room of its own,
  * and a new snapshot is written over the one before the last. So both still work on a disk that others have filled. The

@@ -1,3 +1,4 @@
+/** A bounded history of recent changes, like the watch cache of kube-apiserver. */
 import type { ApiObject, Change, Stored } from "../types.ts";
 
 export type ObjectChange = Change<ApiObject>;

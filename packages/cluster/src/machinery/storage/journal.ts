@@ -1,3 +1,4 @@
+/** The interface between the object store and its write-ahead log. */
 import type { ApiObject, Stored } from "../types.ts";
 
 /** One change as it is logged. For a deletion, the object is its last state with the version of the deletion. */

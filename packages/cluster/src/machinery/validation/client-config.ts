@@ -1,4 +1,4 @@
-/** Rules for how a webhook is reached. */
+/** Validation of a webhook's `clientConfig`: its URL or Service. */
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "./field-error.ts";
 import { portNumber, present } from "./rules.ts";

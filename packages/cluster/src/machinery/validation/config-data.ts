@@ -1,4 +1,4 @@
-/** Rules of the data in ConfigMaps and Secrets. */
+/** Validation of the data in ConfigMaps and Secrets. */
 import { jsonEqual } from "../json.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid, required } from "./field-error.ts";

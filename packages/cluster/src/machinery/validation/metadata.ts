@@ -1,4 +1,4 @@
-/** Rules for metadata, which all kinds share. */
+/** Validation of object metadata, which all kinds share. */
 
 import {
   label1035Problems,

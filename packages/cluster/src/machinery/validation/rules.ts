@@ -1,6 +1,6 @@
 /**
- * Rules that many kinds use. Each returns the errors of one field. An absent field is valid, unless the rule says
- * otherwise.
+ * Validation rules that many kinds use. Each returns the errors of one field. An absent field is valid, unless the rule
+ * says otherwise.
  */
 import { isIP } from "node:net";
 import { jsonEqual } from "../json.ts";

@@ -1,4 +1,4 @@
-/** Rules of label selectors, for all kinds that have one. */
+/** Validation of label selectors, for all kinds that have one. */
 import { items } from "../fill.ts";
 import { labelValueProblems, qualifiedNameProblems } from "../name-formats.ts";
 import type { ApiObject } from "../types.ts";

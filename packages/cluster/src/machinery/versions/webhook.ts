@@ -1,4 +1,4 @@
-/** Has a webhook convert custom resources between versions. */
+/** Calls the conversion webhook of a CustomResourceDefinition, which converts objects between its versions. */
 import { randomUUID } from "node:crypto";
 import { StatusError } from "../errors.ts";
 import { items as listOf } from "../fill.ts";

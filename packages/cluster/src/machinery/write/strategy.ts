@@ -1,4 +1,4 @@
-/** Applies the rules of a kind to a draft. */
+/** Runs a kind's hooks (defaults, admission, validation, allocation) on a draft, the object about to be stored. */
 import { jsonClone, jsonEqual } from "../json.ts";
 import type { Strategy, WriteContext } from "../resources/kind.ts";
 import { qualifiedKind, type ResourceRow } from "../resources/row.ts";

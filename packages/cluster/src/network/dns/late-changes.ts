@@ -1,6 +1,9 @@
 import type { Clock, Registry } from "../../machinery/types.ts";
 
-/** Delays every change by `ageMs`. Only the objects that are present at the start are reported at once. */
+/**
+ * Delays every watch event by `ageMs`, so that DNS records lag behind the objects. Only the objects that are present at
+ * the start are reported at once.
+ */
 export function lateChanges(
   registry: Pick<Registry, "subscribe">,
   clock: Clock,

@@ -1,4 +1,4 @@
-/** Answers a question from the zone. Pure. */
+/** Answers a DNS question from the records of the cluster's zone. Pure. */
 import type { Answer, Question } from "dns-packet";
 import { reverseName } from "./service-records.ts";
 import type { RecordData, Zone } from "./zone.ts";

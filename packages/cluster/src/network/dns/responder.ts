@@ -1,3 +1,4 @@
+/** Turns an encoded DNS query into an encoded answer, from the cluster's zone or from the host's resolvers. */
 import { type Answer, decode, encode, type Question } from "dns-packet";
 import { reportError } from "../../machinery/background.ts";
 import type { AnswerCache } from "./cache.ts";

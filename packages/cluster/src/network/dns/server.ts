@@ -1,3 +1,4 @@
+/** The cluster's DNS server, in the role of CoreDNS. */
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";

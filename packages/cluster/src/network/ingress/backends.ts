@@ -1,4 +1,4 @@
-/** Finds the endpoints of the backends that rules name. Pure. */
+/** Finds the endpoints of the backends that Ingress rules name. Pure. */
 import type { Service, ServicePort } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { IngressBackend } from "../proxy/ingress-table.ts";

@@ -1,4 +1,4 @@
-/** Computes the gateway's table from the cluster's objects. Pure. */
+/** Computes the configuration of the gateway, the reverse proxy for Ingresses, from the cluster's objects. Pure. */
 import type { Secret, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";

@@ -1,6 +1,6 @@
 /**
- * The Ingress controller: watches the objects, configures the gateway in the proxy's thread, and writes the statuses of
- * Ingresses.
+ * The Ingress controller: watches the objects, configures the gateway (a reverse proxy) in the proxy's thread, and
+ * writes the statuses of Ingresses.
  */
 
 import { isDeepStrictEqual } from "node:util";

@@ -58,7 +58,7 @@ function toPath(ingress: Ingress, { path = "", pathType, backend }: HTTPIngressP
   return { path: isExact ? path : prefix, isExact, backend: backendId(ingress, backend) ?? NO_BACKEND };
 }
 
-/** Doesn't use `/\/+$/`, which takes quadratic time on a long row of slashes. */
+/** Doesn't use `/\/+$/`, which takes quadratic time on a long run of slashes. */
 function withoutSlashes(path: string): string {
   let end = path.length;
   while (path[end - 1] === "/") end -= 1;

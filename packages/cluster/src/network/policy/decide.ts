@@ -1,6 +1,7 @@
 /**
  * The compiled form of NetworkPolicies, and the decision whether they allow a connection. Pure, and without imports.
- * The cluster compiles the policies (compile.ts), and the preload in each pod decides.
+ * The cluster compiles the policies (compile.ts), and the module that is preloaded into each pod's Node.js processes
+ * decides.
  */
 
 export interface PortRange {
@@ -38,7 +39,7 @@ export interface PodPolicy {
 }
 
 export interface FaultPolicy extends Pick<PodPolicy, Direction> {
-  /** Whether the open connections that it forbids are reset instead of going silent. */
+  /** Whether the open connections that it forbids are reset instead of stalling. */
   readonly resets?: true;
 }
 

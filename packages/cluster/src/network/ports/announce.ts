@@ -1,7 +1,7 @@
 /**
- * Some servers tell their clients the addresses of other pods, as Redis Cluster does. If those are only names for ports,
- * the user's programs can't connect to them. So a pod may name a port in an annotation, and gets another annotation with
- * the address that works for everybody.
+ * Some servers tell their clients the addresses of other pods, as Redis Cluster does. If those are virtual (see
+ * port-map.ts), the user's programs can't connect to them. So a pod may name a port in an annotation, and gets another
+ * annotation with the address that works for everybody.
  */
 import type { Registry } from "../../machinery/types.ts";
 import { LOCALHOST, type PortMap } from "./port-map.ts";

@@ -1,11 +1,11 @@
-/** Decides whether a cluster gets loopback addresses of its own, or names for ports of 127.0.0.1. */
+/** Decides whether a cluster gets loopback addresses of its own, or virtual ones mapped to ports of 127.0.0.1. */
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { NetworkError, systemCode } from "../errors.ts";
 
 export const SINGLE_ADDRESS_VARIABLE = "CORACLE_SINGLE_ADDRESS";
 
-/** No cluster has this address. So nobody has added it as an alias, and it is never a name. */
+/** No cluster has this address. So nobody has added it as an alias, and it is never a virtual address. */
 const ANY_LOOPBACK_ADDRESS = "127.255.77.1";
 
 /**

@@ -1,4 +1,4 @@
-/** The cluster's side of its port map: it uses the map, and removes what ended processes leave in it. */
+/** Maintains the map from virtual addresses to ports of 127.0.0.1, and removes the entries of dead processes. */
 
 import type { AddressPlan, PortMapLocation } from "../../machinery/address-plan.ts";
 import type { Registry } from "../../machinery/types.ts";

@@ -1,6 +1,6 @@
 /**
- * Where 127.0.0.1 is the only loopback address, the addresses of a cluster are names for ports of 127.0.0.1. This map
- * says which port each name stands for. All processes of the cluster share it.
+ * Where 127.0.0.1 is the only loopback address, the addresses of a cluster are virtual: "names" for ports of 127.0.0.1.
+ * This map says which port each name stands for. All processes of the cluster share it.
  *
  * It is a folder of symbolic links, whose targets are values and not paths. A link is written and read with one system
  * call each, and is never incomplete. So a socket's `listen` and `connect`, which can't wait for anything, can use it,

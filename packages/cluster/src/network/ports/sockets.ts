@@ -1,4 +1,4 @@
-/** What the translations of TCP and UDP have in common. */
+/** What TCP and UDP share in translating virtual addresses ("names") to ports of 127.0.0.1. */
 import { constants } from "node:os";
 import type { Address } from "../socket-address.ts";
 import type { Listener, PortMap } from "./port-map.ts";

@@ -1,4 +1,4 @@
-/** TCP sockets that use names; see translate.ts. */
+/** Translates the virtual addresses ("names") of TCP sockets to ports of 127.0.0.1; see translate.ts. */
 
 import type { Address } from "../socket-address.ts";
 import { type ConnectRequest, type TcpHandle, tcpPrototype } from "./handles.ts";

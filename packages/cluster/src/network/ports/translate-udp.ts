@@ -1,4 +1,4 @@
-/** UDP sockets that use names; see translate.ts. */
+/** Translates the virtual addresses ("names") of UDP sockets to ports of 127.0.0.1; see translate.ts. */
 
 import type { Address } from "../socket-address.ts";
 import { lost, type UdpHandle, udpPrototype } from "./handles.ts";

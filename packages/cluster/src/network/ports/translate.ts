@@ -1,9 +1,10 @@
 /**
- * Lets the sockets of this thread use the names of a port map as if they were addresses: they can listen on them and
- * connect to them, and they see them as their own address and their peer's. Other addresses are not affected.
+ * Lets the sockets of this thread use virtual addresses ("names"), which port-map.ts maps to ports of 127.0.0.1: they
+ * can listen on them and connect to them, and they see them as their own address and their peer's. Other addresses are
+ * not affected.
  *
- * Like the rest of the preload, this changes the handles under `net` and `dgram`. It is the lowest layer. So everything
- * above it, from NetworkPolicy to the service proxy, is the same as on a machine that has the addresses.
+ * Like `network/preload`, this changes the handles under `net` and `dgram`. It is the lowest layer. So everything above
+ * it, from NetworkPolicy to the service proxy, is the same as on a machine that has the addresses.
  */
 
 import type { PortMapLocation } from "../../machinery/address-plan.ts";

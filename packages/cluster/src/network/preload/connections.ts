@@ -1,4 +1,4 @@
-/** Tracks the open TCP connections of this process, so that they follow when the policies change. */
+/** Tracks the open TCP connections of this process, so that changes of NetworkPolicies apply to them. */
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
 import type { Flow } from "../policy/decide.ts";

@@ -7,7 +7,7 @@ import { followFile } from "./follow-file.ts";
 
 export interface PolicyGuard {
   permits(flow: Flow): boolean;
-  /** Whether an open connection is reset. Other forbidden ones go silent. */
+  /** Whether an open connection is reset. Other forbidden ones stall. */
   resets(flow: Flow): boolean;
   /** False for all addresses while there are no policies. */
   isPod(address: string): boolean;

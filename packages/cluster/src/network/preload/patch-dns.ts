@@ -59,7 +59,8 @@ interface ServerSettings {
 
 /**
  * A Resolver class that asks the cluster's DNS server. It sends from the pod's address, so that the server knows which
- * pod asks. That is not possible if the address is a name, since resolvers have sockets that the preload can't reach.
+ * pod asks. That is not possible if the address is virtual (see ../ports/port-map.ts), since the sockets of resolvers
+ * can't be patched.
  */
 function podResolver<C extends new (...args: never[]) => ServerSettings>(Base: C, settings: Settings): C {
   const { dns: server, podIp, ports } = settings;

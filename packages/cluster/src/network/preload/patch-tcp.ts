@@ -1,4 +1,4 @@
-/** TCP in pods; see handles.ts. */
+/** Patches Node's TCP handles to use the pod's address and to obey NetworkPolicies; see ../ports/handles.ts. */
 import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
 import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "../ports/handles.ts";

@@ -1,4 +1,4 @@
-/** UDP in pods; see handles.ts. */
+/** Patches Node's UDP handles to use the pod's address and to obey NetworkPolicies; see ../ports/handles.ts. */
 
 import { lost, ownAddress, ownTarget, patchBind, type UdpHandle, udpPrototype } from "../ports/handles.ts";
 import type { Address } from "../socket-address.ts";

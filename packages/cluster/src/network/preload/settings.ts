@@ -1,6 +1,6 @@
 /**
- * Reads the preload's environment variables. Has no imports, since every module makes the start of every Node.js
- * process in a pod slower.
+ * Reads the environment variables that configure `preload.ts`. Has no imports, since every module makes the start of
+ * every Node.js process in a pod slower.
  */
 import type { PortMapLocation } from "../../machinery/address-plan.ts";
 
@@ -14,7 +14,7 @@ export interface Settings {
   readonly hosts: ReadonlyMap<string, string>;
   readonly policyFile: string | undefined;
   readonly faultsFile: string | undefined;
-  /** Only set if the cluster's addresses are names for ports of 127.0.0.1. */
+  /** Only set if the cluster's addresses are virtual and mapped to ports of 127.0.0.1. */
   readonly ports: PortMapLocation | undefined;
 }
 

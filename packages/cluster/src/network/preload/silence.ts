@@ -1,8 +1,8 @@
 /**
- * A TCP connection whose packets are lost. The kernel's connection stays intact, and this side stops using it: it reads
- * nothing, keeps what the program writes, and puts off closing. So one side is enough to silence both directions, also
- * if the peer is the API server or the proxy of a Service. When the silence ends, all that was kept goes on in order,
- * as it does after TCP's retransmissions.
+ * Simulates a TCP connection whose packets are all lost (a "silence"), as in a partition. The kernel's connection stays
+ * intact, and this side stops using it: it reads nothing, keeps what the program writes, and puts off closing. So one
+ * side is enough to silence both directions, also if the peer is the API server or the proxy of a Service. When the
+ * silence ends, all that was kept goes on in order, as it does after TCP's retransmissions.
  */
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /**
- * Routes the reading, writing and closing of silent connections to their `Silence`. Writes are taken from the socket,
- * above TLS, because TLS writes to its TCP handle without passing through JavaScript. So does HTTP/2: what it sends is
- * only held back by a peer that stops reading.
+ * Routes the reading, writing and closing of partitioned connections to their `Silence`, which simulates packet loss.
+ * Writes are taken from the socket, above TLS, because TLS writes to its TCP handle without passing through JavaScript.
+ * So does HTTP/2: what it sends is only held back by a peer that stops reading.
  */
 import net from "node:net";
 import { type TcpHandle, tcpHandleOf } from "../ports/handles.ts";

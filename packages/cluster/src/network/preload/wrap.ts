@@ -1,6 +1,6 @@
 export type Method = (this: unknown, ...args: unknown[]) => unknown;
 
-/** Replaces a function of `owner`, if it has one of that name. */
+/** Monkey-patches a function of `owner`, if it has one of that name. */
 export function wrap(owner: object, name: string, change: (original: Method) => Method): void {
   const original: unknown = Reflect.get(owner, name);
   if (typeof original !== "function") return;

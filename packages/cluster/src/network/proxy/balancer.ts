@@ -1,3 +1,4 @@
+/** Round-robin load balancing over the endpoints of a Service port, with ClientIP session affinity. */
 import type { Address } from "../socket-address.ts";
 import { addressKey } from "./messages.ts";
 

@@ -1,4 +1,4 @@
-/** The interface between the cluster's thread and the thread of the data path. */
+/** Starts and controls the worker thread that forwards the traffic of Services and Ingresses. */
 
 import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";

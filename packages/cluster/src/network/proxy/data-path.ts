@@ -1,4 +1,7 @@
-/** Opens and closes listeners according to the table. Runs in the worker thread and does not depend on Kubernetes. */
+/**
+ * The forwarding side of the Service proxy: opens and closes listeners according to a table with one row per Service
+ * port. Runs in the worker thread and does not depend on Kubernetes.
+ */
 import { systemCode } from "../errors.ts";
 import { addressKey, endpointsFor, type FromWorker, type ListenAddress, type ProxyRow } from "./messages.ts";
 import { type Budget, TcpPort } from "./tcp.ts";

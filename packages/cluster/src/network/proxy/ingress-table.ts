@@ -1,5 +1,6 @@
 /**
- * Messages between the cluster's thread and the gateway, which runs in the proxy's worker thread. They are plain data.
+ * Messages between the cluster's thread and the gateway (the reverse proxy for Ingresses), which runs in the proxy's
+ * worker thread. They are plain data.
  */
 import type { Address } from "../socket-address.ts";
 

@@ -20,7 +20,7 @@ export interface ServiceProxyOptions {
 }
 
 export interface ServiceProxy {
-  /** The thread of the data path. It also serves the Ingress. */
+  /** The worker thread that forwards traffic. It also serves the Ingress. */
   readonly thread: Pick<DataPathThread, "serveIngress" | "onFrontend">;
   stop(): Promise<void>;
 }

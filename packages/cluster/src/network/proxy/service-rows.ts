@@ -1,4 +1,4 @@
-/** Computes the rows for the data path from a Service and its EndpointSlices. Pure. */
+/** Computes the Service proxy's table, one row per port, from a Service and its EndpointSlices. Pure. */
 import type { Service, ServicePort } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice, Endpoint as SliceEndpoint } from "kubernetes-types/discovery/v1.js";
 import type { Address } from "../socket-address.ts";

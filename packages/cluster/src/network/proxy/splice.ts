@@ -1,4 +1,4 @@
-/** Connects two sockets with each other. */
+/** Pipes two TCP sockets into each other, as a proxy does. */
 import type { Socket } from "node:net";
 
 /**

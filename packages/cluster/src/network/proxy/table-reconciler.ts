@@ -1,3 +1,4 @@
+/** Keeps the Service proxy's table, with one row per Service port, up to date with the cluster's objects. */
 import { isDeepStrictEqual } from "node:util";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";

@@ -1,4 +1,4 @@
-/** The TCP data path of one Service port. */
+/** Proxies the TCP connections of one Service port to its endpoints. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { isLoopback } from "../addresses.ts";
 import type { Address } from "../socket-address.ts";

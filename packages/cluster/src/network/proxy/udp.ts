@@ -1,6 +1,6 @@
 /**
- * The UDP data path of one Service port. Each client has its own socket to an endpoint, which is closed when it is
- * idle.
+ * Proxies the UDP datagrams of one Service port. Each client has its own socket to an endpoint, which is closed when it
+ * is idle.
  */
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { isLoopback } from "../addresses.ts";

@@ -1,6 +1,6 @@
 /**
- * The entry point of the proxy's worker thread. With a thread of its own, load on the data path does not delay the API,
- * and vice versa.
+ * The entry point of the proxy's worker thread. With a thread of its own, proxied traffic does not delay the API, and
+ * vice versa.
  */
 
 import { parentPort, workerData } from "node:worker_threads";

@@ -1,6 +1,6 @@
 /**
- * Name/value blocks: a count, followed by names and values, each with a length of four bytes. They are compressed with
- * one zlib stream for each direction.
+ * SPDY's header blocks: a count, followed by names and values, each with a length of four bytes. They are compressed
+ * with one zlib stream for each direction.
  */
 import { constants, createDeflate, createInflate, type Deflate, type Inflate } from "node:zlib";
 import { StreamError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** An incremental parser of SPDY/3.1 frames. */
 import { StreamError } from "../errors.ts";
 import { checkVersion, decodeControl, FRAME_HEADER_BYTES, type Frame } from "./frames.ts";
 

@@ -1,3 +1,4 @@
+/** One stream of a SPDY/3.1 connection, as a Node.js Duplex. */
 import { Duplex } from "node:stream";
 import { StreamError } from "../errors.ts";
 import type { Headers } from "./headers.ts";

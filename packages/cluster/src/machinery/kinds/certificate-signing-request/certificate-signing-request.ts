@@ -9,7 +9,10 @@ import { type FieldError, invalid, required } from "../../validation/field-error
 import { present } from "../../validation/rules.ts";
 import { readCertificateRequest } from "./request.ts";
 
-/** The server records who asks. The request itself never changes, and approval is a subresource. */
+/**
+ * The kind CertificateSigningRequest. The server records its author. The request itself never changes, and approval is
+ * a subresource.
+ */
 export const certificateSigningRequest: Kind = {
   apiVersion: "certificates.k8s.io/v1",
   kind: "CertificateSigningRequest",

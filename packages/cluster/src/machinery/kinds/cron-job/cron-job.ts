@@ -1,3 +1,4 @@
+/** The Kubernetes kind CronJob: its defaults, validation and columns in `kubectl get`. */
 import type { CronJob } from "kubernetes-types/batch/v1.js";
 import { fill, specOf } from "../../fill.ts";
 import { defaultTemplate } from "../../pod-spec/defaults.ts";

@@ -6,7 +6,7 @@ import { timestamp } from "../../time.ts";
 import type { ApiObject } from "../../types.ts";
 import { validateCustomResourceDefinition } from "./validation.ts";
 
-/** `catalogue/custom.ts` makes a resource of each definition. */
+/** The kind CustomResourceDefinition. `catalogue/custom.ts` makes a resource of each definition. */
 export const customResourceDefinition: Kind = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

@@ -1,4 +1,4 @@
-/** Rules of CustomResourceDefinitions, with the messages of Kubernetes. */
+/** Validation of CustomResourceDefinitions, with the messages of Kubernetes. */
 import { items } from "../../fill.ts";
 import { isObject, type JsonObject, jsonEqual } from "../../json.ts";
 import { compilePattern } from "../../patterns.ts";

@@ -1,4 +1,4 @@
-/** Validates faults against the table, and explains what is wrong. */
+/** Validates Fault objects against the kinds of faults in `fault-spec/table.ts`, and explains what is wrong. */
 
 import type { Parameters } from "../../fault-spec/parameter.ts";
 import { commonParameters, type FaultDescription, faultKinds, findFaultDescription } from "../../fault-spec/table.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind HorizontalPodAutoscaler: its defaults, validation and columns in `kubectl get`. */
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
 import { fill, items, specOf } from "../../fill.ts";
 import { ageColumn, column, count, nameColumn, printer, UNSET } from "../../print/columns.ts";

@@ -1,4 +1,4 @@
-/** Rules of HorizontalPodAutoscalers. */
+/** Validation of HorizontalPodAutoscalers. */
 import { items } from "../../fill.ts";
 import { compareQuantities, isQuantity } from "../../quantity.ts";
 import type { ApiObject } from "../../types.ts";

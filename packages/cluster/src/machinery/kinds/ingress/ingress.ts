@@ -1,3 +1,4 @@
+/** The Kubernetes kind Ingress: its validation, merge rules and columns in `kubectl get`. */
 import type { LoadBalancerStatus } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { ageColumn, column, firstThree, formatIngress, NONE, nameColumn, printer } from "../../print/columns.ts";

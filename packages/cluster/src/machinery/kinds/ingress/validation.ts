@@ -1,4 +1,4 @@
-/** Rules of Ingresses. */
+/** Validation of Ingresses. */
 import { isIP } from "node:net";
 import { items } from "../../fill.ts";
 import { label1035Problems, subdomainProblems, wildcardProblems } from "../../name-formats.ts";

@@ -1,3 +1,4 @@
+/** The Kubernetes kind Job: its defaults, validation and columns in `kubectl get`. */
 import type { Job } from "kubernetes-types/batch/v1.js";
 import { fill, items, specOf } from "../../fill.ts";
 import { defaultTemplate } from "../../pod-spec/defaults.ts";

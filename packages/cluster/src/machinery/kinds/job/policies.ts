@@ -1,4 +1,4 @@
-/** Rules for how a job judges its failures, and when it counts as successful. */
+/** Validates a Job's policies for failure and success, such as `podFailurePolicy` and `successPolicy`. */
 import { items } from "../../fill.ts";
 import type { ApiObject } from "../../types.ts";
 import { duplicate, type FieldError, invalid, required, tooMany } from "../../validation/field-error.ts";

@@ -5,7 +5,7 @@ import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 import { distinct, each, qualifiedName } from "../../validation/rules.ts";
 
-/** `bounds.ts` applies the ranges of a namespace to its new pods and claims. */
+/** The kind LimitRange. `bounds.ts` applies the ranges of a namespace to its new pods and claims. */
 export const limitRange: Kind = {
   apiVersion: "v1",
   kind: "LimitRange",

@@ -1,3 +1,4 @@
+/** The Kubernetes kind NetworkPolicy: its defaults, validation and columns in `kubectl get`. */
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { defaultPortProtocols, fill, items, specOf } from "../../fill.ts";
 import { ageColumn, column, formatSelector, nameColumn, printer } from "../../print/columns.ts";

@@ -1,4 +1,4 @@
-/** Rules of NetworkPolicies. */
+/** Validation of NetworkPolicies. */
 import { items } from "../../fill.ts";
 import type { ApiObject } from "../../types.ts";
 import { isWithin, NOT_RANGE, rangeOf } from "../../validation/cidr.ts";

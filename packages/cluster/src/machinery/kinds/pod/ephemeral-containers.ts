@@ -1,4 +1,7 @@
-/** Rules of the containers that `kubectl debug` adds to a pod. They can be added, but never changed or removed. */
+/**
+ * Validation of the ephemeral containers that `kubectl debug` adds to a pod. They can be added, but never changed or
+ * removed.
+ */
 import { items } from "../../fill.ts";
 import { jsonEqual } from "../../json.ts";
 import { validateContainer } from "../../pod-spec/container-validation.ts";

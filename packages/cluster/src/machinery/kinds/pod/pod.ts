@@ -1,3 +1,4 @@
+/** The Kubernetes kind Pod: its defaults, validation and columns in `kubectl get`. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { items } from "../../fill.ts";
 import { defaultPod } from "../../pod-spec/defaults.ts";

@@ -1,4 +1,4 @@
-/** The Priority plug-in: a new pod gets the priority of its class, and keeps it. */
+/** The Priority admission plug-in: a new pod gets the priority of its class, and keeps it. */
 
 import { pick } from "../../amounts.ts";
 import { fill } from "../../fill.ts";

@@ -22,7 +22,7 @@ const isGuaranteed = ({ resources = {} }: ApiObject) => {
 };
 
 /**
- * Guaranteed, Burstable or BestEffort; see the Kubernetes page on pod QoS. If a pod asks for resources as a whole, its
+ * Guaranteed, Burstable or BestEffort; see the Kubernetes page on pod QoS. If a pod has pod-level resources, its
  * containers don't matter.
  */
 export function qosClassOf(spec: ApiObject): QosClass {

@@ -1,5 +1,5 @@
 /**
- * Rules of the resize subresource: it changes the CPU and memory of containers and sidecars, and nothing else
+ * Validation of the resize subresource: it changes the CPU and memory of containers and sidecars, and nothing else
  * (https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/).
  */
 import { items } from "../../fill.ts";

@@ -1,4 +1,4 @@
-/** The RuntimeClass plug-in: a pod gets the overhead of its class, and runs where the class says. */
+/** The RuntimeClass admission plug-in: a pod gets the overhead of its class, and runs where the class says. */
 import { items } from "../../fill.ts";
 import { jsonEqual } from "../../json.ts";
 import type { WriteContext } from "../../resources/kind.ts";

@@ -1,5 +1,6 @@
 /**
- * The ServiceAccount plug-in: every pod runs as a service account, with its token mounted unless that is turned off.
+ * The ServiceAccount admission plug-in: every pod runs as a service account, with its token mounted unless that is
+ * turned off.
  */
 import { items } from "../../fill.ts";
 import { randomSuffix } from "../../names.ts";

@@ -7,7 +7,7 @@ import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 import { beginStatus } from "../status.ts";
 
-/** `quota.ts` decides whether an object still fits into the quotas of its namespace. */
+/** The kind ResourceQuota. `quota.ts` decides whether an object still fits into the quotas of its namespace. */
 export const resourceQuota: Kind = {
   apiVersion: "v1",
   kind: "ResourceQuota",

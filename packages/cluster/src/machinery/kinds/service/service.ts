@@ -1,3 +1,4 @@
+/** The Kubernetes kind Service: its defaults, validation and columns in `kubectl get`. */
 import type { Service, ServicePort } from "kubernetes-types/core/v1.js";
 import { fill, items, specOf } from "../../fill.ts";
 import {

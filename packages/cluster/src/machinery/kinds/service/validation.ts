@@ -1,4 +1,4 @@
-/** Rules of Services. */
+/** Validation of Services. */
 import { isIP } from "node:net";
 import { items } from "../../fill.ts";
 import { jsonEqual } from "../../json.ts";

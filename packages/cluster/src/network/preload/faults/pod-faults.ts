@@ -1,6 +1,6 @@
 /**
- * The faults of one pod, in the form that its preload reads. Pure, and without imports, since every module makes the
- * start of every Node.js process in a pod slower.
+ * The faults of one pod, in the form that the module preloaded into its processes reads. Pure, and without imports,
+ * since every module makes the start of every Node.js process in a pod slower.
  */
 
 /** The pod's clock is `offsetMs` ahead of the real time. Since `sinceMs`, it also runs `rate` times as fast. */

@@ -1,4 +1,4 @@
-/** Sends a request to one endpoint after the other, until one accepts it. */
+/** Sends an Ingress request to one endpoint after the other, until one accepts it. */
 import { type ClientRequest, type IncomingMessage, request as startRequest } from "node:http";
 import { systemCode } from "../../errors.ts";
 import type { Address } from "../../socket-address.ts";

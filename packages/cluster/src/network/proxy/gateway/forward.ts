@@ -1,4 +1,4 @@
-/** Forwards an ordinary request and its response. */
+/** Proxies an HTTP request from an Ingress to its backend, and the response back. For upgrades, see upgrade.ts. */
 import { type ClientRequest, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import { dial } from "./dial.ts";
 import { type Gate, type Refusal, refusals } from "./gate.ts";

@@ -1,4 +1,4 @@
-/** The context of a listener that receives a request. */
+/** What the Ingress proxy needs to handle a request: its listener (`Gate`), routing, and its own error responses. */
 import type { IncomingMessage } from "node:http";
 import type { IngressRoutes } from "../ingress-table.ts";
 import { chooseBackend, hostName, pathOf } from "./match.ts";

@@ -1,6 +1,6 @@
 /**
- * Opens and closes the listeners of the sites according to the table. Runs in the proxy's worker thread and does not
- * depend on Kubernetes.
+ * The reverse proxy for Ingresses: opens and closes the listeners of each Ingress address ("site") as configured. Runs
+ * in the proxy's worker thread and does not depend on Kubernetes.
  */
 import type { FrontendReport, IngressTable } from "../ingress-table.ts";
 import { Site } from "./site.ts";

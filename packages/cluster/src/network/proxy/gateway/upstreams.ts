@@ -1,4 +1,4 @@
-/** The endpoints of all routes, and the connections to them. */
+/** The endpoints of all Ingress backends, and the pool of connections to them. */
 import { Agent } from "node:http";
 import type { Address } from "../../socket-address.ts";
 import { Balancer } from "../balancer.ts";
