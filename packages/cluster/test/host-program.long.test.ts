@@ -36,21 +36,24 @@ function runHost(body: string) {
   return { pid: child.pid!, ended, files };
 }
 
-it.each(["SIGINT", "SIGKILL"])("%s ends the pods of a temporary cluster, and removes its folder", async (signal) => {
-  const server = createServer().listen(0, "127.0.0.1");
-  onTestFinished(() => void server.close());
-  await once(server, "listening");
-  // The pod ignores TERM, and holds a connection to this test for as long as it runs.
-  const program = `process.on("SIGTERM", () => {}); net.connect(${(server.address() as AddressInfo).port}, "127.0.0.1")`;
-  const container = { name: "app", image: "node:22", command: ["env", "NODE_OPTIONS=", "node", "-e", program] };
-  const pod = { metadata: { name: "app", namespace: "default" }, spec: { containers: [container] } };
-  const host = runHost(`await cluster.registry.create("pods", ${JSON.stringify(pod)});`);
-  const [connection] = (await once(server, "connection")) as [Socket];
-  expect(host.files()).toHaveLength(1);
-  process.kill(-host.pid, signal); // the whole group, as a terminal does
-  await once(connection.resume(), "close");
-  await expect.poll(host.files).toEqual([]);
-});
+it.each(["SIGINT", "SIGKILL"])(
+  "%s to the host program ends the pods of a temporary cluster, and removes its folder",
+  async (signal) => {
+    const server = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    // The pod ignores TERM, and holds a connection to this test for as long as it runs.
+    const program = `process.on("SIGTERM", () => {}); net.connect(${(server.address() as AddressInfo).port}, "127.0.0.1")`;
+    const container = { name: "app", image: "node:22", command: ["env", "NODE_OPTIONS=", "node", "-e", program] };
+    const pod = { metadata: { name: "app", namespace: "default" }, spec: { containers: [container] } };
+    const host = runHost(`await cluster.registry.create("pods", ${JSON.stringify(pod)});`);
+    const [connection] = (await once(server, "connection")) as [Socket];
+    expect(host.files()).toHaveLength(1);
+    process.kill(-host.pid, signal); // the whole group, as a terminal does
+    await once(connection.resume(), "close");
+    await expect.poll(host.files).toEqual([]);
+  },
+);
 
 it("an error in a component of the cluster is logged, and the host program continues", async () => {
   // Without this folder, the cluster can't write the file that tells pods about a policy.

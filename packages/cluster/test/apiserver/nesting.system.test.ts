@@ -81,7 +81,7 @@ it("a number that overflows a double is refused, and not stored as null", async 
   );
 });
 describe("a YAML body", () => {
-  it("with aliases of aliases is refused", async () => {
+  it("with nested aliases (billion laughs) is refused", async () => {
     const lines = Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join(",")}]`);
     const answer = await send("POST", "", yaml, ["a0: &a0 [x]", ...lines].join("\n"));
     expect(answer.status).toBe(400);

@@ -133,7 +133,7 @@ describe("cron schedules", () => {
     expect(parseSchedule(schedule, "Etc/UTC").next(at("2026-01-01T00:00:00Z"))).toBe(at(expected));
   });
 
-  it.each(["every day", "61 * * * *", "* * * *"])("refuse %s", (schedule) => {
+  it.each(["every day", "61 * * * *", "* * * *"])("refuse the invalid schedule %s", (schedule) => {
     expect(() => parseSchedule(schedule, undefined)).toThrow();
   });
 

@@ -110,7 +110,7 @@ test.runIf(hasProc).each(Object.entries(throughAddOns))(
   },
 );
 
-test.runIf(hasProc)("volume-full shows no free space on that volume", async () => {
+test.runIf(hasProc)("the fault volume-full makes statfs report no free space, on that volume only", async () => {
   const free = (write: string) =>
     agent.run(`${write} return [
       fs.statfsSync(dir).bavail,

@@ -171,10 +171,13 @@ describe("plain isolation's path mapping", () => {
   ])("turns %s into %s", (text, expected) => expect(mapPaths(text, mounts)).toBe(expected));
 });
 
-it.each(["", "a b", "it's", "$(rm -rf)", "a\nb", "`x`", "\\"])("quotes %j for the shell", async (word) => {
-  const { execFileSync } = await import("node:child_process");
-  expect(execFileSync("/bin/sh", ["-c", `printf %s ${quote(word)}`], { encoding: "utf8" })).toBe(word);
-});
+it.each(["", "a b", "it's", "$(rm -rf)", "a\nb", "`x`", "\\"])(
+  "the word %j survives quoting for a POSIX shell",
+  async (word) => {
+    const { execFileSync } = await import("node:child_process");
+    expect(execFileSync("/bin/sh", ["-c", `printf %s ${quote(word)}`], { encoding: "utf8" })).toBe(word);
+  },
+);
 
 describe("a container's private root file system", () => {
   it("puts an overlay over a host folder, unless there are mounts inside", () => {

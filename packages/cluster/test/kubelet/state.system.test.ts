@@ -150,7 +150,7 @@ describe("restarting a container", () => {
     ["OnFailure", 1, ["start main"], "Running"],
     ["Never", 0, [], "Succeeded"],
     ["Never", 1, [], "Failed"],
-  ])("under %s after exit code %d", (restartPolicy, code, actions, phase) => {
+  ])("follows restartPolicy %s after exit code %d", (restartPolicy, code, actions, phase) => {
     const machine = new Machine({ restartPolicy }).prepare().start().exit(code);
     expect(machine.actions).toEqual(actions);
     expect(machine.status.phase).toBe(phase);

@@ -288,7 +288,7 @@ it.each<[string, ApiObject, ApiObject]>([
     { spec: { dataSource: { apiGroup: "a.b", kind: "K", name: "n" } } },
   ],
   ["services", { spec: { clusterIP: "None", ipFamilies: ["IPv6"] } }, { spec: { ipFamilies: ["IPv6", "IPv4"] } }],
-])("%s have the defaults of Kubernetes", async (resource, object, expected) => {
+])("new %s get the defaults of Kubernetes", async (resource, object, expected) => {
   const metadata = { name: "x", namespace: resource.startsWith("ingressclasses") ? "" : "default" };
   expect(await registry.create<string>(resource, { metadata, ...object })).toMatchObject(expected);
 });

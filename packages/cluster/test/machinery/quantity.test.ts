@@ -26,7 +26,7 @@ describe("a resource quantity", () => {
     [".5", "500m"],
     ["1.", "1"],
     ["0.0000000001", "1n"],
-  ])("%s is %s", (text, canonical) => {
+  ])("%s has the canonical form %s", (text, canonical) => {
     expect(canonicalQuantity(text)).toBe(canonical);
   });
 

@@ -58,7 +58,7 @@ describe("an object stored by an earlier release", () => {
     await expect(change).rejects.toThrow("illegal base64 data at input byte 0");
   });
 
-  it("still gets its pods", async () => {
+  it("still gets its pods, even if their template is now invalid", async () => {
     const template = { metadata: { labels }, spec: { containers: [container] } };
     const tolerations = [{ key: "a b", operator: "Exists" }];
     await storeBefore("replicasets.apps", { spec: { selector: { matchLabels: labels }, template } }, ({ spec }) =>

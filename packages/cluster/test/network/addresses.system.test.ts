@@ -17,7 +17,7 @@ test("the address ranges of pods, Services and load balancers do not overlap", (
   expect(() => addressPlan(255)).toThrow(/1-254/);
 });
 
-test("two clusters get two networks, and a released one is free again", async () => {
+test("two clusters claim different loopback networks, and a released one can be claimed again", async () => {
   const first = await claimNetwork({ preferred: 200 });
   const second = await claimNetwork({ preferred: first.net });
   expect(second.net).not.toBe(first.net);

@@ -38,7 +38,7 @@ test("NXDOMAIN is cached for 30 s, even if the name is created meanwhile", () =>
   expect(ask()).toMatchObject({ rcode: rcodes.noError, answers: [{ data: "127.9.16.1", ttl: 30 }] });
 });
 
-test("a cached address is served until its TTL ends, in the letter case of each query", () => {
+test("a cached DNS record is served until its TTL ends, in the letter case of each query", () => {
   const { clock, ask, move } = open();
   move("127.9.16.1");
   clock.advance(1000);

@@ -149,7 +149,7 @@ describe("DNS records of Services", () => {
     expect(await resolver.reverse(plan.pods.at(0))).toEqual([`db-0.${name}`]);
   });
 
-  test("publishNotReadyAddresses names pods before they are ready, by address when they have no hostname", async () => {
+  test("publishNotReadyAddresses gives unready pods records, named by address if they have no hostname", async () => {
     const name = "early.default.svc.cluster.local";
     expect(await resolver.resolve4(name)).toEqual([plan.pods.at(7)]);
     expect(await resolver.reverse(plan.pods.at(7))).toEqual([`${plan.pods.at(7).replaceAll(".", "-")}.${name}`]);

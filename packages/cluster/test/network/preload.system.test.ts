@@ -155,7 +155,7 @@ test("two pods can listen on the same port", async () => {
   await new Promise((resolve) => other.close(resolve));
 });
 
-test("a peer outside the pod sees the pod's address; HTTP and fetch work by name", async () => {
+test("HTTP and fetch in a pod resolve cluster names, and the server sees the pod's address", async () => {
   const callers: string[] = [];
   const peer = createServer((socket) => {
     callers.push(socket.remoteAddress ?? "");
@@ -174,7 +174,7 @@ test("a peer outside the pod sees the pod's address; HTTP and fetch work by name
   await new Promise((resolve) => peer.close(resolve));
 });
 
-test("UDP is bound to the pod and reaches it by localhost", async () => {
+test("a UDP socket in a pod binds to the pod's address, and is reachable there as localhost", async () => {
   const found = await inPod(`
     import { createSocket } from "node:dgram";
     import { once } from "node:events";

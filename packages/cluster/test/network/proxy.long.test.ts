@@ -369,7 +369,7 @@ describe("the Service proxy for UDP", () => {
   });
 });
 
-test("a Service that exists before the proxy starts is served when start resolves", async () => {
+test("the Service proxy serves an existing Service as soon as it has started", async () => {
   await proxy.stop();
   const ip = publish("early", [{ address: await pod(0) }]);
   proxy = await startServiceProxy({ registry: registry.typed, plan, loopbackLoadBalancer: false });
