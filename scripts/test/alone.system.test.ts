@@ -25,7 +25,7 @@ function contender(name: string, until: string) {
   return spawn(process.execPath, ["--input-type=module", "-e", script], { cwd: dir, stdio: ["ignore", "ignore", 2] });
 }
 
-it("waits for the program of one that was killed in the middle", async () => {
+it("the lock stays held while the program of a killed holder still runs", async () => {
   const killed = contender("first", "go");
   await expect.poll(said).toEqual(["first begins"]);
   killed.kill("SIGKILL");
@@ -48,7 +48,7 @@ it("waits for the program of one that was killed in the middle", async () => {
   expect(readdirSync(lock())).toEqual([]);
 });
 
-it("waits for what a killed program had started", async () => {
+it("the lock stays held while a child process of a killed program still runs", async () => {
   const left =
     "(while [ ! -e go ]; do sleep 0.02; done; echo left ends >> log) & echo $$ > pid; echo first begins >> log; wait";
   const script = `import { alone } from ${JSON.stringify(module)};
@@ -64,7 +64,7 @@ it("waits for what a killed program had started", async () => {
   expect(await mine).toEqual(["first begins", "left ends"]);
 });
 
-it("is not held up by what an earlier version or a broken write left, nor by another process with the same pid", async () => {
+it("the lock ignores an old-format or corrupt lock file, and a reused pid", async () => {
   writeFileSync(lock(), "1");
   expect(await alone(lock(), async () => "done")).toBe("done");
   writeFileSync(join(lock(), "broken"), "");
@@ -73,7 +73,7 @@ it("is not held up by what an earlier version or a broken write left, nor by ano
   expect(readdirSync(lock())).toEqual([]);
 });
 
-it("ends its program when it is asked to end", async () => {
+it("SIGTERM to the lock's holder ends its program and frees the lock", async () => {
   const child = contender("only", "never");
   await expect.poll(said).toEqual(["only begins"]);
   child.kill("SIGTERM");

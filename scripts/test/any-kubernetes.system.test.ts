@@ -64,7 +64,7 @@ describe.each(folders)("%s", (folder) => {
   const ofKind = (kind: string): Manifest[] => objects.filter((object) => object.kind === kind);
   const policies = ofKind("NetworkPolicy");
 
-  it("runs pods that the standard `restricted` lets in, with a root file system that nobody writes", () => {
+  it("runs pods that meet the `restricted` Pod Security Standard, with a read-only root file system", () => {
     expect(pods.length).toBeGreaterThan(0);
     for (const { spec } of pods) {
       expect(spec.securityContext).toMatchObject({ runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } });
@@ -86,7 +86,7 @@ describe.each(folders)("%s", (folder) => {
     }
   });
 
-  it("asks a small node for no more than it can give, and no cloud for its own disks", () => {
+  it("requests resources that fit a small node, and names no storage class", () => {
     for (const { spec } of pods)
       for (const { resources, imagePullPolicy } of [...(spec.initContainers ?? []), ...spec.containers]) {
         expect(resources.requests.cpu).toMatch(/^([1-9]\d?|[1-3]\d\d|400)m$/);
@@ -110,7 +110,7 @@ describe.each(folders)("%s", (folder) => {
     }
   });
 
-  it("has a policy forevery pod, so that it works where everything else is denied", () => {
+  it("has a NetworkPolicy for every pod, so that it works under default-deny", () => {
     for (const { metadata } of pods) {
       const own = policies.filter(({ spec }) => matches(spec.podSelector, metadata.labels));
       expect(own, JSON.stringify(metadata.labels)).toHaveLength(1);
@@ -118,7 +118,7 @@ describe.each(folders)("%s", (folder) => {
     }
   });
 
-  it("names ports by number in policies, since not every network plug-in knows names, and both ports of DNS", () => {
+  it("uses port numbers in NetworkPolicies, since not every CNI knows names, and allows both DNS ports", () => {
     const rules = policies.flatMap(({ spec }) => [...(spec.ingress ?? []), ...(spec.egress ?? [])]);
     for (const { ports = [] } of rules) {
       for (const { port } of ports) expect(port).toEqual(expect.any(Number));

@@ -33,8 +33,8 @@ async function rendered(system: string, namespace: string, ...options: string[])
 const nameOf = ({ kind, metadata }: Manifest): string => `${kind} ${metadata.name}`;
 const byName = (objects: readonly Manifest[]) => Object.fromEntries(objects.map((each) => [nameOf(each), each]));
 
-describe.runIf(helm)("the chart of", () => {
-  it.each(Object.entries(systems))("%s gives its manifests", async (system, variant) => {
+describe.runIf(helm)("the Helm chart of", () => {
+  it.each(Object.entries(systems))("%s renders the same objects as its manifests", async (system, variant) => {
     const manifests = (await readManifests(join(root, "systems", system, "k8s", variant))) as Manifest[];
     const wanted = manifests.filter(({ kind }) => kind !== "Namespace");
     for (const object of wanted) {
@@ -48,7 +48,7 @@ describe.runIf(helm)("the chart of", () => {
     expect(byName(await rendered(system, wanted[0].metadata.namespace))).toEqual(byName(wanted));
   });
 
-  it("kvstore has the pods that SHARDS needs", async () => {
+  it("kvstore derives its replicas from SHARDS", async () => {
     const replicasWith = async (values: string) =>
       byName(await rendered("kvstore", "kvstore", "--set", values))["StatefulSet kvstore"].spec.replicas;
     const shards = "config.kvstore-config.SHARDS=4";
@@ -60,7 +60,7 @@ describe.runIf(helm)("the chart of", () => {
     expect(await Promise.all(values.map(replicasWith))).toEqual([12, 8, 0]);
   });
 
-  it("kvstore takes what people change, in any namespace", async () => {
+  it("kvstore applies overridden values, in any namespace", async () => {
     const changes = [
       "image.registry=ghcr.io/me,image.tag=9,storageClassName=fast,nodeSelector.disk=ssd",
       "workloads.kvstore.replicas=5,workloads.kvstore.storage.data=1Gi,workloads.kvstore.resources.requests.cpu=1",

@@ -25,7 +25,7 @@ const anchors = (text: string): string[] =>
       .replaceAll(" ", "-"),
   );
 
-it("links of the documents lead somewhere", () => {
+it("links in the documents have existing targets", () => {
   const dead = pages.flatMap(({ path, text }) =>
     [...text.matchAll(/\]\(([^)#\s]*)(?:#([^)\s]*))?\)/g)]
       .filter(([, target = ""]) => !/^[a-z]+:/.test(target))
@@ -38,7 +38,7 @@ it("links of the documents lead somewhere", () => {
   expect(dead).toEqual([]);
 });
 
-it("code that a guide shows out of a file is that file", () => {
+it("code that a guide quotes from a file matches that file", () => {
   const shown = pages.flatMap(({ path, text }) =>
     [...text.matchAll(/<!-- from (\S+) -->\n```\w+\n([\s\S]*?)```/g)].map(([, file = "", code]) => ({
       path,

@@ -46,35 +46,38 @@ async function archive(name: string): Promise<string> {
   return layout;
 }
 
-it.runIf(isGnu)("writes the same archive from the same files, whenever they were written", async () => {
+it.runIf(isGnu)("an image archive is reproducible, whatever the files' modification times", async () => {
   await archive("one");
   utimesSync(join(dir, "one", "tree", "app", "a"), 1, 1);
   await archive("two");
   expect(digestOf(readFileSync(join(dir, "one.tar")))).toBe(digestOf(readFileSync(join(dir, "two.tar"))));
 });
 
-it.runIf(isGnu)("has names, settings and layers where container runtimes look for them", async () => {
-  const layout = await archive("three");
-  const blob = ({ digest, size }: { digest: string; size: number }): Buffer => {
-    const bytes = readFileSync(join(layout, "blobs", digest.replace(":", "/")));
-    expect([digestOf(bytes), bytes.length]).toEqual([digest, size]);
-    return bytes;
-  };
-  const { manifests } = JSON.parse(readFileSync(join(layout, "index.json"), "utf8"));
-  const names = manifests.map(({ annotations }: never) => annotations["io.containerd.image.name"]);
-  expect(names).toEqual(["docker.io/library/tool:1", "docker.io/me/tool:2", "reg:5000/tool:3"]);
-  const { config, layers } = JSON.parse(blob(manifests[0]).toString());
-  const settings = JSON.parse(blob(config).toString());
-  expect(settings).toMatchObject({ architecture: "arm64", os: "linux", config: { User: "10001:10001" } });
-  const layer = gunzipSync(blob(layers[0]));
-  expect(settings.rootfs.diff_ids).toEqual([digestOf(layer)]);
-  const listed = execFileSync("tar", ["-tv", "--numeric-owner"], { input: layer, encoding: "utf8" });
-  expect(listed).toMatch(/^-rwxr-xr-x 10001\/10001 +1 .* app\/a$/m);
-  const [docker] = JSON.parse(readFileSync(join(layout, "manifest.json"), "utf8"));
-  expect(docker.RepoTags).toEqual(names);
-});
+it.runIf(isGnu)(
+  "an image archive has its names, config and layers where container runtimes look for them",
+  async () => {
+    const layout = await archive("three");
+    const blob = ({ digest, size }: { digest: string; size: number }): Buffer => {
+      const bytes = readFileSync(join(layout, "blobs", digest.replace(":", "/")));
+      expect([digestOf(bytes), bytes.length]).toEqual([digest, size]);
+      return bytes;
+    };
+    const { manifests } = JSON.parse(readFileSync(join(layout, "index.json"), "utf8"));
+    const names = manifests.map(({ annotations }: never) => annotations["io.containerd.image.name"]);
+    expect(names).toEqual(["docker.io/library/tool:1", "docker.io/me/tool:2", "reg:5000/tool:3"]);
+    const { config, layers } = JSON.parse(blob(manifests[0]).toString());
+    const settings = JSON.parse(blob(config).toString());
+    expect(settings).toMatchObject({ architecture: "arm64", os: "linux", config: { User: "10001:10001" } });
+    const layer = gunzipSync(blob(layers[0]));
+    expect(settings.rootfs.diff_ids).toEqual([digestOf(layer)]);
+    const listed = execFileSync("tar", ["-tv", "--numeric-owner"], { input: layer, encoding: "utf8" });
+    expect(listed).toMatch(/^-rwxr-xr-x 10001\/10001 +1 .* app\/a$/m);
+    const [docker] = JSON.parse(readFileSync(join(layout, "manifest.json"), "utf8"));
+    expect(docker.RepoTags).toEqual(names);
+  },
+);
 
-it("knows the program behind every name in the manifests", async () => {
+it("every image name in the manifests maps to a system's program", async () => {
   const found = (await images()).map(({ system, command, names }) => [system, command, ...names].join(" "));
   expect(found).toEqual([
     "blockchain blockchain blockchain-node:latest coracle/blockchain:0.1.0",
@@ -88,7 +91,7 @@ it("knows the program behind every name in the manifests", async () => {
   ]);
 });
 
-it("makes every image that a system runs, also that of another system", async () => {
+it("the images needed by a system include those of other systems that it runs", async () => {
   const all = await images();
   expect(systemsNeededBy(["mojave"], all)).toEqual(["blockchain", "mojave"]);
   expect(systemsNeededBy(["kvstore"], all)).toEqual(["kvstore"]);

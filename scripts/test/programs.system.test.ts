@@ -22,7 +22,7 @@ async function build(text: string): Promise<string> {
   return readlinkSync(join(folder, "current"));
 }
 
-it("keeps a build while a program runs from it, and the one before the newest", async () => {
+it("old builds are deleted, except the previous one and any that a running program uses", async () => {
   const first = await build("first");
   const program = spawn(process.execPath, [join(folder, first, "program.mjs")], { stdio: ["ignore", "pipe", 2] });
   await once(program.stdout, "data");

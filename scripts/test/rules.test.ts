@@ -157,7 +157,7 @@ describe("sources", () => {
     expect(offenders(({ text }) => /\b(TODO|FIXME|XXX|HACK)\b|not implemented/i.test(text))).toEqual([]);
   });
 
-  it("have a documented front page in every package", () => {
+  it("have an index.ts with a doc comment and no `export *` in every package", () => {
     const pages = sources.filter(({ path }) => /^packages\/[^/]+\/src\/index\.ts$/.test(path));
     expect(pages.filter(({ text }) => !text.startsWith("/**")).map(({ path }) => path)).toEqual([]);
     expect(pages.filter(({ text }) => /export \* from/.test(text)).map(({ path }) => path)).toEqual([]);

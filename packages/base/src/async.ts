@@ -1,4 +1,4 @@
-/** Waiting, and taking turns. */
+/** Async primitives: a timeout as an AbortSignal, an abortable sleep, and a queue that runs tasks one at a time. */
 
 /** A signal that aborts when `signal` does, or with a TimeoutError after `ms`. */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {

@@ -1,4 +1,4 @@
-/** What command lines have in common. */
+/** Shared by the command-line programs: the package's version, aligned columns, and "did you mean" suggestions. */
 import { readFileSync } from "node:fs";
 
 /** The version in the package.json at `path`, relative to the module whose URL is `from`. */

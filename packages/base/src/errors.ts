@@ -1,3 +1,5 @@
+/** Functions that inspect thrown values, and this package's error types. */
+
 /** The message of whatever was thrown. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 

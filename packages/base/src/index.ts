@@ -1,5 +1,5 @@
 /**
- * What all other packages stand on. It depends on nothing but Node.js.
+ * The utilities that all other packages build on. It depends on nothing but Node.js.
  *
  * Each job has an entry point of its own, such as `@coracle/base/json-rpc`, so that a program loads only what it uses.
  */

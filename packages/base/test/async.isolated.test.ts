@@ -4,7 +4,7 @@ import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { createSerialQueue, pause, withTimeout } from "../src/async.ts";
 
-it("runs tasks in the order of the calls, and continues after one that failed", async () => {
+it("a serial queue runs tasks in call order, and continues after one that failed", async () => {
   const inTurn = createSerialQueue();
   const done: string[] = [];
   const task = (name: string, ms: number) => async () => {

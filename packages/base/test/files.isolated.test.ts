@@ -46,7 +46,7 @@ describe.each([
     expect(syncs).toEqual(["file: old", "folder: new"]);
   });
 
-  it("keeps the old content and no draft if writing fails", async () => {
+  it("keeps the old content and leaves no temporary file if writing fails", async () => {
     function* half() {
       yield "n";
       throw new RangeError("no more");
@@ -55,26 +55,26 @@ describe.each([
     expect([read(), fs.readdirSync(dir)]).toEqual(["old", ["file"]]);
   });
 
-  it("lets only the owner read, even if a crash left a draft that all could read", async () => {
+  it("writes a file with mode 0600, even if a crash left a world-readable temporary file", async () => {
     fs.writeFileSync(`${path}.new`, "half of something", { mode: 0o644 });
     await replace(path, ["new"]);
     expect([read(), fs.statSync(path).mode & 0o777]).toEqual(["new", 0o600]);
   });
 });
 
-it("lets calls that overlap take turns, even after one that fails", async () => {
+it("overlapping replaceFile calls run in order, even after one that fails", async () => {
   const calls = ["first", () => Promise.reject(new RangeError("no")), "last"].map((each) => replaceFile(path, each));
   expect((await Promise.allSettled(calls)).map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
   expect(read()).toBe("last");
 });
 
-it("only creates a file if it may not overwrite", async () => {
+it("replaceFile with `overwrite: false` creates a new file, but refuses an existing one", async () => {
   await expect(replaceFile(path, "new", { overwrite: false })).rejects.toMatchObject({ code: "EEXIST" });
   await replaceFile(`${path}2`, "new", { overwrite: false });
   expect([read(), fs.readdirSync(dir).sort()]).toEqual(["old", ["file", "file2"]]);
 });
 
-it("syncs the folder after a rename", async () => {
+it("renameDurably syncs the folder after the rename", async () => {
   fs.writeFileSync(`${path}2`, "new");
   const syncs = await watchSyncs();
   await renameDurably(`${path}2`, path);

@@ -18,7 +18,7 @@ const echo = () =>
     response.end(JSON.stringify({ result: [JSON.parse(await text(request)), request.headers.authorization] })),
   );
 
-it("sends the call with the URL's credentials, and leaves no listener on the signal", async () => {
+it("a call sends the URL's credentials as Basic auth, and leaves no listener on the signal", async () => {
   const { signal } = new AbortController();
   expect(await jsonRpc(`http://me:p%40ss@${await echo()}`).call("add", [1], signal)).toEqual([
     { jsonrpc: "2.0", id: 1, method: "add", params: [1] },
@@ -27,7 +27,7 @@ it("sends the call with the URL's credentials, and leaves no listener on the sig
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
 
-it("sends a stream", async () => {
+it("a request body can be sent as a stream", async () => {
   const client = jsonRpc(`http://${await echo()}`, { headers: { authorization: "Bearer t" } });
   const { result } = await client.send(new Blob([encodeRequest("add")]).stream());
   expect(result).toMatchObject([{ method: "add" }, "Bearer t"]);
@@ -39,7 +39,7 @@ it.each([
   [200, "null", { code: "invalid" }],
   [200, "{}", { code: "invalid" }],
   [401, "who?\n", { code: "invalid", body: "who?", message: "HTTP status 401 without JSON" }],
-])("rejects status %i with %j", async (status, body, error) => {
+])("a call rejects on HTTP status %i with %j", async (status, body, error) => {
   const host = await serve((response) => response.writeHead(status).end(body));
   await expect(jsonRpc(`http://${host}`).call("m")).rejects.toMatchObject({ status, ...error });
 });
@@ -52,18 +52,18 @@ it("limits the response's size after decompression", async () => {
   await expect(call(body.length - 1)).rejects.toMatchObject({ code: "too-large" });
 });
 
-it("times out in a response that never ends", async () => {
+it("a call times out if the response body never ends", async () => {
   const call = jsonRpc(`http://${await serve((response) => response.write("{"))}`, { timeoutMs: 50 }).call("m");
   await expect(call).rejects.toMatchObject({ code: "unreachable", message: "no answer within 0.05 s" });
 });
 
-it("rejects with the reason of an aborted signal", async () => {
+it("a call rejects with the reason of an aborted signal", async () => {
   const stop = new AbortController();
   const host = await serve(() => stop.abort("stopped"));
   await expect(jsonRpc(`http://${host}`).call("m", [], stop.signal)).rejects.toBe("stopped");
 });
 
-it("follows no redirect, and keeps the URL out of the message", async () => {
+it("the client follows no redirect, and keeps the URL out of the error message", async () => {
   const location = `http://${await echo()}`;
   const host = await serve((response) => response.writeHead(307, { location }).end());
   const call = jsonRpc(`http://me:secret@${host}/secret`).call("m");

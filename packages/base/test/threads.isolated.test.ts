@@ -22,11 +22,11 @@ function jobThread() {
 it.each([
   ["file:///src/house/wal/src/log/open.ts", "file:///src/house/wal/dist/log/worker.js"],
   ["file:///src/house/wal/dist/log/open.js", "file:///src/house/wal/dist/log/worker.js"],
-])("finds compiled code from %s, in a checkout below a folder named src", (from, url) =>
+])("compiledUrl finds the file in dist from %s, in a checkout below a folder named src", (from, url) =>
   expect(compiledUrl("./worker.js", from).href).toBe(url),
 );
 
-it("gives up a job that hangs, but not one that takes longer and makes progress", async () => {
+it("the watchdog aborts a job that hangs, but not a slow one that makes progress", async () => {
   fakeIntervals();
   const thread = jobThread();
   const watchdog = { progress: new Int32Array(1), maxStallMs: 10_000 };
@@ -41,7 +41,7 @@ it("gives up a job that hangs, but not one that takes longer and makes progress"
   expect(await slow).toBe(1);
 });
 
-it("reports why a job has no answer, and does the next one on a new thread", async () => {
+it("a job thread reports why a job failed, and runs the next one on a new thread", async () => {
   const thread = jobThread();
   expect(await thread.call("throw new RangeError('too deep')")).toMatchObject({ message: "too deep" });
   expect(await thread.call("process.exit()")).toMatchObject({ code: "ended" });
@@ -49,7 +49,7 @@ it("reports why a job has no answer, and does the next one on a new thread", asy
   expect(await thread.call("1")).toBe(1);
 });
 
-it("replaces a server's thread that throws or falls silent, and terminates one that does not stop", async () => {
+it("the supervisor replaces a thread that throws or hangs, and terminates one that does not stop", async () => {
   fakeIntervals();
   const [restarts, reasons] = [[], []];
   let worker = start({ port: 7 });
@@ -76,7 +76,7 @@ it("replaces a server's thread that throws or falls silent, and terminates one t
   expect(worker.threadId).toBe(-1);
 });
 
-it("rejects if the first thread fails, and ends it", async () => {
+it("the supervisor rejects if the first thread fails, and ends that thread", async () => {
   const [worker, restart] = [start({ type: "failed", message: "port in use" }), vi.fn()];
   await expect(superviseThread(worker, { restart, onExit() {}, stopMs: 1 })).rejects.toThrow("port in use");
   expect([worker.threadId, restart.mock.calls]).toEqual([-1, []]);

@@ -1,6 +1,6 @@
 /**
- * Decides who leads where members only say whether they do, without the number of a term. A deposed leader goes on
- * saying so until it learns of its successor, and a frozen one says nothing new. So the newest claim counts. Pure.
+ * Infers the leader of a system whose members report only "I lead", without a term number. A deposed leader keeps
+ * claiming to lead until it learns of its successor, and a frozen one says nothing new, so the newest claim wins.
  */
 export class Claims {
   /** In the order in which they began to claim. */

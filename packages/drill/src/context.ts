@@ -1,4 +1,4 @@
-/** The cluster and namespace in which a drill runs, reduced to what it uses. */
+/** The cluster and namespace that a drill (a fault-injection run) acts on, reduced to the operations it uses. */
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Access } from "./plugin.ts";

@@ -1,4 +1,4 @@
-/** Former names of exports. They keep working. */
+/** Deprecated aliases of renamed exports. */
 
 import type { DrillContext, FaultContext, PodFaultContext } from "./context.ts";
 import { type FaultName, faults as table } from "./faults/faults.ts";

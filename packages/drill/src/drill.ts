@@ -1,4 +1,7 @@
-/** Runs a whole drill: load, one fault after the other, reading back, and the verdict. */
+/**
+ * Runs a drill, a fault-injection test of a live system: starts client load, injects one fault after the other, reads
+ * the keys back, and checks for lost writes and linearizability.
+ */
 import { Random } from "@coracle/sim";
 import type { DrillContext } from "./context.ts";
 import { DrillError, isDrillError } from "./errors.ts";

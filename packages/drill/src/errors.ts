@@ -1,4 +1,4 @@
-/** Why a drill could not be finished. A broken promise is not an error, but the result in the report. */
+/** Errors that keep a drill from finishing. A violated guarantee is not an error, but a result in the report. */
 export type DrillErrorCode =
   /** An option or a system's drill module is invalid. */
   | "bad-plan"

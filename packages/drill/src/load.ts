@@ -1,4 +1,4 @@
-/** Clients that keep operating whatever happens. */
+/** The load generator: concurrent clients that keep sending operations during faults, and record each outcome. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "@coracle/sim";
 import { DrillError } from "./errors.ts";

@@ -1,4 +1,4 @@
-/** The members as the Kubernetes API reports them, followed while the drill runs. */
+/** Tracks the members of the system under test through the Kubernetes API while a drill runs. */
 import { type KubeWatch, nameOf, resources, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "./context.ts";

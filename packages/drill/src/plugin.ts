@@ -1,6 +1,7 @@
 /**
- * What a system must provide to be drilled: a client, its operations, and the sequential object that it claims to be.
- * The system's package.json names the module (`coracle.drill`), which exports this as `drill`.
+ * The plug-in that a system provides for fault-injection tests (drills): a client, its operations, and the sequential
+ * model for the linearizability check. The system's package.json names the module (`coracle.drill`), which exports this
+ * as `drill`.
  */
 import type { Model, Operation, Random } from "@coracle/sim";
 import type { HeavyRequest } from "./heavy.ts";

@@ -1,4 +1,4 @@
-/** Tells how a drill is going while it runs. */
+/** Reports the progress of a running drill. */
 import type { FaultRun } from "./fault-run.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { Recorder, Slice } from "./recorder.ts";

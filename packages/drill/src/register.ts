@@ -1,4 +1,4 @@
-/** The most common kind of system to drill: every key is a register that can be read, written and deleted. */
+/** The model for the linearizability check of a key-value store: each key is a read/write/delete register. */
 import type { Model } from "@coracle/sim";
 import type { DrillPlugin } from "./plugin.ts";
 

@@ -1,4 +1,4 @@
-/** Waiting for a system, with a limit. */
+/** Polls until a condition holds or a timeout expires, and reports what it is still waiting for. */
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, isDrillError } from "./errors.ts";
 

@@ -1,4 +1,4 @@
-/** What operators do to StatefulSets, Deployments and claims. Faults and scenarios share it. */
+/** Operations on StatefulSets, Deployments and PersistentVolumeClaims, shared by faults and scenarios. */
 import { isKubeError, type KubeClient, type Resource, resource } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { saveFolder } from "../src/index.ts";
 
-it("leaves a whole backup under its label, or nothing", async () => {
+it("saveFolder leaves a complete backup named with its label, or nothing if it fails", async () => {
   const parent = await mkdtemp(join(tmpdir(), "coracle-backup-"));
   onTestFinished(() => rm(parent, { recursive: true }));
   const fill = (end: () => { label: string }) => (draft: string) => writeFile(join(draft, "data"), "x").then(end);

@@ -8,13 +8,13 @@ function fakeCluster() {
   return { deleted, context: { kube, namespace: "shop", pods: async () => [] } };
 }
 
-it("a fault takes its context as ground", async () => {
+it("a fault still accepts its context under the deprecated name `ground`", async () => {
   const { deleted, context } = fakeCluster();
   await faults.delete.inject({ ground: context, leader: { name: "shop-0" } } as never);
   expect(deleted).toEqual(["shop-0"]);
 });
 
-it("a fault of pods logs through say if its context has no log", async () => {
+it("a pod fault logs through the deprecated `say` if its context has no `log`", async () => {
   const lines: string[] = [];
   const context = { ...fakeCluster().context, say: (line: string) => lines.push(line), waitFor: async () => {} };
   await replacePods(context as never, [{ metadata: { name: "shop-1" } }]);

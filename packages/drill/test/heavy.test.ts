@@ -38,7 +38,7 @@ async function findingsOf({ pod = podOf("a"), leaders = [], error }: Effect) {
   return { calls, ...injection.findings?.() };
 }
 
-it("sends the requests in order and cleans up; a new term of the same leader breaks no promise", async () => {
+it("the heavy fault sends its requests in order and cleans up; re-electing the same leader is allowed", async () => {
   expect(await findingsOf({ leaders: ["kv-0"] })).toMatchObject({
     calls: ["first", "second", "clean up"],
     requests: [{ name: "first" }, { name: "second" }],
@@ -54,12 +54,15 @@ it.each<[Effect, string]>([
   [{ pod: podOf("a", { restartCount: 3, lastState: killed }) }, "kv-1 restarted (OOMKilled)."],
   [{ pod: podOf("a", { state: killed }) }, "kv-1 restarted (OOMKilled)."],
   [{ leaders: ["kv-2", "kv-0"] }, "kv-2 took the lead from kv-0."],
-])("finds a broken promise: %#", async (effect, promise) => {
-  const { broken, calls } = await findingsOf(effect);
-  expect([broken, calls.at(-1)]).toEqual([[promise], "clean up"]);
-});
+])(
+  "the heavy fault reports a failed request, a restart or a leader change as a violation: %#",
+  async (effect, promise) => {
+    const { broken, calls } = await findingsOf(effect);
+    expect([broken, calls.at(-1)]).toEqual([[promise], "clean up"]);
+  },
+);
 
-it("is refused by name for a system that names no heavy requests", async () => {
+it("a drill refuses the heavy fault for a system that defines no heavy requests", async () => {
   const options = { system: "notes", faults: ["kill", "heavy"], plugin: {} } as unknown as DrillOptions;
   await expect(runDrill(options)).rejects.toThrow("There is no fault heavy for notes");
 });

@@ -32,7 +32,7 @@ function clusterOf(port: number, exec: DrillContext["exec"], onPolicy = () => {}
   return { changes, inject: () => partitionFaults["one-way"].inject(strike) };
 }
 
-it("one-way is in force once another pod's connection fails", async () => {
+it("a one-way partition counts as injected once another pod's connection fails", async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
@@ -51,7 +51,7 @@ it.each([
   ["the network ignores the policy", ["open"], /a-1 still connects to a-0.*Calico/, ["cut", "healed"]],
   ["the other pod's command fails after the cut", ["open", ""], /can't be checked.*Try again/, ["cut", "healed"]],
   ["no pod connects before the cut", ["shut"], /can't be checked.*Declare the pods' ports/, []],
-])("one-way is refused if %s", async (_, outputs, reason, expected) => {
+])("a one-way partition is reported as impossible if %s", async (_, outputs, reason, expected) => {
   vi.useFakeTimers({ toFake: ["performance"] });
   onTestFinished(() => void vi.useRealTimers());
   let calls = 0;

@@ -65,8 +65,8 @@ async function drilled(forgets: number) {
   return judge(recorder.history, plugin, recorder.lastWrites);
 }
 
-describe("a load", () => {
-  it("finds nothing wrong with registers that keep what they acknowledged", async () => {
+describe("the load generator", () => {
+  it("finds no violation in registers that keep acknowledged writes", async () => {
     expect(await drilled(Number.POSITIVE_INFINITY)).toMatchObject({ lost: [], isLinearizable: true });
   });
 
@@ -77,7 +77,7 @@ describe("a load", () => {
     expect(verdict.isLinearizable).toBe(false);
   });
 
-  it("draws operations by their shares, and refuses names it does not know", () => {
+  it("picks operations by their weights, and refuses unknown operation names", () => {
     const { operations } = registers(1);
     const pick = picker(operations, { get: 3, set: 1 });
     const random = new Random(1);
@@ -89,7 +89,7 @@ describe("a load", () => {
     expect(() => picker(operations, { get: 1, set: 0 })).toThrow(/no write. Add one of: set/);
   });
 
-  it("names the same keys for the same seed, and leaves shared ones after a while", () => {
+  it("generates the same keys for the same seed, and rotates shared keys after a while", () => {
     const keys = (seed: number) => {
       const names = createNames("p", new Random(seed));
       return Array.from({ length: 2100 }, () => names.shared());
@@ -100,7 +100,7 @@ describe("a load", () => {
   });
 });
 
-it("counts in slices without holes", () => {
+it("the recorder counts writes and failures per time slice, including empty slices", () => {
   let now = 0;
   const recorder = new Recorder<string, string>(() => now);
   const call = { client: "c", key: "k", input: "i", calledAt: 0 };
@@ -128,11 +128,11 @@ it.each([
   [{ matchExpressions: [{ key: "app", operator: "NotIn", values: ["kv"] }] }, false],
   [{ matchExpressions: [{ key: "zone", operator: "Exists" }] }, false],
   [{ matchExpressions: [{ key: "zone", operator: "DoesNotExist" }] }, true],
-])("selects by %j: %s", (selector, isSelected) => {
+])("the label selector %j matches a pod: %s", (selector, isSelected) => {
   expect(selects(selector, { metadata: { labels: { app: "kv" } } })).toBe(isSelected);
 });
 
-it("sees a roll-out as done only when every replica is of the newest revision and ready", () => {
+it("a rollout is done only when every replica is updated and ready", () => {
   const status = { observedGeneration: 2, replicas: 3, readyReplicas: 3, updatedReplicas: 3 };
   const set = (change: object): StatefulSet =>
     ({ metadata: { generation: 2 }, spec: { replicas: 3 }, status: { ...status, ...change } }) as StatefulSet;
@@ -141,7 +141,7 @@ it("sees a roll-out as done only when every replica is of the newest revision an
     expect(isRolledOut(set(change))).toBe(false);
 });
 
-it("sees a roll-out to no replicas as done, although Kubernetes then omits most counters", () => {
+it("a rollout to zero replicas is done, although Kubernetes then omits most counters", () => {
   const set = { metadata: { generation: 2 }, spec: { replicas: 0 }, status: { observedGeneration: 2, replicas: 0 } };
   expect(isRolledOut(set as StatefulSet)).toBe(true);
 });
@@ -182,8 +182,8 @@ const report: DrillReport = {
   broken: [],
 };
 
-describe("a report", () => {
-  it("names each promise that broke, and none when all held", () => {
+describe("a drill's report", () => {
+  it("lists each violated guarantee, and none if all held", () => {
     const badHistory = [{ client: "c", key: "k9", input: "i", output: "o", calledAt: 0, returnedAt: 1 }];
     expect(brokenPromises(report)).toEqual([]);
     expect(brokenPromises({ ...report, lost: ["k1"] })).toEqual([expect.stringContaining("k1")]);
@@ -194,7 +194,7 @@ describe("a report", () => {
     expect(brokenPromises({ ...report, gaveUp: "Waited in vain." })).toEqual(["The drill gave up: Waited in vain."]);
   });
 
-  it("is a page of its own that loads nothing and escapes what it shows", () => {
+  it("renders as a self-contained HTML page with escaped text", () => {
     const page = pageOf(report);
     expect(page).toContain("<svg");
     expect(page).toContain("prefers-color-scheme: dark");
@@ -202,7 +202,7 @@ describe("a report", () => {
     expect(page).not.toMatch(/https?:\/\/|<script|<link|@import/);
   });
 
-  it("names the faults in the plot where names have room, and all of them when pointed at", () => {
+  it("labels faults in the plot where there is room, and gives each a tooltip", () => {
     const faults = [0, 10, 20, 5000, 9000].map((atMs) => ({ ...report.faults[0], atMs, fault: "partition" }));
     const slices = Array.from({ length: 100 }, (_, n) => ({ atMs: n * 100, reads: 1, writes: 1, failures: 0 }));
     const page = pageOf({ ...report, faults: faults as DrillReport["faults"], slices });
@@ -210,7 +210,7 @@ describe("a report", () => {
     expect(page.match(/<title>partition at /g)).toHaveLength(5);
   });
 
-  it("never calls a fault held that took no effect, and says how many writes were checked", () => {
+  it("lists skipped faults, claims no success without a verdict, and counts the checked writes", () => {
     expect(summaryOf(report)).toMatch(/Every promise held. 4 acknowledged writes were checked.$/);
     const skipped = [{ fault: "pause", reason: "it is made of stone" }] as const;
     expect(summaryOf({ ...report, skipped })).toMatch(
@@ -235,13 +235,13 @@ describe("a report", () => {
     expect(pageOf({ ...report, lostWrites })).toMatch(/fill="var\(--lost\)".*<td>k7<\/td>/s);
   });
 
-  it("is a table in the terminal", () => {
+  it("prints as a table in the terminal", () => {
     expect(summaryOf(report)).toMatch(/kill +kv-0 +10 ms +300 ms +320 ms +330 ms/);
     expect(summaryOf({ ...report, broken: ["It broke."] })).toContain("BROKEN: It broke.");
   });
 });
 
-describe("what is missing after a fault", () => {
+describe("the wait for pods after a fault", () => {
   const pod = (name: string, ready: "True" | "False", deletionTimestamp?: string): Pod => ({
     metadata: { name, deletionTimestamp },
     status: { conditions: [{ type: "Ready", status: ready }] },
@@ -252,7 +252,7 @@ describe("what is missing after a fault", () => {
     expect(unready([pod("a", "True"), pod("b", "True")], 2)).toBeUndefined();
   });
 
-  it("names one that is not ready, or on its way out", () => {
+  it("names a pod that is not ready or is terminating", () => {
     expect(unready([pod("a", "True"), pod("b", "False")], 2)).toBe("b to be ready");
     expect(unready([pod("a", "True", "2026-01-01T00:00:00Z")], 1)).toBe("a to be ready");
   });

@@ -51,7 +51,7 @@ const run = (...names: (keyof typeof scenarios)[]) =>
     report: () => undefined,
   });
 
-describe("scenarios", () => {
+describe("drill scenarios", () => {
   it("can still log by the deprecated name `say`", async () => {
     const lines: string[] = [];
     const old = scenario(async ({ say }) => {
@@ -74,20 +74,20 @@ describe("scenarios", () => {
     expect(scenarioSummary(await run("impossible"))).toContain("no verdict. No fault could take effect");
   });
 
-  it("blame a member that is behind, but not one that the drill can't reach", async () => {
+  it("fail for a member that lags, but give no verdict for one that the drill can't reach", async () => {
     expect((await run("late")).broken).toEqual([expect.stringContaining("node-0 has not reached block 55")]);
     const report = await run("silent");
     expect(report).toMatchObject({ broken: [], noVerdict: expect.stringContaining("an answer of node-0 (timed out)") });
     expect(scenarioSummary(report)).not.toContain("held");
   });
 
-  it("name what broke, each with its scenario", async () => {
+  it("report each violation with the name of its scenario", async () => {
     const report = await run("good", "bad");
     expect(report.broken).toEqual(["bad: it is gone"]);
     expect(scenarioSummary(report)).toMatch(/1 promises broken\n.*bad +BROKEN/s);
   });
 
-  it("report what was finished when one never comes to its end, and run none after it", async () => {
+  it("stop after one that times out, and report the results so far", async () => {
     const report = await run("good", "stuck", "bad");
     expect(report.results.map(({ scenario }) => scenario)).toEqual(["good", "stuck"]);
     expect(report.broken).toEqual([expect.stringMatching(/^stuck: Waited .* in vain for what never comes/)]);

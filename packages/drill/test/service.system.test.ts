@@ -45,17 +45,17 @@ describe("a service over HTTP", () => {
     [(_, response) => response.end("x".repeat(5000)), `read as "${"x".repeat(79)}..., not as null`],
     [(_, response) => response.writeHead(404).end(), "PUT /kv/{key} was answered with 404"],
     [({ method }, response) => response.writeHead(method === "GET" ? 404 : 200).end(), "and read as null"],
-  ])("shows a mistake in the settings before any fault: %#", async (listener, reason) => {
+  ])("reports a misconfiguration before any fault is injected: %#", async (listener, reason) => {
     expect(await http.unsettled(await serving(listener), 1)).toContain(reason);
   });
 
-  it("is unreachable, not wrong, if connections end without an answer", async () => {
+  it("is reported as unreachable if it closes connections without a response", async () => {
     const access = await serving(({ socket }) => socket.destroy());
     await expect(http.unsettled(access, 1)).rejects.toMatchObject({ code: "unreachable" });
   });
 });
 
-it("waits for a slow service: when it reads back, and once it has seen how slow", async () => {
+it("clients wait for a slow service during read-back, and once its latency has been measured", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const read = () => new Promise((resolve) => setTimeout(resolve, 1500, 7));
@@ -73,20 +73,20 @@ it("waits for a slow service: when it reads back, and once it has seen how slow"
   expect(await twoClients()).toEqual(["done", "done"]);
 });
 
-it("reports what a module or its settings lack", () => {
+it("serviceDrill names a missing export of the client module, or a missing leader rule", () => {
   const read = async () => null;
   expect(() => serviceDrill({ ...settings, client: { read } })).toThrow("must export read and write");
   expect(() => serviceDrill({ ...settings, leader: undefined, client: "http" })).toThrow("Say who leads");
 });
 
-it("reads Redis' replies only when they are whole", () => {
+it("the RESP parser returns only complete replies, and rejects errors and other protocols", () => {
   const texts = ["+OK\r\n", "$-1\r\n", "$4\r\na\r\nb\r\n", "$4\r\na\r\nb\r", "+O"];
   expect(texts.map(replyOf)).toEqual(["OK", null, "a\r\nb", undefined, undefined]);
   expect(() => replyOf("-NOAUTH Authentication required.\r\n")).toThrow('Add "password"');
   expect(() => replyOf("HTTP/1.1 400\r\n")).toThrow("not Redis' protocol");
 });
 
-it("takes the newest claim for the leader, also while a deposed one repeats its own", () => {
+it("the member that began to claim leadership last is the leader, even if a deposed one still claims it", () => {
   const claims = new Claims();
   const after = (member: string, isClaiming: boolean) => {
     claims.note(member, isClaiming);
@@ -96,7 +96,7 @@ it("takes the newest claim for the leader, also while a deposed one repeats its 
   expect(leaders).toEqual(["a", "b", "b", "a", undefined]);
 });
 
-describe("a command that says who leads", () => {
+describe("a command that reports whether a member leads", () => {
   async function termsOf(codes: Record<string, number>) {
     const exec = async (pod: string) => ({ code: codes[pod], output: "nosuch: not found\n" });
     const members = { members: () => Object.keys(codes).map((name) => ({ name })) } as unknown as Members;
@@ -106,12 +106,12 @@ describe("a command that says who leads", () => {
     return terms;
   }
 
-  it("shows every member that claims to, and takes none for a follower that gave no answer", async () => {
+  it("marks every member that claims to lead, and leaves a member without an answer unknown", async () => {
     const { leads } = await termsOf({ a: 0, b: 0, c: 1, d: 127 });
     expect(["a", "b", "c", "d"].map(leads)).toEqual([true, true, false, undefined]);
   });
 
-  it("is named with the reason if it can't be run", async () => {
+  it("is reported with the reason if it can't be run", async () => {
     expect((await termsOf({ a: 127 })).missing()).toContain("(a: it could not be run: nosuch: not found)");
   });
 });

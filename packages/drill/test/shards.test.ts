@@ -12,12 +12,12 @@ const increment = (shard: number, value: number, calledAt: number) => ({
   returnedAt: calledAt + 5,
 });
 
-it("measures a handover from the last call to the old owner to the first answer of the new one", () => {
+it("a slot handover lasts from the last call to the old owner to the first answer of the new one", () => {
   const verdict = judgeOwners([increment(0, 1, 0), increment(1, 4, 50), increment(0, 2, 10), increment(1, 5, 60)]);
   expect(verdict).toEqual({ broken: [], handovers: [{ from: 10, to: 55 }] });
 });
 
-it("finds two owners by a number that both gave, or by an old one that came late", () => {
+it("two owners of a slot are detected by a duplicate or stale counter value", () => {
   expect(judgeOwners([increment(0, 1, 0), increment(0, 2, 10), increment(1, 2, 10)]).broken).toEqual([
     "Shards 0 and 1 both counted k up to 2.",
   ]);
@@ -26,7 +26,7 @@ it("finds two owners by a number that both gave, or by an old one that came late
   ]);
 });
 
-it("never guesses the size of a shard, and never changes it", () => {
+it("the number of members per shard is never guessed when ambiguous, and can't be changed", () => {
   const rule = { defaultMembersPerShard: 3, maxMembersPerShard: 9 } as ShardsRule;
   const members = (facts: object) =>
     membersPerShardOf(rule, { shards: 2, before: { layout: null }, configured: undefined, replicas: 3, ...facts });
@@ -47,7 +47,7 @@ const report = {
   problems: [],
 } as unknown as ShardsReport;
 
-it("removes pods only when the members have accepted the number, moved the slots and need no more", () => {
+it("resharding is finished only when the shard count is accepted, slots have moved and the pods suffice", () => {
   expect(unfinished(report, 2, 6)).toBeUndefined();
   expect(unfinished(report, 1, 3)).toContain("accept 1");
   expect(unfinished({ ...report, minReplicas: 9 }, 2, 6)).toBeDefined();

@@ -36,7 +36,7 @@ it.runIf(hasNamespaces)("kills the processes of its own container in a shared na
   expect(stdout).toBe("sent\nsidecar lives\n");
 });
 
-it("refuses with the remedy where no signal can be sent, and deletes nothing in its place", async () => {
+it("kill and pause fail with advice to set shareProcessNamespace where no signal can be sent", async () => {
   const kube = { raw: () => Promise.reject(new KubeError("not-found", "no")) } as unknown as KubeClient;
   const site = { kube, namespace: "n", exec: async () => ({ code: 127, output: "prlimit: not found\n" }) };
   const refusal = (text: RegExp) => ({ code: "impossible", message: expect.stringMatching(text) });

@@ -31,7 +31,7 @@ function verdictOf(history: readonly Op[]) {
 }
 
 describe("the verdict", () => {
-  it("is good for what a register may do, whatever became of a write without an answer", () => {
+  it("accepts a valid register history, in which an unanswered write need not take effect", () => {
     const history = [
       write("a", "1", 0, 1),
       last("a", "1"),
@@ -41,7 +41,7 @@ describe("the verdict", () => {
     expect(verdictOf(history)).toEqual({ lost: [], lostWrites: [], isLinearizable: true, badHistory: [] });
   });
 
-  it("counts a key whose acknowledged write is not there in the end as lost", () => {
+  it("counts a key as lost if its acknowledged write is missing at the end", () => {
     const history = [
       write("a", "1", 0, 1),
       last("a", undefined),
@@ -85,7 +85,7 @@ it("takes percentiles by the nearest rank", () => {
   expect([percentile(values, 0.5), percentile(values, 0.99), percentile([], 0.5)]).toEqual([10, 20, 0]);
 });
 
-it("notices a leader that keeps running although it should be cut off, and mistakes no other silence for that", () => {
+it("uninterrupted writes show that a partitioned leader still serves; short or broken runs don't", () => {
   const writes = (from: number, to: number) => Array.from({ length: (to - from) / 100 }, (_, n) => from + n * 100);
   expect(goesOn(writes(0, 31_000), 1000, 31_000)).toBe(true);
   // It is too early to tell; writes have stopped; or another member led for a while.

@@ -1,3 +1,5 @@
+/** Exponential backoff with jitter. */
+
 export interface BackoffOptions {
   readonly minMs: number;
   readonly maxMs: number;

@@ -1,3 +1,4 @@
+/** The Kubernetes REST client: reads, writes, paginated lists and watches, with retries of throttled calls. */
 import { pause } from "@coracle/base/async";
 import { Backoff, type BackoffOptions } from "./backoff.ts";
 import { type LoadOptions, loadConnection } from "./config/load.ts";

@@ -1,3 +1,4 @@
+/** Combines a request's timeout and the caller's AbortSignal into one signal. */
 import { KubeError } from "./errors.ts";
 
 interface Bound {

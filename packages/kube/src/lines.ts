@@ -1,3 +1,4 @@
+/** Parses newline-delimited JSON, the format of Kubernetes' watch streams. */
 import { KubeError } from "./errors.ts";
 
 /** An object in etcd has at most about 1.5 MB, so a longer line than this can't be one. */

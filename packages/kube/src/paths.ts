@@ -1,3 +1,4 @@
+/** Builds the URL paths and query strings of the Kubernetes REST API. */
 import type { Resource } from "./types.ts";
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;

@@ -1,3 +1,4 @@
+/** Reads facts from Pod objects: readiness, name, and whether a port serves TLS. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 /** Whether the pod's condition `Ready` is true. That may still be so for a pod that is being deleted. */

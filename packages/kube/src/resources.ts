@@ -1,3 +1,4 @@
+/** The API group, version and plural name of common Kubernetes resources. */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { ConfigMap, Endpoints, Event, Namespace, Pod, Secret, Service } from "kubernetes-types/core/v1.js";

@@ -1,3 +1,4 @@
+/** The HTTP layer of the Kubernetes client. */
 import type { IncomingMessage } from "node:http";
 import { Agent as HttpAgent, request as httpRequest, type RequestOptions } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";

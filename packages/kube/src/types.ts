@@ -1,3 +1,4 @@
+/** The public types of the Kubernetes client. */
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 /** The fields that every Kubernetes object has. */

@@ -1,5 +1,5 @@
 /**
- * A watch that continues until it is stopped.
+ * A Kubernetes list-and-watch that reconnects until it is stopped.
  *
  * It lists the collection, then watches from the list's resourceVersion. Every event and bookmark moves the position,
  * so a dropped connection resumes where it was. If the server no longer has that position (410), the collection is

@@ -20,7 +20,7 @@ function certificate(name) {
 }
 
 it.skipIf(!program("openssl"))(
-  "a cluster's new CA is believed without a restart, and the old one no more",
+  "the client trusts a cluster's rotated CA without a restart, and no longer the old one",
   async () => {
     const [first, second] = [certificate("first"), certificate("second")];
     const server = createServer(first, (_request, response) => response.end("ok"));

@@ -117,12 +117,12 @@ describe("errors", () => {
     expect((error as Error).message).toBe("GET /api/v1/namespaces/blue/pods/p: because");
   });
 
-  test("an answer that is no Status is quoted", async () => {
+  test("an error response that is not a Status object is quoted in the message", async () => {
     const { kube } = await connect((_seen, response) => response.writeHead(502).end("bad gateway"));
     await expect(kube.get(pods, "p")).rejects.toMatchObject({ code: "server", message: /bad gateway/ });
   });
 
-  test("a server that never answers is a timeout, and a half answer too", async () => {
+  test("a missing or incomplete response gives the error `timeout`", async () => {
     const { kube } = await connect(({ path }, response) => {
       if (path.endsWith("half")) response.writeHead(200).write("{");
     });
@@ -137,7 +137,7 @@ describe("errors", () => {
     await expect(kube.get(pods, "p", { signal: abort.signal })).rejects.toMatchObject({ code: "aborted" });
   });
 
-  test("nobody listening is unreachable", async () => {
+  test("a refused connection gives the error `unreachable`", async () => {
     const { kube } = await connect(() => undefined);
     await cleanups[0]?.();
     await expect(kube.get(pods, "p")).rejects.toMatchObject({ code: "unreachable", message: /can't be reached/ });
@@ -165,7 +165,7 @@ describe("errors", () => {
     expect(seen.map(({ path }) => path.split("/").at(-1))).toEqual(["warm-up", "victim", "victim"]);
   });
 
-  test("a throttled call is sent again after what the server asks for", async () => {
+  test("a throttled call is retried after the delay that the server asks for", async () => {
     let calls = 0;
     const { kube } = await connect((_seen, response) => {
       if (++calls < 3) response.writeHead(429, { "retry-after": "0" }).end();
@@ -186,7 +186,7 @@ describe("lists", () => {
     items: names.map((name) => ({ metadata: { name } })),
   });
 
-  test("come together from their pages", async () => {
+  test("are assembled from all their pages", async () => {
     const { kube, seen } = await connect(({ query }, response) =>
       json(response, query.get("continue") === "next" ? page(["c"]) : page(["a", "b"], "next")),
     );
@@ -205,7 +205,7 @@ describe("lists", () => {
     expect((await kube.list(pods)).items).toHaveLength(2);
   });
 
-  test("come page by page", async () => {
+  test("can be read page by page", async () => {
     const { kube } = await connect(({ query }, response) =>
       json(response, query.get("continue") ? page(["b"]) : page(["a"], "next")),
     );
@@ -215,7 +215,7 @@ describe("lists", () => {
   });
 });
 
-test("logs stream as they come, and the deadline covers only their start", async () => {
+test("pod logs are streamed, and the timeout covers only the start of the response", async () => {
   const { kube, seen } = await connect((_seen, response) => {
     response.writeHead(200);
     response.write("one\n");

@@ -79,7 +79,7 @@ describe("a kubeconfig", () => {
     expect(await credentials.authorization()).toBe("Bearer FIRST");
   });
 
-  test("that is absent or broken is named", async () => {
+  test("that is missing or malformed gives an error with its path", async () => {
     await expect(fromKubeconfig([join(dir, "none")])).rejects.toMatchObject({ code: "config", message: /none/ });
     await writeFile(join(dir, "bad"), "{");
     await expect(fromKubeconfig([join(dir, "bad")])).rejects.toMatchObject({ code: "config", message: /bad is not/ });
@@ -105,12 +105,12 @@ describe("in a pod", () => {
     expect((await inCluster({ ...env, POD_NAMESPACE: "red" }, dir)).namespace).toBe("red");
   });
 
-  test("a folder that isn't mounted is named", async () => {
+  test("a missing service-account folder is named in the error", async () => {
     await expect(inCluster(env, join(dir, "absent"))).rejects.toMatchObject({ code: "config", message: /ca\.crt/ });
     await expect(inCluster({}, dir)).rejects.toMatchObject({ code: "config", message: /not in a pod/ });
   });
 
-  test("the token is read again after a while, or at once when it was refused, and survives its file's absence", async () => {
+  test("the token is reread periodically, at once after a refusal, and is kept while its file is missing", async () => {
     let now = 0;
     const credentials = tokenFileCredentials(join(dir, "token"), () => now);
     expect(await credentials.authorization()).toBe("Bearer T1");

@@ -60,7 +60,7 @@ const send =
   (response: ServerResponse) =>
     void response.writeHead(200).end(lines.join(""));
 
-test("lists, then follows, then resumes from the last position when the server ends the request", async () => {
+test("a watch lists, streams events, and resumes from the last resourceVersion when the request ends", async () => {
   const { watch, positions, seen } = await start(
     {
       lists: [[pod("a", "1")]],
@@ -82,7 +82,7 @@ test("lists, then follows, then resumes from the last position when the server e
 test.each([
   ["by the status of the answer", (response: ServerResponse) => json(response, status(410, "Expired"), 410)],
   ["by an event", send(line("ERROR", status(410, "Expired")))],
-])("lists again when its position is gone, told %s", async (_, gone) => {
+])("a watch lists again after 410 Gone, reported %s", async (_, gone) => {
   const { watch, positions } = await start({
     lists: [[pod("a", "1")], [pod("c", "5")]],
     watches: [gone, send(line("ADDED", pod("d", "201")))],
@@ -91,7 +91,7 @@ test.each([
   expect(positions().slice(0, 2)).toEqual(["100", "200"]);
 });
 
-test("resumes where it was after a broken connection, a failing server, and a line cut in two", async () => {
+test("a watch resumes after a broken connection, a server error, and a truncated line", async () => {
   const interrupts: string[] = [];
   const { watch, positions } = await start(
     {
@@ -116,7 +116,7 @@ test("resumes where it was after a broken connection, a failing server, and a li
   expect(interrupts).toEqual(["unreachable", "server"]);
 });
 
-test("cuts a connection that has gone silent", async () => {
+test("a watch closes a connection that has gone silent", async () => {
   const { watch, positions } = await start(
     {
       lists: [[]],
@@ -128,7 +128,7 @@ test("cuts a connection that has gone silent", async () => {
   expect(positions().slice(0, 2)).toEqual(["100", "120"]);
 });
 
-test("ends with its signal, whatever it is doing", async () => {
+test("a watch ends when its signal aborts, in any state", async () => {
   const abort = new AbortController();
   const { watch } = await start({ lists: [[]], watches: [] }, { signal: abort.signal });
   const seen: string[] = [];
@@ -139,13 +139,13 @@ test("ends with its signal, whatever it is doing", async () => {
   expect(seen).toEqual(["="]);
 });
 
-test("ends when its reader stops reading", async () => {
+test("a watch ends when its consumer stops iterating", async () => {
   const { watch } = await start({ lists: [[pod("a", "1")]], watches: [] });
   for await (const _ of watch) break;
   expect(await watch[Symbol.asyncIterator]().next()).toMatchObject({ done: true });
 });
 
-test("leaves no connection open", async () => {
+test("a watch leaves no connection open", async () => {
   const connections = () => process.getActiveResourcesInfo().filter((kind) => kind.startsWith("TCPSocket")).length;
   const { watch } = await start({ lists: [[pod("a", "1")]], watches: [send(line("ADDED", pod("b", "101")))] });
   expect(await take(watch, 2)).toEqual(["=a", "added b"]);

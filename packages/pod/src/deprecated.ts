@@ -1,4 +1,4 @@
-/** Former names of exports. They keep working. */
+/** Deprecated aliases of renamed exports. */
 
 import { createSerialQueue } from "@coracle/base/async";
 import { HAND_TO_ANNOTATION, INCARNATION_ANNOTATION } from "./election/lease.ts";

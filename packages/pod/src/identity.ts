@@ -1,3 +1,4 @@
+/** A pod's name, namespace, IP address and StatefulSet ordinal, read from its environment. */
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 

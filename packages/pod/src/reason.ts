@@ -1,4 +1,4 @@
-/** What an error says, and to the user why a program ends. */
+/** Turns an error into the message that a program prints when it exits. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { codeOf, messageOf } from "@coracle/base";
 

@@ -1,3 +1,4 @@
+/** Keeps a label such as `role=master` on the leader's pod, so that a Service can select it. */
 import { pause } from "@coracle/base/async";
 import { Backoff, type KubeClient, KubeError, resources } from "@coracle/kube";
 import type { Election } from "./election/types.ts";

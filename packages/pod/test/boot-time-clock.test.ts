@@ -21,7 +21,7 @@ function machine() {
   return { state, now, suspend };
 }
 
-test("the time for which the machine was suspended counts", () => {
+test("the boot-time clock includes the time for which the machine was suspended", () => {
   const { state, now, suspend } = machine();
   const before = now();
   suspend(60_000);
@@ -31,7 +31,7 @@ test("the time for which the machine was suspended counts", () => {
   expect(Math.abs(now() - before - 62_003)).toBeLessThanOrEqual(10);
 });
 
-test("is unaffected by a wall clock that is set or drifts, and is cheap to read", () => {
+test("the boot-time clock ignores wall-clock changes and drift, and is cheap to read", () => {
   const { state, now } = machine();
   const before = now();
   for (const change of [3_600_000, -7_200_000, 60, -60]) {

@@ -37,7 +37,7 @@ const podNamed = (name: string): Pod => ({
   spec: { containers: [{ name: "c", image: "nothing/here" }], nodeSelector: { nowhere: "yes" } },
 });
 
-describe("the client", () => {
+describe("the Kubernetes client", () => {
   test("creates, reads, patches, replaces by compare-and-swap, lists and deletes", async () => {
     const created = await kube.create(resources.configMaps, { metadata: { name: "a" }, data: { x: "1" } });
     await kube.patch(resources.configMaps, "a", { data: { y: "2" } });
@@ -57,7 +57,7 @@ describe("the client", () => {
     await expect(kube.get(resources.configMaps, "a")).rejects.toMatchObject({ code: "not-found" });
   });
 
-  test("watches", async () => {
+  test("watches objects for changes", async () => {
     const events: string[] = [];
     const watch = kube.watch(resources.configMaps, { fieldSelector: "metadata.name=b" });
     const reader = (async () => {
@@ -78,7 +78,7 @@ describe("an election", () => {
     createElection({ access: kubeLease(kube, { name: lease, namespace: "default" }), identity: { name, incarnation } });
   const leads = (election: Election) => election.term?.isValid() === true;
 
-  test("is won, annotated, handed over on purpose and by stopping, each time with a later epoch", async () => {
+  test("is won, annotated, and handed over on request and on stop, each time with a higher epoch", async () => {
     const [a, b, c] = ["pod-0", "pod-1", "pod-2"].map((name) => contend("one", name)) as [Election, Election, Election];
     await a.start();
     await until(() => leads(a), "the first leader");
@@ -106,7 +106,7 @@ describe("an election", () => {
     await expect(a.annotate(() => ({}))).rejects.toMatchObject({ code: "not-leader" });
   });
 
-  test("of a restarted container that released takes a new epoch", async () => {
+  test("gives a new epoch to a restarted container that had released the Lease", async () => {
     const before = contend("two", "pod-0", "first");
     await before.start();
     await until(() => leads(before), "the first term");
@@ -118,7 +118,7 @@ describe("an election", () => {
     await after.stop();
   });
 
-  test("moves the role label", async () => {
+  test("moves the role label to the new leader", async () => {
     await kube.create(resources.pods, podNamed("labelled"));
     const role = async () => (await kube.get(resources.pods, "labelled")).metadata?.labels?.role;
     const election = contend("three", "labelled");

@@ -50,7 +50,7 @@ test.each([
   [["--data-dir=x", "--verbose"], { verbose: true }],
   [["--data-dir=x", "--no-verbose"], { verbose: false }],
   [["--data-dir", "x=y"], { dataDir: "x=y" }],
-])("reads %j", (argv, expected) => expect(load(argv)).toMatchObject(expected));
+])("parses the setting in %j", (argv, expected) => expect(load(argv)).toMatchObject(expected));
 
 test("refuses a delay that a timer can't wait for", () => {
   const timed = { timeout: setting.durationMs({ help: "timeout", default: 1000, isTimer: true }) };
@@ -88,13 +88,13 @@ test.each([
   ["65536", /from 1 to 65535/],
   ["1.5", /whole number/],
   ["", undefined],
-])("checks the port %j", (port, message) => {
+])("the port setting %j is validated", (port, message) => {
   const read = () => load(["--data-dir=x"], { PORT: port }).port;
   if (message) expect(read).toThrow(message);
   else expect(read()).toBe(5555);
 });
 
-test("a broken file is named", () => {
+test("a missing or malformed config file gives a clear error", () => {
   expect(() => load([], {}, join(dir, "absent.json"))).toThrow(/absent\.json/);
   expect(() => load(["--config", file("d.json", "[]"), "--data-dir=x"])).toThrow(/expected a JSON object/);
 });

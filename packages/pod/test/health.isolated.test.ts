@@ -18,7 +18,7 @@ async function serve() {
   return { server, get };
 }
 
-test("is healthy while every check passes, and otherwise names the reasons", async () => {
+test("a probe succeeds while every check passes, and otherwise lists the reasons", async () => {
   const { server, get } = await serve();
   const remove = server.ready("disk", () => "full");
   server.ready("peers", () => undefined);
@@ -43,7 +43,7 @@ test("the readiness probe fails while the pod starts or stops", async () => {
   expect((await get("/healthz/ready")).status).toBe(200);
 });
 
-test("serves metrics, its own and the system's", async () => {
+test("the health server serves its own metrics and the system's", async () => {
   const { server, get } = await serve();
   const { Counter } = await import("prom-client");
   new Counter({ name: "failovers_total", help: "h", registers: [server.metrics] }).inc(2);
@@ -65,13 +65,13 @@ test("a web page can't read metrics by DNS rebinding, and a probe may name any h
   expect([await get("/metrics"), await get("/healthz/live")]).toEqual([421, 200]);
 });
 
-test("refuses what it does not serve", async () => {
+test("the health server answers 404 for unknown paths and 405 for other methods", async () => {
   const { get } = await serve();
   expect((await get("/")).status).toBe(404);
   expect((await get("/healthz/live", "POST")).status).toBe(405);
 });
 
-test("a taken port is named, and a stopped server is gone", async () => {
+test("the health server reports a port in use or an invalid one, and stops listening after stop", async () => {
   const { server } = await serve();
   const { port } = server;
   await expect(serveHealth({ host: "127.0.0.1", port })).rejects.toMatchObject({
@@ -84,7 +84,7 @@ test("a taken port is named, and a stopped server is gone", async () => {
   await expect(serveHealth({ env: { HEALTH_PORT: "many" } })).rejects.toMatchObject({ code: "config" });
 });
 
-test("answers for another listener, without one of its own", async () => {
+test("health endpoints can be served through another server's listener", async () => {
   const health = await createHealth({ defaultMetrics: false });
   open.push(health);
   health.ready("log", () => "behind");
@@ -99,7 +99,7 @@ test("answers for another listener, without one of its own", async () => {
   await new Promise((resolve) => server.close(resolve));
 });
 
-test("wakes an idle process seldom to sample the event loop's delay, which is how late it was", async () => {
+test("event-loop delay is sampled at most every 500 ms, and reported without the sampling interval", async () => {
   const [ms, halfSecond] = [1e6, 500e6];
   const percentile = (percent: number) => halfSecond + percent * ms;
   const delays = { count: 9, min: halfSecond - ms, max: 3 * halfSecond, mean: halfSecond, percentile };

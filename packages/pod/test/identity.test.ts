@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { podIdentity } from "../src/identity.ts";
 
-test("comes from what the manifest injects", () => {
+test("a pod's identity is read from the environment variables that its manifest sets", () => {
   const env = { POD_NAME: "kvstore-2", POD_IP: "10.0.0.1", NAMESPACE: "kv", KUBERNETES_SERVICE_HOST: "x" };
   expect(podIdentity(env)).toMatchObject({
     name: "kvstore-2",
@@ -14,7 +14,7 @@ test("comes from what the manifest injects", () => {
   expect(podIdentity({ ...env, POD_NAMESPACE: "other" }).namespace).toBe("other");
 });
 
-test("is sensible outside of Kubernetes, and new forevery process", () => {
+test("a pod's identity has defaults outside Kubernetes, and a new incarnation each time", () => {
   const here = podIdentity({ HOSTNAME: "laptop" });
   expect(here).toMatchObject({ name: "laptop", namespace: "default", ordinal: undefined, inKubernetes: false });
   expect(podIdentity({}).incarnation).not.toBe(here.incarnation);

@@ -29,7 +29,7 @@ function api(data: Readonly<Record<string, string>> | undefined) {
 
 const make = { admin: () => randomBytes(8).toString("hex"), wallet: () => randomBytes(8).toString("hex") };
 
-test("pods that start together come to the same values, written once", async () => {
+test("pods that start together agree on the same generated secrets, written once", async () => {
   const { kube, writes, value } = api({ other: base64("mine") });
   const seen = await Promise.all(Array.from({ length: 5 }, () => keptSecret({ kube, name: "keys", make })));
   expect(new Set(seen.map((one) => JSON.stringify(one))).size).toBe(1);

@@ -27,7 +27,7 @@ const recorded = (events: string[], name: string): Phase => ({
   stop: () => void events.push(`stop ${name}`),
 });
 
-test("starts in order, goes unready on SIGTERM, stops in reverse, exits 0", async () => {
+test("a pod starts its phases in order, turns unready on SIGTERM, stops them in reverse, and exits 0", async () => {
   const phases: Phase[] = [];
   const { process, events, run } = setup(phases);
   phases.push(recorded(events, "a"), recorded(events, "b"));
@@ -41,7 +41,7 @@ test("starts in order, goes unready on SIGTERM, stops in reverse, exits 0", asyn
   expect(process.eventNames()).toEqual([]);
 });
 
-test("a phase that fails to start takes the earlier ones down and the process with it", async () => {
+test("if a phase fails to start, the earlier ones are stopped and the process exits with 1", async () => {
   const phases: Phase[] = [];
   const { process, events, run } = setup(phases);
   const bad = () => Promise.reject(new RangeError("no disk"));
@@ -61,7 +61,7 @@ test("a phase that fails to stop doesn't keep the others from stopping", async (
   expect(messages()).toContain("a phase failed to stop; going on");
 });
 
-test("a phase that never stops is told to hurry, then the process exits with 1", async () => {
+test("a phase that hangs on stop gets an abort signal, then the process exits with 1", async () => {
   let isHurried = false;
   const stop = (hurry: AbortSignal) =>
     new Promise<void>(() => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { createLogger } from "../src/logging/logger.ts";
 import { captureLog } from "./capture.ts";
 
-test("a line has time, level, message and the fields of every generation", () => {
+test("a log line has time, level, message, and the fields of all parent loggers", () => {
   const { logger, lines } = captureLog();
   logger.child({ pod: "a" }).child({ part: "election" }).info("became leader", { epoch: 3, msg: "shadow" });
   expect(lines[0]).toMatchObject({ level: "info", msg: "became leader", pod: "a", part: "election", epoch: 3 });
@@ -44,14 +44,14 @@ describe("what is logged", () => {
     });
   });
 
-  test("spells errors out, causes included", () => {
+  test("includes an error's type, message, code and cause", () => {
     const error = Object.assign(new RangeError("outer", { cause: new TypeError("inner") }), { code: "E1" });
     expect(logged({ error })).toMatchObject({
       error: { type: "RangeError", message: "outer", code: "E1", cause: { type: "TypeError", message: "inner" } },
     });
   });
 
-  test("never fails to be JSON, whatever it is", () => {
+  test("is valid JSON for any value, including cycles and bigints", () => {
     const loop: Record<string, unknown> = {};
     loop.self = loop;
     expect(() =>
@@ -66,7 +66,7 @@ describe("what is logged", () => {
   });
 });
 
-test("people get a readable line", () => {
+test("the pretty format prints level, message, key=value fields and the stack", () => {
   let text = "";
   const write = (line: string) => {
     text += line;

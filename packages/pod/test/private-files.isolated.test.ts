@@ -21,18 +21,18 @@ afterEach(async () => {
 test.each([
   ["for its user alone", {}, 0o600],
   ["in Kubernetes for the volume's group too", inKubernetes, 0o660],
-])("what a program writes is %s", async (_, env, mode) => {
+])("the umask makes new files accessible %s", async (_, env, mode) => {
   setPrivateUmask(env);
   await writeFile(join(base, "f"), "");
   expect(await modeOf(join(base, "f"))).toBe(mode);
 });
 
-test("a new folder is closed, with those above it that were missing", async () => {
+test("privateFolder creates a folder and its missing parents with mode 0700", async () => {
   await privateFolder(join(base, "a", "b"), {});
   expect([await modeOf(join(base, "a")), await modeOf(join(base, "a", "b"))]).toEqual([0o700, 0o700]);
 });
 
-test("an open folder of an earlier version is closed, and what it holds stays", async () => {
+test("privateFolder restricts an existing folder to mode 0700, and keeps its content", async () => {
   const folder = join(base, "data");
   await mkdir(folder);
   await writeFile(join(folder, "f"), "kept");
@@ -40,7 +40,7 @@ test("an open folder of an earlier version is closed, and what it holds stays", 
   expect([await modeOf(folder), await readFile(join(folder, "f"), "utf8")]).toEqual([0o700, "kept"]);
 });
 
-test("a folder that is shared on purpose stays open", async () => {
+test("privateFolder leaves the mode of a sticky or group-shared folder unchanged", async () => {
   const [shared, volume] = [join(base, "tmp"), join(base, "volume")];
   await mkdir(shared);
   await chmod(shared, 0o1777);

@@ -13,7 +13,7 @@ afterEach(() => {
 it.each([
   ["ends a command", false, 1],
   ["does not end a server", true, 0],
-])("%s whose reader has closed the pipe", async (_, isServer, exits) => {
+])("EPIPE on stdout %s whose reader has closed the pipe", async (_, isServer, exits) => {
   const exit = vi.spyOn(process, "exit").mockImplementation(() => undefined as never);
   const run = async () => {
     process.stdout.emit("error", Object.assign(new Error("write EPIPE"), { code: "EPIPE" }));

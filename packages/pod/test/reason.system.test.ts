@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { PodError } from "../src/errors.ts";
 import { reasonOf } from "../src/reason.ts";
 
-it("reports who has the port that a program wants, and what to do", async () => {
+it("reasonOf names the process that holds a port in use, and says what to do", async () => {
   const [first, second] = [createServer(), createServer()];
   await once(first.listen(0, "127.0.0.1"), "listening");
   try {
@@ -24,4 +24,4 @@ it("reports who has the port that a program wants, and what to do", async () => 
   }
 });
 
-it("leaves other messages alone", () => expect(reasonOf(new Error("no disk"))).toBe("no disk"));
+it("reasonOf leaves other error messages unchanged", () => expect(reasonOf(new Error("no disk"))).toBe("no disk"));

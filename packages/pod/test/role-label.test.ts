@@ -28,7 +28,7 @@ function setup(failures = 0) {
   return { keeper, lead, labels, written };
 }
 
-test("clears a stale label, sets it with a term, removes it with its end", async () => {
+test("the role label is cleared if stale, set when a term begins, and removed when it ends", async () => {
   const { keeper, lead, labels, written } = setup();
   await until(() => labels().length === 1, "cleared");
   lead(true);
@@ -42,7 +42,7 @@ test("clears a stale label, sets it with a term, removes it with its end", async
   expect(labels()).toHaveLength(3);
 });
 
-test("retries, and writes only the latest wanted value", async () => {
+test("a failed label update is retried with only the latest value", async () => {
   const { keeper, lead, labels } = setup(2);
   lead(true);
   await until(() => labels().includes("master"), "set");

@@ -24,7 +24,7 @@ function follow(texts: { now: string | undefined }, interval: object = { pollMs:
   return { secret: followed, warnings };
 }
 
-test("a changed secret counts without a restart, one that can't be used does not", async () => {
+test("a rotated secret takes effect without a restart, and an invalid one is ignored", async () => {
   const texts = { now: "old" as string | undefined };
   const { secret, warnings } = follow(texts);
   await secret.looked();
@@ -38,7 +38,7 @@ test("a changed secret counts without a restart, one that can't be used does not
   expect([secret.state(), secret.values()]).toEqual(["known", ["new", "old"]]);
 });
 
-test("a Secret that this pod may not read is absent, until it may", async () => {
+test("an unreadable Secret counts as absent until it becomes readable", async () => {
   const texts = { now: undefined as string | undefined };
   const { secret } = follow(texts);
   await secret.looked();

@@ -1,4 +1,4 @@
-/** The contract of a Raft group's member: what a system supplies, and what it gets. */
+/** The public interface of a Raft member: the state machine that a system supplies, and the API that it gets. */
 import type { Duplex } from "node:stream";
 import type { RaftError } from "./errors.ts";
 

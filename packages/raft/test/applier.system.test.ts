@@ -61,7 +61,7 @@ it("a slow state machine gets no other call meanwhile, and no proposal is answer
   expect([machine.list.list.length, results]).toEqual([3, [1, 2, 3]]);
 });
 
-it("a change of membership is told when all before it is applied, and before anything behind it is", async () => {
+it("a membership change reaches the state machine in log order with the commands around it", async () => {
   const membership = membershipOf("ab");
   const { machine, applier } = open([command(1, "a"), { index: 2, term: 1, membership }, command(3, "c")]);
   applier.advance(3);
@@ -74,7 +74,7 @@ it("a change of membership is told when all before it is applied, and before any
   await applier.waitFor(3);
 });
 
-it("stopping waits for what is under way, and a failure is told", async () => {
+it("stopping the applier waits for the running apply, and a failed apply is reported", async () => {
   const { machine, applier, failures } = open([command(1, "a")]);
   applier.advance(1);
   const stopped = applier.stop();

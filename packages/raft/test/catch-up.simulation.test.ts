@@ -4,7 +4,7 @@ import { runReturn } from "./sim/world.ts";
 
 const SLOW = { snapshotEntries: 15, transferMs: 1800 };
 
-describe.each([1, 2, 3, 4, 5])("seed %i", (seed) => {
+describe.each([1, 2, 3, 4, 5])("a lagging follower (seed %i)", (seed) => {
   it("catches up after one snapshot while clients write", () => {
     const { snapshotsSent, lag, problems } = runReturn({ ...SLOW, seed, catchUpEntries: 1000 });
     expect(problems).toEqual([]);

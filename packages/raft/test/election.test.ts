@@ -12,7 +12,7 @@ describe("5.1: terms", () => {
     expect([leader.role, leader.term]).toEqual(["follower", 5]);
   });
 
-  it("a message of an earlier term changes nothing, and a leader of one is told", () => {
+  it("a message of an earlier term is ignored, and a stale leader is told the current term", () => {
     const group = new Cores("abc");
     group.elect("a");
     const answers = group.say("b", "c", { type: "heartbeat", term: 1, commit: 9, round: 1 });
@@ -153,7 +153,7 @@ describe("thesis 9.6: pre-vote", () => {
     expect(group.get("a").term).toBe(7);
   });
 
-  it("a member that is stuck in a later term draws the leader there", () => {
+  it("a member with a higher term makes the leader step down and adopt that term", () => {
     const group = new Cores("abc");
     const leader = group.elect("a");
     group.step("c", { type: "message", from: "a", message: { type: "timeout-now", term: 2 } });
@@ -204,7 +204,7 @@ describe("thesis 4.2.3: stickiness", () => {
     ]);
   });
 
-  it("a closed connection to the leader ends the election timeout, but not the majority's stickiness", () => {
+  it("losing the connection to the leader starts an election early, which needs a majority that lost it too", () => {
     const group = new Cores("abcde");
     const leader = group.elect("a");
     group.step("b", { type: "peer-down", id: "a" });
@@ -240,7 +240,7 @@ describe("members that notice the leader's death at the same moment", () => {
     }
   });
 
-  it("elect one at once although the other still had its leader when it was asked first", () => {
+  it("elect one at once, even if the other still had its leader at the first request", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.cores.delete("a");
@@ -264,7 +264,7 @@ describe("members that notice the leader's death at the same moment", () => {
     expect(group.get("d").isLeading).toBe(true);
   });
 
-  it("let the other win if it knows of a later term", () => {
+  it("grant the rival's pre-vote if it is for a later term", () => {
     const group = asking();
     group.mail = [];
     expect(group.say("b", "c", { ...vote, isPre: true, term: 4, lastIndex: 2, lastTerm: 2 })).toMatchObject([
@@ -272,7 +272,7 @@ describe("members that notice the leader's death at the same moment", () => {
     ]);
   });
 
-  it("let the other win if they can't", () => {
+  it("grant the rival's pre-vote once their own has not succeeded", () => {
     const group = asking();
     group.mail = [];
     group.tick("c", 2);

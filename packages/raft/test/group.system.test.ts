@@ -24,7 +24,7 @@ afterEach(async () => {
 });
 
 describe("a group of one", () => {
-  it("leads, applies, and finds everything after a crash", async () => {
+  it("elects itself, applies proposals, and recovers them after a crash", async () => {
     const one = await open(1);
     const { raft } = one.get(1);
     expect(await raft.propose(bytes("a"))).toBe(1);
@@ -143,7 +143,7 @@ describe("snapshots", () => {
     expect(sent[0]).toBe(1000);
   });
 
-  it("on their way when all members crash at once are sent again, and nothing is lost", async () => {
+  it("in transfer when all members crash are sent again, and nothing is lost", async () => {
     const gate = new Gate(50_000);
     const three = await open(3, {
       limits: { ...limits, snapshotEntries: 30 },
@@ -273,7 +273,7 @@ describe("membership", () => {
 });
 
 describe("leadership", () => {
-  it("goes where it is asked to, by any member", async () => {
+  it("is transferred to the named member, on a request at any member", async () => {
     const three = await open(3);
     const [asked = 0, heir = 0] = await three.followers();
     await three.get(asked).raft.transferLeadership(idOf(heir));
@@ -283,7 +283,7 @@ describe("leadership", () => {
     });
   });
 
-  it("without a majority, proposals end in time and say what may have happened", async () => {
+  it("without a majority, proposals fail with `indeterminate`, and then with `no-leader`", async () => {
     const three = await open(3, { timing: { tickMs: 10, heartbeatMs: 20, electionMs: 100, requestMs: 500 } });
     const leader = await three.leader();
     for (const number of await three.followers()) await three.crash(number);
@@ -293,7 +293,7 @@ describe("leadership", () => {
     await expect(three.get(leader).raft.readBarrier()).rejects.toMatchObject({ code: "no-leader" });
   });
 
-  it("is not waited for by a caller that gave up", async () => {
+  it("a proposal or read that waits for a leader rejects when its signal aborts", async () => {
     const three = await open(3);
     for (const number of [1, 2]) await three.crash(number);
     const { raft } = three.get(3);
@@ -323,7 +323,7 @@ describe("leadership", () => {
 });
 
 describe("connections", () => {
-  it("share a listener with something else, by a protocol upgrade, and carry the system's own questions", async () => {
+  it("can share an HTTP listener through an Upgrade, and carry the application's own requests", async () => {
     const accept = new Map<number, (socket: Duplex, head: Buffer) => void>();
     const servers = [1, 2, 3].map((number) => {
       const server = createServer((_, response) => response.end("hello"));

@@ -55,7 +55,7 @@ describe("thesis 4.2.1: a new member", () => {
 });
 
 describe("thesis 4.1: one change at a time", () => {
-  it("is told apart from what is committed until it is", () => {
+  it("a pending membership is reported separately from the committed one", () => {
     const group = withLearner();
     const { membership: before } = group.get("a");
     change(group, { kind: "remove", id: "b" });
@@ -71,7 +71,7 @@ describe("thesis 4.1: one change at a time", () => {
     expect(change(group, { kind: "remove", id: "c" }).refused?.code).toBe("busy");
   });
 
-  it("none before an entry of the term is committed", () => {
+  it("no change is accepted before the leader has committed an entry of its term", () => {
     const group = new Cores("abc");
     group.elect("a", ({ message }) => message.type === "append");
     expect(change(group, { kind: "remove", id: "b" }).refused?.code).toBe("busy");

@@ -43,7 +43,7 @@ describe("5.3: log replication", () => {
     expect(group.get("c").commit).toBe(11);
   });
 
-  it("finds where logs part in one round per term, not per entry", () => {
+  it("finds where logs diverge in one round trip per term, not per entry", () => {
     const group = new Cores("abc");
     const long = Array.from({ length: 500 }, (_, i) => (i < 10 ? 1 : 3));
     const other = Array.from({ length: 400 }, (_, i) => (i < 10 ? 1 : 2));
@@ -55,7 +55,7 @@ describe("5.3: log replication", () => {
     expect(group.get("c").last).toBe(501);
   });
 
-  it("a follower refuses what does not follow its log, and truncates only on conflict", () => {
+  it("a follower rejects an append that does not match its log, and truncates only on conflict", () => {
     const group = new Cores("abc");
     group.add("c", logOf(1, 1, 2, 2), 2);
     const append = { type: "append", term: 3, commit: 0 } as const;
@@ -68,7 +68,7 @@ describe("5.3: log replication", () => {
     expect(group.terms("c")).toEqual([1, 1, 3]);
   });
 
-  it("a follower acknowledges what is durable, and a write of what was replaced since says nothing", () => {
+  it("a follower acknowledges only durable entries, and not those overwritten since", () => {
     const group = new Cores("abc");
     group.slow.add("c");
     const append = { type: "append", prevIndex: 1, prevTerm: 1, commit: 0 } as const;
@@ -80,7 +80,7 @@ describe("5.3: log replication", () => {
     expect(group.step("c", { type: "durable", write: 2 }).sends).toEqual([{ to: "b", message: reply }]);
   });
 
-  it("a follower takes a late copy for what it has committed, though that is forgotten by now", () => {
+  it("a follower acknowledges a delayed append of entries that it has already compacted", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.propose("a", "x", "y", "z");
@@ -91,21 +91,21 @@ describe("5.3: log replication", () => {
     expect([group.get("c").last, group.get("c").commit]).toEqual([5, 5]);
   });
 
-  it("a new leader counts what waits for a majority since before", () => {
+  it("a new leader counts inherited uncommitted entries towards its limit on proposals", () => {
     const group = new Cores("abc");
     for (const id of "abc") group.add(id, [FIRST, entry(2, 1, "x".repeat(1500))]);
     group.elect("a", ({ message }) => message.type === "append");
     expect(group.propose("a", "x".repeat(1000)).refused?.code).toBe("overloaded");
   });
 
-  it("tries no entry again that a follower is known to hold", () => {
+  it("a rejection never moves the next index back to entries that the follower has acknowledged", () => {
     const progress = new Progress(9);
     progress.acknowledged(5);
     expect(progress.rejected(8, 3)).toBe(true);
     expect(progress.next).toBe(6);
   });
 
-  it("keeps no more appends in flight than it may", () => {
+  it("the leader limits the number of appends in flight", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.slow.add("b").add("c");
@@ -119,7 +119,7 @@ describe("5.3: log replication", () => {
     expect(group.get("b").commit).toBe(12);
   });
 
-  it("refuses proposals when too much waits for a majority", () => {
+  it("the leader refuses proposals while too much is uncommitted", () => {
     const group = new Cores("abc");
     group.elect("a");
     const large = "x".repeat(1500);
@@ -143,7 +143,7 @@ describe("thesis 10.2.1: writing in parallel", () => {
     expect(leader.commit).toBe(3);
   });
 
-  it("a majority without the leader commits, and the leader applies when it holds it too", () => {
+  it("followers alone can commit an entry, and the leader applies it once its own write is durable", () => {
     const group = new Cores("abc");
     const leader = group.elect("a");
     group.slow.add("a");
@@ -162,7 +162,7 @@ describe("thesis 10.2.1: writing in parallel", () => {
 });
 
 describe("5.4.2: entries of earlier terms", () => {
-  it("figure 8: are not committed by counting, but by an entry of this term behind them", () => {
+  it("figure 8: are committed only through a later entry of the current term, not by counting replicas", () => {
     const group = new Cores("abcde");
     const five = { index: 1, term: 1, membership: membershipOf("abcde") };
     for (const id of "abc") group.add(id, [five, entry(2, 2)], 3);
@@ -186,7 +186,7 @@ describe("7: snapshots", () => {
     return group;
   }
 
-  it("go to a follower that lacks what is forgotten, and appends continue behind them", () => {
+  it("are sent to a follower that needs compacted entries, and appends resume afterwards", () => {
     const group = withCompactedLog();
     group.tick("a", 4);
     group.settle();
@@ -202,7 +202,7 @@ describe("7: snapshots", () => {
     expect([group.get("c").base.index, group.get("c").commit]).toEqual([4, 5]);
   });
 
-  it("go there after one rejection, where it is a new leader that lacks the entries", () => {
+  it("are sent after one rejection if a new leader has compacted the entries needed", () => {
     const group = withCompactedLog();
     group.say("b", "a", { type: "stale", term: 8 });
     group.elect("a", ({ to }) => to === "c");

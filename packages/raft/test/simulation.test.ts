@@ -17,8 +17,8 @@ function expectKept(seed: number, { problems, faults }: RunResult): void {
   expect(problems, `replay: ${replay}\n${faults.join("\n")}`).toEqual([]);
 }
 
-describe("the promises hold under faults", () => {
-  it("forevery seed", { timeout: 3_600_000 }, () => {
+describe("Raft's promises hold under simulated faults", () => {
+  it("for every seed", { timeout: 3_600_000 }, () => {
     const sum = { acknowledged: 0, reads: 0, terms: 0, memberships: 0, snapshots: 0 };
     for (const seed of seeds) {
       const result = run({ seed, catchUpEntries: [0, 20, 1000][seed % 3] as number });

@@ -42,7 +42,7 @@ async function* chunksOf(...texts: string[]) {
 }
 
 describe("a snapshot that can't be written", () => {
-  it("leaves no room taken, nor does one that a crash cut short", async () => {
+  it("leaves no partial file, and one left by a crash is removed on open", async () => {
     const store = await SnapshotStore.open(dir, "blue");
     await store.write(snapshotAt(1, 1), chunksOf("first"));
     async function* failing() {
@@ -68,7 +68,7 @@ describe("the log", () => {
     expect(entries.map(({ index, term }) => `${index}/${term}`)).toEqual(["1/1", "2/2"]);
   });
 
-  it("starts over behind a snapshot that was taken in", async () => {
+  it("restarts after the index of an installed snapshot", async () => {
     const write = async (storage: Storage) => {
       await storage.append({ term: 1, vote: undefined }, undefined, [entry(1, 1), entry(2, 1)]);
       await storage.append({ term: 4, vote: undefined }, snapshotAt(9, 4), [entry(10, 4)]);
@@ -77,7 +77,7 @@ describe("the log", () => {
     expect([base.index, entries.map(({ index }) => index), isCut]).toEqual([9, [10], false]);
   });
 
-  it("drops what is not on the way to a snapshot whose note was lost in a crash", async () => {
+  it("drops entries that conflict with a snapshot whose log record was lost in a crash", async () => {
     const write = (storage: Storage) =>
       storage.append({ term: 3, vote: "a" }, undefined, [entry(1, 1), entry(2, 3), entry(3, 3)]);
     const { hardState, entries, isCut } = await reopened(write, snapshotAt(2, 5));
@@ -94,7 +94,7 @@ describe("the log", () => {
 });
 
 describe("a snapshot", () => {
-  it("comes back whole, and damage anywhere is found with its position", async () => {
+  it("reads back intact, and corruption anywhere is reported with its position", async () => {
     const store = await SnapshotStore.open(dir, "blue");
     const stored = await store.write(snapshotAt(7, 2), chunksOf("hello ", "world"));
     const read = async () => {
@@ -186,7 +186,7 @@ describe("a member's folder", () => {
     await expect(open()).rejects.toMatchObject({ code: "locked" });
   });
 
-  it("cut at any byte opens again, with a beginning of what was written", async () => {
+  it("with a log truncated at any point reopens with a prefix of the entries", async () => {
     await written(6);
     const [name = ""] = await readdir(join(dir, "log"));
     const whole = await readFile(join(dir, "log", name));

@@ -1,4 +1,4 @@
-/** Disks that forget what was not synced. They outlive the nodes that use them. */
+/** Simulated disks that lose unsynced writes in a crash. They outlive the nodes that use them. */
 import type { Random } from "./random.ts";
 
 /**

@@ -1,3 +1,4 @@
+/** A simulated network that loses, duplicates, delays and replays messages, and can be partitioned. */
 import type { Random } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 

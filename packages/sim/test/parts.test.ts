@@ -40,7 +40,7 @@ describe("Scheduler", () => {
 });
 
 describe("Network", () => {
-  it("loses, repeats and cuts one way", () => {
+  it("drops and duplicates messages, and partitions in one direction", () => {
     const scheduler = new Scheduler();
     const network = new Network(scheduler, new Random(3), { loss: 0.2, duplicate: 0.2, minDelayMs: 1, maxDelayMs: 50 });
     let toB = 0;
@@ -55,7 +55,7 @@ describe("Network", () => {
     expect(Math.abs(toB - 960)).toBeLessThan(60);
   });
 
-  it("replays a session from its opening on, in its order, whatever is cut", () => {
+  it("replays a session's messages in order from its first one, even across a partition", () => {
     const scheduler = new Scheduler();
     const network = new Network(scheduler, new Random(3), { loss: 0, duplicate: 0, minDelayMs: 1, maxDelayMs: 1 });
     const seen: string[] = [];
@@ -71,7 +71,7 @@ describe("Network", () => {
 });
 
 describe("disks", () => {
-  it("a crash keeps what was synced and a beginning of the rest", () => {
+  it("a crash keeps the synced records and a prefix of the unsynced ones", () => {
     const kept = new Set<number>();
     for (let seed = 1; seed < 60; seed++) {
       const disk = new LogDisk<string>();
@@ -85,7 +85,7 @@ describe("disks", () => {
     expect([...kept].sort()).toEqual([2, 3, 4]);
   });
 
-  it("a cell holds the old or the new value after a crash", () => {
+  it("a single-value disk holds the old or the new value after a crash", () => {
     const values = new Set<string>();
     for (let seed = 1; seed < 30; seed++) {
       const cell = new CellDisk("old");
@@ -98,7 +98,7 @@ describe("disks", () => {
 });
 
 describe("VersionedObject", () => {
-  it("takes one of two writes on the same version, also when its answer is lost", () => {
+  it("accepts one of two writes to the same version, and applies a write whose response is lost", () => {
     const scheduler = new Scheduler();
     const object = new VersionedObject<string>(scheduler, new Random(1), {
       lostRequest: 0,

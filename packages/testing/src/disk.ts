@@ -1,3 +1,4 @@
+/** Simulates a hanging disk in tests. */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 

@@ -1,6 +1,4 @@
-/**
- * A relay between two members, like an attacker on the network path. It forwards everything they say, and records it.
- */
+/** A man-in-the-middle relay between two members, for tests. It forwards their traffic, and records it. */
 import { connect, createServer, type Socket } from "node:net";
 
 export interface Relay {

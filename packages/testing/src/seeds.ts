@@ -1,4 +1,4 @@
-/** Every random test is the same in each run, unless it is given other seeds. */
+/** Seeds for randomized tests. They are fixed unless others are given, so that every run is the same. */
 
 /** The seed of all property checks. `TEST_SEED=n` chooses another. */
 export const testSeed = Number(process.env.TEST_SEED ?? 1);

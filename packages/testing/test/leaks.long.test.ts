@@ -6,12 +6,12 @@ import { basename, dirname, join } from "node:path";
 import { expect, it } from "vitest";
 import { leftovers } from "../vitest/leaks.ts";
 
-it("all tests have a temporary folder of their run's own", () => {
+it("each test run has its own temporary folder", () => {
   expect(basename(tmpdir())).toMatch(/^coracle-run-/);
   expect(basename(dirname(tmpdir()))).not.toMatch(/^coracle-run-/);
 });
 
-it("what is left behind is found", async () => {
+it("the leak check finds leftover files and processes", async () => {
   const dir = mkdtempSync(join(tmpdir(), "leaks-"));
   expect(await leftovers(dir)).toEqual({ files: [], processes: [] });
   writeFileSync(join(dir, "file"), "");

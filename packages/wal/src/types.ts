@@ -1,3 +1,5 @@
+/** The interface and options of the write-ahead log. */
+
 export interface WalOptions {
   /** Folder of the segments; created if missing. Only one process may use it at a time. */
   readonly dir: string;

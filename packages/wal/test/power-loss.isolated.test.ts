@@ -116,7 +116,7 @@ describe("power loss", () => {
 });
 
 describe("a write", () => {
-  it("that takes a part of the bytes continues with the rest", async () => {
+  it("that is partial continues with the remaining bytes", async () => {
     disk.watch(dir);
     const wal = await openWal({ dir });
     disk.faults = ["half", "half", "half", "half"];
@@ -126,7 +126,7 @@ describe("a write", () => {
     await wal.close();
   });
 
-  it("waits while the disk is full, and says so", async () => {
+  it("waits while the disk is full, and reports that", async () => {
     const told: boolean[] = [];
     const wal = await openWal({ dir, retryMs: 1, onFull: (isFull) => told.push(isFull) });
     // The first error concerns the room ahead of the records, which is not essential.
@@ -137,7 +137,7 @@ describe("a write", () => {
     await wal.close();
   });
 
-  it("that waits for room does not hold up what makes some", async () => {
+  it("that waits for disk space does not block dropping old segments", async () => {
     const wal = await openWal({ dir, retryMs: 1 });
     await wal.append([Buffer.from("old")]);
     await wal.roll();
@@ -155,7 +155,7 @@ describe("a write", () => {
   it.each([
     ["a truncation", (wal: Wal) => wal.truncateAfter(1), ["old"]],
     ["a reset", (wal: Wal) => wal.reset(1), []],
-  ] as const)("that waits for room is given up for %s that drops it, and does not come back", async (_, drop, kept) => {
+  ] as const)("that waits for space is cancelled by %s that drops it, and stays dropped", async (_, drop, kept) => {
     const told: boolean[] = [];
     const wal = await openWal({ dir, retryMs: 1, onFull: (isFull) => told.push(isFull) });
     await wal.append([Buffer.from("old")]);
@@ -175,7 +175,7 @@ describe("a write", () => {
     await again.close();
   });
 
-  it("that fails ends the log: nothing after it is written or acknowledged", async () => {
+  it("that fails stops the log: nothing after it is written or acknowledged", async () => {
     const wal = await openWal({ dir });
     await wal.append([Buffer.from("safe")]);
     disk.faults = ["EIO"];

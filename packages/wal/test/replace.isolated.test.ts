@@ -47,7 +47,7 @@ it("after a power loss the file is the old or the new one, and the new one once 
   }
 });
 
-it("needs no room on a full disk for a file that does not grow", async (context) => {
+it("replacing a file needs no free disk space if the file does not grow", async (context) => {
   const { status } = spawnSync("mount", ["-t", "tmpfs", "-o", "size=1m", "tmpfs", join(root, "own")]);
   if (status !== 0) {
     console.warn("SKIPPED: only root may mount a tmpfs");

@@ -46,7 +46,7 @@ describe("append and read", () => {
     await again.close();
   });
 
-  it("reads what is not durable yet, the first record whatever its size, and no more than asked for", async () => {
+  it("reads records that are not durable yet, within the byte limit but always at least one", async () => {
     const wal = await open();
     const appended = wal.append([text("x".repeat(200_000)), text("small"), text("y".repeat(100))]);
     expect((await wal.read(1, 10)).map((record) => record.length)).toEqual([200_000]);
@@ -96,7 +96,7 @@ describe("truncation and compaction", () => {
     await wal.close();
   });
 
-  it("drops whole segments before an index and says so to late readers", async () => {
+  it("drops whole segments before an index, and reads of them fail with `compacted`", async () => {
     const wal = await open({ segmentBytes: 100 });
     for (let i = 1; i <= 20; i++) await wal.append([text(`record ${i}`)]);
     await wal.dropBefore(12);
@@ -110,7 +110,7 @@ describe("truncation and compaction", () => {
     await again.close();
   });
 
-  it("finds records of other sizes behind a truncation", async () => {
+  it("finds records of another size that were appended after a truncation", async () => {
     const wal = await open();
     await wal.append(Array.from({ length: 80 }, () => text("x".repeat(1000))));
     await wal.truncateAfter(20);
@@ -194,7 +194,7 @@ describe("recovery", () => {
     await expect(open()).rejects.toMatchObject({ code: "corrupt" });
   });
 
-  it("cuts a hole in a batch that was never acknowledged", async () => {
+  it("truncates at a hole in a batch that was never acknowledged", async () => {
     const wal = await open();
     await wal.append([text("kept")]);
     await wal.append([text("lost 1"), text("lost 2"), text("lost 3")]);
@@ -264,7 +264,7 @@ describe("recovery", () => {
   });
 });
 
-describe("a log that is cut as short as can be", () => {
+describe("a log that is rolled and compacted as far as possible", () => {
   it("keeps the newest record only, and continues after a reopen", async () => {
     const wal = await open();
     for (const record of ["a", "b", "c"]) await wal.append([text(record)]);

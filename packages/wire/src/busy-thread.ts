@@ -1,4 +1,4 @@
-/** The thread of `busy-signal.ts`. */
+/** The worker thread that tells peers "busy, not dead" while the main event loop is blocked (see `busy-signal.ts`). */
 import { parentPort, workerData } from "node:worker_threads";
 import { BUSY_SUFFIX, type BusyThreadData, type BusyThreadUpdate, sharedNow } from "./busy-signal.ts";
 import { createEndpoint } from "./endpoint.ts";

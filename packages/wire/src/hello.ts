@@ -1,4 +1,4 @@
-/** The first thing that both sides send: who they are. */
+/** The first message of the handshake, in which each side names its protocol, cluster and id. */
 import { WireError } from "./errors.ts";
 
 /** Version of the framing itself. What is sent over it has its own version in `protocol`. */

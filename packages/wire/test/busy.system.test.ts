@@ -60,7 +60,7 @@ async function pair(limits: WireOptions["limits"] = {}) {
   return { seen, secrets, block: (secret = "old") => a.postMessage(secret), goOn };
 }
 
-it("reports that it is busy, and keeps its connection for longer than a silent peer would", async () => {
+it("a peer with a blocked event loop signals that it is busy, and outlasts the idle timeout", async () => {
   const { seen, block, goOn } = await pair({ idleMs: 1500 });
   block();
   // They come at least 20 ms apart.
@@ -70,21 +70,21 @@ it("reports that it is busy, and keeps its connection for longer than a silent p
   expect(seen.filter((event) => event !== "busy a")).toEqual(["up a", "done a"]);
 });
 
-it("proves itself with the secret that is valid now", async () => {
+it("the busy signal authenticates with the current secret after a rotation", async () => {
   const { seen, secrets, block } = await pair();
   secrets.splice(0, 1, "new");
   block("new");
   await expect.poll(() => seen).toContain("busy a");
 });
 
-it("is refused with another secret", async () => {
+it("a busy signal with a wrong secret is refused", async () => {
   const { seen, block } = await pair();
   block("wrong");
   await expect.poll(() => seen).toContain("refused");
   expect(seen).not.toContain("busy a");
 });
 
-it("can't be combined with connections that a function makes", () => {
+it("the option `busy` can't be combined with a custom `connect`", () => {
   const connect = () => Promise.reject(new RangeError("not called"));
   expect(() => createEndpoint({ ...COMMON, id: "a", connect, handlers: {} })).toThrow(/`busy` works neither/);
 });

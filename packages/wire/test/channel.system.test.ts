@@ -70,7 +70,7 @@ async function talk(from: Member, to: Member, id: string): Promise<void> {
 }
 
 describe("members with a secret", () => {
-  it("speak nothing but TLS", async () => {
+  it("send all traffic over TLS", async () => {
     const [a, b] = [await member("member-a"), await member("member-b")];
     const relay = await relayTo(b);
     lead(a, "member-b", relay.port);
@@ -93,7 +93,7 @@ describe("members with a secret", () => {
     expect([...a.proven, ...b.proven]).toEqual([true, true]);
   });
 
-  it("try TLS again after a connection that was cut before it began", async () => {
+  it("retry TLS after a connection that closed before the TLS handshake", async () => {
     const refusals: string[] = [];
     const handlers = { message: () => undefined, refused: (_: unknown, { message }: Error) => refusals.push(message) };
     const [a, b] = [await member("a"), await member("b", { handlers })];
@@ -111,7 +111,7 @@ describe("members with a secret", () => {
     expect([refusals, a.downs]).toEqual([[], ["the connection was closed before TLS began"]]);
   });
 
-  it("understand members of earlier versions, which say the same as before", async () => {
+  it("interoperate with members of earlier versions, whose hello is unchanged", async () => {
     // Earlier versions sent a hello with these fields, and without a nonce if they did not know proofs.
     const before = '\x01{"protocol":"t/1","cluster":"c","id":"old","nonce":"n"}';
     expect(encodeHello({ protocol: "t/1", cluster: "c", id: "old", nonce: "n" }).toString()).toBe(before);
@@ -123,7 +123,7 @@ describe("members with a secret", () => {
     await talk(b, old, "old");
   });
 
-  it("speak TLS over a connection that was made elsewhere", async () => {
+  it("use TLS over a socket from a custom `connect`", async () => {
     const b = await member("b", { listen: false });
     const server = createServer((socket) => {
       socket.once("data", () => {
@@ -226,7 +226,7 @@ describe("a man in the middle", () => {
   });
 });
 
-describe("a proof", () => {
+describe("channel binding: authentication", () => {
   const keys = { a: generateKeyPairSync("ed25519"), b: generateKeyPairSync("ed25519") };
   const identityOf = (id: "a" | "b"): WireIdentity => ({
     sign: (said) => sign(null, said, keys[id].privateKey),
@@ -244,7 +244,7 @@ describe("a proof", () => {
   it.each([
     ["a secret", [secret, secret]],
     ["keys", [identityOf("a"), identityOf("b")]],
-  ])("by %s counts on the connection that it was made for, and on no other", (_, proofs) => {
+  ])("by %s is valid only on the TLS connection that it was made for", (_, proofs) => {
     const [one, other] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
     expect(shake(proofs, one, one).peer).toEqual({ id: "b", isProven: true });
     expect(() => shake(proofs, one, other)).toThrow(/the other side/);
@@ -264,7 +264,7 @@ describe("the acceptor", () => {
 
   const secure = (socket: TLSSocket) => new Promise<void>((resolve) => socket.once("secureConnect", () => resolve()));
 
-  it("gives each connection a binding of its own, also one that resumes a session", async () => {
+  it("gives each connection its own channel binding, even one that resumes a TLS session", async () => {
     const { port, channels } = await acceptor();
     const first = connectTls({ port, host: HOST, rejectUnauthorized: false });
     const session = new Promise<Buffer>((resolve) => first.once("session", resolve));
@@ -280,7 +280,7 @@ describe("the acceptor", () => {
     for (const socket of [first, again]) socket.destroy();
   });
 
-  it("knows TLS by its first byte, when no more has come", async () => {
+  it("detects TLS from the first byte alone", async () => {
     const { port, channels } = await acceptor();
     // Send the dialler's first byte alone, and the rest only after it has arrived.
     const slow = createServer((near) => {

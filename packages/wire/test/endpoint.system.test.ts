@@ -99,7 +99,7 @@ describe("requests", () => {
     await expect(a.request("c", "echo", Buffer.alloc(0))).rejects.toMatchObject({ code: "unreachable" });
   });
 
-  it("end the connection of a peer that asks on and does not read", async () => {
+  it("close the connection of a peer that keeps sending requests without reading responses", async () => {
     const ended = once<[string, Error]>();
     let ask = () => {};
     let socket = new Socket();
@@ -202,7 +202,7 @@ describe("handshake", () => {
     expect(reason).toMatchObject({ code: "refused", message: expect.stringMatching(message) });
   });
 
-  it("does not take one peer for another behind a stale address", async () => {
+  it("detects that a stale address leads to a different peer", async () => {
     const b = await endpoint("b");
     const down = once<[string, Error]>();
     const a = await endpoint("a", { down: down.call });
@@ -210,7 +210,7 @@ describe("handshake", () => {
     expect((await down.called)[1].message).toBe("the address of c leads to b");
   });
 
-  it("closes on a stranger's bytes", async () => {
+  it("closes the connection on bytes of another protocol", async () => {
     const b = await endpoint("b");
     const socket = connect(b.port, "127.0.0.1");
     socket.resume();
@@ -246,8 +246,8 @@ describe("connections", () => {
   });
 });
 
-describe("connections made elsewhere", () => {
-  it("are handed in with what was read of them, and made by `connect`, again after they end", async () => {
+describe("sockets supplied by the caller", () => {
+  it("work through `accept` with bytes already read, and through `connect`, which reconnects", async () => {
     const arrived: string[] = [];
     const b = await endpoint(
       "b",
@@ -287,7 +287,7 @@ describe("connections made elsewhere", () => {
     await new Promise((resolve) => server.close(resolve));
   });
 
-  it("end at once when the peer's process does, even if they may stay half open, as those of an HTTP server", async () => {
+  it("close at once when the peer ends its side, even with allowHalfOpen", async () => {
     const ended = once<[string, Error]>();
     // Pings would find out too, but only after a while.
     const b = await endpoint("b", { down: ended.call }, { limits: { idleMs: 600_000 } });
@@ -309,7 +309,7 @@ describe("connections made elsewhere", () => {
     expect((await ended.called)[0]).toBe("a");
   });
 
-  it("that come too late are ended", async () => {
+  it("that connect after the endpoint has stopped are destroyed", async () => {
     let resolve: (socket: Socket) => void = () => {};
     const late = new Promise<Socket>((made) => {
       resolve = made;

@@ -43,7 +43,7 @@ function shake(a: WireProof | undefined, b: WireProof | undefined, on = (sent: A
   return { known, sent };
 }
 
-describe("a key of one's own", () => {
+describe("authentication by a key per peer", () => {
   const makeKey = () => {
     const { publicKey, privateKey } = generateKeyPairSync("ed25519");
     return { id: publicKey.export({ format: "der", type: "spki" }).toString("hex"), privateKey };
@@ -62,7 +62,7 @@ describe("a key of one's own", () => {
     return [last.peer, dialler.take(frame(answerIn(last))).peer];
   };
 
-  it("proves who each side is", () => {
+  it("authenticates both sides", () => {
     expect(meet(identityOf(a), identityOf(b))).toEqual([
       { id: a.id, isProven: true },
       { id: b.id, isProven: true },
@@ -88,7 +88,7 @@ describe("the handshake", () => {
     ["the same secret", knows(OLD), knows(OLD)],
     ["the dialler has the new one beside the old", knows(NEW, OLD), knows(OLD)],
     ["the acceptor has the new one beside the old", knows(NEW), knows(OLD, NEW)],
-  ])("proves both to each other: %s", (_, a, b) => {
+  ])("authenticates both sides: %s", (_, a, b) => {
     const { known, sent } = shake(a, b);
     expect(known).toEqual({ a: { id: "b", isProven: true }, b: { id: "a", isProven: true } });
     const bytes = Buffer.concat(sent.map(({ payload }) => payload));
@@ -134,7 +134,7 @@ describe("the handshake", () => {
     );
   });
 
-  it("takes no proof of an earlier handshake, and none of its own", () => {
+  it("rejects a replayed or reflected proof", () => {
     const earlier = shake(knows(OLD), knows(OLD)).sent;
     for (const n of [1, 2, 3])
       expect(() => shake(knows(OLD), knows(OLD), (sent, at) => (at === n ? (earlier[n] as Answer) : sent))).toThrow();
@@ -191,7 +191,7 @@ async function stranger({ port }: WireEndpoint, allowHalfOpen = false) {
 }
 
 describe("an endpoint with a secret", () => {
-  it("speaks with members, and tells both sides why another is refused", async () => {
+  it("connects to members, and tells both sides why a peer with another secret is refused", async () => {
     const refusals: string[] = [];
     const messages: string[] = [];
     const b = await endpoint("b", knows(OLD), {
@@ -253,7 +253,7 @@ describe("an endpoint with a secret", () => {
     await expect.poll(() => proven.at(-1)).toEqual(["a", true]);
   });
 
-  it("reads a file anew for each connection, and refuses everybody while it can't be used", async () => {
+  it("rereads the secret's file for each connection, and refuses all peers while it is invalid", async () => {
     const dir = mkdtempSync(join(tmpdir(), "wire-"));
     try {
       const file = join(dir, "secret");

@@ -1,4 +1,7 @@
-/** What `coracle drill whitewater` needs: a client, its operations, and the register that every key claims to be. */
+/**
+ * The plug-in for the fault-injection test `coracle drill whitewater`: a client, its operations, and the register model
+ * against which each key's history is checked.
+ */
 import {
   type Access,
   type DrillClient,

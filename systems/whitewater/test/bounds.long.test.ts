@@ -19,7 +19,7 @@ const MAX_PER_TURN = KEYS / 2;
 
 const nameOf = (path: string): string => path.slice(path.lastIndexOf(".") + 1);
 
-it("every call and every route has a bound", () => {
+it("every gRPC call and HTTP route has an entry in the table of work limits", () => {
   expect(Object.keys(callBounds).sort()).toEqual(Object.keys(calls).map(nameOf).sort());
   expect(Object.keys(routeBounds).sort()).toEqual(routes.map(({ method, path }) => `${method} ${path}`).sort());
 });
@@ -106,7 +106,7 @@ const heavyOf = (bounds: Readonly<Record<string, Bound>>): (readonly [string, nu
   );
 
 it.each([...heavyOf(callBounds), ...heavyOf(routeBounds)])(
-  "%s (%i) looks at all keys, but at few in each turn",
+  "%s (%i) touches only a limited number of keys per event-loop turn",
   { timeout: 120_000 },
   async (name, _, { request, after, waits }) => {
     const server = await filled();

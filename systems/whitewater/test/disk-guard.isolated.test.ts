@@ -7,7 +7,7 @@ import { expect, it, vi } from "vitest";
 import { createDiskGuard } from "../src/node/disk-guard.ts";
 import { encodeCommand } from "../src/store/commands.ts";
 
-it("refuses writes, hands over, and continues when there is room", async () => {
+it("a leader with a nearly full disk refuses writes and transfers leadership, until space is free", async () => {
   vi.useFakeTimers();
   let free = 1000;
   const raft = {

@@ -24,7 +24,7 @@ afterEach(async () => {
 });
 
 it.runIf(program("openssl") !== undefined)(
-  "signs in with what the members' Secret says, and again after a member has forgotten its tokens",
+  "the drill's client logs in with the Secret's credentials, and again after a member restarts",
   async () => {
     group = new ProcessGroup({ dir: join(dir, "group"), size: 1, env: { ...makeCertificates(dir), BCRYPT_COST: "4" } });
     const member = async () => {
@@ -56,7 +56,7 @@ it.runIf(program("openssl") !== undefined)(
   90_000,
 );
 
-it("speaks TLS where the pods' probes do, whatever else the Secret is for", async () => {
+it("the drill's client uses plaintext if the pods' probes do, even if the Secret has a CA", async () => {
   const { port, close } = await plainServer();
   try {
     const outcomeOf = (servesTls?: boolean) =>
@@ -80,7 +80,7 @@ async function plainServer() {
   return { port: (server.address() as AddressInfo).port, close: () => server.close() };
 }
 
-it("reads no Secret that it may not read", async () => {
+it("the drill's client still tries to connect if reading the Secret is forbidden", async () => {
   const access = {
     members: () => [{ name: "w-0", host: "127.0.0.1", port: 1 }],
     secret: () => Promise.reject(new KubeError("forbidden", "no")),

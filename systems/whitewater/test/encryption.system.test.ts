@@ -11,7 +11,7 @@ it.each([
   ["speak TLS, also without a secret", "true", false],
   ["speak plainly with MEMBERS_TLS=false", "false", true],
 ])(
-  "members %s",
+  "members, seen through a relay that records their traffic, %s",
   async (_, tls, isReadable) => {
     const dir = await mkdtemp(join(tmpdir(), "whitewater-encryption-"));
     const relays: Relay[] = [];

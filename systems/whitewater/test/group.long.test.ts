@@ -69,14 +69,14 @@ it("forms one cluster whatever the order, keeps it over a restart of all, and re
   expect(await get(group, "kept")).toBe("here");
 }, 120_000);
 
-it("closes its folder to other users", async () => {
+it("a member's data folder is inaccessible to other users", async () => {
   const group = groupIn("a", { size: 1 });
   await group.startAll();
   await put(group, "secret", "x");
   expect(await openToOthers(group.dirOf("w-0"))).toEqual([]);
 }, 60_000);
 
-it("hands over when the leader is told to stop, and continues", async () => {
+it("a leader that is told to stop transfers leadership, and the cluster continues", async () => {
   const group = groupIn("a");
   await group.startAll();
   const { leader } = await group.status();
@@ -159,7 +159,7 @@ it.runIf(etcdctl)(
   60_000,
 );
 
-it("saves a copy and brings it back, and refuses an altered one", async () => {
+it("a backup can be saved and restored, and a corrupted one is refused", async () => {
   const group = groupIn("a", { size: 1 });
   await group.startAll(1);
   for (const key of ["a", "b", "c"]) await put(group, key, `value of ${key}`);
@@ -179,7 +179,7 @@ it("saves a copy and brings it back, and refuses an altered one", async () => {
   expect(await get(group, "b")).toBe("value of b");
 }, 60_000);
 
-it("takes a member in as a new one that was removed while it was away", async () => {
+it("a member that was removed while it was down rejoins with a new id", async () => {
   const group = groupIn("a");
   await group.startAll(4);
   const old = await idOf(group, "w-3");

@@ -19,12 +19,12 @@ const settings = {
   firstOrdinal: 0,
 };
 
-it("forms the first cluster out of the lowest ordinals of its set, wherever they start", () => {
+it("the first cluster consists of the StatefulSet's lowest ordinals, whatever the first ordinal is", () => {
   expect(selfOf(settings, env).first).toEqual(["ring-0", "ring-1", "ring-2"]);
   expect(selfOf({ ...settings, firstOrdinal: 5 }, env).first).toEqual(["ring-5", "ring-6", "ring-7"]);
 });
 
-it("tells its address by name and by IP, but by IP only where that is what others reach", () => {
+it("a pod advertises its DNS name and its IP address, but no IP if an address is configured", () => {
   const address = "ring-1.ring.blue.svc.cluster.local:8090";
   expect(selfOf(settings, env)).toMatchObject({ address, at: "10.0.0.2:8090" });
   expect(selfOf({ ...settings, podIp: "fd00::2" }, env).at).toBe("[fd00::2]:8090");
@@ -44,7 +44,7 @@ it.each([
   expect(selfOf({ ...settings, rendezvous }, env).rendezvous).toBe(found);
 });
 
-it("asks its own pod by default, also where that has an IPv6 address alone", async () => {
+it("the command line's default endpoint is its own pod, also with an IPv6 address", async () => {
   const whitewater = ownProgram("systems/whitewater/bin/whitewater.js");
   const env = { PATH: process.env.PATH, POD_IP: "fd00::2", POD_NAME: "ring-1" };
   const { stdout } = await promisify(execFile)(process.execPath, [whitewater, "--help"], { env });

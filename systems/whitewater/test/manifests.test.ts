@@ -76,7 +76,7 @@ function common(variant: Variant): Manifest[] {
     });
 }
 
-it("differ in nothing else", () => {
+it("the manifests of the three discovery variants are otherwise identical", () => {
   expect(common("kubernetes-api")).toEqual(common("dns-srv"));
   expect(common("init-container")).toEqual(common("dns-srv"));
 });

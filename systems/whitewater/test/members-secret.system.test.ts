@@ -44,7 +44,7 @@ async function admissionOf(kube: Pick<KubeClient, "get" | "replace">, name: stri
   return { admission, isClosed: existsSync(join(dataDir, "members-proof")) };
 }
 
-it("is made by the first pod, and known to all", async () => {
+it("the members' secret is generated once, and shared by pods that start together", async () => {
   const kube = emptySecret();
   const [a, b] = await Promise.all([admissionOf(kube, "a"), admissionOf(kube, "b")]);
   expect([a.isClosed, b.isClosed]).toEqual([true, true]);
@@ -53,7 +53,7 @@ it("is made by the first pod, and known to all", async () => {
   expect(b.admission.seals.isGood(undefined, "asker", "who are you?")).toBe(false);
 });
 
-it("comes from the mounted file while the API is unavailable", async () => {
+it("the members' secret is read from the mounted file while the API is unavailable", async () => {
   const away = { get: () => new Promise(() => {}) } as unknown as Pick<KubeClient, "get" | "replace">;
   const file = join(dir, "secret");
   await writeFile(file, "what only members know");
@@ -62,7 +62,7 @@ it("comes from the mounted file while the API is unavailable", async () => {
   expect(admission.proof.secrets()).toEqual(["what only members know"]);
 });
 
-it("need not be proven while an operator makes that optional, but is still told to those who demand it", async () => {
+it("when peer authentication is optional, a member does not require it but can still provide it", async () => {
   const kube = emptySecret();
   for (const [isOptional, isClosed] of [
     [false, true],
@@ -79,7 +79,7 @@ it("need not be proven while an operator makes that optional, but is still told 
   }
 });
 
-it("stays the last valid one when somebody writes one that is too short", async () => {
+it("a secret that is too short is ignored if there is a valid one, and is an error otherwise", async () => {
   const file = join(dir, "secret");
   await writeFile(file, "short");
   const { admission } = await admissionOf(emptySecret(), "a", file);

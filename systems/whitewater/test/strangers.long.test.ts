@@ -65,7 +65,7 @@ it("members that have a secret from the start refuse an outsider, whose messages
   expect(["w-0", "w-1", "w-2"].filter((name) => existsSync(join(group.dirOf(name), "members-proof")))).toHaveLength(3);
 }, 120_000);
 
-it("members that get one later continue together, and shut strangers out once each has proven itself", async () => {
+it("members that get a secret later keep working, and refuse outsiders once all have authenticated", async () => {
   await group.startAll();
   expect(await stranger()).toEqual(["let in"]);
   await wire?.stop();

@@ -42,7 +42,7 @@ function serialAt(address: string): Promise<string> {
 }
 
 it.runIf(hasOpenssl)(
-  "forms a cluster of members with certificates, serves clients by TLS, lets nobody else be a member, and takes up renewed ones",
+  "a TLS cluster forms, serves clients, refuses peers without a valid certificate, and reloads renewed ones",
   async () => {
     const env = { ...makeCertificates(dir), TLS_ALLOWED_CN: "member" };
     const caFile = env.TLS_CA_FILE;

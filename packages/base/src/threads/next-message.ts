@@ -1,3 +1,4 @@
+/** Waits for a worker thread's next message, with an optional watchdog that detects a hung job. */
 import type { Worker } from "node:worker_threads";
 import { ThreadError } from "../errors.ts";
 

@@ -1,4 +1,4 @@
-/** All faults by name. */
+/** The table of all faults that `coracle drill` can inject, by name. */
 import { heavy } from "./heavy.ts";
 import { injectedFaults } from "./injected.ts";
 import { objectFaults } from "./objects.ts";

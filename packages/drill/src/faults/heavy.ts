@@ -1,4 +1,7 @@
-/** No failure at all, but the system's largest and slowest legal requests. They may cost time, and nothing else. */
+/**
+ * The fault `heavy`: sends the system's largest and slowest legal requests. They may be slow, but no member may
+ * restart, and the leader must not change.
+ */
 import { randomUUID } from "node:crypto";
 import { DrillError } from "../errors.ts";
 import { failuresOf, type HeavyResult, restartsOf, sendHeavy } from "../heavy.ts";

@@ -1,4 +1,4 @@
-/** Faults on the leader's process. */
+/** Faults that kill or pause the leader's process, or kill its pod. */
 import { resources } from "@coracle/kube";
 import { killProgram, pauseProgram, type Target } from "./signals.ts";
 import type { Fault, Strike } from "./types.ts";

@@ -1,3 +1,4 @@
+/** The interface of an injectable fault, and its report. A `Strike` is the input of one injection. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { FaultContext } from "../context.ts";
 import type { HeavyResult } from "../heavy.ts";

@@ -1,3 +1,4 @@
+/** The shared body of scenarios that send a system's largest and slowest legal requests. */
 import type { ScenarioContext } from "../context.ts";
 import { failuresOf, type HeavyRequest, restartsOf, sendHeavy } from "../heavy.ts";
 import type { ScenarioVerdict } from "./types.ts";

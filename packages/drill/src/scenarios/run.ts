@@ -1,4 +1,4 @@
-/** Runs scenarios one after the other. */
+/** Runs a system's fault scenarios one after the other, and summarizes their results. */
 import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";

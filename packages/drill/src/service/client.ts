@@ -1,4 +1,4 @@
-/** How the drill of a user's own service reads and writes. */
+/** The client interface through which a drill reads and writes a user's own service. */
 import type { Access, Member } from "../plugin.ts";
 
 /** The member that one call goes to. */

@@ -1,5 +1,5 @@
 /**
- * What a user's service claims to be: registers or a counter.
+ * Models for the linearizability check of a user's service: a key-value store or a counter.
  *
  * The drill can't know which of a foreign service's errors mean that nothing was done, so every failed write may have
  * taken effect. An outage makes thousands of them, and the checker would try each subset. Both models therefore bring

@@ -1,4 +1,4 @@
-/** Makes a whole `DrillPlugin` from the little that users say about their own service. */
+/** Builds a `DrillPlugin` for a user's own service from a few options: its protocol or client, port and leader rule. */
 import { randomUUID } from "node:crypto";
 import { DrillError, isDrillError } from "../errors.ts";
 import type { Access, DrillClient, DrillPlugin, LeaderRule, Member, Outcome } from "../plugin.ts";

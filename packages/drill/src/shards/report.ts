@@ -1,4 +1,4 @@
-/** What a system with shards says about them. Its pods serve this at `/shards`. */
+/** The types of a sharded system's status, which its pods serve at `/shards`, and of its sharding configuration. */
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 

@@ -1,7 +1,7 @@
 /**
- * Changes the number of shards as an operator would: the setting, the pods, and a wait for the slots. Each step starts
- * from what it finds, so this can be interrupted at any point and run again. The members do the work, and go on
- * without it.
+ * Changes the number of shards as an operator would: updates the setting, scales the pods, and waits until the hash
+ * slots have moved. Each step is idempotent, so this can be interrupted at any point and run again. The members migrate
+ * the slots themselves, and go on without it.
  */
 import { type KubeClient, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";

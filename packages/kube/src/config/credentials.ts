@@ -1,3 +1,4 @@
+/** Sources of the `Authorization` header for the Kubernetes API server. */
 import { followFile } from "./followed-file.ts";
 import type { Credentials } from "./types.ts";
 

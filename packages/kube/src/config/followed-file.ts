@@ -1,3 +1,4 @@
+/** Caches the text of a file that gets rotated, such as a service-account token, and rereads it periodically. */
 import { readText } from "@coracle/base/text";
 import { KubeError } from "../errors.ts";
 

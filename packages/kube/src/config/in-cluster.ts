@@ -1,3 +1,4 @@
+/** In-cluster configuration: how a pod reaches the Kubernetes API server with its service account. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KubeError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Reads kubeconfig files. */
 import { dirname, resolve } from "node:path";
 import { parseJson, readText } from "@coracle/base/text";
 import { KubeError } from "../errors.ts";

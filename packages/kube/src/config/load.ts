@@ -1,3 +1,4 @@
+/** Chooses between a kubeconfig and the in-cluster configuration. */
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { inCluster, isInCluster } from "./in-cluster.ts";

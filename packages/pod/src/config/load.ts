@@ -1,3 +1,4 @@
+/** Loads a program's configuration from flags, environment variables and a file. */
 import { nearest } from "@coracle/base/cli";
 import { parseJson, readTextSync } from "@coracle/base/text";
 import { messageOf, PodError } from "../errors.ts";

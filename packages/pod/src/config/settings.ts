@@ -1,3 +1,4 @@
+/** Builders for typed settings (`setting.*`), each with its parser. */
 import { PodError } from "../errors.ts";
 import type { Setting } from "./types.ts";
 

@@ -1,3 +1,4 @@
+/** Peer discovery by a watch on pods in the Kubernetes API. */
 import {
   isKubeError,
   isPodReady,

@@ -1,3 +1,4 @@
+/** The entry point of peer discovery: chooses a file, the Kubernetes API or DNS as the source. */
 import { connectKube, type KubeClient } from "@coracle/kube";
 import { type PodClock, systemClock } from "../clock.ts";
 import { PodError } from "../errors.ts";

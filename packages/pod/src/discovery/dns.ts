@@ -1,3 +1,4 @@
+/** Peer discovery by the DNS SRV records of a headless Service. */
 import dns from "node:dns/promises";
 import type { PodClock } from "../clock.ts";
 import { PodError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Runs a discovery source, and publishes each new set of peers to subscribers. */
 import { type PodClock, systemClock } from "../clock.ts";
 import { messageOf } from "../errors.ts";
 import { Listeners } from "../listeners.ts";

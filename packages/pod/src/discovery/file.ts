@@ -1,3 +1,4 @@
+/** Peer discovery from a JSON file. */
 import { isIP } from "node:net";
 import { parseJson, readText } from "@coracle/base/text";
 import type { PodClock } from "../clock.ts";

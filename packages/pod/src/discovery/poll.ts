@@ -1,3 +1,4 @@
+/** The polling loop of discovery sources that can't be watched. */
 import { Backoff } from "@coracle/kube";
 import type { PodClock } from "../clock.ts";
 import type { Report } from "./feed.ts";

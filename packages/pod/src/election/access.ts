@@ -1,3 +1,4 @@
+/** Reads and writes the leader election's Lease through the Kubernetes API. */
 import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import { ElectionError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /**
- * Takes the Lease from a silent holder before it ends. `EarlyRules` decide whether that is safe; this file only makes
- * it fast. Calls time out early and are retried soon, with growing intervals, so that an API which is merely slow gets
- * enough time in the end.
+ * Fast failover: takes over the Lease of an unresponsive holder before it expires. `EarlyRules` decide whether that is
+ * safe; this file only makes it fast. Calls time out early and are retried with exponential backoff, so that an API
+ * server which is merely slow gets enough time in the end.
  */
 import type { EarlyRules, LeaseRecord } from "./types.ts";
 

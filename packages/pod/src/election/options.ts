@@ -1,3 +1,4 @@
+/** The options of a leader election, and the interface to the store of its Lease. */
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { PodClock } from "../clock.ts";
 import type { Logger } from "../logging/types.ts";

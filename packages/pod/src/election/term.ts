@@ -1,3 +1,4 @@
+/** One term of leadership, which lasts for as long as the Lease is renewed in time. */
 import type { PodClock } from "../clock.ts";
 import { ElectionError } from "../errors.ts";
 import type { Term } from "./types.ts";

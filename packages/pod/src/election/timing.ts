@@ -1,3 +1,4 @@
+/** The lease duration, renew deadline and retry period of a leader election. */
 import { defined } from "../defined.ts";
 import { ElectionError } from "../errors.ts";
 import type { ElectionTiming } from "./types.ts";

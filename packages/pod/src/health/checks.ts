@@ -1,3 +1,4 @@
+/** The set of health checks behind a liveness or readiness probe. */
 import { messageOf } from "../errors.ts";
 import type { HealthCheck, HealthReport } from "./types.ts";
 

@@ -1,3 +1,4 @@
+/** The HTTP server for liveness and readiness probes and Prometheus metrics. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type RequestGuard, requestGuard } from "@coracle/base/request-guard";
 import type { Registry } from "prom-client";

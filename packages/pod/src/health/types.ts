@@ -1,3 +1,4 @@
+/** The types of health checks, and of the server for probes and metrics. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Registry } from "prom-client";
 

@@ -1,3 +1,4 @@
+/** The types of `runPod`, which starts a program in phases and shuts it down gracefully. */
 import type { HealthServer } from "../health/types.ts";
 import type { Logger } from "../logging/types.ts";
 

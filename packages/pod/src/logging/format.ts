@@ -1,3 +1,4 @@
+/** Formats log lines as JSON, or as text for a terminal. */
 import { loggable } from "./redact.ts";
 import type { LogFields, LogLevel } from "./types.ts";
 

@@ -1,3 +1,4 @@
+/** A structured logger with levels and child loggers. */
 import { jsonLine, prettyLine } from "./format.ts";
 import type { LogFields, Logger, LoggerOptions, LogLevel } from "./types.ts";
 

@@ -1,3 +1,5 @@
+/** Redacts secrets in log fields, and limits their size. */
+
 /**
  * Keys that hold secrets. Matches anywhere in a key, so a harmless key such as `tokenCount` is only logged if its value
  * is a number or boolean.

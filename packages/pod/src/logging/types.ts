@@ -1,3 +1,5 @@
+/** The types of the structured logger. */
+
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
 export type LogFields = Readonly<Record<string, unknown>>;

@@ -44,7 +44,7 @@ function dns() {
 const env = (name: string, ip: string) => ({ POD_NAME: name, POD_IP: ip, NAMESPACE: "blue" });
 const byDns = { SERVICE_NAME: "ring", SERVICE_PORT_NAME: "raft" };
 
-test("the records are denied for long, and a pod is found by its name all the same", async () => {
+test("a peer is found by its pod name while DNS still denies that SRV records exist", async () => {
   const { clock, resolver, asked, publish } = dns();
   const discovery = discover({ env: { ...env("pod-1", "10.0.0.2"), ...byDns }, port: 8090, clock, resolver });
   await until(() => asked.length > 0, "the first denial");
@@ -73,7 +73,7 @@ test("while waiting for a slow pod, finds the next one, and looks up no name twi
   await discovery.stop();
 });
 
-test("a file that names nobody: the Service's domain is learned from the pod's own address", async () => {
+test("with an empty peers file, a peer is found through the domain of the pod's own address", async () => {
   const dir = await mkdtemp(join(tmpdir(), "siblings-"));
   await writeFile(join(dir, "peers.json"), '{"peers":[]}');
   const { clock, resolver, publish } = dns();

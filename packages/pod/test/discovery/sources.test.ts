@@ -19,7 +19,7 @@ describe("a peers file", () => {
   });
 });
 
-test("the environment chooses, and says what is missing when it can't", async () => {
+test("environment variables choose the discovery source, and the error lists them if none is complete", async () => {
   const all = { PEERS_FILE: "/absent", LABEL_SELECTOR: "a=b", SERVICE_NAME: "s", SERVICE_PORT_NAME: "p" };
   const discovery = discover({ env: all, clock: manualClock() });
   expect(discovery.source).toBe("file");
@@ -27,7 +27,7 @@ test("the environment chooses, and says what is missing when it can't", async ()
   expect(() => discover({ env: { SERVICE_NAME: "s" } })).toThrow(/PEERS_FILE.*LABEL_SELECTOR.*SERVICE_PORT_NAME/);
 });
 
-test("an empty DNS answer evicts nobody", async () => {
+test("an empty DNS answer removes no peers", async () => {
   const clock = manualClock();
   let records = [{ name: "pod-0.s.default.svc.cluster.local", port: 1 }];
   let asked = 0;

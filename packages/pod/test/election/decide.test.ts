@@ -115,13 +115,13 @@ test.each<[string, View, number, string, number?]>([
     "end",
   ],
   ["it was deleted", view({ observation: seen(undefined), term: { epoch: 3, validUntil: 9000 } }), 2000, "end"],
-])("when %s", (_, given, now, kind, until) => {
+])("the election decides its next action when %s", (_, given, now, kind, until) => {
   const action = decide(given, now);
   expect(action.kind).toBe(kind);
   if (until !== undefined) expect(action).toMatchObject({ until });
 });
 
-describe("observing", () => {
+describe("observing the Lease", () => {
   const first = seen(takenBy(other));
 
   test("a renewal extends the holder's Lease by the duration that the holder recorded", () => {
@@ -140,7 +140,7 @@ describe("observing", () => {
     expect(observe(first, undefined, 5000, 15_000)).toMatchObject({ expiresAt: 16_000, record: { epoch: 0 } });
   });
 
-  test("an older copy in the Lease's place says nothing of who holds it now", () => {
+  test("a Lease restored from an older copy is not taken before the current holder's time is over", () => {
     for (const copy of [released(takenBy(me, 2), wallMs, undefined), takenBy(me, 2)]) {
       const observation = observe(first, copy, 5000, 15_000);
       expect(observation.expiresAt).toBeGreaterThanOrEqual(16_000);
@@ -182,14 +182,14 @@ describe("the Lease as written", () => {
     });
   });
 
-  test("looks no newer for being released than what had followed it", () => {
+  test("when released, is ordered after its own term but before any later renewal", () => {
     const later = renewed(taken, wallMs + 2000);
     const letGo = recordOf(released(taken, wallMs + 3_600_000, undefined));
     expect(isOlder(recordOf(taken), letGo)).toBe(true);
     expect(isOlder(letGo, recordOf(later))).toBe(true);
   });
 
-  test("is released as client-go does it, and a take clears the hand-over", () => {
+  test("is released as in client-go, and acquiring it clears the handover annotation", () => {
     const free = released(taken, wallMs, "pod-2");
     expect(free.spec).toMatchObject({ holderIdentity: "", leaseDurationSeconds: 1, leaseTransitions: 6 });
     expect(free.metadata?.annotations?.[HAND_TO_ANNOTATION]).toBe("pod-2");

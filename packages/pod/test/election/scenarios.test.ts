@@ -37,7 +37,7 @@ function setup(names: readonly string[]) {
 const startAll = (pods: readonly { readonly election: Election }[]) =>
   Promise.all(pods.map(({ election }) => election.start()));
 
-test("somebody who keeps touching the object costs no term", async () => {
+test("the leader keeps its term while another client keeps updating the Lease object", async () => {
   const { server, pods, run } = setup(["a"]);
   await startAll(pods);
   for (let times = 0; times < 600; times++) {
@@ -48,7 +48,7 @@ test("somebody who keeps touching the object costs no term", async () => {
   expect(pods[0]?.terms[0]?.isValid()).toBe(true);
 });
 
-test("an outage shorter than the renew deadline is ridden out", async () => {
+test("the leader survives an API outage shorter than the renew deadline", async () => {
   const { server, pods, run, leader } = setup(["a", "b"]);
   await startAll(pods);
   await run(5_000);
@@ -61,7 +61,7 @@ test("an outage shorter than the renew deadline is ridden out", async () => {
   expect(before?.terms).toHaveLength(1);
 });
 
-test("a longer outage ends the term, nobody takes over meanwhile, and afterwards somebody does", async () => {
+test("a longer API outage ends the term, and a leader is elected only after the outage", async () => {
   const { server, pods, run, leader } = setup(["a", "b"]);
   await startAll(pods);
   await run(5_000);
@@ -75,7 +75,7 @@ test("a longer outage ends the term, nobody takes over meanwhile, and afterwards
   expect(leader()?.terms.at(-1)?.epoch).toBe(2);
 });
 
-test("a dead leader is followed within the lease duration and the retries, not before", async () => {
+test("a dead leader is replaced within the lease duration plus retries, and not earlier", async () => {
   const { pods, run, leader, timeUntil, server } = setup(["a", "b", "c"]);
   await startAll(pods);
   await run(5_000);
@@ -89,7 +89,7 @@ test("a dead leader is followed within the lease duration and the retries, not b
   expect(took).toBeLessThan((timing.leaseDurationMs + timing.retryPeriodMs) / 0.9 + 100);
 });
 
-test("a leader that stops in order is followed as soon as the news gets around", async () => {
+test("a leader that stops gracefully is replaced well within one retry period", async () => {
   const { pods, run, leader, timeUntil } = setup(["a", "b", "c"]);
   await startAll(pods);
   await run(5_000);
@@ -117,7 +117,7 @@ test("a process that was paused finds its term expired at its first check, and s
   expect(term?.isValid()).toBe(false);
 });
 
-test("a promise to hold back is kept, and ends", async () => {
+test("a candidate that calls yieldFor does not take the Lease until that time is over", async () => {
   const { pods, run, leader } = setup(["a"]);
   pods[0]?.election.yieldFor(20_000);
   await startAll(pods);
@@ -127,7 +127,7 @@ test("a promise to hold back is kept, and ends", async () => {
   expect(leader()?.name).toBe("a");
 });
 
-test("a leader whose Lease is put back to an older state writes the present one again, and continues", async () => {
+test("a leader whose Lease is restored from an older copy rewrites it, and keeps its term", async () => {
   const { server, pods, run, leader } = setup(["a", "b", "c"]);
   await startAll(pods);
   await run(5_000);
@@ -149,7 +149,7 @@ test("a leader whose Lease is put back to an older state writes the present one 
   expect(pods.flatMap(({ terms }) => terms)).toHaveLength(2);
 });
 
-test("a silent leader's Lease is taken within moments where the rules allow it, by none that has its name", async () => {
+test("takeEarly replaces a dead leader within 200 ms, but only on a pod whose rules allow it", async () => {
   const { pods, run, leader, timeUntil } = setup(["a", "b", "c"]);
   await startAll(pods);
   await run(5_000);
@@ -165,7 +165,7 @@ test("a silent leader's Lease is taken within moments where the rules allow it, 
   expect(other?.terms).toHaveLength(0);
 });
 
-test("an older copy in the Lease's place ends the term of a leader whose Lease may have passed on meanwhile", async () => {
+test("a Lease restored from an older copy ends the term if another pod may have taken over meanwhile", async () => {
   const { server, pods, run, leader } = setup(["a"]);
   await startAll(pods);
   await run(5_000);

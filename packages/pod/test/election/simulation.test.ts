@@ -9,7 +9,7 @@ const replayed = process.env.ELECTION_SEED;
 const count = Number(process.env.ELECTION_SEEDS ?? seedCount(500));
 const seeds = replayed === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [Number(replayed)];
 
-test("never are two terms valid at once, epochs grow, promises hold, and after the faults somebody leads", async () => {
+test("under simulated faults, terms never overlap, epochs grow, and a leader is elected afterwards", async () => {
   const total = { terms: 0, faults: 0, annotated: 0 };
   for (const seed of seeds) add(total, await simulate(seed));
   expect(total.terms).toBeGreaterThan(seeds.length);

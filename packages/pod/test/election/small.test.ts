@@ -71,7 +71,7 @@ describe("a term", () => {
   });
 });
 
-test("lag is reported when timers run late, not when they run in time", () => {
+test("event-loop lag is reported when timers run late, and not when they run on time", () => {
   const clock = manualClock();
   const lags: number[] = [];
   const stop = watchLag(clock, { everyMs: 100, warnMs: 50 }, (lagMs) => lags.push(lagMs));

@@ -1,5 +1,5 @@
 /**
- * Which entries may be dropped once a snapshot covers them.
+ * Log compaction: decides which entries may be dropped once a snapshot covers them.
  *
  * A member that is sent a snapshot needs the entries that follow it, and there are more of them the longer the transfer
  * takes. If the leader dropped them meanwhile, it would have to send its next snapshot, and so on for as long as clients

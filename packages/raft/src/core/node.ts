@@ -1,4 +1,4 @@
-/** The state of one member, and the batch that a step fills. */
+/** The state of one Raft member, and the batch of effects that one step of the core collects. */
 
 import type { RaftLog } from "./log.ts";
 import { isVoter } from "./membership.ts";

@@ -1,3 +1,4 @@
+/** File utilities for the Raft driver. */
 import type { FileHandle } from "node:fs/promises";
 
 const PIECE_BYTES = 4 << 20;

@@ -1,4 +1,4 @@
-/** Errors between members: the error's code is sent in front of its message. */
+/** Carries a RaftError from one member to another, by sending its code in front of its message. */
 import { messageOf } from "@coracle/base";
 import { WireError } from "@coracle/wire";
 import { RaftError, type RaftErrorCode } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** What the sender of one request may do. While authentication is off, everything. */
+/** Permission checks for the sender of one request. While authentication is off, everything is allowed. */
 import { Refused } from "../refused.ts";
 import type { Accounts } from "./accounts.ts";
 import { spanOf } from "./ranges.ts";

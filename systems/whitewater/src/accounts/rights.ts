@@ -1,4 +1,4 @@
-/** What users may do with all of their roles together. */
+/** Each user's effective permissions: the union of those of its roles. */
 import type { Accounts } from "./accounts.ts";
 import { Ranges, type Span, spanOf } from "./ranges.ts";
 import { ROOT, type Role, type User } from "./records.ts";

@@ -1,4 +1,4 @@
-/** Users and roles as one caller may see and change them. */
+/** The administration of users and roles, limited to what one caller is authorized to see and change. */
 
 import { byBytes } from "../accounts/changes.ts";
 import type { accountCommands } from "../accounts/commands.ts";

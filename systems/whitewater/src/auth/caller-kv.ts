@@ -1,4 +1,4 @@
-/** The store as one caller may use it. */
+/** Wraps the key-value service with one caller's permission checks. */
 
 import type { Signer } from "../accounts/access.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, MAX_TXN_OPS } from "../kv/checks.ts";

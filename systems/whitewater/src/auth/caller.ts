@@ -1,4 +1,4 @@
-/** What a call shows about its sender, whatever protocol it uses. */
+/** The credentials that come with a request (token, client certificate, address), independent of its protocol. */
 export interface Caller {
   /** The token from `Authenticate`; undefined if none was sent. */
   readonly token: string | undefined;

@@ -1,4 +1,4 @@
-/** Checks what one caller may do, by what this member knows. */
+/** Checks one caller's permissions against this member's copy of the users and roles. */
 
 import { Access, type Signer } from "../accounts/access.ts";
 import { WhitewaterError } from "../errors.ts";

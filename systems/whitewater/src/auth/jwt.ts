@@ -1,6 +1,6 @@
 /**
- * Signed tokens that contain the user's name. Any member with the key can check them, so they need not be stored or
- * replicated.
+ * JSON Web Tokens (JWT) that contain the user's name. Any member with the key can verify them, so they need not be
+ * stored or replicated.
  */
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** A server's answer over HTTP. */
+/** The command line's view of an HTTP response, and its conversion to an error. */
 import type { IncomingMessage } from "node:http";
 import { WhitewaterError, type WhitewaterErrorCode } from "../errors.ts";
 

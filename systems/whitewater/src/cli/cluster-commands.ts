@@ -1,4 +1,4 @@
-/** `status`, `members`, `move-leader`, `roles`. */
+/** Defines the commands `whitewater status`, `members`, `move-leader` and `roles`. */
 import type { Command } from "commander";
 import { requestJson, type Target } from "./client.ts";
 import { type Globals, print } from "./shared.ts";

@@ -1,4 +1,4 @@
-/** `discover`. */
+/** Defines the command `whitewater discover`, which prints the peers that discovery finds. */
 import type { Command } from "commander";
 import type { DiscoverOptions } from "./discover.ts";
 

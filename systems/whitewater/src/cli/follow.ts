@@ -1,4 +1,4 @@
-/** Takes over the data of an etcd while clients still write to it. They only have to pause for the last step. */
+/** Live migration from etcd: copies its data, then follows its changes. Clients only pause for the last step. */
 import type { Readable } from "node:stream";
 import type { EtcdSource } from "./etcd-client.ts";
 import { changesAfter } from "./etcd-source.ts";

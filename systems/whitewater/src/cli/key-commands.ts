@@ -1,4 +1,4 @@
-/** `get`, `put`, `del`, `watch`. */
+/** Defines the commands `whitewater get`, `put`, `del` and `watch`. */
 import type { Command } from "commander";
 import { refusalOf } from "./answered.ts";
 import { answeredBy, open, requestJson, sendRequest } from "./client.ts";

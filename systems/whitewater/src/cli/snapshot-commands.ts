@@ -1,4 +1,4 @@
-/** `snapshot save` and `snapshot restore`. */
+/** Defines the commands `whitewater snapshot save` and `snapshot restore`. */
 import { type Command, Option } from "commander";
 import { WhitewaterError } from "../errors.ts";
 import type { BackupFormat } from "../kv/backup.ts";

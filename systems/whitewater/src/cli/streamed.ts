@@ -1,6 +1,4 @@
-/**
- * Sends copies through standard output and input. This is for running the command in a pod while the file is elsewhere.
- */
+/** Streams backups through standard output and input, for running the command in a pod while the file is elsewhere. */
 import { createWriteStream } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * Reads an etcd database as parts of a copy. Throws WhitewaterError `corrupt` at anything that etcd would not have
- * written.
+ * Reads an etcd database (bbolt) as a stream of parts to restore. Throws WhitewaterError `corrupt` at anything that
+ * etcd would not have written.
  */
 import { roleRecord, userRecord } from "../accounts/records.ts";
 import type { Bucket, Entry } from "../bolt/read.ts";

@@ -1,4 +1,4 @@
-/** Lets calls in. Each caller gets methods that work on the store as that caller may use it. */
+/** Authenticates gRPC calls. Each caller gets methods that are bound to its own permissions. */
 import type { Auth, Visit } from "../auth/auth.ts";
 import type { Caller } from "../auth/caller.ts";
 import { calls } from "../auth/calls.ts";

@@ -1,4 +1,4 @@
-/** What all services share. */
+/** The dependencies that all of etcd's gRPC services share. */
 import type { Member, Raft } from "@coracle/raft";
 import type { Administration } from "../auth/administration.ts";
 import type { Kv } from "../kv/types.ts";

@@ -1,4 +1,4 @@
-/** Keeps what a client sends while its identity is still being checked. */
+/** Buffers the messages of a gRPC call while its caller is still being authenticated. */
 import { WhitewaterError } from "../errors.ts";
 import { grpc } from "../refusals.ts";
 import type { CallHandler, ServerCall } from "./http2/call.ts";

@@ -1,4 +1,7 @@
-/** Answers that are too long to be encoded at once. They are encoded as fast as their client reads, between other work. */
+/**
+ * Responses that are too large to be encoded at once. They are encoded in chunks as fast as their client reads, between
+ * other work.
+ */
 import type { Kv } from "../kv/types.ts";
 import type { Message } from "../proto/message.ts";
 import type { List, LongDraft } from "../proto/pieces.ts";

@@ -1,6 +1,6 @@
 /**
- * Writes a call's long answers piece by piece, and keeps what follows them in order. It makes the next piece only when
- * the client has room for it, and shares each turn of the event loop with all other long work.
+ * Writes a gRPC call's large responses in chunks, and queues later responses behind them. It encodes the next chunk
+ * only when the client has room for it, and shares each turn of the event loop with all other long work.
  */
 
 import type { Kv } from "../kv/types.ts";

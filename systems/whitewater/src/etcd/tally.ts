@@ -1,4 +1,4 @@
-/** Counts what clients ask for on etcd's port, and how it ends, for metrics. */
+/** Counts the requests on etcd's port and their outcomes, for metrics. */
 import type { CallHandler, ServerCall } from "./http2/call.ts";
 
 export interface Calls {

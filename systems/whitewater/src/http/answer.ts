@@ -1,4 +1,4 @@
-/** A route's answer, and how it is written. */
+/** The response of an HTTP route, and how it is written. */
 import type { ServerResponse } from "node:http";
 import { messageOf, systemCode, type WhitewaterErrorCode } from "../errors.ts";
 import { grpc, isRefusal, refusals } from "../refusals.ts";

@@ -1,4 +1,4 @@
-/** A request as a route sees it. */
+/** An HTTP request as a route sees it, and the reading of its body. */
 import type { IncomingMessage } from "node:http";
 import { WhitewaterError } from "../errors.ts";
 

@@ -1,4 +1,4 @@
-/** What the routes need. */
+/** The dependencies of the HTTP routes. */
 import type { HealthServer } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";

@@ -1,4 +1,4 @@
-/** Keys over HTTP. */
+/** The HTTP routes that get, put and delete keys. */
 import { WhitewaterError } from "../errors.ts";
 import { whileHeld } from "../kv/holds.ts";
 import { bytesOfKey, keyOf, prefixEnd } from "../kv/keys.ts";

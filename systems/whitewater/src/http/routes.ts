@@ -1,4 +1,4 @@
-/** All routes, in one table. */
+/** The table of all HTTP routes. */
 import type { Rule } from "../auth/calls.ts";
 import { WhitewaterError } from "../errors.ts";
 import { parseQuestion } from "../membership/parse.ts";

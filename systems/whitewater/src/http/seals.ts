@@ -1,6 +1,6 @@
 /**
- * If the members share a secret, questions about membership and their answers have a seal in a header, which proves
- * that they come from a member.
+ * Authenticates membership requests and responses between members. If they share a secret, each message has an HMAC (a
+ * "seal") in a header.
  */
 const SEAL_HEADER = "x-whitewater-seal";
 

@@ -1,4 +1,4 @@
-/** The most that a write can add to the store, known before it goes into the log. */
+/** Estimates the most that a write can add to the store's size and memory, before it is proposed to Raft. */
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import {
   BUCKET_BYTES,

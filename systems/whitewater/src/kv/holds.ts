@@ -1,6 +1,6 @@
 /**
- * Those who are still sending old revisions: long answers and backups. They keep that memory in use after a compaction,
- * for as long as their client takes. If the store needs it, they lose their answer, and the member lives.
+ * Tracks the large responses and backups that are still being sent. They pin old revisions in memory after a
+ * compaction, for as long as their client takes. If the store needs that memory, they are aborted.
  */
 
 import { refuse } from "../refusals.ts";

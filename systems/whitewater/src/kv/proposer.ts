@@ -1,4 +1,4 @@
-/** Sends commands through the log, and translates its refusals to etcd's. */
+/** Proposes commands to Raft, and translates Raft's errors to etcd's. */
 import type { Raft } from "@coracle/raft";
 import type { Signer } from "../accounts/access.ts";
 import { signCommand } from "../accounts/commands.ts";

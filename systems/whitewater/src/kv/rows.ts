@@ -3,6 +3,6 @@ import { withoutValue } from "../store/range.ts";
 import type { RangeResult } from "../store/results.ts";
 import type { KeyValue } from "./types.ts";
 
-/** The rows of a result as its client must get them. */
+/** The key-value pairs of a range result, without their values if the client asked for keys only. */
 export const rowsOf = ({ kvs, hidesValues }: RangeResult): List<KeyValue> =>
   hidesValues === true ? mapped(kvs, withoutValue) : kvs;

@@ -1,4 +1,7 @@
-/** How a disk answers when it is asked for a promise. The result must be on the disk before the answer is sent. */
+/**
+ * The acceptor in the Paxos-like agreement on the first cluster (see `types.ts`): how a pod's stored record changes on
+ * `prepare`, `accept` and `form`. The result must be on the disk before the answer is sent.
+ */
 import { type Ask, type Ballot, compareBallots, type DiskRecord, type Roster } from "./types.ts";
 
 /** Returns the same object if nothing changes. */

@@ -1,4 +1,7 @@
-/** Decides what a pod without a seat does next, from the answers of all pods that can be reached. */
+/**
+ * Cluster bootstrap: decides whether a pod that is not a member yet forms a cluster, joins one or waits, from the
+ * answers of all pods that can be reached. A `Seat` is a member's id, name and address.
+ */
 import { hasSeat } from "./acceptor.ts";
 import {
   type Ask,

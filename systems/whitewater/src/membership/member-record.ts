@@ -1,6 +1,6 @@
 /**
- * This pod's record, and what it reports about itself. Changes are made one after the other, and each is on the disk
- * before anyone hears of it.
+ * This pod's persistent bootstrap state (its Paxos promise, vote and cluster), and what it reports to other pods.
+ * Changes are made one after the other, and each is on the disk before anyone hears of it.
  */
 import { createSerialQueue } from "@coracle/base/async";
 import { answerAsk } from "./acceptor.ts";

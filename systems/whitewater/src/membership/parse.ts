@@ -1,4 +1,6 @@
-/** Parses questions, reports and records from outside: every field is checked, and sizes are limited. */
+/**
+ * Parses the membership protocol's requests, replies and stored records. Every field is checked, and sizes are limited.
+ */
 import { WhitewaterError } from "../errors.ts";
 import type { Ask, Ballot, DiskRecord, Question, Report, Roster, Seat, Verdict, Vote, Whereabouts } from "./types.ts";
 

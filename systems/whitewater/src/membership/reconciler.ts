@@ -1,4 +1,7 @@
-/** Takes the steps that `follow` decides, one after the other, while this member leads. */
+/**
+ * Reconciles Raft's membership with the StatefulSet while this member leads: makes the changes that `follow.ts`
+ * decides, one at a time.
+ */
 
 import type { Discovery, Logger } from "@coracle/pod";
 import type { Member, MemberChange, Raft, RaftStatus } from "@coracle/raft";

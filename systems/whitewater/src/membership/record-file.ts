@@ -1,4 +1,4 @@
-/** Stores the disk's record in a file, which is replaced as a whole and synced before it counts. */
+/** Stores a pod's bootstrap state in `membership.json`, which is replaced atomically and synced before it counts. */
 import { randomBytes } from "node:crypto";
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** Asks the other pods until this one has its seat. Drives `formation` and `returning`. */
+/**
+ * The bootstrap loop: polls the other pods until this one belongs to a cluster. `formation.ts` and `returning.ts` make
+ * the decisions.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import { WhitewaterError } from "../errors.ts";

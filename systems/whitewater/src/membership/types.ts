@@ -1,5 +1,6 @@
 /**
- * How the pods of a StatefulSet become exactly one cluster, and how its membership follows the set from then on.
+ * How the pods of a StatefulSet become exactly one cluster, and how its membership follows the set from then on. A seat
+ * is one member's id, name and address; a roster is a cluster's id and its first seats.
  *
  * Every disk gets an id when it is created, and a member's id is its disk's id. So a lost disk becomes a new member,
  * and a seat that was promised to one disk can never be taken by another. The first cluster is agreed on as in Paxos,
@@ -16,7 +17,7 @@
  *    disk's own last promise.
  */
 
-/** A place in a cluster. `id` is the disk's id. */
+/** One member of a cluster. `id` is the id of its disk. */
 export interface Seat {
   readonly id: string;
   readonly name: string;

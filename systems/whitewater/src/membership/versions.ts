@@ -1,6 +1,6 @@
 /**
- * Finds members whose version does not know a certain kind of entry. They would skip it, and their data would differ
- * from then on.
+ * Feature detection for rolling upgrades: finds members whose version does not know a certain kind of log entry. They
+ * would skip it, and their data would diverge.
  */
 import type { Raft } from "@coracle/raft";
 

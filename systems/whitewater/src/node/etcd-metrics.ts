@@ -1,4 +1,7 @@
-/** Metrics under etcd's names, for dashboards and alerts made for etcd. Only those for which there is a true value. */
+/**
+ * Prometheus metrics under etcd's names, for dashboards and alerts made for etcd. Those without a real value here are
+ * left out.
+ */
 import { Counter, type Registry } from "prom-client";
 import type { Tally } from "../etcd/tally.ts";
 import type { GaugeRow } from "./metrics.ts";

@@ -1,4 +1,4 @@
-/** Whether this member can serve requests, and whether a restart would help. */
+/** The readiness and liveness checks: whether this member can serve requests, and whether a restart would help. */
 import { statfs } from "node:fs/promises";
 import type { HealthCheck } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";

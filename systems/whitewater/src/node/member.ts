@@ -1,6 +1,4 @@
-/**
- * A member, from the moment it has its seat: log, store, ports for clients, and the reconciler of the cluster's membership.
- */
+/** Starts a member once it belongs to a cluster: Raft log, store, client ports, and the membership reconciler. */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Discovery, type Logger, listenHost } from "@coracle/pod";

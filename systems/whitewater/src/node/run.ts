@@ -1,4 +1,4 @@
-/** `whitewater server`: finds its peers, gets its seat in the cluster, and serves clients. */
+/** `whitewater server`: finds its peers, forms or joins the cluster, and serves clients. */
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";

@@ -1,4 +1,4 @@
-/** The kinds of fields from which a message's table is built. TypeScript's types are inferred from the same rows. */
+/** The Protocol Buffers field types with which messages are declared. TypeScript's types are inferred from them. */
 import type { Message } from "./message.ts";
 
 /**

@@ -1,4 +1,6 @@
-/** Reads messages from untrusted bytes. Every length is checked against the available bytes before it is used. */
+/**
+ * Decodes Protocol Buffers from untrusted bytes. Every length is checked against the available bytes before it is used.
+ */
 import { WhitewaterError } from "../errors.ts";
 import { refuse } from "../refusals.ts";
 import type { Message, Row } from "./message.ts";

@@ -1,6 +1,6 @@
 /**
- * Writes messages from back to front. When a message's length is needed, its content has already been written, so one
- * pass is enough and nothing is measured twice.
+ * Encodes Protocol Buffers from back to front. When a message's length is needed, its content has already been written,
+ * so one pass is enough and nothing is measured twice.
  */
 import type { Message, Row } from "./message.ts";
 

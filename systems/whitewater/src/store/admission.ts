@@ -1,6 +1,6 @@
 /**
- * Checks the sender of each command when the log applies it, while authentication is on. This check decides, whatever
- * the member that accepted the command knew: if a right was taken away earlier in the log, it is gone.
+ * Authorizes each command when it is applied from the Raft log, while authentication is on. This check is final,
+ * whatever the member that accepted the command knew: a permission revoked earlier in the log no longer counts.
  */
 
 import { Access, type Signer } from "../accounts/access.ts";

@@ -1,4 +1,4 @@
-/** A transaction's conditions. */
+/** Evaluates the comparisons of a transaction (etcd's `Compare`). */
 import { type Compare, compareResults, compareTargets } from "../proto/kv.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { BYTES_PER_KEY, type Steps } from "./steps.ts";

@@ -1,6 +1,6 @@
 /**
- * A replacement that keeps everything it was copied with: revisions, versions, the history since the last compaction,
- * leases, users and roles. So clients of the copied store can continue with it, as after etcd's own restore.
+ * Restores a backup with all its metadata: revisions, versions, the history since the last compaction, leases, users
+ * and roles. So clients of the original store can continue with it, as after etcd's own restore.
  *
  * Clients of this store must not mistake the new history for the old one. So if this store had changes, everything up
  * to the next revision that they wait for is compacted. Their watches are then told to read again, and the new revision

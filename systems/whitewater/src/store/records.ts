@@ -1,4 +1,4 @@
-/** The records that snapshots and copies consist of. */
+/** The Protocol Buffers records that snapshots and backups consist of. */
 import { bool, bytes, id, int, key } from "../proto/fields.ts";
 import { type Message, message } from "../proto/message.ts";
 

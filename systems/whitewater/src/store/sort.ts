@@ -1,4 +1,4 @@
-/** Sorting in steps. `Array.prototype.sort` can't pause, and takes seconds for millions of keys. */
+/** A sort that yields to the event loop. `Array.prototype.sort` can't pause, and takes seconds for millions of keys. */
 import { STEP_KEYS, type Steps } from "./steps.ts";
 
 /** A stable merge sort. It uses `items` as scratch space. */

@@ -1,8 +1,8 @@
 /**
- * Runs long work in steps. One command may delete every key, and one read may ask for all of them, and heartbeats must
- * not wait for that. Short work is done at once. Longer work continues beside everything else, with a limited number of
- * keys in each turn of the event loop. All such work in the process shares one queue, like the event loop. So the more
- * there is, the longer each part takes, but no turn gets longer.
+ * Cooperative scheduling of long work, written as generators (`Steps`). One command may delete every key, and one read
+ * may ask for all of them, and heartbeats must not wait for that. Short work is done at once. Longer work continues
+ * beside everything else, with a limited number of keys in each turn of the event loop. All such work in the process
+ * shares one queue. So the more there is, the longer each part takes, but no turn gets longer.
  */
 
 /** Yields now and then the number of keys that it has touched since the last time. */

@@ -61,8 +61,8 @@ describe("each call", () => {
   });
 });
 
-describe("a member that is behind", () => {
-  it("takes tokens and rights that others know already", async () => {
+describe("a lagging member", () => {
+  it("accepts tokens and permissions that it has not applied yet", async () => {
     const [ahead, behind] = [group.member(), group.member()];
     await enable(ahead);
     await behind.kv.range({ key: "x" });
@@ -74,7 +74,7 @@ describe("a member that is behind", () => {
     await expect(kv.put({ key: "o", value })).rejects.toEqual(refusedWith("permission-denied"));
   });
 
-  it("tells and changes nothing that is forbidden by now", async () => {
+  it("refuses linearizable reads and writes that have been forbidden meanwhile", async () => {
     const [ahead, behind] = [group.member(), group.member()];
     await behind.kv.put({ key: "b", value });
     const { kv: anybodys } = await behind.as();
@@ -92,7 +92,7 @@ describe("a member that is behind", () => {
     expect((await ahead.kv.range({ key: "b" })).kvs[0].value.toString()).toBe("1");
   });
 
-  it("writes once more where users changed on the way, unless the token is of an older revision", async () => {
+  it("retries a write if users changed meanwhile, unless the token has an old auth revision", async () => {
     const [ahead, behind] = [group.member(), group.member()];
     await enable(ahead);
     const { kv } = await behind.as(await behind.login("ann"));
@@ -113,7 +113,7 @@ describe("a member that is behind", () => {
   });
 });
 
-it("ends watches of those who may not read any more, and no others", async () => {
+it("revoking a read permission ends the watches that needed it, and no others", async () => {
   const member = group.member();
   const ended = [];
   const watch = ({ kv }, name, range) =>
@@ -135,7 +135,7 @@ it("ends watches of those who may not read any more, and no others", async () =>
   expect(member.kv.status().watchers).toBe(2);
 });
 
-it("a copy of the store has its users, and versions that would leave them out do not take it", async () => {
+it("a snapshot includes users and roles, and then has a newer format version", async () => {
   const opening = async (store) => {
     const chunks = [];
     for await (const chunk of store.snapshot().chunks) chunks.push(chunk);
@@ -177,7 +177,7 @@ it("passwords and tokens never appear in the log", async () => {
   await member.login("ann", "something else");
 });
 
-it("changes no users while a member would not understand it", async () => {
+it("the first change of users is refused while a member runs a version without authentication", async () => {
   let isOld = true;
   const careful = groupWith({
     checkMembers: async () => {

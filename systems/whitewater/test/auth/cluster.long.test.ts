@@ -34,7 +34,7 @@ const eventually = (name: string, path: string, request: object, token?: string)
 
 const key = Buffer.from("a");
 
-it("are the same at every member, and begin when all know them", async () => {
+it("users and tokens are shared by all members, and can be set up only when every member answers", async () => {
   const leader = (await group.status()).leader?.name ?? "";
   const [one = "", other = ""] = group.members.map(({ name }) => name).filter((name) => name !== leader);
   const root = { name: "root", password: "all" };

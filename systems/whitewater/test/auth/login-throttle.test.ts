@@ -11,7 +11,7 @@ function watched() {
   return { clock, waits, guesses: new LoginThrottle({ nowMs: () => clock.now, wait }) };
 }
 
-it("makes a client wait longer after each wrong password, and no other client", async () => {
+it("the login throttle doubles a client's delay after each wrong password, and delays no other client", async () => {
   const { waits, guesses } = watched();
   for (let count = 0; count < 8; count++) {
     await guesses.turn("here root");
@@ -25,7 +25,7 @@ it("makes a client wait longer after each wrong password, and no other client", 
   expect(waits).toHaveLength(7);
 });
 
-it("refuses attempts that would wait too long, instead of keeping them", async () => {
+it("the login throttle refuses attempts that would wait too long, instead of queueing them", async () => {
   const { guesses, clock } = watched();
   for (let count = 0; count < 10; count++) guesses.wrong("here root");
   const at = clock.now;

@@ -33,7 +33,7 @@ function isAllowed(run) {
   }
 }
 
-it("allows what some permission allows forevery key that is asked for", () => {
+it("a range is allowed exactly if every key in it is covered by some permission", () => {
   fc.assert(
     fc.property(fc.array(fc.array(permission, { maxLength: 4 }), { maxLength: 3 }), range, (roles, asked) => {
       const accounts = new Accounts();

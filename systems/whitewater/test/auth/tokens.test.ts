@@ -28,7 +28,7 @@ describe("simple tokens", () => {
     return { clock, tokens, logged, signedOut: (user) => followers[0].signedOut(user) };
   }
 
-  it("are good from one use to the next for as long as they live", async () => {
+  it("expire after a time without use, and each use extends them", async () => {
     const { clock, tokens } = setUp();
     const token = await tokens.issue("ann", 3);
     for (const now of [900, 1800, 2700]) {
@@ -40,7 +40,7 @@ describe("simple tokens", () => {
     expect(tokens.find("nonsense")).toBeUndefined();
   });
 
-  it("end with their user's password, and never appear in the log", async () => {
+  it("are revoked when their user is signed out, and are logged only as a hash", async () => {
     const { tokens, logged, signedOut } = setUp();
     const [ann, ben] = [await tokens.issue("ann", 1), await tokens.issue("ben", 1)];
     expect(Buffer.from(logged[0].token).toString("latin1")).not.toContain(ann);
@@ -50,7 +50,7 @@ describe("simple tokens", () => {
     expect(tokens.find(ben)).toBeUndefined();
   });
 
-  it("from before a member's start are not taken when the log is read again", async () => {
+  it("issued before a member's start are not accepted when the log is replayed", async () => {
     const { tokens } = setUp(6);
     expect(tokens.find(await tokens.issue("ann", 1))).toBeUndefined();
   });
@@ -97,7 +97,7 @@ describe("JWT", () => {
     expect(await tokens.find(token)).toBeUndefined();
   });
 
-  it("with a public key alone is only checked", async () => {
+  it("with only a public key verifies tokens, but can't issue them", async () => {
     const token = await (await open("jwt,sign-method=ES256,priv-key=@ec")).issue("ann", 1);
     const checking = await open("jwt,sign-method=ES256,pub-key=@ec.pub");
     expect(await checking.find(token)).toEqual({ user: "ann", revision: 1 });

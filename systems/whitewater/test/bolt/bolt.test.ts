@@ -64,7 +64,7 @@ describe("a bbolt file", () => {
     expect(() => treeOf(opened(file))).toThrow("more than once");
   });
 
-  it("gives what it can or refuses, however it is damaged", () => {
+  it("is either read or refused as `corrupt` after random damage", () => {
     const random = new Random(15);
     const small = sorted([["s", "small"]]);
     const entries = Array.from({ length: 300 }, (_, at) => [`k${at}`, at % 50 === 7 ? small : "v".repeat(at)]);

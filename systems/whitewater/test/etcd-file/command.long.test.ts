@@ -34,7 +34,7 @@ function start(...args) {
   return { child, ended: new Promise((resolve) => child.once("close", resolve)) };
 }
 
-it("copies through standard output and input", async () => {
+it("`snapshot save -` and `snapshot restore -` stream through standard output and input", async () => {
   const file = join(dir, "copy");
   await put("copied");
   const saving = start("save", "-");
@@ -47,7 +47,7 @@ it("copies through standard output and input", async () => {
   expect(await keys()).toEqual(["copied"]);
 }, 60_000);
 
-it("takes over a store that is written to, until a line comes, and then ends", async () => {
+it("`snapshot restore --follow` copies live writes until a line on stdin ends it", async () => {
   const source = await startServer();
   await source.kv.put({ key: "early" });
   const { child, ended } = start("restore", "--from", `http://127.0.0.1:${source.port}`, "--follow", "--replace");

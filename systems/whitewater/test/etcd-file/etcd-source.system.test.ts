@@ -24,14 +24,14 @@ async function saved(source) {
   return summaryOf(file);
 }
 
-it("comes whole, also where the values are long", async () => {
+it("a snapshot of a running server is complete, also with values of 1 MB", async () => {
   const server = await startServer();
   for (const key of ["a", "b", "c"]) await server.kv.put({ key, value: Buffer.alloc(1_000_000, key) });
   expect(await saved({ url: `http://127.0.0.1:${server.port}` })).toEqual({ revision: 4, keys: 3 });
   await server.stop();
 });
 
-it.skipIf(openssl === undefined)("is copied over TLS with a client certificate", async () => {
+it.skipIf(openssl === undefined)("a snapshot is fetched over TLS with a client certificate", async () => {
   const own = ["-keyout", "own.key", "-out", "own.crt", "-subj", "/CN=own", "-addext", "subjectAltName=IP:127.0.0.1"];
   const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
   execFileSync(openssl, ["req", "-x509", ...curve, ...own], { cwd: dir, stdio: "ignore" });
@@ -83,7 +83,7 @@ it.each([
     },
   ],
   ["that says nothing", "unreachable", /nothing came for 100 ms/, () => undefined],
-])("is refused from a server %s", async (_, code, text, answer) => {
+])("fetching a snapshot fails with a server %s", async (_, code, text, answer) => {
   const server = createServer().on("stream", (stream) => {
     stream.on("error", () => undefined);
     answer(stream);
@@ -94,7 +94,7 @@ it.each([
   server.close();
 });
 
-it("sends on what it is told also where etcd is never silent", async () => {
+it("followed changes are flushed even if etcd's watch stream never pauses", async () => {
   const client = {
     signIn: async () => undefined,
     answer: async () => ({ header: { revision: 5 } }),

@@ -66,7 +66,7 @@ async function seen(port) {
   return { revision: header.revision, past, before, held };
 }
 
-describe.skipIf(etcd === undefined || etcdctl === undefined)("moving", () => {
+describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between etcd and whitewater", () => {
   let dir = "";
   let server: RunningServer;
   const file = (name) => join(dir, name);
@@ -98,7 +98,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("moving", () => {
     await rm(dir, { recursive: true, force: true });
   });
 
-  it("takes all that etcd held: from its snapshot, its database, and itself", async () => {
+  it("imports all of etcd's data from a snapshot file, a database file, or a running server", async () => {
     const source = await startEtcd(etcd);
     await fill(source.port, 1);
     const expected = await seen(source.port);
@@ -109,7 +109,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("moving", () => {
     for (const name of ["snapshot", "stream", "database"]) expect(await restored(name)).toEqual(expected);
   }, 60_000);
 
-  it("takes what is written while it copies, too", async () => {
+  it("also imports writes made during the copy", async () => {
     const source = await startEtcd(etcd);
     const from = { url: `http://127.0.0.1:${source.port}`, timeoutMs: 10_000 };
     await fill(source.port, 3);
@@ -195,7 +195,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("moving", () => {
     }
   }, 60_000);
 
-  it("gives etcd all that whitewater held", async () => {
+  it("exports a snapshot from which etcd restores all data", async () => {
     await control(server.port, "snapshot", "save", file("ours"));
     const status = JSON.parse(await control(server.port, "snapshot", "status", file("ours"), "-w", "json"));
     const expected = await seen(server.port);

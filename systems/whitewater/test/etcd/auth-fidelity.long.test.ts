@@ -80,7 +80,7 @@ const names = ["clusterId", "memberId", "raftTerm", "token"];
 const comparable = (outcome: Outcome | undefined): object =>
   JSON.parse(JSON.stringify(outcome, (name, value) => (names.includes(name) ? undefined : value)));
 
-describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles beside a real etcd", () => {
+describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles, compared with a real etcd", () => {
   let ours: RunningServer;
   let theirs: Awaited<ReturnType<typeof startEtcd>>;
   let clients: RawClient[] = [];
@@ -160,7 +160,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles be
     );
   }, 120_000);
 
-  it("what a watch is refused with is said as etcd says it", async () => {
+  it("a watch is refused with the same response", async () => {
     await begin();
     const refusals = await Promise.all(
       clients.map(async (client, at) => {
@@ -181,7 +181,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles be
     });
   });
 
-  it("etcdctl says the same", async () => {
+  it("etcdctl prints the same output", async () => {
     await begin();
     await both("Auth/AuthDisable", {}, "root");
     tokens.clear();

@@ -32,7 +32,7 @@ function certify(...names: readonly string[]): void {
 }
 
 it.skipIf(openssl === undefined || etcdctl === undefined)(
-  "needs neither name nor password, and a token counts for more",
+  "a client certificate's common name authenticates a user, and a login takes precedence over it",
   async () => {
     certify("server", "root", "ann");
     const read = (name: string) => readFile(join(dir, name));

@@ -48,7 +48,7 @@ describe("a lock", () => {
     await expect.poll(() => keysBelow("gate")).toBe(1);
   });
 
-  it("needs a lease that is there; without one it makes its own", async () => {
+  it("refuses an unknown lease, and grants its own if none is given", async () => {
     expect(await client.call("Lock/Lock", { name: bytes("x"), lease: "12345" })).toMatchObject({ code: 5 });
     await lock("own", "0");
     expect(await keysBelow("own")).toBe(1);
@@ -59,7 +59,7 @@ describe("an election", () => {
   const campaign = (value: string, id: string) =>
     client.answer<{ leader: object }>("Election/Campaign", { name: bytes("office"), lease: id, value: bytes(value) });
 
-  it("has one leader at a time, whom observers see, with all that it proclaims", async () => {
+  it("has one leader at a time, and observers see each leader and each proclaimed value", async () => {
     const none = await client.call("Election/Leader", { name: bytes("office") });
     expect(none).toMatchObject({ code: 2, message: "election: no leader" });
     const seen: string[] = [];

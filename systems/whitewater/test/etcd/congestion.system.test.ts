@@ -35,13 +35,13 @@ function connected(count: number, isRead = true) {
   return { calls, socket, sentBytes: () => dataBytes(Buffer.concat(sent)) };
 }
 
-it("sends all of a long answer to a client that says nothing more", async () => {
+it("a large response is sent completely, without further frames from the client", async () => {
   const { calls, sentBytes } = connected(1);
   calls[0]?.respond(Buffer.alloc(5 * mebibyte));
   await expect.poll(sentBytes).toBe(5 * mebibyte + 5);
 });
 
-it("resumes a watch that had to wait for another call's answer", async () => {
+it("a watch resumes after backpressure from another call's response", async () => {
   const { calls } = connected(2);
   const [reader, watch] = calls;
   const resumed = new Promise<void>((resolve) => {
@@ -52,7 +52,7 @@ it("resumes a watch that had to wait for another call's answer", async () => {
   await resumed;
 });
 
-it("serves on when a client that reads nothing widens its window", () => {
+it("calls stay open when a client that reads nothing sends a WINDOW_UPDATE", () => {
   const { calls, socket } = connected(2, false);
   for (const call of calls) call.respond(Buffer.alloc(5 * mebibyte));
   socket.emit("data", frame(8, 0, 0, Buffer.from([0, 0, 0, 1])));

@@ -5,7 +5,7 @@ import { ConnectionGate } from "../../src/etcd/connection-gate.ts";
 
 const newSocket = () => new PassThrough() as unknown as Socket;
 
-it("lets connections in once the member is ready, except those that are gone", async () => {
+it("the connection gate admits waiting connections once the member is ready, except closed ones", async () => {
   let open = () => {};
   const ready = new Promise<void>((resolve) => {
     open = resolve;
@@ -30,7 +30,7 @@ it("disconnects waiting clients when the member stops", () => {
   expect(socket.destroyed).toBe(true);
 });
 
-it("keeps what HTTP/2 clients said first, and sends others away at once", async () => {
+it("the connection gate buffers an HTTP/2 client's first bytes, and disconnects HTTP/1 clients at once", async () => {
   let open = () => {};
   const ready = new Promise<void>((resolve) => {
     open = resolve;

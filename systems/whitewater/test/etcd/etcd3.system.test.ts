@@ -25,14 +25,14 @@ describe("the npm client etcd3", () => {
     expect(await client.get("a").string()).toBeNull();
   });
 
-  it("decides by conditions", async () => {
+  it("runs a conditional transaction", async () => {
     await client.put("if").value("1");
     const result = await client.if("if", "Value", "==", "1").then(client.put("if").value("2")).commit();
     expect(result.succeeded).toBe(true);
     expect(await client.get("if").string()).toBe("2");
   });
 
-  it("watches, and a lease takes its key along", async () => {
+  it("watches a put, and the deletion when the key's lease is revoked", async () => {
     const watcher = await client.watch().prefix("w").create();
     const events: string[] = [];
     watcher.on("put", ({ key }) => events.push(`put ${key}`));
@@ -50,7 +50,7 @@ describe("the npm client etcd3", () => {
     await watcher.cancel();
   });
 
-  it("locks out another", async () => {
+  it("acquires a lock that excludes a second holder", async () => {
     const lock = client.lock("mutex");
     await lock.acquire();
     await expect(client.lock("mutex").acquire()).rejects.toThrow();
@@ -58,7 +58,7 @@ describe("the npm client etcd3", () => {
     expect(await client.lock("mutex").do(async () => "mine")).toBe("mine");
   });
 
-  it("elects", async () => {
+  it("wins an election and resigns", async () => {
     const election = client.election("office", 10);
     const campaign = election.campaign("me");
     await new Promise<void>((resolve) => campaign.on("elected", () => resolve()));

@@ -79,7 +79,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     expect(await ok("get t --print-value-only")).toBe("failed\n");
   });
 
-  it("watches", async () => {
+  it("watches keys", async () => {
     await ok("put w/a 0");
     const child = start(["watch", "--prefix", "w/", "--prev-kv"]);
     const seen = new Promise<string>((resolve) => {
@@ -99,7 +99,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     await ended;
   });
 
-  it("leases", async () => {
+  it("grants, renews, lists and revokes leases", async () => {
     const id = /lease (\w+) granted/.exec(await ok("lease grant 100"))![1]!;
     await ok(`put --lease=${id} leased 1`);
     expect(await ok(`lease timetolive ${id} --keys`)).toMatch(
@@ -112,7 +112,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     expect(await ok(`lease timetolive ${id}`)).toContain("already expired");
   });
 
-  it("compacts", async () => {
+  it("compacts history", async () => {
     await ok("put c 1");
     await ok("put c 2");
     const { header } = JSON.parse(await ok("get c -w json"));
@@ -156,7 +156,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     expect(revision).toBe(server.store.revision);
   });
 
-  it("locks and elects", async () => {
+  it("takes a lock and wins an election", async () => {
     expect(await ok("lock mine echo held")).toBe("held\n");
     const candidate = start(["elect", "office", "me"]);
     const ended = new Promise((resolve) => candidate.once("close", resolve));

@@ -151,7 +151,7 @@ function comparable(outcome: Outcome): unknown {
   );
 }
 
-describe.skipIf(etcd === undefined)("beside a real etcd", () => {
+describe.skipIf(etcd === undefined)("compared with a real etcd", () => {
   let ours: RunningServer;
   let theirs: Awaited<ReturnType<typeof startEtcd>>;
   let clients: RawClient[] = [];

@@ -32,7 +32,7 @@ const number = (value: number): Buffer => {
 const open = frame(1, 4, 1, call);
 const endless = (flood: (at: number) => Buffer): Buffer[] => Array.from({ length: 40_000 }, (_, at) => flood(at));
 
-describe("frames that carry nothing, without end", () => {
+describe("a flood of empty HTTP/2 frames", () => {
   it.each([
     ["empty data", [open], () => frame(0, 0, 1)],
     ["data that is padding alone", [open], () => frame(0, 8, 1, Buffer.from([3, 0, 0, 0]))],
@@ -49,13 +49,13 @@ describe("frames that carry nothing, without end", () => {
       (at) => [frame(1, 4, at * 2 + 1, call), frame(3, 0, at * 2 + 1, number(8))],
     ],
     ["requests that are not calls", [], (at) => frame(1, 5, at * 2 + 1, Buffer.from([0x82]))],
-  ])("end the connection: %s", async (_, before, flood) => {
+  ])("ends the connection: %s", async (_, before, flood) => {
     const frames = endless((at) => Buffer.concat([flood(at)].flat()));
     expect(goaway(await sendTo(server.port, preface, settings, ...before, ...frames))).toBe(calm);
     expect(await client.call("KV/Range", { key: Buffer.from("a") })).toHaveProperty("ok");
   });
 
-  it("are tolerated at the slow rate of a long-lived client", () => {
+  it("is tolerated at the slow rate of a long-lived client", () => {
     let now = 0;
     const allowance = new Allowance(() => now);
     for (; now < 100_000; now += 2) allowance.spend();
@@ -66,7 +66,7 @@ describe("frames that carry nothing, without end", () => {
   });
 });
 
-it("a message in pieces of one byte takes the memory of one", () => {
+it("a message that arrives byte by byte takes at most twice its size in memory", () => {
   const gathered = new Gathered();
   let max = 0;
   for (let at = 0; at < 100_000; at++) {
@@ -77,14 +77,14 @@ it("a message in pieces of one byte takes the memory of one", () => {
   expect(gathered.take()).toEqual(Buffer.from(Array.from({ length: 100_000 }, (_, at) => at & 255)));
 });
 
-describe("answers that nobody reads", () => {
+describe("unread responses", () => {
   const ask = (stream: number): Buffer =>
     Buffer.concat([
       frame(1, 4, stream, call),
       frame(0, 1, stream, Buffer.from([0, 0, 0, 0, 5, 0x0a, 3, ...Buffer.from("big")])),
     ]);
 
-  it("are kept up to a bound, and others are served meanwhile", async () => {
+  it("are buffered up to a limit, and other clients are served meanwhile", async () => {
     await client.answer("KV/Put", { key: Buffer.from("big"), value: Buffer.alloc(1_000_000) });
     const socket = connect(server.port, "127.0.0.1");
     const refused = new Promise((resolve) => {
@@ -101,7 +101,7 @@ describe("answers that nobody reads", () => {
     socket.destroy();
   });
 
-  it("are shared out: one client gets half, the next half of what is left, and a small one is always served", () => {
+  it("share a budget: one client gets half, the next half of the rest, and a small one still fits", () => {
     const budget = new Budget(1000);
     const fill = () => {
       const account = new Account(budget);
@@ -112,7 +112,7 @@ describe("answers that nobody reads", () => {
     expect(new Account(budget).hasRoomFor(50)).toBe(true);
   });
 
-  it("end the connections of those who do not read at all, once there is little room", () => {
+  it("close the connections of clients that read nothing, once memory is short", () => {
     const budget = new Budget(1_000_000);
     const cut: string[] = [];
     const connection = (name: string, keptBytes: number) => ({
@@ -142,7 +142,7 @@ describe("answers that nobody reads", () => {
   });
 });
 
-it("when there are too many connections, the oldest without a call goes", () => {
+it("when there are too many connections, the oldest idle one is closed", () => {
   const drained: string[] = [];
   const connection = (name: string, isIdle: boolean) => ({ isIdle, drain: () => drained.push(name) });
   const connections = new Set([connection("busy", false), connection("idle", true), connection("newer", true)]);
@@ -162,7 +162,7 @@ describe("a real client", () => {
       stream.write({ ID: "7" });
     });
 
-  it("renews leases once each, ending the stream each time, as often as it likes", async () => {
+  it("may open a new keep-alive stream for each of many lease renewals", async () => {
     await client.answer("Lease/LeaseGrant", { ID: "7", TTL: "1000" });
     // The HTTP/2 client of newer Node.js hangs up by itself after 1,000 frames for streams that it has cancelled, with
     // etcd too. So each connection stays below that.
@@ -172,7 +172,7 @@ describe("a real client", () => {
     }
   }, 60_000);
 
-  it("has a thousand streams, all of which are told", async () => {
+  it("may open 900 watch streams, and each gets its event", async () => {
     const streams = Array.from({ length: 900 }, () => client.stream("Watch/Watch"));
     const told = () => streams.map((stream) => new Promise((resolve) => stream.once("data", resolve)));
     const created = told();

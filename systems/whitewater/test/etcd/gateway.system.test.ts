@@ -43,7 +43,7 @@ async function* lines(path: string, body: string, signal: AbortSignal): AsyncGen
   }
 }
 
-describe.skipIf(etcd === undefined)("beside a real etcd", () => {
+describe.skipIf(etcd === undefined)("the JSON gateway, compared with a real etcd", () => {
   let theirs: Awaited<ReturnType<typeof startEtcd>>;
   beforeAll(async () => {
     theirs = await startEtcd(etcd!);
@@ -102,7 +102,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
     expect(comparable(actual!)).toEqual(comparable(expected!));
   });
 
-  it("has every path that is served here, but for what came later", async () => {
+  it("serves only paths that etcd has too, except those of later etcd versions", async () => {
     const paths = [...gatewayPaths.keys()];
     // These requests are malformed, so that they change nothing.
     const answers = await Promise.all(paths.map((path) => say(theirs.port, `/v3/${path}`)));
@@ -110,7 +110,7 @@ describe.skipIf(etcd === undefined)("beside a real etcd", () => {
     expect(missing).toEqual(["maintenance/hashkv", "maintenance/downgrade", "auth/status"]);
   });
 
-  it.each(["/health", "/version"])("tells by %s what etcd's own does", async (path) => {
+  it.each(["/health", "/version"])("answers %s with the same status and fields", async (path) => {
     const [expected, actual] = await Promise.all([theirs, ours].map(({ port }) => say(port, path)));
     expect(actual!.status).toBe(expected!.status);
     expect(JSON.parse(actual!.text)).toMatchObject(
@@ -133,7 +133,7 @@ describe("the gateway", () => {
     expect(await say(ours.port, "/v4/kv/range", "{}")).toMatchObject({ status: 405 });
   });
 
-  it("streams what a watch is told, also of several watches", async () => {
+  it("streams watch events, also with several watches in one request", async () => {
     const over = new AbortController();
     const body = ["w", "v"]
       .map((key) => JSON.stringify({ create_request: { key: b64(key), prev_kv: true } }))
@@ -150,7 +150,7 @@ describe("the gateway", () => {
     await expect.poll(() => ours.kv.status().watchers).toBe(0);
   });
 
-  it("answers with very many keys, in more than one turn", async () => {
+  it("sends a response with very many keys over several event-loop turns", async () => {
     const { kv } = ours;
     for (let at = 0; at < 3000; at += 100)
       await kv.txn({
@@ -216,7 +216,7 @@ describe("the gateway", () => {
     );
   });
 
-  it("keeps pages of other servers out", async () => {
+  it("refuses cross-origin requests", async () => {
     expect(await say(ours.port, "/v3/kv/range", "{}", { origin: "http://page.example" })).toMatchObject({
       status: 403,
     });
@@ -231,10 +231,10 @@ describe("the gateway", () => {
   });
 });
 
-describe("pages", () => {
+describe("the HTTP status endpoints", () => {
   const get = (path: string): Promise<Said> => say(ours.port, path);
 
-  it("tell versions as numbers, health and metrics", async () => {
+  it("serve version numbers, health and metrics", async () => {
     const { etcdserver, etcdcluster } = JSON.parse((await get("/version")).text);
     for (const version of [etcdserver, etcdcluster]) expect(version).toMatch(/^\d+\.\d+\.\d+$/);
     expect(await get("/health")).toEqual({ status: 200, text: '{"health":"true","reason":""}' });
@@ -250,7 +250,7 @@ describe("pages", () => {
     expect(await say(ours.port, "/health", "{}")).toMatchObject({ status: 405 });
   });
 
-  it("say what is wrong", async () => {
+  it("report an active alarm with status 503", async () => {
     await ours.kv.setAlarm({ memberId: 1n, alarm: 1 }, true);
     expect(await get("/health")).toEqual({ status: 503, text: '{"health":"false","reason":"ALARM NOSPACE"}' });
     expect(await get("/health?exclude=NOSPACE")).toMatchObject({ status: 200 });

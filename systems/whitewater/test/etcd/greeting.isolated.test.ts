@@ -30,9 +30,12 @@ async function after(text: string): Promise<PassThrough> {
   return socket;
 }
 
-it.each(["", "P", preface.slice(0, -1)])("who never ends the preface is cut off: %j", async (text) => {
-  expect((await after(text)).destroyed).toBe(true);
-});
+it.each(["", "P", preface.slice(0, -1)])(
+  "a client that never completes the HTTP/2 preface is disconnected: %j",
+  async (text) => {
+    expect((await after(text)).destroyed).toBe(true);
+  },
+);
 
 it("a client that has sent its preface may stay idle indefinitely", async () => {
   const socket = await after(preface);

@@ -49,13 +49,13 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
     return { leader, followers };
   }
 
-  it("reports each member where it serves etcd's clients, though each does so at another port", async () => {
+  it("lists each member with its own client port", async () => {
     const isWhole = (text: string): boolean => all().every((address) => text.includes(`http://${address},`));
     for (const endpoint of all())
       await expect.poll(async () => isWhole(await run([endpoint], "member", "list")), { timeout: 20_000 }).toBe(true);
   });
 
-  it("shows Prometheus what etcd's dashboards read", async () => {
+  it("exports the Prometheus metrics that etcd's dashboards read", async () => {
     await run(all(), "put", "a", "1");
     const pages = () => Promise.all(all().map(async (address) => (await fetch(`http://${address}/metrics`)).text()));
     const sum = async (metric: string): Promise<number> =>
@@ -84,7 +84,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
     expect(await run(all(), "put", "after", "move")).toBe("OK\n");
   });
 
-  it("keeps leases over the death of a leader: those that are renewed live, the others end", async () => {
+  it("keeps leases across a leader's death: renewed ones live, the others expire", async () => {
     const grant = async (ttl: number): Promise<string> =>
       /lease (\w+) granted/.exec(await run(all(), "lease", "grant", String(ttl)))![1]!;
     const [long, short] = [await grant(1000), await grant(2)];

@@ -8,7 +8,7 @@ import { RawClient, startServer } from "./testing.ts";
 const etcd = program("etcd");
 
 it.skipIf(etcd === undefined)(
-  "etcd grpc-proxy passes keys, watches and single renewals of leases on",
+  "etcd grpc-proxy forwards keys, watches and single lease renewals",
   async () => {
     const server = await startServer();
     const port = await freePort();

@@ -54,7 +54,7 @@ describe("a client that breaks the protocol", () => {
     expect(goaway(await send(preface, settings, bytes))).toBe(code);
   });
 
-  it("or widens and narrows its calls' window without end is cut off", async () => {
+  it("by changing its initial window size endlessly is disconnected", async () => {
     const window = (size: number): Buffer => {
       const row = Buffer.alloc(6);
       row.writeUInt16BE(4);
@@ -66,7 +66,7 @@ describe("a client that breaks the protocol", () => {
     expect(goaway(await send(preface, settings, ...open, ...changes))).toBe(11);
   });
 
-  it("in any way harms nobody else", async () => {
+  it("with random frames does not disturb other clients", async () => {
     let seed = 7;
     const random = (): number => {
       seed = (seed * 1_103_515_245 + 12_345) & 0x7fffffff;
@@ -117,7 +117,7 @@ describe("Node's own HTTP/2 client", () => {
   }
   const grpc = { "content-type": "application/grpc", ":path": "/etcdserverpb.KV/Range" };
 
-  it("gets HTTP's answers where it does not speak gRPC", async () => {
+  it("gets HTTP responses to requests that are not gRPC", async () => {
     expect(await request({ ":path": "/x" })).toMatchObject({ status: 405 });
     expect(await request({ ":path": "/x", ":method": "GET" })).toMatchObject({ status: 404 });
     expect(await request({ ":path": "/version", ":method": "GET" })).toMatchObject({ status: 200 });
@@ -126,7 +126,7 @@ describe("Node's own HTTP/2 client", () => {
     });
   });
 
-  it("gets gRPC's answers where it does", async () => {
+  it("gets gRPC responses to gRPC requests", async () => {
     expect(await request({ ...grpc, ":path": "/no.Service/Method" })).toMatchObject({ grpc: "12" });
     expect(await request(grpc)).toMatchObject({ grpc: "13" });
     expect(await request(grpc, Buffer.from([0, 0, 0, 0, 9, 1]))).toMatchObject({ grpc: "13" });
@@ -207,7 +207,7 @@ describe("large answers", () => {
 });
 
 describe("a watch's stream", () => {
-  it("gives out ids, refuses one that is taken, cancels, and tells where it stands", async () => {
+  it("assigns watch ids, refuses a duplicate id, cancels watches, and reports progress", async () => {
     const stream = client.stream("Watch/Watch");
     const answers: Record<string, unknown>[] = [];
     let waiting = (): void => {};

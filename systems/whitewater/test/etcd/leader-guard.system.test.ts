@@ -7,8 +7,8 @@ import { createKv } from "../../src/kv/kv.ts";
 import { localRaft } from "../kv/local-raft.ts";
 import { RawClient } from "./testing.ts";
 
-describe("a stream that asks for a leader", () => {
-  it("ends when there is none, and one that does not ask continues", async () => {
+describe("a stream that requires a leader", () => {
+  it("ends when there is none, while other streams continue", async () => {
     const local = localRaft();
     const kv = createKv(local);
     const listeners = new Set<(status: RaftStatus) => void>();

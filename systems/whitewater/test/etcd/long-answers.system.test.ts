@@ -37,14 +37,14 @@ interface Rows {
 const areWhole = ({ kvs }: Rows): boolean[] => kvs.map(({ value }, at) => value.equals(valueAt(at)));
 const allWhole = Array(VALUES).fill(true);
 
-it("a page is answered by gRPC, also within a transaction", async () => {
+it("a large range response arrives intact over gRPC, also within a transaction", async () => {
   expect(areWhole(await client.answer<Rows>("KV/Range", page))).toEqual(allWhole);
   const txn = { success: [{ requestRange: page }] };
   const { responses } = await client.answer<{ responses: { responseRange: Rows }[] }>("KV/Txn", txn);
   expect(areWhole(responses[0]!.responseRange)).toEqual(allWhole);
 });
 
-it("a page is answered as JSON", async () => {
+it("a large range response arrives intact as JSON", async () => {
   const body = JSON.stringify({ key: page.key.toString("base64"), range_end: page.rangeEnd.toString("base64") });
   const answer = await fetch(`http://127.0.0.1:${server.port}/v3/kv/range`, { method: "POST", body });
   const { kvs, count } = (await answer.json()) as { kvs: { value: string }[]; count: string };
@@ -52,7 +52,7 @@ it("a page is answered as JSON", async () => {
   expect(count).toBe(String(VALUES));
 });
 
-it("a long list of keys only has no values, also within a transaction", async () => {
+it("a large keys-only range has no values, also within a transaction", async () => {
   const request = { ...small, keysOnly: true };
   const txn = { success: [{ requestTxn: { success: [{ requestRange: request }] } }] };
   type Nested = { responses: { responseTxn: { responses: { responseRange: Rows }[] } }[] };
@@ -61,7 +61,7 @@ it("a long list of keys only has no values, also within a transaction", async ()
     expect(kvs.map(({ value }) => value.length)).toEqual(Array(300).fill(0));
 });
 
-it("a transaction that asks for too many rows makes its changes, and says that it has", async () => {
+it("a transaction whose response is too large is still applied, and the error says so", async () => {
   const reads = Array(40).fill({ requestRange: { ...small, limit: 250 } });
   const nested = Array(12).fill({ requestTxn: { success: reads } });
   const outcome = await client.call("KV/Txn", { success: [...nested, { requestPut: { key: Buffer.from("done") } }] });
@@ -81,7 +81,7 @@ it("users and roles are limited in size", async () => {
   expect(await add(12)).toMatchObject({ message: expect.stringContaining("users and roles take 16 MiB") });
 });
 
-it("a client that does not read loses its answer once the store needs the memory, and so does a backup", async () => {
+it("a stalled response or backup is aborted once the store needs the memory that it pins", async () => {
   const socket = connect(server.port, "127.0.0.1");
   onTestFinished(() => void socket.destroy());
   let received = Buffer.alloc(0);

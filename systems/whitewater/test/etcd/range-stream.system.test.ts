@@ -41,7 +41,7 @@ const shown = ({ kvs }: Part): string[] => kvs.map(({ key, value }) => `${key} $
 
 const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
 
-describe("a range in parts", () => {
+describe("a streamed range (RangeStream)", () => {
   it.each([
     {},
     { limit: 1 },
@@ -52,7 +52,7 @@ describe("a range in parts", () => {
     { revision: 100 },
     { key: Buffer.from("k1007"), rangeEnd: Buffer.alloc(0) },
     { key: Buffer.from("nothing"), rangeEnd: Buffer.alloc(0) },
-  ])("holds what a whole one does: %o", async (more) => {
+  ])("returns the same as Range: %o", async (more) => {
     const request = { ...range, ...more };
     const whole = await client.answer<Part>("KV/Range", request);
     const parts = await streamed(request);

@@ -104,7 +104,7 @@ class Watches {
   }
 }
 
-describe.skipIf(etcd === undefined)("watches beside a real etcd", () => {
+describe.skipIf(etcd === undefined)("watches, compared with a real etcd", () => {
   let ours: RunningServer;
   let theirs: Awaited<ReturnType<typeof startEtcd>>;
   let clients: RawClient[] = [];
@@ -135,7 +135,7 @@ describe.skipIf(etcd === undefined)("watches beside a real etcd", () => {
 
   // etcd serves watches that begin in the past only ten times a second. Whether a cancellation or compaction comes
   // before that is chance.
-  it("any watches of one stream are told alike", async () => {
+  it("any watches on one stream get the same responses", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 30, size: "max" }), async (steps) => {
         const streams = clients.map((client) => new Watches(client));

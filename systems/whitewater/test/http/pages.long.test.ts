@@ -39,7 +39,7 @@ const statusWith = (path, headers, method = "GET") =>
       .end();
   });
 
-describe("the guard", () => {
+describe("the Host and Origin check", () => {
   it.each([
     ["127.0.0.1:8090", 200],
     ["localhost:8090", 200],
@@ -48,11 +48,11 @@ describe("the guard", () => {
     ["w-0.w-headless", 200],
     ["whitewater-service.default.svc.cluster.local:8090", 200],
     ["page.example:8090", 421],
-  ])("answers to %s with %i", async (host, status) => {
+  ])("answers the host %s with %i", async (host, status) => {
     expect(await statusWith("/v1/kv/secret", { host })).toBe(status);
   });
 
-  it("lets members call each other by any name, and no page", async () => {
+  it("accepts any Host on the peer routes, but no request with an Origin", async () => {
     const members = { host: "db1.example:8090" };
     expect(await statusWith("/peer/membership", members, "POST")).toBe(400);
     expect(await statusWith("/peer/membership", { ...members, origin: "http://db1.example:8090" }, "POST")).toBe(403);
@@ -60,7 +60,7 @@ describe("the guard", () => {
     expect(await statusWith("/peer/raft", upgrade)).toBe(403);
   });
 
-  it("lets the pages in that the operator names", async () => {
+  it("accepts only the origins that the operator lists", async () => {
     expect(await statusWith("/v1/kv/secret", { origin: "http://friend.test" })).toBe(200);
     expect(await statusWith("/v1/kv/secret", { origin: "http://other.test" })).toBe(403);
   });
@@ -90,7 +90,7 @@ async function attempts([http, etcd]) {
 }
 
 describe.skipIf(!executablePath)("a page of another origin", () => {
-  it("neither reads nor writes, under a name of its own or one that it points at the member", async () => {
+  it("can neither read nor write, directly or by DNS rebinding", async () => {
     const server = createServer((_, response) => response.setHeader("content-type", "text/html").end("<p>a page"));
     await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
     // All names below `example` resolve to this machine, as the DNS of a hostile page could arrange. No other names

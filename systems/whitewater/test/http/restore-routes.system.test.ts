@@ -18,7 +18,7 @@ const copies = () => Buffer.from(knowledge["knows-restore"]);
 const old = () => new Uint8Array();
 const away = () => Promise.reject(new TypeError("away"));
 
-it("begins a restore when all who can be asked know its commands", async () => {
+it("a restore begins if every reachable member supports its commands", async () => {
   const { begin, begun } = group({ a: yes, b: away });
   expect(await begin()).toMatchObject({ status: 201, body: { id: "id", partBytes: 10 } });
   expect(begun).toEqual(["begun"]);
@@ -29,7 +29,7 @@ it("begins a restore when all who can be asked know its commands", async () => {
   expect(await group({ a: copies, b: away }).begin("copy")).toMatchObject({ status: 201, body: { isCopy: true } });
 });
 
-it("begins none while a member of an older version would come to hold something else", async () => {
+it("a restore is refused while a member runs an older version that would diverge", async () => {
   const { begin, begun } = group({ a: yes, b: old });
   await expect(begin()).rejects.toMatchObject({ code: "conflict", message: expect.stringMatching(/^b: an older/) });
   expect(begun).toEqual([]);

@@ -29,23 +29,26 @@ beforeAll(async () => {
 });
 afterAll(() => rm(dir, { recursive: true }));
 
-it.runIf(program("openssl") !== undefined)("make no member of a client without a certificate", async () => {
-  const { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile, TLS_CA_FILE: caFile } = makeCertificates(dir);
-  const everyone = undefined;
-  for (const allowed of [everyone, { by: "cn", names: ["member"] }, { by: "hostname", names: ["w"] }] as const) {
-    const server = await serveHttp({
-      host: "127.0.0.1",
-      port: 0,
-      tls: { certFile, keyFile, caFile, allowed },
-      limits: { maxConnections: 10, maxRequests: 10, maxBodyBytes: 1000, requestMs: 5000 },
-      guard: () => undefined,
-      logger: console as never,
-      context: { member: () => undefined, waitsFor: () => "starts" } as never,
-    });
-    const first = await ask(server.port, undefined);
-    const second = await ask(server.port, first.session);
-    await server.stop();
-    expect([first.isResumed, second.isResumed]).toEqual([false, true]);
-    for (const { answer } of [first, second]) expect(answer).toMatch(/^HTTP\/1.1 403 /);
-  }
-});
+it.runIf(program("openssl") !== undefined)(
+  "a resumed TLS session without a client certificate is still refused as a peer",
+  async () => {
+    const { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile, TLS_CA_FILE: caFile } = makeCertificates(dir);
+    const everyone = undefined;
+    for (const allowed of [everyone, { by: "cn", names: ["member"] }, { by: "hostname", names: ["w"] }] as const) {
+      const server = await serveHttp({
+        host: "127.0.0.1",
+        port: 0,
+        tls: { certFile, keyFile, caFile, allowed },
+        limits: { maxConnections: 10, maxRequests: 10, maxBodyBytes: 1000, requestMs: 5000 },
+        guard: () => undefined,
+        logger: console as never,
+        context: { member: () => undefined, waitsFor: () => "starts" } as never,
+      });
+      const first = await ask(server.port, undefined);
+      const second = await ask(server.port, first.session);
+      await server.stop();
+      expect([first.isResumed, second.isResumed]).toEqual([false, true]);
+      for (const { answer } of [first, second]) expect(answer).toMatch(/^HTTP\/1.1 403 /);
+    }
+  },
+);

@@ -52,7 +52,7 @@ describe("keys", () => {
     expect(await call("GET", "/v1/kv/colour")).toMatchObject({ status: 404, body: { error: { code: "not-found" } } });
   });
 
-  it("come as ranges, limited, and as they were", async () => {
+  it("can be read by prefix, with a limit and at an old revision, and deleted by range", async () => {
     for (const n of [1, 2, 3]) await call("PUT", `/v1/kv/range%2F${n}`, `v${n}`);
     const { body: all } = await call("GET", "/v1/kv/range%2F?prefix");
     expect(all).toMatchObject({
@@ -160,7 +160,7 @@ describe("invalid input is refused", () => {
     "GET / HTTP/1.1\r\nhost: x\r\nupgrade: websocket\r\nconnection: upgrade\r\n\r\n",
     "GET /peer/raft HTTP/1.1\r\nhost: x\r\nupgrade: whitewater-raft\r\nconnection: upgrade\r\n\r\n\u0000\u0001garbage",
   ])(
-    "bytes from strangers: %j",
+    "bytes that are not valid HTTP: %j",
     async (bytes) => {
       const { port } = new URL(base);
       const socket = connect(Number(port), "127.0.0.1");
@@ -173,7 +173,7 @@ describe("invalid input is refused", () => {
     30_000,
   );
 
-  it("questions about membership that were made up", async () => {
+  it("malformed membership requests", async () => {
     for (const question of [
       {},
       { from: 1 },

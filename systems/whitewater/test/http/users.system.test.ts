@@ -45,7 +45,7 @@ async function call(method: string, path: string, body?: string, token?: string)
   return { status: response.status, body: await response.text() };
 }
 
-it("each path takes the rights that its table says", async () => {
+it("each HTTP route requires the authorization that the route table lists", async () => {
   const signIn = async (user: string, password: string) =>
     call("POST", "/v1/authenticate", JSON.stringify({ user, password }));
   expect(await signIn("ann", "wrong")).toMatchObject({ status: 401 });
@@ -64,7 +64,7 @@ it("each path takes the rights that its table says", async () => {
   }
 });
 
-it("the command signs in with a password from a file or a variable", async () => {
+it("the command line logs in with a password from a file or an environment variable", async () => {
   const run = (args: string, env: object = {}): Promise<{ code: number; said: string }> =>
     new Promise((resolve) => {
       const said = { ...process.env, WHITEWATER_ENDPOINTS: group.endpoints[0], ...env };

@@ -28,8 +28,8 @@ function clocked() {
   return { leases, world, expired, clock, grant, advance };
 }
 
-describe("a lease's clock", () => {
-  it("proposes to expire what is over, and only then", () => {
+describe("the lease expiry timer", () => {
+  it("proposes to expire a lease only once its TTL is over", () => {
     const { expired, clock, grant, advance } = clocked();
     grant(1n, 5);
     advance(4750);
@@ -39,7 +39,7 @@ describe("a lease's clock", () => {
     expect(expired).toEqual([[{ id: 1n, renewals: 0 }]]);
   });
 
-  it("gives a lease its time anew under a new leader: its client may still be bound to the last one", () => {
+  it("restarts a lease's TTL under a new leader, since its client may still be connected to the old one", () => {
     const { expired, world, grant, advance } = clocked();
     world.isLeader = false;
     grant(1n, 6);
@@ -52,7 +52,7 @@ describe("a lease's clock", () => {
     expect(expired.length).toBe(1);
   });
 
-  it("gives a long lease no more than the time to find another member", () => {
+  it("extends a long lease after a leader change only by the time to find another member", () => {
     const { clock, world, grant, advance } = clocked();
     grant(1n, 3600);
     advance(3_590_000);
@@ -76,7 +76,7 @@ describe("a lease's clock", () => {
     expect(expired.length).toBe(1);
   });
 
-  it("names the renewals it knows, and forgets what is revoked", () => {
+  it("includes the renewal count in an expiry, and skips revoked leases", () => {
     const { expired, leases, clock, grant, advance } = clocked();
     grant(1n, 5);
     grant(2n, 5);
@@ -100,7 +100,7 @@ describe("leases", () => {
     return { ...local, kv };
   };
 
-  it("take their keys along when they are revoked, in one revision", async () => {
+  it("delete their keys when they are revoked, in one revision", async () => {
     const { kv } = open();
     const { id } = await kv.leaseGrant({ ttl: 10 });
     await kv.put({ key: "b", lease: id });
@@ -113,7 +113,7 @@ describe("leases", () => {
     await expect(kv.leaseRevoke(id)).rejects.toMatchObject({ code: "lease-not-found" });
   });
 
-  it("last no less than the shortest time, and an id is given once", async () => {
+  it("have a minimum and a maximum TTL, and an id can't be granted twice", async () => {
     const { kv } = open();
     expect(await kv.leaseGrant({ ttl: 0, id: 5n })).toMatchObject({ id: 5n, ttl: 2 });
     await expect(kv.leaseGrant({ ttl: 9, id: 5n })).rejects.toMatchObject({ code: "lease-exists" });
@@ -122,7 +122,7 @@ describe("leases", () => {
     expect(await kv.leaseKeepAlive(6n)).toMatchObject({ ttl: 0 });
   });
 
-  it("renewed after their end was proposed continue", async () => {
+  it("survive an expiry that was proposed before their last renewal", async () => {
     const { kv, raft, proposed } = open();
     await kv.leaseGrant({ ttl: 2, id: 5n });
     await kv.put({ key: "a", lease: 5n });
@@ -137,8 +137,8 @@ describe("leases", () => {
   });
 });
 
-describe("renewals", () => {
-  it("asked for while one is under way share the next", async () => {
+describe("lease renewals", () => {
+  it("requested while a proposal is in flight are batched into the next", async () => {
     const batches: bigint[][] = [];
     let release = (): void => {};
     const renewals = new Renewals(async (ids) => {
@@ -160,7 +160,7 @@ describe("renewals", () => {
     expect(batches).toEqual([[1n], [2n, 3n]]);
   });
 
-  it("that are more than one proposal holds are all answered", async () => {
+  it("that exceed one proposal are all answered", async () => {
     const renewals = new Renewals(async (ids) => new Map(ids.map((id) => [id, 5])));
     const ttls = await Promise.all(Array.from({ length: 9000 }, (_, at) => renewals.add(BigInt(at))));
     expect(new Set(ttls)).toEqual(new Set([5]));

@@ -24,7 +24,7 @@ describe("the key-value service", () => {
     });
   });
 
-  it("refuses a transaction whose put would keep what it has just deleted, and does none of it", async () => {
+  it("refuses a whole transaction whose put reuses the value or lease of a key that it has just deleted", async () => {
     const kv = open();
     await kv.put({ key: "b", value: Buffer.from("1") });
     const deletion = { requestDeleteRange: { key: "a", rangeEnd: "\0" } };
@@ -40,7 +40,7 @@ describe("the key-value service", () => {
     expect((await kv.range({ key: "b" })).count).toBe(0);
   });
 
-  it("stops writes that need room when the quota is used up, until an operator makes room and says so", async () => {
+  it("refuses growing writes at the quota, until an operator frees space and disarms the alarm", async () => {
     const kv = open(10_000);
     const value = Buffer.alloc(1000);
     await expect(

@@ -63,7 +63,7 @@ describe.each<[string, (kv: Kv, at: number) => Promise<unknown>]>([
   });
 });
 
-it("writes that are on their way count too", async () => {
+it("writes in flight count towards the memory limit", async () => {
   const { kv } = open();
   const outcomes = await Promise.allSettled(
     Array.from({ length: 100 }, (_, at) => kv.put({ key: keyAt(at), value: Buffer.alloc(100_000) })),
@@ -72,14 +72,14 @@ it("writes that are on their way count too", async () => {
   expect(kv.status().memoryShare).toBeLessThanOrEqual(1);
 });
 
-it("a member raises the alarm for writes that others took, and from then on the log refuses them", async () => {
+it("a member raises NOSPACE for writes that other members accepted, and later ones are refused", async () => {
   const { kv, raft, fill } = open();
   await fill(6000);
   await eventually(() => expect(kv.alarms()).toEqual([{ memberId: 0xa1n, alarm: 1 }]));
   expect(await raft.propose(encodeCommand("put", { key: "a" }))).toMatchObject({ refusal: "no-space" });
 });
 
-it("a store that is too full already is emptied in parts, never by a deletion that would not fit", async () => {
+it("an overfull store refuses a deletion that would not fit in memory, but can be emptied in parts", async () => {
   const { kv, raft, fill } = open();
   await raft.propose(encodeCommand("leaseGrant", { id: 7n, ttl: 100 }));
   await fill(12_000, 7n);

@@ -7,7 +7,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it("names each revision once, when it is old enough", () => {
+it("time-based retention returns each revision once, when it is old enough to compact", () => {
   const retention = new Retention(1000);
   const named: [number, number][] = [];
   for (let now = 0; now <= 1300; now += 50) {

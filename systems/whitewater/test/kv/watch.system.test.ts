@@ -60,7 +60,7 @@ describe("very many watches, or very many changes", () => {
   const many = 6000;
   const mostAtOnce = FIRST_KEYS + TURN_KEYS;
 
-  it("of one key are told in turns, each of every change in order, and none counts as current before", async () => {
+  it("on one key are notified over several event-loop turns, each of every change in order", async () => {
     const { kv } = open();
     const readers = Array.from({ length: many }, () => new Reader(kv, { key: "a" }));
     const toldOf = (): number => readers.reduce((sum, { seen }) => sum + seen.length, 0);
@@ -84,7 +84,7 @@ describe("very many watches, or very many changes", () => {
     expect([late.story, last.story.at(-1)]).toEqual([["put a@4"], "put a@4"]);
   });
 
-  it("behind by much catch up in turns", async () => {
+  it("that lag far behind catch up over several event-loop turns", async () => {
     const { kv } = open();
     for (let at = 0; at < 500; at++) await kv.put({ key: "a" });
     const readers = Array.from({ length: 100 }, () => new Reader(kv, { key: "a", startRevision: 1 }));
@@ -99,7 +99,7 @@ describe("very many watches, or very many changes", () => {
     expect(max).toBeLessThanOrEqual(mostAtOnce + 500);
   });
 
-  it("that one revision makes reach a watch as one batch, and before those of the next", async () => {
+  it("of one revision reach a watch as one batch, before those of the next", async () => {
     const { kv, store } = open();
     const puts = Array.from({ length: many }, (_, at) => ({ key: `k${String(at).padStart(5, "0")}` }));
     for (const put of puts) await kv.put(put);
@@ -116,7 +116,7 @@ describe("very many watches, or very many changes", () => {
 });
 
 describe("a watch", () => {
-  it("starts in the past, continues with the present, and says what was before", async () => {
+  it("replays history, continues with live events, and includes previous values", async () => {
     const { kv } = open();
     await kv.put({ key: "a", value: Buffer.from("1") });
     await kv.put({ key: "b" });
@@ -149,7 +149,7 @@ describe("a watch", () => {
     expect(puts.story).toEqual(["put a@2"]);
   });
 
-  it("that asks for what was compacted is told so", async () => {
+  it("from a compacted revision is told that it was compacted", async () => {
     const { kv } = open();
     for (let count = 0; count < 5; count++) await kv.put({ key: "a" });
     await kv.compact(4);
@@ -221,7 +221,7 @@ describe("a watch", () => {
     expect(reader.story).toEqual(["put a@2", "put b@3", "put c@4"]);
   });
 
-  it("in the past of a state that came as a snapshot is told all since the compaction, with what was before", async () => {
+  it("on a store restored from a snapshot gets the same history as on the original", async () => {
     const { kv, store } = open();
     for (const value of ["1", "2", "3"]) await kv.put({ key: "a", value: Buffer.from(value) });
     await kv.deleteRange({ key: "a" });
@@ -240,7 +240,7 @@ describe("a watch", () => {
     expect((await told(copied.kv, 3)).story).toEqual(["put a@3", "put a@4", "delete a@5", "put b@6", "put a@6"]);
   });
 
-  it("that is cancelled hears nothing more", async () => {
+  it("that is cancelled gets no more events", async () => {
     const { kv } = open();
     const reader = new Reader(kv, { key: "a" });
     reader.watcher.cancel();

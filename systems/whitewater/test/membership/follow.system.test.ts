@@ -31,7 +31,7 @@ const change = (of: FollowView) => {
   return action?.kind === "change" ? action.change : action;
 };
 
-it("does nothing while all is well", () => {
+it("the membership reconciler does nothing while all members are healthy", () => {
   expect(nextAction(view())).toBeUndefined();
 });
 
@@ -48,7 +48,7 @@ describe("growing", () => {
     expect(nextAction(view({ members: [...voters(0, 1, 2), member(5, true)] }))).toBeUndefined();
   });
 
-  it("promotes nobody into a majority that would not be there", () => {
+  it("promotes no learner if a majority of the new voters would be unreachable", () => {
     const members = [...voters(0, 1, 2, 3), member(4, true)];
     expect(nextAction(view({ members, away: ["d1", "d2", "d3"] }))).toBeUndefined();
   });
@@ -63,16 +63,16 @@ describe("growing", () => {
     expect(change(view({ seatRequests, ordinalOf: ordinalIn(undefined) }))).toMatchObject({ kind: "add-learner" });
   });
 
-  it("writes down where a member has moved to", () => {
+  it("updates the address of a member that has moved", () => {
     const moved = { ...seat(1), address: "elsewhere:8090" };
     expect(change(view({ seatRequests: [moved] }))).toEqual({ kind: "update", ...moved });
   });
 });
 
-describe("a set whose ordinals start at 5", () => {
+describe("a StatefulSet whose ordinals start at 5", () => {
   const from5 = (name: string): number => Number(name.slice(2)) - 5;
 
-  it("keeps the pods that it wants, lets them vote, and removes what is beyond at both ends", () => {
+  it("keeps and promotes pods in its range, and removes those outside it at both ends", () => {
     const own = { self: "d5", ordinalOf: from5, wanted: 3 };
     expect(nextAction(view({ ...own, members: voters(5, 6, 7) }))).toBeUndefined();
     expect(change(view({ ...own, members: [...voters(5, 6), member(7, true)] }))).toEqual({
@@ -84,7 +84,7 @@ describe("a set whose ordinals start at 5", () => {
     expect(nextAction(view({ ...own, members: voters(5, 6, 7), seatRequests: [seat(4)] }))).toBeUndefined();
   });
 
-  it("removes pods below it also where only their absence tells, each once it is silent for long", () => {
+  it("removes an absent pod below its range only after the grace period", () => {
     const absentSince = new Map([["w-4", 0]]);
     const gone = view({ self: "d5", ordinalOf: from5, members: voters(4, 5, 6, 7), absentSince, away: ["d4"] });
     expect(change(gone)).toEqual({ kind: "remove", id: "d4" });
@@ -92,25 +92,25 @@ describe("a set whose ordinals start at 5", () => {
   });
 });
 
-describe("a lost disk", () => {
-  it("is removed before its pod comes in anew", () => {
+describe("a member that lost its disk", () => {
+  it("is removed before its pod joins as a new learner", () => {
     expect(change(view({ seatRequests: [seat(2, "new")], away: ["d2"] }))).toEqual({ kind: "remove", id: "d2" });
     expect(change(view({ members: voters(0, 1), seatRequests: [seat(2, "new")] }))).toMatchObject({
       kind: "add-learner",
     });
   });
 
-  it("is not believed while the old member is heard", () => {
+  it("is not replaced while the old member still responds", () => {
     expect(nextAction(view({ seatRequests: [seat(2, "new")] }))).toBeUndefined();
   });
 
-  it("stays while without it there would be no majority", () => {
+  it("is not removed if no majority would remain", () => {
     expect(nextAction(view({ seatRequests: [seat(2, "new")], away: ["d1", "d2"] }))).toBeUndefined();
   });
 });
 
 describe("shrinking", () => {
-  it("removes at once what the API says is not wanted, the highest first, and the leader never itself", () => {
+  it("removes surplus pods at once, highest ordinal first; a surplus leader hands over first", () => {
     expect(change(view({ members: voters(0, 1, 2, 3, 4), wanted: 3 }))).toEqual({ kind: "remove", id: "d4" });
     expect(change(view({ members: voters(0, 1, 2, 3), wanted: 3, self: "d3" }))).toMatchObject({
       kind: "hand-over",
@@ -118,7 +118,7 @@ describe("shrinking", () => {
     });
   });
 
-  it("removes nobody when none is wanted: the set is stopped, not dissolved", () => {
+  it("removes no member when the StatefulSet is scaled to zero", () => {
     expect(nextAction(view({ wanted: 0 }))).toBeUndefined();
   });
 
@@ -129,7 +129,7 @@ describe("shrinking", () => {
 
   const absent = (...names: readonly string[]) => new Map(names.map((name) => [name, 0]));
 
-  it("takes absence for scaling only from the top, after the grace period, and of those that are silent", () => {
+  it("treats absence as a scale-down only for the highest ordinals, if silent, after the grace period", () => {
     const members = voters(0, 1, 2, 3, 4);
     const gone = view({ members, absentSince: absent("w-3", "w-4"), away: ["d3", "d4"] });
     expect(change(gone)).toEqual({ kind: "remove", id: "d4" });
@@ -138,13 +138,13 @@ describe("shrinking", () => {
     expect(nextAction(view({ members, absentSince: absent("w-3"), away: ["d3"] }))).toBeUndefined();
   });
 
-  it("never takes the first pod for scaled down", () => {
+  it("never treats the first pod as scaled down", () => {
     const all = view({ self: "d1", absentSince: absent("w-0", "w-1", "w-2"), away: ["d0", "d2"] });
     expect(nextAction(all)).toBeUndefined();
   });
 });
 
-it("remembers since when a pod is not shown, and forgets it when it is", () => {
+it("trackAbsence records since when discovery misses a pod, and forgets that when it returns", () => {
   const members = voters(0, 1, 2);
   const first = trackAbsence(new Map(), members, new Set(["w-0"]), 10);
   expect(first).toEqual(

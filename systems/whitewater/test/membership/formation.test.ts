@@ -24,19 +24,19 @@ function stepOf(name: string, ...heard: readonly Report[]) {
   return nextStep({ self: seat(name), record, asked, size: 1, first, others: [], reports, clusterIdOf: () => "c" });
 }
 
-it("a pod neither joins nor forms a cluster beside pods of another set, and says whose", () => {
+it("a pod that finds only pods of another StatefulSet waits, and names them", () => {
   for (const stranger of [report("green-0"), report("green-0", "theirs")])
     expect(stepOf("blue-0", stranger)).toMatchObject({ kind: "wait", reason: expect.stringContaining("green-0") });
 });
 
-it("a pod whose own set has a cluster asks that one, whatever else is shown", () => {
+it("a pod joins the cluster of its own StatefulSet, even if discovery shows another", () => {
   expect(stepOf("blue-1", report("blue-0", "ours"), report("green-0", "theirs"))).toEqual({
     kind: "ask",
     ask: { kind: "join" },
   });
 });
 
-it("a pod that was admitted and removed before it joined asks under another id, though a lagging member still knows it", () => {
+it("a pod that was removed before it joined takes a new id, even if a lagging member still lists it", () => {
   const says = (name: string, you: "removed" | "member"): Report => {
     const { cluster, ...rest } = report(name, "ours");
     return { ...rest, ...(cluster && { cluster: { ...cluster, you } }) };
@@ -45,6 +45,6 @@ it("a pod that was admitted and removed before it joined asks under another id, 
   expect(stepOf("blue-2", says("blue-0", "removed"), says("blue-1", "member"))).toEqual({ kind: "renew" });
 });
 
-it("names without an ordinal belong to no set", () => {
+it("pods whose names have no ordinal are not told apart by StatefulSet", () => {
   expect(stepOf("one", report("two", "theirs"))).toEqual({ kind: "ask", ask: { kind: "join" } });
 });

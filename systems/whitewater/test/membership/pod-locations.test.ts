@@ -4,7 +4,7 @@ import { PodLocations } from "../../src/membership/pod-locations.ts";
 
 const peer = (n: number, host: string, terminating = false) => ({ id: `w-${n}`, host, port: 8090, terminating });
 
-it("takes what discovery shows now before what pods said, and asks nobody that ends", () => {
+it("addresses from discovery come before self-reported ones, and terminating pods are not contacted", () => {
   let peers = [peer(0, "here"), peer(1, "new"), peer(2, "ending", true)];
   const locations = new PodLocations({ name: "w-0", address: "here:8090" }, () => peers);
   locations.hear({ name: "w-1", address: "old:8090" });
@@ -16,7 +16,7 @@ it("takes what discovery shows now before what pods said, and asks nobody that e
   expect(locations.contacts()).toEqual(["old:8090"]);
 });
 
-it("believes a pod about itself rather than others about it, and remembers no more than it may", () => {
+it("a pod's self-reported address wins over second-hand ones, and at most 256 are kept", () => {
   const locations = new PodLocations({ name: "w-0", address: "here:8090" }, () => []);
   locations.hear({ name: "w-1", address: "own:8090" });
   locations.hearsay({ name: "w-1", address: "rumour:8090" });
@@ -27,7 +27,7 @@ it("believes a pod about itself rather than others about it, and remembers no mo
   expect(locations.addressesOf("w-1")).toEqual([]);
 });
 
-it("tries a pod's own word before a name, for which DNS may still tell the old address, and meets strangers at the rendezvous", () => {
+it("a self-reported IP is tried before a possibly stale DNS name, and the rendezvous address is contacted", () => {
   let peers = [peer(1, "w-1.ring")];
   const locations = new PodLocations(
     { name: "w-0", address: "w-0.ring:8090", at: "10.0.0.1:8090" },

@@ -59,13 +59,13 @@ function leader(options: Partial<ReconcilerOptions> = {}) {
   return { reconciler, names, scale, silent };
 }
 
-it("grants a seat request within the call that made it", async () => {
+it("a join request adds the pod as a learner within the same call", async () => {
   const { reconciler, names } = leader();
   await reconciler.requestSeat(seat(3));
   expect(names()).toEqual(["d0", "d1", "d2", "d3?"]);
 });
 
-it("gives a pod that was scaled down and is wanted again its seat at once, whatever became of its old disk's request", async () => {
+it("a pod that was scaled down and up again joins at once with its new disk", async () => {
   const { reconciler, names, scale } = leader();
   await reconciler.requestSeat(seat(3));
   await reconciler.step();
@@ -78,7 +78,7 @@ it("gives a pod that was scaled down and is wanted again its seat at once, whate
   expect(names()).toEqual(["d0", "d1", "d2", "other?"]);
 });
 
-it("tries a seat request that was refused after the others", async () => {
+it("a join request that was refused is retried after the others", async () => {
   const { reconciler, names, scale } = leader();
   await reconciler.requestSeat(seat(3));
   scale(3);
@@ -121,12 +121,15 @@ it("in a rolling restart, a pod delays its shutdown until the previous pod is a 
 it.each([
   [false, 18_000],
   [undefined, 3000],
-])("a pod that stops and is told %s gives up after %i ms", async (answer, limitMs) => {
-  let nowMs = 0;
-  const pause = async (): Promise<void> => {
-    nowMs += 100;
-  };
-  const waiting = { isWhole: async () => answer, nowMs: () => nowMs, pause };
-  await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
-  expect(nowMs).toBe(limitMs);
-});
+])(
+  "a stopping pod whose check of the other members returns %s gives up waiting after %i ms",
+  async (answer, limitMs) => {
+    let nowMs = 0;
+    const pause = async (): Promise<void> => {
+      nowMs += 100;
+    };
+    const waiting = { isWhole: async () => answer, nowMs: () => nowMs, pause };
+    await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
+    expect(nowMs).toBe(limitMs);
+  },
+);

@@ -108,14 +108,14 @@ describe("first boot under faults", () => {
     120_000,
   );
 
-  it("catches a pod that forms a cluster out of whoever answers", () => {
+  it("catches a faulty pod that forms a cluster from whichever pods answer", () => {
     const decide: WorldOptions["decide"] = (view) =>
       nextStep({ ...view, first: view.first.filter((name) => view.reports.has(name)), others: [] });
     const failures = Array.from({ length: 300 }, (_, n) => run({ seed: n + 1, pods: 3, size: 3, decide }).failure);
     expect(failures.some((failure) => failure?.startsWith("two clusters"))).toBe(true);
   }, 60_000);
 
-  it("catches a pod that takes a cluster without a leader for none, and does not wait for all", () => {
+  it("catches a faulty pod that ignores a leaderless cluster and does not wait for all pods", () => {
     const decide: WorldOptions["decide"] = (view) => {
       const trusted = [...view.reports].filter(([, { cluster }]) => cluster === undefined || cluster.hasLeader);
       const reports = new Map(trusted);

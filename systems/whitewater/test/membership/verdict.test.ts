@@ -42,7 +42,7 @@ it("a removal that is not committed removes nobody: the next leader may undo it"
   expect(await verdict("c", underWay, underWay)).toBe("member");
 });
 
-it("an unknown pod is absent, and one that it learns of meanwhile is a member", async () => {
+it("an unknown pod is reported absent, unless it turns out to be a member after catching up", async () => {
   expect(await verdict("c", TWO, TWO)).toBe("absent");
   expect(await verdict("c", TWO, THREE)).toBe("member");
 });

@@ -53,18 +53,21 @@ const typesOf: Readonly<Record<string, readonly string[]>> = {
   message: ["TYPE_MESSAGE"],
 };
 
-describe("the tables", () => {
-  it.each(documented.map((table) => [table.name, table] as const))("%s is as documented", (name, table) => {
-    const documentedFields = new Map(fieldsOf(ours, name).map((field) => [field.number, field]));
-    expect(table.ordered.map((row) => row.number).sort()).toEqual([...documentedFields.keys()].sort());
-    for (const row of table.ordered) {
-      const field = documentedFields.get(row.number)!;
-      expect(field.name.replaceAll("_", "")).toBe(row.name.toLowerCase());
-      expect(namesIn(name)).toContain(row.documented);
-      expect(typesOf[row.kind]).toContain(field.type);
-      expect(field.label === "LABEL_REPEATED").toBe(row.isRepeated);
-    }
-  });
+describe("the Protocol Buffers message definitions", () => {
+  it.each(documented.map((table) => [table.name, table] as const))(
+    "%s matches the fields in the .proto file",
+    (name, table) => {
+      const documentedFields = new Map(fieldsOf(ours, name).map((field) => [field.number, field]));
+      expect(table.ordered.map((row) => row.number).sort()).toEqual([...documentedFields.keys()].sort());
+      for (const row of table.ordered) {
+        const field = documentedFields.get(row.number)!;
+        expect(field.name.replaceAll("_", "")).toBe(row.name.toLowerCase());
+        expect(namesIn(name)).toContain(row.documented);
+        expect(typesOf[row.kind]).toContain(field.type);
+        expect(field.label === "LABEL_REPEATED").toBe(row.isRepeated);
+      }
+    },
+  );
 
   it.each(documented.map(({ name }) => name))("proto/rpc.proto has %s as etcd's own clients do", (name) => {
     if (name === "mvccpb.KeyValue" || name === "mvccpb.Event") return expect(theirs[name]).toBeDefined();
@@ -118,7 +121,7 @@ describe("the codec", () => {
     );
   });
 
-  it("grows for a message larger than its scratch buffer, and is as good as before afterwards", () => {
+  it("encodes a message larger than its reusable buffer, and a small one afterwards", () => {
     const value = Buffer.alloc(5_000_000, 7);
     expect(Buffer.from(kv.putRequest.decode(kv.putRequest.encode({ key: "a", value })).value).equals(value)).toBe(true);
     expect(kv.putRequest.decode(kv.putRequest.encode({ key: "b" })).key).toBe("b");

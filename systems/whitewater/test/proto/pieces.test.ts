@@ -35,7 +35,7 @@ describe.each<[string, Message<unknown>, object]>([
       ],
     },
   ],
-] as never)("a message of %s", (_, type, draft) => {
+] as never)("a message of %s, encoded in chunks", (_, type, draft) => {
   const whole = type.encode(draft);
 
   it("is as long as measured, and the same as encoded at once", () => {

@@ -14,7 +14,7 @@ const row = fc.record({
   lease: fc.oneof(fc.constant(0n), fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })),
 });
 
-it("writes any list of keys as the encoder of whole messages does", () => {
+it("encodeRows gives the same bytes as the general encoder for any list of keys", () => {
   fc.assert(
     fc.property(fc.array(row), (kvs) => {
       expect(encodeRows(2, kvs).toString("hex")).toBe(rangeResponse.encode({ kvs }).toString("hex"));

@@ -17,7 +17,7 @@ function open() {
 }
 
 describe("a compaction", () => {
-  it("leaves what was there at its revision, though it was changed right after", async () => {
+  it("keeps the value that was current at its revision, even if it was overwritten right after", async () => {
     const { store, apply, read } = open();
     apply("put", { key: "a", value: Buffer.from("1") });
     apply("put", { key: "a", value: Buffer.from("2") });
@@ -29,7 +29,7 @@ describe("a compaction", () => {
     expect(store.history(1, 10).found.length).toBe(2);
   });
 
-  it("beside a checksum changes nothing in it", async () => {
+  it("does not affect a hash that is being computed at the same time", async () => {
     const { store, apply } = open();
     const keys = Array.from({ length: 1000 }, (_, at) => `k${1000 + at}`);
     for (const key of keys) apply("put", { key });
@@ -42,7 +42,7 @@ describe("a compaction", () => {
     expect(await store.hash(0)).not.toBe(alone);
   });
 
-  it("forgets a deleted key, which then starts over", async () => {
+  it("forgets a deleted key, whose version then starts again at 1", async () => {
     const { store, apply, read } = open();
     apply("put", { key: "a" });
     apply("deleteRange", { key: "a" });
@@ -61,7 +61,7 @@ describe("a compaction", () => {
     expect(read("a", 4)).toEqual([]);
   });
 
-  it("gives back every block of a long history but what is left of it, in order", async () => {
+  it("keeps only the live revisions of a long history, in order", async () => {
     const { store, apply } = open();
     for (let at = 0; at < 10_000; at++) apply("put", { key: `k${at % 100 === 0 ? at : 1}` });
     apply("compact", { revision: 10_001 });

@@ -36,8 +36,8 @@ const firstOf = (kv, options) =>
     });
   });
 
-describe("a copy", () => {
-  it("keeps revisions and past in a store that nobody wrote to, for watches too", async () => {
+describe("a restored backup", () => {
+  it("keeps its revisions and history in an empty store, also for watches", async () => {
     const { kv, store } = started();
     const first = firstOf(kv, { key: "a" });
     expect(await restore(kv, { versions: [rowOf("a", 5), rowOf("b", 6)] }, { totals: totalsOf(9) })).toMatchObject({
@@ -50,7 +50,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("tells watches of the store before to read anew, and those of the copied one to continue", async () => {
+  it("ends the old store's watches as compacted, and lets the original's watches resume", async () => {
     const { kv, store } = started();
     for (const value of ["1", "2"]) await kv.put({ key: "old", value: Buffer.from(value) });
     const first = firstOf(kv, { key: "a" });
@@ -72,7 +72,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("brings its leases back with their keys; those that were there continue without", async () => {
+  it("restores its leases with their keys, and existing leases lose their old keys", async () => {
     const { kv, store } = started();
     await kv.leaseGrant({ id: 7n, ttl: 100 });
     await kv.leaseGrant({ id: 8n, ttl: 100 });
@@ -113,7 +113,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("brings its users and roles, and never opens what is closed", async () => {
+  it("restores its users and roles, and never turns authentication off", async () => {
     const { kv, store } = started();
     const users = [{ name: "root", password: Buffer.from("hash"), roles: ["root"] }];
     const accounts = { isEnabled: true, revision: 7 };
@@ -127,7 +127,7 @@ describe("a copy", () => {
     kv.stop();
   });
 
-  it("continues in a member that began in the middle with a snapshot", async () => {
+  it("reaches the same state on a member that loaded a snapshot in the middle of the restore", async () => {
     const { kv, store } = started();
     const id = await kv.restores.begin(undefined, true);
     const parts = [0, 1, 2].map((part) =>

@@ -72,7 +72,7 @@ describe("a staged restore", () => {
     expect(await shown(store)).toEqual([["a", "old a", 2]]);
   });
 
-  it("continues in a member that began in the middle with a snapshot, to the same state", async () => {
+  it("reaches the same state on a member that loaded a snapshot in the middle of it", async () => {
     const store = createStore();
     const apply = applying(store);
     await apply("put", { key: "a" });
@@ -99,7 +99,7 @@ describe("a staged restore", () => {
     ]);
   });
 
-  it("tells watches that there is no past to continue from", async () => {
+  it("ends existing watches as compacted", async () => {
     const { raft, store } = localRaft();
     const kv = createKv({ raft, store });
     const compacted = new Promise((resolve) => {

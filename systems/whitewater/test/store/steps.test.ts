@@ -62,7 +62,7 @@ const removals: readonly (readonly [string, (apply: ReturnType<typeof filled>["a
 ];
 
 describe.each(removals)("%s of very many keys", (_, remove) => {
-  it("touches a bounded number in each turn, and is seen as one", async () => {
+  it("touches a bounded number per event-loop turn, and is atomic for readers", async () => {
     const { store, apply } = filled();
     const { revision } = store;
     const tombstoneBytes = keyAt(0).length + 64;
@@ -104,7 +104,7 @@ it("a snapshot contains nothing of a half-applied command", async () => {
   expect([await countOf(store), restored.revision]).toEqual([0, store.revision - 1]);
 });
 
-it("listeners hear of what readers can see before a longer command continues", async () => {
+it("listeners are notified of applied changes before a long command continues", async () => {
   const { store } = filled();
   const told: number[] = [];
   store.subscribe({
@@ -137,7 +137,7 @@ describe("a read of very many keys", () => {
     expect([header.revision, kvs.length, found]).toEqual([revision, count, count]);
   });
 
-  it("is made again where a compaction takes its revision away, and refused where it asked for that one", async () => {
+  it("is retried if a compaction removes its revision, and refused if it asked for that revision", async () => {
     const { store, apply } = filled();
     const now = store.range(everything);
     const then = Promise.resolve(store.range({ ...everything, revision: store.revision }));
@@ -150,7 +150,7 @@ describe("a read of very many keys", () => {
   });
 });
 
-it("many at once share the turns", async () => {
+it("concurrent long tasks share one limit on keys per event-loop turn", async () => {
   let [keys, max, done] = [0, 0, 0];
   function* work() {
     for (let at = 0; at < 100; at++) {

@@ -1,7 +1,7 @@
 /**
- * Limits the bytes that clients make us keep: incomplete messages, answers that nobody reads, and a price for each
- * call. All connections share one budget, and each may hold as much as it leaves to all others. So a single client gets
- * half of it. Several greedy ones get less each, and never everything, so a client that needs little is still served.
+ * Limits the memory buffered for clients: incomplete messages, unread responses, and a fixed cost for each call. All
+ * connections share one budget, and each may hold as much as it leaves to all others. So a single client gets half of
+ * it. Several greedy ones get less each, and never everything, so a client that needs little is still served.
  */
 export class Budget {
   usedBytes = 0;

@@ -1,4 +1,4 @@
-/** Decides which connections to close if there are too many, or if too much is kept for them. */
+/** Decides which client connections to close if there are too many, or if their buffers take too much memory. */
 import type { Budget } from "./budget.ts";
 
 /** A client's connection, whatever protocol it uses. */

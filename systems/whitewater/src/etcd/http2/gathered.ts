@@ -1,4 +1,6 @@
-/** Joins bytes that arrive in pieces. Very many small pieces would take far more memory than their content. */
+/**
+ * A growing buffer for bytes that arrive in chunks. A list of tiny chunks would take far more memory than its content.
+ */
 const nothing = Buffer.alloc(0);
 
 export class Gathered {

@@ -1,4 +1,4 @@
-/** Limits for one client. */
+/** Limits on what one HTTP/2 client may use, and their defaults. */
 export interface Http2Limits {
   /** Calls under way on one connection. Default 1000. */
   readonly maxStreams: number;

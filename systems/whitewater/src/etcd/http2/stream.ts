@@ -1,6 +1,6 @@
 /**
- * A request and its answer on an HTTP/2 connection, whatever they contain. Handles windows, waiting data, and the end
- * of the stream.
+ * One HTTP/2 stream: a request and its response, whatever they contain. Handles flow-control windows, buffered data,
+ * and the end of the stream. Its `Carrier` is the connection that it runs on.
  */
 import { grpc, refuse } from "../../refusals.ts";
 import { FRAME_BYTES, frameType, HEAD_BYTES, writeHead } from "./frames.ts";

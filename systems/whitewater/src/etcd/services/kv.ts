@@ -1,4 +1,4 @@
-/** etcdserverpb.KV */
+/** etcd's gRPC service for reading and writing keys (etcdserverpb.KV). */
 import {
   compactionRequest,
   compactionResponse,

@@ -1,4 +1,4 @@
-/** etcdserverpb.Lease */
+/** etcd's gRPC service for granting, renewing and revoking leases (etcdserverpb.Lease). */
 import { failureOf } from "../../kv/failure.ts";
 import {
   leaseGrantRequest,

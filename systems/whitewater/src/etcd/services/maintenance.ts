@@ -1,4 +1,4 @@
-/** etcdserverpb.Maintenance */
+/** etcd's gRPC service for status, alarms, hashes and snapshots (etcdserverpb.Maintenance). */
 import { failureOf } from "../../kv/failure.ts";
 import * as messages from "../../proto/maintenance.ts";
 import { refuse } from "../../refusals.ts";

@@ -1,4 +1,4 @@
-/** Streams of answers to one request: sent as fast as the client reads them. */
+/** Server-streaming gRPC methods, with backpressure: responses are sent only as fast as the client reads them. */
 
 import { noBytes } from "../../proto/fields.ts";
 import type { Message } from "../../proto/message.ts";

@@ -1,6 +1,6 @@
 /**
- * Encodes what many watches are told alike only once. Watches of the same keys are told one after the other, so it is
- * enough to remember the last events.
+ * Caches encoded events, so that those sent to many watches are encoded only once. Watches of the same keys are
+ * notified one after the other, so it is enough to remember the last events.
  */
 import type { WatchEvent } from "../../kv/types.ts";
 import { watchResponse } from "../../proto/watch.ts";

@@ -1,4 +1,4 @@
-/** One watch: what it covers, and how far it has been told. */
+/** The state of one watch: its key range, and the next revision to send. */
 import { type KeyVersion, rowOf } from "../../store/version.ts";
 import type { WatchEvent, WatchOptions, WatchSink } from "../types.ts";
 
