@@ -1,5 +1,5 @@
 /**
- * The drills for a chain (`coracle drill blockchain`): payments go on during faults, then the nodes must agree.
+ * The fault-injection tests of `coracle drill blockchain`: payments go on during faults, then the nodes must agree.
  *
  * A chain does not promise that every write is visible at once. It promises that:
  * - all nodes reach the same chain;

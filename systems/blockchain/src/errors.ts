@@ -1,3 +1,4 @@
+/** The package's error class and its codes. */
 import type { RpcCode } from "./rpc-codes.ts";
 
 export type BlockchainErrorCode =

@@ -1,5 +1,6 @@
 /**
- * Long calculations on the main thread, in slices: between them, the node serves others.
+ * Cooperative time slicing: a long calculation on the main thread yields to the event loop after each slice of 10 ms,
+ * so that the node keeps serving.
  *
  *     const turns = new Turns(signal);
  *     for (const item of many) {

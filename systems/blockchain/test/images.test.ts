@@ -20,7 +20,7 @@ const instructions = dockerfile
 const ofKind = (name: string): string[][] => instructions.filter(([first]) => first === name);
 
 describe("the Dockerfile", () => {
-  it("copies only what is in the repository and not kept out of the context", () => {
+  it("copies only files that exist and are not in .dockerignore", () => {
     const ignored = read(".dockerignore").split("\n").filter(Boolean);
     for (const [, ...words] of ofKind("COPY")) {
       if (words[0]?.startsWith("--from")) continue;
@@ -31,39 +31,39 @@ describe("the Dockerfile", () => {
     }
   });
 
-  it("runs scripts that are there", () => {
+  it("runs only scripts that exist", () => {
     const scripts = instructions.flat().filter((word) => /^scripts\/./.test(word));
     expect(scripts).toEqual(["scripts/prepare.mjs", "scripts/image-tree.sh"]);
     for (const path of scripts) expect(existsSync(join(root, path)), path).toBe(true);
   });
 
-  it("builds blockchain unless told otherwise, as its guide does, and runs without root", () => {
+  it("builds blockchain by default, in two stages, and runs as a non-root user", () => {
     expect(ofKind("ARG").filter(([, value]) => value === "SYSTEM=blockchain")).toHaveLength(2);
     expect(ofKind("USER").at(-1)).toEqual(["USER", "10001:10001"]);
     expect(ofKind("FROM")).toHaveLength(2);
     expect(dockerfile).toContain("chown -R 10001:10001 /app");
   });
 
-  it("has an entry for each system", () => {
+  it("has an entry point in bin/ for blockchain and for kvstore", () => {
     for (const system of ["blockchain", "kvstore"])
       expect(existsSync(join(root, `systems/${system}/bin/${system}.js`))).toBe(true);
   });
 });
 
-describe("Compose", () => {
+describe("the Compose file", () => {
   const folder = "systems/blockchain/compose";
   // biome-ignore lint/suspicious/noExplicitAny: a file of another program, looked at here and there
   const { services, volumes }: any = parse(read(`${folder}/docker-compose.yml`), { merge: true });
   const nodes = Object.entries<(typeof services)[string]>(services).filter(([name]) => name !== "redis");
 
-  it("sets only what the node knows", () => {
+  it("sets only environment variables that the node reads", () => {
     const known = Object.entries(SETTINGS).map(
       ([key, { env }]) => env ?? key.replaceAll(/[A-Z]/g, "_$&").toUpperCase(),
     );
     for (const [, { environment }] of nodes) expect(known).toEqual(expect.arrayContaining(Object.keys(environment)));
   });
 
-  it("gives each node volumes of its own, and ports that don't meet", () => {
+  it("gives each node its own volumes and host ports", () => {
     const used = nodes.flatMap(([, service]) => service.volumes.map((volume: string) => volume.split(":")[0]));
     const named = used.filter((volume: string) => !volume.startsWith("."));
     expect(new Set(named).size).toBe(named.length);
@@ -72,7 +72,7 @@ describe("Compose", () => {
     expect(new Set(ports).size).toBe(ports.length);
   });
 
-  it("builds from the root and mounts limits that can be read", () => {
+  it("builds from the repository's Dockerfile, and comes with valid rate limit settings", () => {
     for (const [, { build }] of nodes) expect(existsSync(join(root, folder, build.context, "Dockerfile"))).toBe(true);
     expect(parseLimitSettings(read(`${folder}/Settings.toml`)).redis).toEqual({ host: "redis", port: 6379 });
   });

@@ -70,7 +70,7 @@ describe("the manifests", () => {
     find("Namespace", "blockchain");
   });
 
-  it("keep names, ports and keys", () => {
+  it("have the expected names, volumes and ports", () => {
     expect(sets.map(({ spec }) => [spec.replicas, spec.serviceName])).toEqual([
       [2, "miner-headless"],
       [2, "webserver-headless"],
@@ -93,7 +93,7 @@ describe("the manifests", () => {
       expect(find("Service", name).spec).toMatchObject({ clusterIP: "None", publishNotReadyAddresses: true });
   });
 
-  it("publish no keys: a webserver puts them into the Secret, which later applies must not name", () => {
+  it("ship no API keys, and let only the webservers' init container fill the Secret", () => {
     expect(find("Secret", "blockchain-secrets").stringData).toBeNull();
     expect(find("Role", "webserver").rules).toEqual([
       { apiGroups: [""], resources: ["secrets"], resourceNames: ["blockchain-secrets"], verbs: ["get", "update"] },
@@ -140,7 +140,7 @@ describe("the manifests", () => {
       expect(find("PodDisruptionBudget", name).spec.maxUnavailable).toBe(1);
   });
 
-  it("neither add nor remove miners while all they do is mine", () => {
+  it("set the miners' autoscaler so that mining alone neither adds nor removes pods", () => {
     const request = Number.parseInt(nodeOf(sets[0]).resources.requests.cpu, 10);
     const { data } = find("ConfigMap", "blockchain-config");
     const threads = Number(data.MINING_THREADS);
@@ -153,7 +153,7 @@ describe("the manifests", () => {
         expect(Math.ceil((miners * (1000 * cpuShare * threads + rest)) / wanted)).toBe(miners);
   });
 
-  it("ship limits that can be read, and live without Redis", () => {
+  it("ship valid rate limit settings, and mark Redis as optional", () => {
     const { redis, limiters } = parseLimitSettings(find("ConfigMap", "rate-limit-settings").data["Settings.toml"]);
     expect(redis).toEqual({ host: "redis", port: 6379 });
     expect(limiters).toMatchObject([{ strategy: "ip", global: { capacity: 120, refillMs: 500 } }]);
@@ -161,13 +161,13 @@ describe("the manifests", () => {
       expect(find(kind, "redis").metadata.annotations["coracle.dev/optional"]).toContain("for itself");
   });
 
-  it("let the webservers find each other, and with them the wallets", () => {
+  it("give the webservers the name of their headless Service, to find each other", () => {
     const { value } = nodeOf(sets[1]).env.find(({ name }: Manifest) => name === "WEB_SERVICE_NAME");
     expect(value).toBe(sets[1].spec.serviceName);
     expect(ports(value)).toContain("web 8080");
   });
 
-  it("wait for Redis and miners within bounds", () => {
+  it("have init containers that give up waiting for Redis and miners, and exit with 0", () => {
     for (const { command } of podOf(sets[1]).initContainers.slice(1)) {
       // Simulates a name that doesn't resolve: `nc` always fails, and `sleep` takes no time.
       const script = `nc() { return 1; }; sleep() { :; }; ${command[2]}`;
@@ -177,7 +177,7 @@ describe("the manifests", () => {
     }
   });
 
-  it("refer only to what exists", () => {
+  it("refer only to ConfigMap keys, volumes, ServiceAccounts and Services that exist", () => {
     const config = Object.keys(find("ConfigMap", "blockchain-config").data);
     for (const set of sets) {
       const pod = podOf(set);
@@ -190,7 +190,7 @@ describe("the manifests", () => {
     }
   });
 
-  it("set only what the node knows", () => {
+  it("set only environment variables that the node reads", () => {
     const known = new Set([
       ...Object.entries(SETTINGS).map(([key, { env }]) => env ?? key.replaceAll(/[A-Z]/g, "_$&").toUpperCase()),
       ...["POD_NAME", "POD_IP", "POD_NAMESPACE", "SERVICE_NAME", "SERVICE_PORT_NAME"],
@@ -198,7 +198,7 @@ describe("the manifests", () => {
     for (const set of sets) for (const { name } of nodeOf(set).env) expect([...known]).toContain(name);
   });
 
-  it("run without privileges, without tokens where they serve, within limits", () => {
+  it("run pods unprivileged, with memory limits and without automounted tokens", () => {
     const pods = [...sets, find("Deployment", "redis")].map(podOf);
     for (const pod of pods) {
       expect(pod).toMatchObject({ automountServiceAccountToken: false, securityContext: { runAsNonRoot: true } });

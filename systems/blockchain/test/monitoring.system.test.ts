@@ -29,7 +29,7 @@ async function exported(): Promise<string[]> {
   return registry.getMetricsAsArray().map(({ name }) => name);
 }
 
-it("exports every metric that dashboard and alerts name", async () => {
+it("the node exports every metric that the dashboard and the alerts use", async () => {
   const names = await exported();
   const alerts = parse(read("alerts.yaml")).groups.flatMap(({ rules }: { rules: { expr: string }[] }) =>
     rules.map(({ expr }) => expr),

@@ -12,7 +12,7 @@ import { Heading } from "./parts/parts.tsx";
 import { useLocation } from "./router.tsx";
 import { WalletPage } from "./wallet/wallet.tsx";
 
-/** The pages: the pattern of the address, and the component that shows it. */
+/** The routes of the web UI: a URL pattern, and the component that renders its page. */
 const pages: readonly (readonly [RegExp, (id: string) => React.ReactNode])[] = [
   [/^\/$/, () => <HomePage />],
   [/^\/blocks$/, () => <BlocksPage />],

@@ -1,4 +1,4 @@
-/** Addresses of pages, and links that switch between them without reloading everything. */
+/** Client-side routing: the current URL, and links that switch pages without a reload. */
 import { type AnchorHTMLAttributes, type MouseEvent, useSyncExternalStore } from "react";
 
 const listeners = new Set<() => void>();

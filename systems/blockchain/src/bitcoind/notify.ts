@@ -1,4 +1,6 @@
-/** `-blocknotify` and `-walletnotify`: commands of the shell that run for each new block, and each change of a payment. */
+/**
+ * `-blocknotify` and `-walletnotify`: shell commands that run for each new block and each changed wallet transaction.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Logger } from "@coracle/pod";

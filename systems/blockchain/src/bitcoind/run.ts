@@ -1,6 +1,6 @@
 /**
- * `bitcoind`, for tools that start it themselves: the options, files and folders of Bitcoin Core's program, and this
- * node behind them.
+ * A drop-in `bitcoind`: runs this node with Bitcoin Core's options and data directory layout, for tools that start
+ * `bitcoind` themselves.
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";

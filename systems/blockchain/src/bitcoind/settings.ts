@@ -1,4 +1,4 @@
-/** Translates the options of `bitcoind` to what this node's parts take. */
+/** Translates the options of `bitcoind` to this node's own settings. */
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import { loadConfig } from "@coracle/pod";

@@ -1,4 +1,4 @@
-/** Takes headers and blocks from outside into the tree, or says why not. */
+/** Checks incoming headers and blocks and adds them to the header tree, or returns the reason for rejecting them. */
 import { limits } from "../limits/limits.ts";
 import { type Block, type BlockHeader, blockHash, blockTotalSize } from "../primitives/block.ts";
 import { hashKey, hashText } from "../primitives/hash.ts";

@@ -1,5 +1,5 @@
 /**
- * Decides whether blocks may be written.
+ * Watches the free disk space, and stops block writes while the disk is full.
  *
  * After a failed write, the database refuses all others until it is reopened. So free space is checked before it can
  * run out. If a write fails nonetheless, the database is reopened as soon as there is room. Reads work until then.

@@ -1,6 +1,6 @@
 /**
- * Checks again what the chain has stored: the newest blocks, the data that undoes them, and the coins that they left.
- * The levels are those of Bitcoin Core's `verifychain`.
+ * Verifies stored data: the newest blocks, their undo data, and their effect on the UTXO set. The levels are those of
+ * Bitcoin Core's `verifychain`.
  */
 import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../errors.ts";

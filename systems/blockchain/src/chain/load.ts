@@ -1,4 +1,4 @@
-/** Loads the tree at the start, and checks the last blocks before anything is built on them. */
+/** Loads the header tree from the database at startup, and checks the last blocks before anything is built on them. */
 
 import type { Network } from "../consensus/params.ts";
 import { BlockchainError } from "../errors.ts";

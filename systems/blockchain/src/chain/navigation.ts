@@ -1,4 +1,4 @@
-/** Finds positions and forks in the tree. */
+/** Navigates the header tree: block locators, fork points, and the blocks that are still missing. */
 import { hashKey } from "../primitives/hash.ts";
 import { isPruned } from "./prune/mode.ts";
 import type { Entry } from "./tree/entry.ts";

@@ -1,3 +1,4 @@
+/** The options of `openChain`, and their defaults. */
 import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/pod";
 import type { Network } from "../consensus/params.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";

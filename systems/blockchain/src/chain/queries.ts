@@ -1,6 +1,4 @@
-/**
- * Reads from the indexes in pages, so that a page of an address with a million coins costs no more than one with ten.
- */
+/** Paginated queries of the script index, so that a page costs the same for a million coins as for ten. */
 import { BlockchainError } from "../errors.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
 import { decodeCoin } from "./store/coins.ts";

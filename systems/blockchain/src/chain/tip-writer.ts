@@ -1,6 +1,6 @@
 /**
- * Moves the tip by one block, up or down. Writes coins, indexes and tip in one batch, then updates memory, then tells
- * the listeners.
+ * Connects or disconnects one block at the tip. Writes coins, indexes and tip in one batch, then updates memory, then
+ * tells the listeners.
  */
 
 import type { Rejection } from "../consensus/rejection.ts";

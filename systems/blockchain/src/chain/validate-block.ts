@@ -1,4 +1,4 @@
-/** Finds out how a block would change the coins, and whether it is valid. Changes nothing. */
+/** Validates a block against the UTXO set, and returns the changes that it would make without applying them. */
 import { type Rejection, rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
 import { isCoinbase, txid } from "../primitives/transaction.ts";

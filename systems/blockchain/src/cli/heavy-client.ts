@@ -1,6 +1,7 @@
 /**
- * Sends a heavy request, and small ones beside it. This runs in the node's pod, since only that reaches JSON-RPC. It keeps
- * no answer, because its memory counts towards the pod's limit.
+ * A load generator for `coracle drill`: sends one expensive JSON-RPC request, and small ones meanwhile. It runs in the
+ * node's pod, since only that reaches JSON-RPC. It discards responses, because its memory counts towards the pod's
+ * limit.
  */
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";

@@ -1,5 +1,5 @@
 /**
- * The checks of a block that need no coins.
+ * The consensus checks of a block that don't need the UTXO set.
  *
  * The order matters. Anyone can alter the transactions or witnesses in a copy of a valid block without changing its
  * hash. So the checks that find such changes come first; only then may an error be held against the block's hash.

@@ -1,4 +1,4 @@
-/** The limits that are the same on every network. */
+/** The consensus limits that are the same on every network. */
 export const COIN = 100_000_000;
 /** 21 million coins in satoshis. No amount and no sum of amounts may exceed this. */
 export const MAX_MONEY: number = 21_000_000 * COIN;

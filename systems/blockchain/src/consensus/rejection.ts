@@ -1,6 +1,5 @@
 /**
- * Why something is invalid. Checks return this instead of throwing it, since finding it is their purpose. Undefined
- * means that this check found nothing wrong.
+ * Why a header, block or transaction is invalid. Checks return this instead of throwing, and undefined if they pass.
  */
 export interface Rejection {
   /** Bitcoin Core's reject reason, such as `bad-txns-in-belowout`. */

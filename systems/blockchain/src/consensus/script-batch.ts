@@ -1,4 +1,4 @@
-/** Batches of inputs to check, encoded for another thread. */
+/** Encodes batches of transaction inputs, to send them to a worker thread for script verification. */
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import {
   readOutputs,

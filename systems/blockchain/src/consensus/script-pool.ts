@@ -1,4 +1,4 @@
-/** Worker threads that check batches of inputs. */
+/** A pool of worker threads that verify the scripts of transaction inputs, in batches. */
 
 import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";

@@ -1,4 +1,4 @@
-/** The worker thread that checks batches of inputs. */
+/** The worker thread that verifies the scripts of a batch of transaction inputs. */
 import { parentPort } from "node:worker_threads";
 import { checkBatch } from "./script-batch.ts";
 

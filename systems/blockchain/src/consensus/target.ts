@@ -1,4 +1,4 @@
-/** Targets, their compact form, and the work that they require. */
+/** Proof-of-work targets, their compact form (nBits), and the work that they require. */
 
 const BITS256 = 1n << 256n;
 

@@ -1,4 +1,4 @@
-/** The checks that need nothing but the transaction. */
+/** The context-free consensus checks of a transaction, as in Bitcoin Core's `CheckTransaction`. */
 import {
   baseSize,
   isCoinbase,

@@ -1,4 +1,4 @@
-/** Descriptors as data: what each function of BIP 380 to 386 holds. */
+/** The syntax tree of an output descriptor: one node type for each function of BIP 380 to 386. */
 import type { KeyExpression } from "./key.ts";
 import { allKeys, type Miniscript, withOtherKeys } from "./miniscript/node.ts";
 

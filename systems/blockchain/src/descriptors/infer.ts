@@ -1,6 +1,6 @@
 /**
- * Finds the descriptor that says most about a script: from the script alone, or with what is known of its keys and of
- * the scripts that it commits to. The choices are Bitcoin Core's.
+ * Infers the most specific output descriptor for a script, as Bitcoin Core does: from the script alone, or with what is
+ * known of its keys and of the scripts that it commits to.
  */
 import { isXOnlyPoint } from "tiny-secp256k1";
 import { formatAddress } from "../address/address.ts";

@@ -1,4 +1,7 @@
-/** Reads key expressions. Errors are worded as in Bitcoin Core, except that they never quote private keys. */
+/**
+ * Parses the key expressions of output descriptors (BIP 380). Errors are worded as in Bitcoin Core, except that they
+ * never quote private keys.
+ */
 import { HDKey } from "@scure/bip32";
 import { isPoint, isPrivate, pointFromScalar } from "tiny-secp256k1";
 import type { AddressPrefixes } from "../address/prefixes.ts";

@@ -1,4 +1,4 @@
-/** The scripts that a descriptor stands for. */
+/** Derives the scripts of an output descriptor. */
 import { pubKeyHashScript, scriptHashScript, witnessScript } from "../address/scripts.ts";
 import { hash160, sha256 } from "../primitives/hash.ts";
 import { op } from "../script/opcodes.ts";

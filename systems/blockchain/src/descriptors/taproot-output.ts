@@ -1,4 +1,4 @@
-/** Outputs of BIP 341: an internal key, tweaked by the root of a tree of scripts. */
+/** Taproot outputs (BIP 341): an internal key, tweaked by the root of a tree of scripts. */
 import { addTweak } from "../script/curve.ts";
 import { TAPSCRIPT_LEAF_VERSION, tapBranchHash, tapLeafHash, tapTweakHash } from "../script/taproot.ts";
 import { DescriptorError } from "./errors.ts";

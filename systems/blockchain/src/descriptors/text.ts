@@ -1,4 +1,4 @@
-/** Writes descriptors, without their checksum. */
+/** Serialises output descriptors to text, without their checksum. */
 import { type Expression, foldTree, type LeafExpression, type TreeExpression } from "./expression.ts";
 import type { KeyExpression, TextForm } from "./key.ts";
 import { miniscriptText } from "./miniscript/node.ts";

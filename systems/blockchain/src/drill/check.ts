@@ -1,4 +1,4 @@
-/** Checks what must be true once a fault is over. */
+/** Checks the blockchain's guarantees after a drill (a fault-injection test) has ended its fault. */
 
 import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";

@@ -1,4 +1,4 @@
-/** Ends pods, and deletes volumes. */
+/** Faults for `coracle drill` that delete pods and their volumes. */
 import { type PodFault, replacePods, wipePod } from "@coracle/drill";
 import type { FaultStep } from "./scenario.ts";
 

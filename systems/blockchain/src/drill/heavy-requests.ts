@@ -1,4 +1,6 @@
-/** The largest and slowest legal requests of JSON-RPC. They need no coins, and change nothing. */
+/**
+ * The largest and slowest valid JSON-RPC requests, as load for `coracle drill`. They need no coins and change nothing.
+ */
 
 import { pointFromScalar } from "tiny-secp256k1";
 import { withChecksum } from "../address/descriptor.ts";

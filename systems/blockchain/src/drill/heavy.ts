@@ -1,4 +1,4 @@
-/** Nothing fails, but one node gets the largest and slowest legal requests. */
+/** A scenario of `coracle drill` without a fault: one node gets the largest and slowest valid requests. */
 import { heavyVerdict } from "@coracle/drill";
 import { BlockchainError } from "../errors.ts";
 import { HEAVY_CALLS, type HeavyFigures } from "./heavy-requests.ts";

@@ -1,4 +1,4 @@
-/** Faults that only the embedded cluster can inject. */
+/** Faults for `coracle drill`, such as clock jumps, that only Coracle's in-process Kubernetes can inject. */
 import { injectedSpec, injectFault } from "@coracle/drill";
 import { type DrillNode, isAnswer } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";

@@ -1,4 +1,4 @@
-/** The nodes of a deployment. They are asked by running their own command in their pods. */
+/** The nodes that `coracle drill` tests. It queries each one by running the `blockchain` command in its pod. */
 
 import { type ScenarioContext, unreachable } from "@coracle/drill";
 import { nameOf } from "@coracle/kube";

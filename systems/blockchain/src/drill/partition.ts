@@ -1,6 +1,6 @@
 /**
- * Separates half of the nodes from the other half. Both halves continue on branches of their own. After the partition,
- * one of the branches must lose.
+ * A network partition for `coracle drill`: separates half of the nodes from the other half. Both halves continue on
+ * branches of their own. After the partition, one of the branches must lose.
  */
 import { amongThemselves, cutOff, DrillError, type ScenarioContext } from "@coracle/drill";
 import { type DrillNode, isAnswer, nodesOf } from "./nodes.ts";

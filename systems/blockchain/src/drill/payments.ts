@@ -1,4 +1,4 @@
-/** Makes small payments during a drill, from any node with coins that may be spent. */
+/** The workload of `coracle drill`: small payments from any node that has spendable coins. */
 import { type DrillNode, isAnswer } from "./nodes.ts";
 
 const AMOUNT = 0.0001;

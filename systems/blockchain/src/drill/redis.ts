@@ -1,4 +1,4 @@
-/** Removes Redis. The webservers must continue to serve, count rate limits on their own, and say so. */
+/** A fault for `coracle drill`: removes Redis. The webservers must keep serving, and report local rate limiting. */
 import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { isKubeError, resource } from "@coracle/kube";
 import type { Deployment } from "kubernetes-types/apps/v1.js";

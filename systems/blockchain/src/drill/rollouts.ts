@@ -1,4 +1,4 @@
-/** Restarts and scales the sets of nodes, as an operator or an autoscaler does. */
+/** Scenarios of `coracle drill` that restart and scale the nodes' StatefulSets, as an operator or autoscaler does. */
 import { isRolledOut, restartWorkloads, type ScenarioContext } from "@coracle/drill";
 import { nameOf, resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";

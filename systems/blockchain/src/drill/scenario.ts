@@ -1,6 +1,4 @@
-/**
- * The common part of all scenarios: payments continue while something is done to the nodes. Then the nodes are judged.
- */
+/** Runs one scenario of `coracle drill`: sends payments during a fault, then checks the nodes. */
 import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { type Agreed, agreement, judge } from "./check.ts";
 import { type DrillNode, nodesOf } from "./nodes.ts";

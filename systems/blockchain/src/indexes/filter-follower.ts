@@ -1,5 +1,5 @@
 /**
- * Makes the filters of all blocks on the active chain, in the background.
+ * Builds the block filters (BIP 158) of the active chain, in the background.
  *
  * Nothing is stored about how far the index is. A filter is written only after that of the block before it, so the
  * blocks with a filter are the beginning of each branch, and the last one can be searched for. Neither a crash nor a

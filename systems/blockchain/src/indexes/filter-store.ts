@@ -1,6 +1,6 @@
 /**
- * The filters on disk, in a database of their own. So a chain that was stored without them opens as it is, and the
- * folder can be deleted at any time.
+ * The block filters (BIP 158) on disk, in a database of their own. So a chain that was stored without them opens as it
+ * is, and the folder can be deleted at any time.
  *
  * The first byte of a key says what the row has. Height and hash of the block follow, so that the rows of a range are
  * close to each other, and branches don't overwrite each other.

@@ -8,7 +8,10 @@ import { FilterStore } from "./filter-store.ts";
 
 const MIB = 2 ** 20;
 
-/** Opens the index in the node's folder `dir`, and makes the missing filters in the background. */
+/**
+ * Opens the index of block filters (BIP 158) in the node's folder `dir`, and makes the missing filters in the
+ * background.
+ */
 export async function openFilters(chain: Chain, dir: string, logger: Logger): Promise<FilterFollower> {
   const database = new WriteBehind(await openDatabase({ dir: join(dir, "block-filters"), cacheBytes: 4 * MIB }));
   try {

@@ -1,4 +1,7 @@
-/** What bounds the bytes of a request and its time on the thread. Every method and route names one of these. */
+/**
+ * Classes of requests ("bounds"), by what limits their memory and their time on the main thread. Every JSON-RPC method
+ * and REST route names its class. Work "in slices" yields to the event loop in between.
+ */
 import { Lane } from "./lane.ts";
 
 /** How many requests of each kind run at once; undefined if they need too little memory for that to matter. */
@@ -19,13 +22,13 @@ const WIDTHS = {
   keys: 4,
   /** Walks or extends the chain, its coins or a range of keys, in slices, and keeps a limited amount. */
   scan: undefined,
-  /** Waits for an event. These must leave places for others, so further ones are refused. */
+  /** Waits for an event. These must leave slots for others, so further ones are refused. */
   wait: 48,
 } as const;
 
 export type Bound = keyof typeof WIDTHS;
 
-/** The lanes of one server. */
+/** The concurrency limiters of one server, by class of request. */
 export function createLanes(): ReadonlyMap<Bound, Lane> {
   const all = Object.entries(WIDTHS) as [Bound, number | undefined][];
   return new Map(all.flatMap(([bound, width]) => (width === undefined ? [] : [[bound, new Lane(width)]])));

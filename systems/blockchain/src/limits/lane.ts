@@ -1,4 +1,4 @@
-/** Lets a few pieces of work run at once. Others wait in order, and take next to no memory until it is their turn. */
+/** A concurrency limiter (semaphore): runs a few tasks at once. Others wait in order, and take almost no memory. */
 export class Lane {
   #free: number;
   readonly #waiting = new Set<() => void>();

@@ -1,4 +1,4 @@
-/** The limits that follow from the node's memory. docs/guides/blockchain-limits.md lists all limits. */
+/** The resource limits that are derived from the node's memory. docs/guides/blockchain-limits.md lists all limits. */
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { BlockchainError } from "../errors.ts";
@@ -33,7 +33,7 @@ export const limits = {
   psbtBytes: oneFor(16),
 };
 
-/** What a header takes of the heap, with its places in the tree's tables. Measured. */
+/** What a header takes of the heap, with its entries in the tree's tables. Measured. */
 const HEADER_BYTES = 240;
 const HEADERS_PER_STEP = 100_000;
 const MIN_MEMPOOL_BYTES = 5_000_000;

@@ -1,7 +1,7 @@
 /**
- * Decides whether a transaction may enter the pool. Checks in this order: the transaction by itself, the coins it
- * spends, its fee, its relatives in the pool, and what it replaces. Its scripts come last, because they cost most.
- * Nothing changes here. The order and the reject reasons are Bitcoin Core's.
+ * Decides whether a transaction may enter the mempool. Checks in this order: the transaction by itself, the coins it
+ * spends, its fee, its unconfirmed ancestors and descendants, and what it replaces. Its scripts come last, because they
+ * cost most. Nothing changes here. The order and the reject reasons are Bitcoin Core's.
  */
 import type { ChainView, Coin } from "../chain/types.ts";
 import { isFinal } from "../consensus/locks.ts";
@@ -52,7 +52,7 @@ export interface AdmissionParts {
   readonly now: () => number;
   /** The fee rate that a full pool demands now, in satoshis per 1000 virtual bytes; 0 while it has room. */
   readonly rollingMinimum: () => number;
-  /** What was added to a transaction's fee by hand. */
+  /** A transaction's fee delta, from `prioritisetransaction`. */
   readonly feeDelta: (txid: Buffer) => number;
 }
 

@@ -1,6 +1,6 @@
 import type { MempoolPolicy } from "./types.ts";
 
-/** Bitcoin Core's defaults. */
+/** The mempool's default policy, which is Bitcoin Core's. */
 export const defaultPolicy: Omit<MempoolPolicy, "maxSizeBytes"> = {
   requireStandard: true,
   minRelayFeeRate: 1000,

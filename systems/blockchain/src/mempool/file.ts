@@ -1,6 +1,6 @@
 /**
- * Saves the pool between two runs: its transactions, when they came, and what was added to their fees by hand. The file
- * is replaced as a whole, so it is never half written.
+ * Saves the mempool across restarts: its transactions, their arrival times and their fee deltas. The file is replaced
+ * as a whole, so it is never half written.
  */
 import { createHash } from "node:crypto";
 import { open } from "node:fs/promises";

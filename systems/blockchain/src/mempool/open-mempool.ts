@@ -13,7 +13,7 @@ import type { RawEstimate } from "./types.ts";
 
 const FILE = "mempool.dat";
 
-/** Opens a pool that follows the chain, and restores the transactions that were last saved. */
+/** Opens a mempool that follows the chain, and restores the transactions that were last saved. */
 export async function openMempool(options: MempoolOptions): Promise<NodeMempool> {
   const mempool = new NodeMempool(resolve(options));
   await mempool.load();

@@ -1,3 +1,4 @@
+/** The options of `openMempool`, and their defaults. */
 import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/pod";
 import type { Chain, ChainView } from "../chain/types.ts";
 import { mempoolBytes } from "../limits/limits.ts";

@@ -1,6 +1,6 @@
 /**
- * Transactions whose inputs are not known yet. Anyone can invent them at no cost, so only a few small ones are kept,
- * and only for a while.
+ * Orphan transactions, whose parents are not known yet. Anyone can invent them at no cost, so only a few small ones are
+ * kept, and only for a while.
  */
 import { hashKey } from "../primitives/hash.ts";
 import { outPointKey, type Transaction, txWeight, wtxid } from "../primitives/transaction.ts";

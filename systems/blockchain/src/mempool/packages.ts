@@ -1,7 +1,7 @@
 /**
- * Packages: transactions that are judged together, so that a child can pay for its parents. The rules are Bitcoin
- * Core's. Alone, a transaction must still pay the minimum for relaying; only the higher minimum of a full pool may be
- * met by the package as a whole. For transactions of version 3, the package may meet both.
+ * Packages: transactions that the mempool validates together, so that a child can pay for its parents. The rules are
+ * Bitcoin Core's. Alone, a transaction must still pay the minimum for relaying; only the higher minimum of a full pool
+ * may be met by the package as a whole. For transactions of version 3, the package may meet both.
  */
 import type { ChainView } from "../chain/types.ts";
 import { hashKey } from "../primitives/hash.ts";

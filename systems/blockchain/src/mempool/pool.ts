@@ -1,5 +1,5 @@
 /**
- * The pool of admitted transactions, in the order in which they came.
+ * The mempool: accepted transactions, in the order in which they came.
  *
  * It follows the chain event by event, so no entry ever spends an output that does not exist. Lock times and the
  * maturity of coinbases are checked only once a reorganisation is complete, not at each of its blocks.
@@ -45,7 +45,7 @@ export class Pool {
   readonly #orphans: Orphans;
   readonly #rolling: RollingMinimum;
   readonly #listeners: Listeners<readonly [api.MempoolEvent]>;
-  /** Fees added by hand, by key of the transaction id. The transaction may not be in the pool yet. */
+  /** Fee deltas, by key of the transaction id. The transaction may not be in the pool yet. */
   readonly deltas = new Map<string, number>();
   sequence = 0;
   /** When old entries were last looked for. */

@@ -29,7 +29,7 @@ export class NonceFinder {
   readonly #hashers: Hashers;
   /** Created when it is first needed, because most nodes never generate a block and it takes a while. */
   #scanner: Scanner | undefined;
-  /** Never used twice. Otherwise a block that was invalidated by hand would be found again. */
+  /** Never used twice. Otherwise a block that was invalidated manually would be found again. */
   #extraNonce: number;
 
   /** `firstExtraNonce` must be above all that were used before. The current time is. */

@@ -1,7 +1,7 @@
 /**
  * The miner. In the background, it takes a block template and has its threads search for a nonce. It starts again with
- * a new template when the tip changes, when the pool pays more, or when the header's time gets old. Each hash has the
- * same chance, so starting again loses nothing.
+ * a new template when the tip changes, when the mempool offers more fees, or when the header's time gets old. Each hash
+ * has the same chance, so starting again loses nothing.
  */
 import { setImmediate } from "node:timers/promises";
 import { isActiveAt } from "../consensus/soft-forks.ts";

@@ -1,3 +1,4 @@
+/** The options of `openMiner`, and their defaults. */
 import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/pod";
 import type { Chain } from "../chain/types.ts";
 import type { Mempool } from "../mempool/types.ts";

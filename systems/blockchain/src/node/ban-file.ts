@@ -1,4 +1,7 @@
-/** Keeps bans across restarts. Losing them does little harm, so the node also starts if the file can't be read. */
+/**
+ * Keeps the list of banned peers across restarts. Losing them does little harm, so the node also starts if the file
+ * can't be read.
+ */
 
 import { renameSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Whether this node should receive traffic, and whether a restart would help it. */
+/** The node's readiness and liveness checks. */
 import type { HealthCheck } from "@coracle/pod";
 import type { Chain } from "../chain/types.ts";
 import type { Network } from "../p2p/types.ts";

@@ -1,4 +1,4 @@
-/** What the settings say about mining. */
+/** Derives from the node's settings whether and when it mines, and to which address. */
 import type { NetworkName } from "../consensus/params.ts";
 import type { MiningPolicy } from "../miner/types.ts";
 import type { NodeSettings } from "./settings.ts";
@@ -23,7 +23,7 @@ export function miningPolicy(
   return when === "always" ? { kind: "always" } : { kind: "transactions", atLeast: 1 };
 }
 
-/** Why the background miner can't be started by hand. Undefined if it can. */
+/** Why the background miner can't be started manually. Undefined if it can. */
 export function noMining(
   settings: Pick<NodeSettings, "miningWhen" | "miningIntervalSeconds" | "nodeIsMiner" | "miningThreads">,
   network: NetworkName,

@@ -1,4 +1,4 @@
-/** Passes the nodes that discovery finds to the peer network. */
+/** Passes the nodes that service discovery finds to the P2P network, to be dialled. */
 import { type Discovery, discover, type Logger, type PodIdentity } from "@coracle/pod";
 import type { PeerNetwork } from "../p2p/network.ts";
 import type { HostPort } from "./addresses.ts";

@@ -1,4 +1,4 @@
-/** What a node does around its snapshot: reads the settings, loads the file, and has its wallets follow. */
+/** Starts a node from a UTXO snapshot: reads the settings, loads the file, and reloads the wallets afterwards. */
 import type { Logger } from "@coracle/pod";
 import type { Chain } from "../chain/types.ts";
 import { BlockchainError, type BlockchainErrorCode } from "../errors.ts";

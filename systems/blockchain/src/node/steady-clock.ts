@@ -1,5 +1,5 @@
 /**
- * A wall clock that does not follow a leap ahead at once.
+ * A wall clock that does not follow a forward jump of the system clock at once.
  *
  * A miner whose clock is an hour ahead makes blocks that nobody accepts for an hour, and continues on top of them even
  * when its clock is right again. So after a leap, time continues by the monotonic clock. The leap is accepted once it

@@ -1,4 +1,4 @@
-/** What `bitcoind`'s options can set beyond this node's own settings. The defaults suit every other node. */
+/** Further node options that only `bitcoind`'s command line sets. All other nodes use the defaults. */
 import type { SoftForkHeights } from "../consensus/soft-forks.ts";
 import type { MempoolPolicy } from "../mempool/types.ts";
 import type { NetworkOptions } from "../p2p/options.ts";
@@ -22,7 +22,7 @@ export interface NodeTuning {
   /** With false, there are no wallets and none of their methods. */
   readonly hasWallets?: boolean;
   readonly walletDefaults?: WalletDefaults;
-  /** With false, the wallets' payments wait until somebody submits them by hand. Default: true. */
+  /** With false, the wallets' payments wait until somebody submits them manually. Default: true. */
   readonly sendsPayments?: boolean;
   /** Wallets to load at the start, besides those that were loaded before. */
   readonly loadedWallets?: readonly string[] | undefined;

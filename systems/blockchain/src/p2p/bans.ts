@@ -11,7 +11,7 @@ export interface Ban {
 
 const MAX_BANS = 10_000;
 /**
- * The reason of every ban by hand. Earlier versions also banned misbehaving peers, and gave the misbehaviour as the
+ * The reason of every manual ban. Earlier versions also banned misbehaving peers, and gave the misbehaviour as the
  * reason.
  */
 const MANUAL = "manually added";
@@ -24,7 +24,7 @@ export class BanList {
   readonly #onChanged: (bans: readonly Ban[]) => void;
   #isInSubnet: (host: string) => boolean;
 
-  /** `onChanged` gets the bans after each change by hand. */
+  /** `onChanged` gets the bans after each manual change. */
   constructor(
     now: () => number,
     bans: readonly Ban[] = [],

@@ -4,7 +4,7 @@ export interface NetClock {
   now(): number;
   /** Milliseconds since 1970. */
   wall(): number;
-  /** Whether the time was set by hand. A gap in it is then meant. */
+  /** Whether the time was set manually. A jump in it is then intended. */
   readonly isSet?: boolean;
 }
 

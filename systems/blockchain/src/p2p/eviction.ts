@@ -1,6 +1,6 @@
 /**
- * Decides which peer is disconnected when all places for inbound peers are taken. Without this, an attacker who fills
- * the places once could keep everyone else out for ever.
+ * Decides which peer is disconnected when all inbound slots are taken. Without this, an attacker who fills the slots
+ * once could keep everyone else out for ever.
  *
  * As in Bitcoin Core, some peers are protected for what an attacker can't get cheaply: fast answers to pings, new
  * blocks and transactions delivered, long connections. Among the rest, discouraged peers go first. Then it is the
@@ -12,7 +12,7 @@ export interface Seated {
   readonly isReady: boolean;
   readonly connectedMs: number;
   readonly minPingMs: number | undefined;
-  /** Such a peer always keeps its place. */
+  /** Such a peer is never evicted. */
   readonly isTrusted?: boolean;
   /** When the peer last delivered a new block; 0 if never. */
   readonly lastBlockMs: number;

@@ -1,4 +1,4 @@
-/** The parts of the handlers' state that exist from the start and stay the same objects. */
+/** Creates the fields of `NetState`, the P2P message handlers' shared state, that stay the same objects throughout. */
 import { randomBytes } from "node:crypto";
 import { BoundedMap, BoundedSet } from "./bounded.ts";
 import type { NetState } from "./net-state.ts";

@@ -1,9 +1,9 @@
-/** Decides whether a connection from outside gets a place, and who must leave for it. */
+/** Decides whether an inbound connection gets a slot, and which peer is evicted for it. */
 
 import { type Seated, whoMakesRoom } from "./eviction.ts";
 import { isLoopback } from "./misbehaviour.ts";
 
-/** One host gets at least this many places, and at most half of all. */
+/** One host gets at least this many slots, and at most half of all. */
 const MIN_PER_HOST = 8;
 
 export interface SlotRules {

@@ -388,7 +388,7 @@ export class PeerNetwork implements Network {
     return { chain: this.#options.chain, peers: this.#connections.peers.values() };
   }
 
-  /** Outbound peers, except those added by hand, which take no place. */
+  /** Outbound peers, except manually added ones, which take no slot. */
   #outbound(): Peer[] {
     return this.#peers().filter(({ isInbound, isManual }) => !isInbound && !isManual);
   }

@@ -1,4 +1,4 @@
-/** The parts and limits of the peer network. */
+/** The dependencies and options of the P2P network, with their defaults. */
 import type { Logger } from "@coracle/pod";
 import type { Chain } from "../chain/types.ts";
 import type { FilterIndex } from "../indexes/types.ts";

@@ -1,4 +1,4 @@
-/** Decides what to do about a peer that has said nothing for a while. Pure. */
+/** Decides whether to ping or disconnect a peer that has sent nothing for a while. */
 import type { NetworkTiming } from "./options.ts";
 import type { Peer } from "./peer.ts";
 

@@ -44,7 +44,7 @@ export function endLate(net: NetState): void {
   }
 }
 
-/** Disconnects an outbound peer if there are more than there are places, but never one that has blocks for us. */
+/** Disconnects an outbound peer if there are more than there are slots, but never one that has blocks for us. */
 export function endExtra(net: NetState, outbound: readonly Peer[], freeSlots: number): void {
   if (outbound.length <= freeSlots) return;
   const idle = outbound.filter((peer) => !isAhead(net, peer));
@@ -67,7 +67,7 @@ function fetchHeaders(net: NetState): void {
     const peer = net.peers.get(step.peer);
     if (peer === undefined) net.headerSync.remove(step.peer);
     else if (step.kind === "ask") askForHeaders(net, peer);
-    // Never disconnect an inbound peer for this: it takes none of our places, and some implementations do not answer
+    // Never disconnect an inbound peer for this: it takes no outbound slot, and some implementations do not answer
     // while they fetch the chain, perhaps from us.
     else if (!peer.isInbound && hasOther(net, peer)) net.disconnect(peer, "it does not answer getheaders");
   }

@@ -94,7 +94,7 @@ export interface Network {
     port: number,
     options?: { readonly once?: boolean; readonly protocol?: Protocol | undefined },
   ): void;
-  /** Dials the address once, as a peer that nobody added by hand. */
+  /** Dials the address once, as a peer that does not count as manually added. */
   openConnection(host: string, port: number, kind: ConnectionKind, protocol: Protocol): void;
   removeNode(host: string, port: number): boolean;
   addedNodes(): readonly { readonly host: string; readonly port: number }[];
@@ -121,7 +121,7 @@ export interface Network {
   isBanned(address: string): boolean;
   /** Also forgives misbehaviour. Returns false if the address was neither banned nor discouraged. */
   unban(address: string): boolean;
-  /** Only bans by hand. */
+  /** Only manual bans. */
   bans(): readonly Ban[];
   /** Also forgives all misbehaviour. */
   clearBans(): void;

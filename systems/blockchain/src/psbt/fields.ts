@@ -1,4 +1,4 @@
-/** The fields that this program knows, with the checks of their keys and values (BIP 174 and 371). */
+/** The PSBT fields that this program knows, with the checks of their keys and values (BIP 174 and 371). */
 import { isPoint, isXOnlyPoint } from "tiny-secp256k1";
 import { ByteReader } from "../primitives/bytes.ts";
 import { decodeTransaction } from "../primitives/transaction.ts";

@@ -1,4 +1,4 @@
-/** Final inputs of PSBTs, and the transaction that they make. */
+/** Finalized PSBT inputs, and extracting the signed transaction from them (BIP 174). */
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import type { Transaction, TxInput } from "../primitives/transaction.ts";
 import { inputField, inputRows } from "./fields.ts";

@@ -1,4 +1,4 @@
-/** Which signatures a script asks for. Only scripts with plain keys are known: single ones, their hashes, and multisig. */
+/** Finds which keys must sign for a script. Knows only single keys, their hashes, and multisig. */
 import { destinationOf } from "../address/scripts.ts";
 import { keysOf } from "../script/script-keys.ts";
 

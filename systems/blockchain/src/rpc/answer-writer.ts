@@ -1,4 +1,4 @@
-/** Writes answers as JSON, in slices, and within a number of bytes. The text is that of `jsonText`. */
+/** Serialises JSON-RPC responses as `jsonText` does, but within a size limit and yielding to the event loop. */
 import type { Holding } from "../limits/held-bytes.ts";
 import { limits } from "../limits/limits.ts";
 import { Turns } from "../turns.ts";

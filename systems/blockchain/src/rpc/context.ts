@@ -1,4 +1,4 @@
-/** What the methods can use. */
+/** The parts of the node that JSON-RPC methods can use. */
 import type { Chain } from "../chain/types.ts";
 import type { FilterIndex } from "../indexes/types.ts";
 import type { Bound } from "../limits/bounds.ts";

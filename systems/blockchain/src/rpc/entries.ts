@@ -1,4 +1,4 @@
-/** Finds blocks as callers name them. */
+/** Looks up the block that a JSON-RPC parameter names by hash or height. */
 import { isPruned } from "../chain/prune/mode.ts";
 import type { ChainEntry, ChainView } from "../chain/types.ts";
 import { RpcError } from "./errors.ts";

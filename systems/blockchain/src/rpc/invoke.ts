@@ -1,4 +1,4 @@
-/** Finds the method of a call and runs it. */
+/** Dispatches a JSON-RPC call to its method. */
 
 import { createLanes } from "../limits/bounds.ts";
 import type { RpcContext, RpcMethod } from "./context.ts";

@@ -1,4 +1,4 @@
-/** Reads keys as callers give them. */
+/** Parses the keys in JSON-RPC parameters. */
 import { isPoint, isPrivate } from "tiny-secp256k1";
 import { AddressError } from "../address/errors.ts";
 import type { AddressPrefixes } from "../address/prefixes.ts";

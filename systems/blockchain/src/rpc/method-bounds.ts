@@ -1,4 +1,6 @@
-/** The bound of each method. A method that is not listed here does not compile. */
+/**
+ * The resource class of each JSON-RPC method (see `limits/bounds.ts`). A method that is not listed does not compile.
+ */
 import type { Bound } from "../limits/bounds.ts";
 
 export const METHOD_BOUNDS = {

@@ -134,7 +134,7 @@ export const param = {
         ? (value as Readonly<Record<string, unknown>>)
         : wrong(name, value, "object"),
     ),
-  /** `elementName` is what errors call an element; default: its place. */
+  /** `elementName` is what errors call an element; default: its index. */
   list: <T>(help: string, element: Parameter<T>, elementName?: string) =>
     kind(help, (value, name) =>
       Array.isArray(value)

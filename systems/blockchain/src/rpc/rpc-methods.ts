@@ -1,4 +1,4 @@
-/** All methods of the node. */
+/** The table of all the node's JSON-RPC methods. */
 import type { RpcMethod } from "./context.ts";
 import { blockScanMethods } from "./methods/block-scan.ts";
 import { blockStatsMethods } from "./methods/block-stats.ts";

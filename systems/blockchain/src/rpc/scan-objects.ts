@@ -1,4 +1,4 @@
-/** Reads descriptors and ranges as callers give them, and lists the scripts that they stand for. */
+/** Parses the "scan objects" of JSON-RPC, descriptors with ranges, and derives their scripts. */
 import { type Descriptor, type Descriptors, type ParseOptions, parseDescriptors } from "../descriptors/descriptor.ts";
 import { DescriptorError } from "../descriptors/errors.ts";
 import { HARDENED } from "../descriptors/key.ts";

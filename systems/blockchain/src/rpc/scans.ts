@@ -1,4 +1,4 @@
-/** Scans that take long. As in Bitcoin Core, a method runs one at a time, and tells others how far it is. */
+/** Long-running scans such as `scantxoutset`. As in Bitcoin Core, a method runs one at a time and reports progress. */
 import { RpcError } from "./errors.ts";
 import { type Call, param } from "./method.ts";
 

@@ -1,4 +1,4 @@
-/** The names of hash types in JSON-RPC. */
+/** The names of signature hash types in JSON-RPC. */
 import { sigHash } from "../script/signature-encoding.ts";
 import { RpcError } from "./errors.ts";
 

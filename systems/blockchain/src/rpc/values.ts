@@ -1,4 +1,4 @@
-/** Reads the values of parameters. */
+/** Parses the values of JSON-RPC parameters. */
 import { RpcError } from "./errors.ts";
 
 const SATOSHIS = 1e8;

@@ -1,4 +1,4 @@
-/** Gives the wallet's errors Bitcoin Core's codes. */
+/** Maps the wallet's errors to Bitcoin Core's JSON-RPC error codes. */
 
 import type { RpcCode } from "../rpc-codes.ts";
 import { WalletError, type WalletErrorCode } from "../wallet-error.ts";

@@ -1,4 +1,4 @@
-/** All methods of the wallet. */
+/** The table of all the wallet's JSON-RPC methods. */
 import type { RpcMethod } from "./context.ts";
 import { addressInfoMethods } from "./wallet/address-info.ts";
 import { addressMethods } from "./wallet/addresses.ts";

@@ -1,4 +1,4 @@
-/** The rules by which a script is checked, as bits of one number. The names are Bitcoin Core's. */
+/** Script verification flags, as bits of one number. The names are Bitcoin Core's. */
 import { BlockchainError } from "../errors.ts";
 
 export const scriptFlag = {

@@ -1,4 +1,4 @@
-/** Recognises kinds of outputs by their scripts. */
+/** Recognises kinds of output scripts, such as P2SH and witness programs. */
 import { op } from "./opcodes.ts";
 
 export interface WitnessProgram {

@@ -1,4 +1,4 @@
-/** Running one script on a stack. */
+/** The script interpreter's main loop: executes one script on a stack. */
 import { Machine, type Mode, type ScriptContext, ScriptFailure } from "./machine.ts";
 import { isDisabled, op } from "./opcodes.ts";
 import { operations } from "./operations.ts";

@@ -1,4 +1,4 @@
-/** Finds the public keys that scripts name openly: those for a single key, and multisig. */
+/** Extracts the public keys from pay-to-pubkey and bare multisig scripts. */
 import { op } from "./opcodes.ts";
 import { decodeNumber, isMinimalNumber, isMinimalPush, ScriptCursor } from "./parse.ts";
 

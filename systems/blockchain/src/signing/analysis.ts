@@ -1,4 +1,4 @@
-/** Finds out who has to do what next to complete a PSBT, and what it will cost. */
+/** Analyses a PSBT for `analyzepsbt`: what is missing, which role comes next, and the expected fee. */
 import { isMoney } from "../consensus/limits.ts";
 import { KeyStore } from "../descriptors/key-store.ts";
 import { virtualSize } from "../mempool/graph/entry.ts";

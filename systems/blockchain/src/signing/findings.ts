@@ -1,4 +1,4 @@
-/** What is known, found and missing while an input is being solved. */
+/** The keys, scripts and signatures that are known or missing while one input is signed. */
 import type { DerivedKey, KeyOrigin } from "../descriptors/key.ts";
 
 export interface KeySignature {

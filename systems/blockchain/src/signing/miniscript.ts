@@ -1,4 +1,4 @@
-/** Finds the smallest witness for a Miniscript expression that nobody else can change into another valid one. */
+/** Finds the smallest non-malleable witness that satisfies a Miniscript expression. */
 import type { KeyExpression } from "../descriptors/key.ts";
 import type { Miniscript } from "../descriptors/miniscript/node.ts";
 

@@ -1,4 +1,4 @@
-/** What solving a script needs: keys, signatures and the times of the transaction. */
+/** The interfaces that signing a script needs: keys, signatures, and checks of the transaction's lock times. */
 import type { KeyStore } from "../descriptors/key-store.ts";
 import type { Findings } from "./findings.ts";
 import type { Satisfier } from "./miniscript.ts";

@@ -1,4 +1,4 @@
-/** Converts between the fields of a PSBT's maps (BIP 174, 371) and what the solver knows. */
+/** Converts between the fields of a PSBT's maps (BIP 174, 371) and the signing data of `solver.ts`. */
 
 import type { KeyOrigin } from "../descriptors/key.ts";
 import type { TaprootOutput } from "../descriptors/taproot-output.ts";

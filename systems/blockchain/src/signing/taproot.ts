@@ -1,4 +1,4 @@
-/** Solves taproot outputs: by their key, or by their scripts. */
+/** Builds the witness that spends a taproot output, by key path or by script path. */
 
 import { xOnly } from "../descriptors/key.ts";
 import { decodeMiniscript, shownKey } from "../descriptors/miniscript/decode.ts";

@@ -1,4 +1,4 @@
-/** What the node's interfaces can do with wallets. */
+/** The wallet operations that JSON-RPC and the REST API can call. */
 import type { Steps } from "../turns.ts";
 import type { ImportOutcome } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";

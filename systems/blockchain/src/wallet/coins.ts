@@ -1,4 +1,4 @@
-/** Lists a wallet's coins as others see them. */
+/** Lists a wallet's unspent outputs in the form that its API returns. */
 import { hashText } from "../primitives/hash.ts";
 import { mapSteps, type Steps } from "../turns.ts";
 import type { AddressBook } from "./address-book.ts";

@@ -1,4 +1,4 @@
-/** What the node passes to its wallets. */
+/** The settings and dependencies that the node passes to its wallets. */
 import type { AddressPrefixes } from "../address/prefixes.ts";
 import type { Cost } from "./file/seal.ts";
 import type { WalletChain, WalletPool } from "./ports.ts";

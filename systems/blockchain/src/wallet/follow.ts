@@ -1,5 +1,5 @@
 /**
- * Keeps a wallet's ledger in step with the chain and the mempool.
+ * Keeps a wallet's ledger (its transactions and coins) in sync with the chain and the mempool.
  *
  * The history is not stored. It is read from the chain's script index whenever a wallet is loaded. So a restarted
  * wallet, a rescanned one and one that was always running show the same.
@@ -187,8 +187,8 @@ export class Follower {
   }
 
   /**
-   * All transactions that the index has for our scripts, in the order of the chain. A transaction can make the ring add
-   * scripts, which are then looked up too.
+   * All transactions that the index has for our scripts, in the order of the chain. A transaction can make the key pool
+   * add scripts, which are then looked up too.
    */
   async #collect(from: HeightRange): Promise<Placed[]> {
     const { chain, ring, now } = this.#options;

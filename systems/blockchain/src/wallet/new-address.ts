@@ -1,4 +1,7 @@
-/** Finds the branch from which a wallet takes new addresses, and adds an account when its first address is asked for. */
+/**
+ * Finds the descriptor from which a wallet takes new addresses, and adds an account when its first address is asked
+ * for.
+ */
 
 import { WalletError } from "../wallet-error.ts";
 import type { WalletConfig } from "./config.ts";

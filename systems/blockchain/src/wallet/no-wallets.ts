@@ -1,4 +1,4 @@
-/** For a node without wallets. */
+/** A stub of the wallets' interface, for a node whose wallets are disabled. */
 import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
 

@@ -1,6 +1,7 @@
 /**
- * Submits our payments to the mempool again if they are in neither a block nor the mempool. This happens at the start,
- * after a reorganisation, and with the first block after every ten minutes, when a mempool that was full may have room.
+ * Rebroadcast: submits the wallet's payments to the mempool again if they are in neither a block nor the mempool. This
+ * happens at the start, after a reorganisation, and with the first block after every ten minutes, when a mempool that
+ * was full may have room.
  */
 
 import type { Transaction } from "../primitives/transaction.ts";

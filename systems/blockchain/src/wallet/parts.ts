@@ -4,7 +4,7 @@ import type { Keychain } from "./keys/keychain.ts";
 import type { KeyRing } from "./keys/ring.ts";
 import type { WalletEvent } from "./types.ts";
 
-/** What a wallet is made of, and whom it tells. */
+/** What a wallet is constructed from: its record and keys, and callbacks for saving and for events. */
 export interface WalletParts {
   readonly config: WalletConfig;
   readonly record: WalletRecord;

@@ -1,4 +1,4 @@
-/** Reads long lists of a wallet in slices, and still shows the wallet as it was at one moment. */
+/** Reads a wallet's long lists as a consistent snapshot, in time slices between which the event loop runs. */
 
 import { requireFreeHeap } from "../limits/limits.ts";
 import { atOnce, type Steps, Turns } from "../turns.ts";

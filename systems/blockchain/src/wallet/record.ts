@@ -1,4 +1,4 @@
-/** What the wallet file keeps of a wallet. */
+/** Builds the record that the wallet file stores for one wallet. */
 import type { AddressBook } from "./address-book.ts";
 import type { CoinLocks } from "./coin-locks.ts";
 import type { WalletRecord } from "./file/document.ts";

@@ -1,4 +1,4 @@
-/** Converts the parts of a ledger that are stored between their forms in the file and in memory. */
+/** Converts a wallet's saved transactions and their notes between their forms in the file and in memory. */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, outPointKey } from "../primitives/transaction.ts";
 import { WalletError } from "../wallet-error.ts";

@@ -1,4 +1,4 @@
-/** One wallet: its keys, its ledger, and its record in the file. */
+/** One wallet: its keys, its transactions, and its record in the file. */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { inSlices, type Steps } from "../turns.ts";
 import { WalletError } from "../wallet-error.ts";

@@ -1,4 +1,4 @@
-/** Serves the routes in the table, and the event streams. */
+/** Serves the REST API's table of routes, and its event streams. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { BlockchainError } from "../errors.ts";
 import { createLanes } from "../limits/bounds.ts";
@@ -53,7 +53,7 @@ const accessOfUnknown = (url: string): Access =>
 
 export function installApi(server: FastifyInstance, context: ApiContext): void {
   for (const mount of ["v1", "wallet", "admin"] as const) {
-    // Each has its own, so that strangers can't make those with a key wait.
+    // Each has its own, so that anonymous clients can't make those with a key wait.
     const lanes = createLanes();
     for (const row of routes) if (row.at.includes(mount)) serve(server, mount, row, lanes.get(row.bound), context);
   }

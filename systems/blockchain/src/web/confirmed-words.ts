@@ -1,6 +1,6 @@
 /**
- * Remembers whose recovery words a person has confirmed to have, in a file beside the wallets. Losing it costs nothing:
- * the page then asks again.
+ * Remembers for which wallets the user has confirmed a backup of the mnemonic, in a file beside the wallets. Losing it
+ * costs nothing: the web UI then asks again.
  */
 import { dirname, join, resolve } from "node:path";
 import { readText } from "@coracle/base/text";

@@ -1,4 +1,4 @@
-/** The outer form of every answer of the API. */
+/** The JSON envelope around every response of the REST API. */
 export interface Envelope<T> {
   readonly success: boolean;
   readonly data: T | null;

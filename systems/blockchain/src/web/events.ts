@@ -16,7 +16,7 @@ export interface EventsOptions {
   readonly maxClients: number;
   /**
    * The most clients per address. High enough for many users behind one proxy, but low enough that one address can't
-   * take all places.
+   * take all slots.
    */
   readonly maxPerAddress: number;
   readonly heartbeatMs: number;

@@ -1,3 +1,4 @@
+/** The webserver's metrics for Prometheus. */
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { EventHub } from "./events.ts";
 import type { Buckets } from "./limits/buckets.ts";

@@ -1,4 +1,4 @@
-/** Serves the web pages: the files of the build, and one HTML page for the addresses of all pages. */
+/** Serves the web UI: its built assets, and the same HTML page for every client-side route. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import fastifyStatic from "@fastify/static";

@@ -1,4 +1,4 @@
-/** Adds security headers to every answer, and refuses suspicious request addresses. */
+/** Adds security headers to every answer, and refuses suspicious URLs. */
 import type { FastifyInstance } from "fastify";
 import { BlockchainError } from "../errors.ts";
 

@@ -1,4 +1,4 @@
-/** The settings of the notifications, with Bitcoin Core's names. */
+/** The settings of the ZeroMQ notifications, with Bitcoin Core's names. */
 import { setting } from "@coracle/pod";
 import { TOPICS, type TopicName } from "./topics.ts";
 

@@ -1,4 +1,4 @@
-/** One subscriber: what it wants to hear, and what waits for it. */
+/** One ZeroMQ subscriber's connection: its topics and its send queue. */
 import type { Socket } from "node:net";
 import { BlockchainError } from "../errors.ts";
 import { Decoder, encodeCommand, greeting, type Received, ready } from "./zmtp.ts";

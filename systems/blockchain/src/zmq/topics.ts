@@ -1,4 +1,4 @@
-/** What subscribers can hear, as in Bitcoin Core. Hashes are in the order in which people read them. */
+/** The ZeroMQ topics, as in Bitcoin Core. Hashes are in display byte order. */
 import { type Block, encodeBlock } from "../primitives/block.ts";
 import { encodeTransaction, type Transaction, txid } from "../primitives/transaction.ts";
 

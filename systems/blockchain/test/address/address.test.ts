@@ -67,7 +67,7 @@ describe("segwit addresses", () => {
     expect(() => parseAddress(address, prefixesOf(address))).toThrow(AddressError);
   });
 
-  it("of another network are refused by its name", () => {
+  it("of another network are refused with an error that says so", () => {
     expect(() => parseAddress(valid[0]![0], regtest)).toThrow(/another network/);
     expect(() => parseAddress(valid[1]![0], regtest)).toThrow(/another network/);
   });
@@ -81,7 +81,7 @@ describe("base58 addresses", () => {
     [regtest, "2MzQwSSnBHWHqSAqtTVQ6v47XtaisrJa1Vc", "a9144e9f39ca4688ff102128ea4ccda34105324305b087"],
   ];
 
-  it.each(cases)("%# read and written", (prefixes, address, hex) => {
+  it.each(cases)("case %# is converted to its script and back", (prefixes, address, hex) => {
     expect(scriptOfAddress(address, prefixes).toString("hex")).toBe(hex);
     expect(addressOfScript(Buffer.from(hex, "hex"), prefixes)).toBe(address);
   });
@@ -112,18 +112,18 @@ describe("scripts without an address", () => {
     ["an empty script", ""],
     ["a program of one byte", "510101"],
     ["a program with bytes behind it", `5120${"00".repeat(33)}`],
-  ])("%s", (_, hex) => {
+  ])("addressOfScript returns undefined for %s", (_, hex) => {
     expect(addressOfScript(Buffer.from(hex, "hex"), regtest)).toBeUndefined();
   });
 });
 
-describe("private keys as text", () => {
+describe("private keys in wallet import format (WIF)", () => {
   const privateKey = Buffer.from("0c28fca386c7a227600b2fe50b7cae11ec86d3bf1fbe471be89827e19d72aa1d", "hex");
 
   it.each([
     ["5HueCGU8rMjxEXxiPuD5BDku4MkFqeZyd4dZ1jvhTVqvbTLvyTJ", false],
     ["KwdMAjGmerYanjeui5SHS7JkmpZvVipYvB2LJGU1ZxJwYvP98617", true],
-  ])("%s", (text, compressed) => {
+  ])("%s is decoded and encoded again", (text, compressed) => {
     expect(decodeWif(text, main)).toEqual({ privateKey, compressed });
     expect(encodeWif({ privateKey, compressed }, main)).toBe(text);
   });

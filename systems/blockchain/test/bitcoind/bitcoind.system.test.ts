@@ -24,7 +24,7 @@ const start = (...argv: string[]) => {
 };
 
 describe("the program bitcoind", () => {
-  it("serves with its cookie and log where tools look for them, and ends by `stop`", async () => {
+  it("serves JSON-RPC, writes .cookie and debug.log to the data directory, and exits on `stop`", async () => {
     writeFileSync(join(datadir, "bitcoin.conf"), "regtest=1\nserver=1\n[regtest]\nbind=127.0.0.1\nport=0\nrpcport=0\n");
     const { child, texts, exited } = start(`-datadir=${datadir}`, "-debug");
     const port = await new Promise<string>((resolve, reject) => {
@@ -50,7 +50,7 @@ describe("the program bitcoind", () => {
     expect(existsSync(join(datadir, "regtest/.cookie"))).toBe(false);
   });
 
-  it("continues in the background, says why it can't, and runs commands for blocks and payments", async () => {
+  it("detaches with -daemon, refuses a locked data directory, and runs -blocknotify and -walletnotify", async () => {
     const [folder, told] = [join(datadir, "regtest"), join(datadir, "told")];
     const read = (path: string): string => readFileSync(path, "utf8");
     const argv = [`-datadir=${datadir}`, "-regtest", "-bind=127.0.0.1", "-port=0", "-rpcport=0", "-debug"];
@@ -76,7 +76,7 @@ describe("the program bitcoind", () => {
     }
   });
 
-  it("names an option that it does not have on standard error", async () => {
+  it("exits with an error on stderr for an unsupported option", async () => {
     const { texts, exited } = start(`-datadir=${datadir}`, "-regtest", "-proxy=127.0.0.1:9050");
     expect(await exited).toEqual([1, null]);
     expect(texts.err).toBe("Error: -proxy is not supported\n");

@@ -18,7 +18,7 @@ const read = (conf: string | Buffer, ...argv: string[]) =>
   readOptions([`-datadir=${folder(conf)}`, "-regtest", ...argv]);
 
 describe("the options of bitcoind", () => {
-  it("come from the command line, then the network's section, then the lines above", () => {
+  it("take precedence in this order: command line, the network's section, the top of bitcoin.conf", () => {
     const conf = "maxmempool=5\npar=3\nmaxorphantx=1\n[regtest]\nmaxmempool=6\npar=2\nport=7 # seven\n[main]\nport=9\n";
     const { options } = read(conf, "-maxmempool=7");
     expect(options).toMatchObject({ maxmempool: 7, par: 2, maxorphantx: 1, port: 7 });
@@ -32,7 +32,7 @@ describe("the options of bitcoind", () => {
     expect(read(conf).options.port).toBe(7);
   });
 
-  it("may be in further files that the first one includes", () => {
+  it("are also read from files named by includeconf, but not from nested includes", () => {
     const datadir = folder("uacomment=main\nincludeconf=more.conf\npar=3\n");
     writeFileSync(join(datadir, "more.conf"), "uacomment=more\npar=4\nincludeconf=third.conf\n");
     const { options, warnings } = readOptions([`-datadir=${datadir}`, "-regtest"]);
@@ -45,11 +45,11 @@ describe("the options of bitcoind", () => {
     expect(() => read("", "-includeconf=a")).toThrow('cannot be used from commandline; -includeconf="a"');
   });
 
-  it("may name the section in the line", () => {
+  it("may have the network as a prefix, as in regtest.port", () => {
     expect(read("regtest.port=5\ntest.port=6").options.port).toBe(5);
   });
 
-  it("say what belongs into a section, and what has no effect", () => {
+  it("yield a note if they are outside the section they need, or have no effect", () => {
     const { options, notes } = read("port=5\ndbcache=4\n");
     expect(options.port).toBeUndefined();
     expect(notes).toEqual([
@@ -58,7 +58,7 @@ describe("the options of bitcoind", () => {
     ]);
   });
 
-  it("say which addresses and payments wallets make", () => {
+  it("set the wallets' address types, RBF, fee rate and gap limit", () => {
     const { options } = read("", "-addresstype=legacy", "-changetype=bech32m", "-walletrbf=0", "-wallet=w");
     expect(tuningOf(options)).toMatchObject({
       walletDefaults: { addressType: "legacy", changeType: "bech32m", replaceable: false },
@@ -69,7 +69,7 @@ describe("the options of bitcoind", () => {
     expect(() => tuningOf(read("", "-addresstype=p2pk").options)).toThrow("Unknown address type 'p2pk'");
   });
 
-  it("say what payments may cost, as Bitcoin Core reads it", () => {
+  it("set the wallets' fee limits, and refuse invalid ones with Bitcoin Core's messages", () => {
     const defaults = (...words: string[]) => tuningOf(read("", ...words).options).walletDefaults;
     const fees = ["-fallbackfee=0", "-mintxfee=0.00002", "-maxtxfee=0.5", "-maxapsfee=-1", "-txconfirmtarget=3"];
     expect(defaults(...fees, "-spendzeroconfchange=0", "-walletrejectlongchains=0")).toMatchObject({
@@ -84,14 +84,14 @@ describe("the options of bitcoind", () => {
     expect(defaults("-paytxfee=0.000001", "-disablewallet")).toBeDefined();
   });
 
-  it("warn of fees that are probably a mistake", () => {
+  it("warn of a very high -paytxfee", () => {
     expect(highFees(read("", "-paytxfee=0.01", "-maxapsfee=0.0001").options)).toEqual([]);
     expect(highFees(read("", "-paytxfee=0.01000001").options)).toEqual([
       "-paytxfee is set very high! This is the transaction fee you will pay if you send a transaction.",
     ]);
   });
 
-  it("are turned off by `no`, and collected in lists", () => {
+  it("are negated by the prefix `no`, and repeated ones are collected in lists", () => {
     const { options } = read("[regtest]\nconnect=a\nconnect=b", "-nolisten", "-whitelist=1.2.3.4", "-whitelist=::1");
     expect(options).toMatchObject({ listen: false, connect: ["a", "b"], whitelist: ["1.2.3.4", "::1"] });
     expect(read("[regtest]\nconnect=a", "-noconnect").options.connect).toEqual([]);
@@ -109,19 +109,19 @@ describe("the options of bitcoind", () => {
     expect(() => read(line)).toThrow(message);
   });
 
-  it("allow to turn off what this node does not have", () => {
+  it("accept the negation of an unsupported option, such as -noproxy", () => {
     expect(() => read("", "-noproxy")).not.toThrow();
   });
 
-  it("need a folder and regtest", () => {
+  it("require -datadir and -regtest, and refuse positional arguments", () => {
     expect(() => readOptions(["-regtest"])).toThrow("-datadir is missing");
     expect(() => readOptions([`-datadir=${folder()}`])).toThrow("-regtest");
     expect(() => readOptions(["regtest"])).toThrow("unexpected token 'regtest'");
   });
 });
 
-describe("what they mean here", () => {
-  it("covers addresses, JSON-RPC and peers", () => {
+describe("translating bitcoind's options to the node's settings", () => {
+  it("maps -bind, -rpcport, -addnode, -connect and -maxconnections", () => {
     const { options } = read(
       "",
       "-bind=127.0.0.1:5",
@@ -140,7 +140,7 @@ describe("what they mean here", () => {
     });
   });
 
-  it("covers an address whose callers may do more", () => {
+  it("maps -whitebind to a listening address and permissions for its inbound peers", () => {
     const { options } = read("", "-whitebind=noban@127.0.0.1:5", "-whitelist=10.0.0.1");
     expect(settingsOf(options).nodeAddr).toBe("127.0.0.1:5");
     const permissions = tuningOf(options).peers?.permissions;
@@ -153,14 +153,14 @@ describe("what they mean here", () => {
     wrong("-whitebind=noban@127.0.0.1", "-listen=0").toThrow("together with -listen=0");
   });
 
-  it("covers JSON-RPC on other addresses only together with who may use it", () => {
+  it("applies -rpcbind only together with -rpcallowip", () => {
     expect(settingsOf(read("", "-rpcbind=0.0.0.0").options).rpcHost).toBe("127.0.0.1");
     const { options } = read("", "-rpcbind=0.0.0.0", "-rpcallowip=10.0.0.0/8");
     expect(settingsOf(options).rpcHost).toBe("0.0.0.0");
     expect(tuningOf(options).rpcClients).toEqual(["10.0.0.0/8"]);
   });
 
-  it("covers the mempool's policy, in satoshis and bytes", () => {
+  it("maps the mempool's policy to satoshis and bytes", () => {
     const { options } = read("", "-minrelaytxfee=0.00002", "-maxmempool=5", "-acceptnonstdtxn", "-limitancestorsize=7");
     expect(tuningOf(options).policy).toEqual({
       minRelayFeeRate: 2000,
@@ -170,22 +170,22 @@ describe("what they mean here", () => {
     });
   });
 
-  it("wants room in the mempool for large groups of transactions", () => {
+  it("refuses a -maxmempool below 5 MB", () => {
     expect(() => tuningOf(read("", "-maxmempool=4").options)).toThrow("-maxmempool must be at least 5 MB");
   });
 
-  it("bounds how many addresses a wallet derives ahead", () => {
+  it("maps -keypool to the gap limit, and refuses more than 100,000", () => {
     const gapLimit = (...words) => tuningOf(read("", ...words).options).walletDefaults.gapLimit;
     expect([gapLimit(), gapLimit("-keypool=0"), gapLimit("-keypool=5000")]).toEqual([undefined, 1, 5000]);
     expect(() => gapLimit("-keypool=100001")).toThrow("-keypool can be at most 100000 here");
   });
 
-  it("covers whether to talk to peers at all", () => {
+  it("maps -networkactive", () => {
     expect(tuningOf(read("").options).peers).toMatchObject({ isActive: true });
     expect(tuningOf(read("networkactive=0").options).peers).toMatchObject({ isActive: false });
   });
 
-  it("covers the heights of soft forks", () => {
+  it("maps -testactivationheight to the activation heights of soft forks", () => {
     const { options } = read("", "-testactivationheight=segwit@120", "-testactivationheight=csv@5");
     expect(tuningOf(options).softForks).toEqual({ segwit: 120, csv: 5 });
     expect(() => tuningOf(read("", "-testactivationheight=tap@1").options)).toThrow("Invalid format or name (tap@1)");

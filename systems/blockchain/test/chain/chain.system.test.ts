@@ -49,7 +49,7 @@ afterEach(async () => {
   await rm(dir, { recursive: true });
 });
 
-describe("the tip", () => {
+describe("the chain's tip", () => {
   it("survives a crash, except while catching up with a far better chain", async () => {
     // The files as the end of the process would leave them.
     const heightAfterCrash = async (): Promise<number> => {
@@ -71,7 +71,7 @@ describe("the tip", () => {
     expect(await heightAfterCrash()).toBe(3);
   });
 
-  it("is the branch with the most work, the first of equal ones, and comes back after a restart", async () => {
+  it("is on the branch with the most work, the first seen among equals, also after a restart", async () => {
     const first = makeLine(genesis, 3);
     const second = makeLine(genesis, 3);
     await addAll(first);
@@ -86,7 +86,7 @@ describe("the tip", () => {
     expect(chain.tips().map(({ height }) => height)).toEqual([2, 3, 3]);
   });
 
-  it("takes reorganisations of hundreds of blocks, and reports each block in order", async () => {
+  it("follows a reorganisation of 300 blocks, and reports each block in order", async () => {
     const short = makeLine(genesis, 300);
     await addAll(short);
     const events: ChainEvent[] = [];
@@ -105,7 +105,7 @@ describe("the tip", () => {
     expect((await chain.coinStats()).coinCount).toBe(301);
   });
 
-  it("takes a block with as many outputs as can be, and gives them back", { timeout: 120_000 }, async () => {
+  it("connects and disconnects a block with 70,000 outputs", { timeout: 120_000 }, async () => {
     const count = 70_000;
     const start = makeLine(genesis, 1);
     await addAll(start);
@@ -124,7 +124,7 @@ describe("the tip", () => {
     expect(chain.scriptSummary(script(count - 1))).toMatchObject({ balance: 0, transactionCount: 0 });
   });
 
-  it("waits for blocks that are missing below, whatever order they come in", async () => {
+  it("advances only once all earlier blocks are there, if blocks arrive out of order", async () => {
     const line = makeLine(genesis, 20);
     expect(await chain.addHeaders(line.map(({ header }) => header))).toMatchObject({ ok: true, added: 20 });
     expect(chain.bestHeader.height).toBe(20);
@@ -154,8 +154,8 @@ describe("the tip", () => {
   });
 });
 
-describe("what is refused", () => {
-  it("marks an invalid block and what builds on it, and falls back to the next best", async () => {
+describe("the chain", () => {
+  it("marks an invalid block, rejects its descendants, and falls back to the next best tip", async () => {
     const good = makeLine(genesis, 2);
     await addAll(good);
     const start = makeBlock(genesis);
@@ -177,14 +177,14 @@ describe("what is refused", () => {
     expect(await chain.addHeaders([makeBlock(bad).header])).toMatchObject({ reason: "bad-prevblk" });
   });
 
-  it("does not mark a block invalid because of an altered copy", async () => {
+  it("does not mark a block invalid because of a mutated copy", async () => {
     const block = makeBlock(genesis);
     const altered = { ...block, transactions: [...block.transactions, block.transactions[0]!] };
     expect(await chain.addBlock(altered)).toMatchObject({ ok: false, fault: "mutated" });
     expect(await chain.addBlock(block)).toMatchObject({ ok: true });
   });
 
-  it("headers without a parent cost nothing, wrong ones end the line, what was right before them stays", async () => {
+  it("stores no unconnected headers, and keeps those of a batch that precede an invalid one", async () => {
     const line = makeLine(genesis, 6);
     expect(await chain.addHeaders(line.slice(1).map(({ header }) => header))).toMatchObject({
       fault: "unknown",
@@ -197,7 +197,7 @@ describe("what is refused", () => {
     expect(await chain.addBlock(makeBlock(line[0]!), { requested: false })).toMatchObject({ ok: true });
   });
 
-  it("a duplicate of an earlier coinbase that is not fully spent (BIP 30)", async () => {
+  it("rejects a duplicate of an earlier coinbase that is not fully spent (BIP 30)", async () => {
     const line = makeLine(genesis, 2);
     await addAll(line);
     const { header } = makeBlock(line[1]!);
@@ -207,13 +207,13 @@ describe("what is refused", () => {
     expect(isTip(line)).toBe(true);
   });
 
-  it("blocks that nobody asked for and that lead nowhere", async () => {
+  it("rejects an unrequested block with less work than the tip", async () => {
     await addAll(makeLine(genesis, 4));
     expect(await chain.addBlock(makeBlock(genesis), { requested: false })).toMatchObject({ reason: "unrequested" });
     expect(await chain.addBlock(makeBlock(genesis))).toMatchObject({ ok: true, isNew: true });
   });
 
-  it("a flood of cheap headers, without shutting out a branch with more work", async () => {
+  it("limits a flood of low-work headers, and still accepts a branch with more work", async () => {
     await reopen({ maxSideHeaders: 50 });
     await addAll(makeLine(genesis, 40));
     let refused = 0;
@@ -230,8 +230,8 @@ describe("what is refused", () => {
   });
 });
 
-describe("reads", () => {
-  it("find transactions, pages of a script's history and coins, and the way by locators", async () => {
+describe("queries of the chain", () => {
+  it("find transactions, pages of a script's history and coins, and a locator's fork point", async () => {
     const line = makeLine(genesis, 25, { owner: 3 });
     await addAll(line);
     const tx = line[9]!.transactions[0]!;
@@ -257,14 +257,14 @@ describe("reads", () => {
   });
 });
 
-describe("the disk", () => {
+describe("the chain's disk", () => {
   const faulty = async (): Promise<FaultyDatabase> => {
     const database = new FaultyDatabase(await openDatabase({ dir: join(dir, "faulty") }));
     await reopen({ dir: join(dir, "faulty"), open: async () => database });
     return database;
   };
 
-  it("that fills up stops the chain, not the reads, and it continues where it was", async () => {
+  it("when full, stops new blocks but not reads, and the chain resumes once there is space", async () => {
     const database = await faulty();
     const line = makeLine(genesis, 6);
     await addAll(line.slice(0, 3));
@@ -294,7 +294,7 @@ describe("the disk", () => {
     expect(states).toEqual(["disk-full", "running"]);
   });
 
-  it("does not permanently fail callers that need the database while it is reopened", async () => {
+  it("gives callers only a temporary error while the database is reopened", async () => {
     const database = await faulty();
     const [block] = makeLine(genesis, 1);
     await addAll([block!]);
@@ -306,7 +306,7 @@ describe("the disk", () => {
     await chain.reconsider(chain.tip.hash);
   });
 
-  it("that fills up in the middle of a reorganisation leaves a whole chain, which gets there in the end", async () => {
+  it("when full during a reorganisation, leaves a consistent chain, which finishes it later", async () => {
     const database = await faulty();
     await addAll(makeLine(genesis, 4));
     const better = makeLine(genesis, 6);
@@ -329,7 +329,7 @@ describe("the disk", () => {
     expect(isTip(better)).toBe(true);
   });
 
-  it("that stored a block although it reported a failure does not confuse the chain", async () => {
+  it("leaves the chain consistent if a write that reported a failure was stored after all", async () => {
     const database = await faulty();
     const line = makeLine(genesis, 4);
     await addAll(line.slice(0, 2));
@@ -359,7 +359,7 @@ describe("the disk", () => {
   });
 });
 
-describe("a database", () => {
+describe("the chain's database", () => {
   it("can be opened by only one process", async () => {
     await expect(open()).rejects.toMatchObject({ code: "locked" });
   });
@@ -374,7 +374,7 @@ describe("a database", () => {
   it.each([
     ["a block", blockKey],
     ["undo data", undoKey],
-  ])("with %s altered is refused, with what to do", async (_, keyOf) => {
+  ])("fails to open if %s is corrupted, and the error says how to recover", async (_, keyOf) => {
     const line = makeLine(genesis, 3);
     await addAll(line);
     await chain.close();
@@ -392,7 +392,7 @@ describe("a database", () => {
     chain = await open();
   });
 
-  it("whose files are garbage is refused", async () => {
+  it("fails to open if its MANIFEST is corrupted", async () => {
     await addAll(makeLine(genesis, 3));
     await chain.close();
     for (const file of await readdir(dir)) {

@@ -13,7 +13,7 @@ const hex = (text: string) => Buffer.from(text, "hex");
 const X = "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";
 const Y = "483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8";
 
-describe("the compact form of coins", () => {
+describe("Bitcoin Core's compressed coin format", () => {
   it.each([
     [0n, "00"],
     [0x7fn, "7f"],
@@ -22,7 +22,7 @@ describe("the compact form of coins", () => {
     [0xffffn, "82fe7f"],
     [0xffffffffn, "8efefefe7f"],
     [0xffffffffffffffffn, "80fefefefefefefefe7f"],
-  ])("writes the number %s as %s", (value, bytes) => {
+  ])("encodes the varint %s as %s", (value, bytes) => {
     expect(encodeNumber(value).toString("hex")).toBe(bytes);
     expect(new CompactReader(hex(bytes)).number()).toBe(value);
   });
@@ -34,7 +34,7 @@ describe("the compact form of coins", () => {
     [100_000_000n, 0x9n],
     [5_000_000_000n, 0x32n],
     [2_100_000_000_000_000n, 0x1406f40n],
-  ])("writes the amount %s as %s", (amount, compressed) => {
+  ])("compresses the amount %s to %s", (amount, compressed) => {
     expect(compressAmount(amount)).toBe(compressed);
     expect(decompressAmount(compressed)).toBe(amount);
   });
@@ -47,13 +47,13 @@ describe("the compact form of coins", () => {
     ["an uncompressed key that is no point", `4104${X}${X}ac`, `49${`4104${X}${X}ac`}`],
     ["segwit", `0014${"ef".repeat(20)}`, `1c0014${"ef".repeat(20)}`],
     ["an empty script", "", "06"],
-  ])("shortens %s", (_, script, short) => {
+  ])("compresses and restores the script for %s", (_, script, short) => {
     expect(compressScript(hex(script)).toString("hex")).toBe(short);
     const coin = { height: 7, isCoinbase: true, value: 123_456, script: hex(script) };
     expect(new CompactReader(encodeCompactCoin(coin)).coin()).toEqual(coin);
   });
 
-  it("refuses what no coin can be", () => {
+  it("refuses truncated input, overlong numbers and scripts, and invalid keys", () => {
     const read = (bytes: string) => () => new CompactReader(hex(bytes)).coin();
     expect(read("0101")).toThrow(RangeError);
     expect(read(`${"ff".repeat(11)}00`)).toThrow(SyntaxError);

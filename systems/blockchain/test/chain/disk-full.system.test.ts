@@ -87,7 +87,7 @@ async function expectWhole(whole: NodeChain, line: readonly Block[]): Promise<vo
   expect(await whole.coinStats()).toMatchObject({ entry: tip, coinCount: tip.height - spent });
 }
 
-it("a small disk is used up to seven eighths, and a wallet's file on it stays intact", async (context) => {
+it("on a full disk, replacing a wallet file fails and leaves the old content intact", async (context) => {
   if (!isMounted) return context.skip();
   chain = await openChain(base());
   const line = makeLine(genesis, 3);
@@ -104,7 +104,7 @@ it("a small disk is used up to seven eighths, and a wallet's file on it stays in
   expect(await addAll(chain, largeLine(line[2]!, 6))).toEqual([]);
 });
 
-it("ends all writes until the database is opened again, because LevelDB would lose them", async (context) => {
+it("after a full disk, writes are refused until the database is reopened, as LevelDB would lose them", async (context) => {
   if (!isMounted) return context.skip();
   const database = new WriteBehind(await openDatabase({ dir: dir() }));
   const write = (key: string, value: Buffer) =>
@@ -122,7 +122,7 @@ it("ends all writes until the database is opened again, because LevelDB would lo
   await database.close();
 });
 
-it("is noticed by the reserve before a write fails", async (context) => {
+it("the chain stops when free space falls below its reserve, and resumes once there is room", async (context) => {
   if (!isMounted) return context.skip();
   chain = await openChain({ ...base(), diskReserveBytes: 4 * MIB });
   const line = makeLine(genesis, 3);
@@ -139,7 +139,7 @@ it("is noticed by the reserve before a write fails", async (context) => {
   await expectWhole(chain, [...line, ...large]);
 });
 
-it("met without warning stops the chain at a whole block; it continues once there is room, and after a restart", {
+it("a write that finds the disk full stops the chain in a consistent state, and it resumes later", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();

@@ -9,7 +9,9 @@ import { blockHash } from "../../src/primitives/block.ts";
 import { outPointKey } from "../../src/primitives/transaction.ts";
 import { scriptOf, spend, TestNode } from "./support/node.ts";
 
-it("finds what was changed on disk, at the level that looks for it", { timeout: 60_000 }, async () => {
+it("verifying the chain detects corrupted coins, undo data and blocks, each at its check level", {
+  timeout: 60_000,
+}, async () => {
   const dir = await mkdtemp(join(tmpdir(), "blockchain-inspection-"));
   const database = await openDatabase({ dir });
   try {
@@ -39,7 +41,7 @@ it("finds what was changed on disk, at the level that looks for it", { timeout: 
   }
 });
 
-it("lets the tip move meanwhile, and still finds the coins of the tip that it began at", {
+it("verifying the chain lets the tip move meanwhile, and reports no false corruption", {
   timeout: 60_000,
 }, async () => {
   await using node = await TestNode.open();

@@ -16,7 +16,7 @@ test.each([
   ["summary", keys.summaryKey(name), `61${name.toString("hex")}`],
   ["history", keys.historyKey(name, 0x01020384, 0x05060788), `73${name.toString("hex")}0102038405060788`],
   ["script's coin", keys.scriptCoinKey(name, outpoint), `6f${name.toString("hex")}${hash.toString("hex")}0102fffe`],
-])("the key of a %s", (_, key, expected) => {
+])("the database key of a %s has the expected bytes", (_, key, expected) => {
   expect(key.toString("hex")).toBe(expected);
 });
 

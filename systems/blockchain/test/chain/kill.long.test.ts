@@ -39,7 +39,7 @@ async function workAndDie(write: number, changeGuard: string, program = "line-wr
   return last ? Number(last.split(" ")[1]) : 0;
 }
 
-it("is consistent after a kill at any write, and has lost nothing that was acknowledged", {
+it("the chain is consistent after a kill at any write, and has lost no acknowledged block", {
   timeout: 120_000,
 }, async () => {
   const random = new Random(5);
@@ -69,7 +69,7 @@ it("is consistent after a kill at any write, and has lost nothing that was ackno
   expect(height).toBeGreaterThan(5);
 });
 
-it("knows after every kill which blocks it has pruned, and prunes on", { timeout: 120_000 }, async () => {
+it("the chain is consistent after kills during pruning, and continues to prune", { timeout: 120_000 }, async () => {
   const open = () => openChain({ dir, network: regtest, rules: simpleRules, diskReserveBytes: 0, prune });
   const prune = { kind: "manual" } as const;
   const line = makeLine(genesis, BLOCKS_TO_KEEP + 40);

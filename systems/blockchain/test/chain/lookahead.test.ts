@@ -85,7 +85,7 @@ test("a block's inputs are checked once, in parallel with the previous block's, 
   expect(chain.scriptSummary(scriptOf(3)).balance).toBe(SUBSIDY);
 });
 
-test("a block that comes while the one before is being checked is looked at too", async () => {
+test("validation of a block starts at once if it arrives while its parent is being validated", async () => {
   const [first, second] = line();
   const one = chain.addBlock(first);
   await isAskedOf(first);
@@ -96,7 +96,7 @@ test("a block that comes while the one before is being checked is looked at too"
   expect([await one, await other]).toMatchObject([{ ok: true }, { ok: true }]);
 });
 
-test("a spend of what the block before has spent is refused", async () => {
+test("a block that double-spends an input of its not yet connected parent is rejected", async () => {
   const [first, second] = line();
   const again = makeBlock(second, { transactions: [spend(rewardOf(first), 4)] });
   const results = [first, second, again].map((block) => chain.addBlock(block));
@@ -110,7 +110,7 @@ test.each([
   ["valid", undefined],
   ["invalid", rejection("bad-txns-in-belowout")],
   ["not to be decided", new TypeError("a thread died")],
-])("after an invalid block nothing is taken, though what follows is found %s", async (_, answer) => {
+])("the child of an invalid block is rejected, even if its own validation ended as: %s", async (_, answer) => {
   const [first, second] = line();
   const results = [first, second].map((block) => chain.addBlock(block));
   await rules.answer(second, answer);
@@ -137,7 +137,7 @@ test("a block without valid proof of work is not validated further", async () =>
   expect(rules.blockChecks).toBe(1);
 });
 
-test("what was found is of one block on one parent: a sibling that goes in first changes nothing", async () => {
+test("a block validated ahead of time is connected correctly although a sibling was connected first", async () => {
   const [first, second] = line();
   const sibling = makeBlock(first, { owner: 5, transactions: [spend(rewardOf(first), 6)] });
   const child = makeBlock(second);
@@ -156,7 +156,7 @@ test("what was found is of one block on one parent: a sibling that goes in first
   expect(chain.scriptSummary(scriptOf(2)).balance).toBe(SUBSIDY);
 });
 
-test("a stored block is looked at while the one before is being connected, read once", async () => {
+test("a block stored out of order is validated once, while its parent is being connected", async () => {
   const [first, second, third] = line();
   await chain.addHeaders([first, second, third].map(({ header }) => header));
   for (const block of [third, second]) expect(await chain.addBlock(block)).toMatchObject({ ok: true });
@@ -172,7 +172,7 @@ test("a stored block is looked at while the one before is being connected, read 
   expect(rules.asked.map(idOf)).toEqual([first, second, third].map(idOf));
 });
 
-test("the result for a stored block that follows an invalid one is discarded", async () => {
+test("the validation result of a stored block is discarded if its parent is invalid", async () => {
   const [first, second, third] = line();
   await chain.addHeaders([first, second, third].map(({ header }) => header));
   for (const block of [third, second]) await chain.addBlock(block);

@@ -14,7 +14,7 @@ function plant(tree: HeaderTree, length: number): Entry[] {
   });
 }
 
-it("fetches a branch whole, however far below the tip it leaves", () => {
+it("the download window of 1,024 blocks covers a whole branch that forks far below the tip", () => {
   const tree = new HeaderTree(new Entry(genesis.header, undefined));
   tree.blockStored(tree.genesis, 1);
   tree.setActive(tree.genesis);

@@ -14,13 +14,13 @@ function inverse(value: bigint): bigint {
   return result;
 }
 
-it("gives the set of Bitcoin Core's unit test its hash, in any order", () => {
+it("MuHash matches the vector of Bitcoin Core's unit test, in any order of the elements", () => {
   const out = inverse(element(2));
   const expected = "10d312b100cbd32ada024a6646e40d3482fcff103668d2625f10002a607d5863";
   expect(hashText(muHashDigest([element(0), element(1), out].reduce(muHashProduct)))).toBe(expected);
   expect(hashText(muHashDigest([out, element(1), element(0)].reduce(muHashProduct)))).toBe(expected);
 });
 
-it("of the empty set is the hash of one, and the prime counts as zero", () => {
+it("MuHash reduces modulo its prime: the prime plus one hashes like the empty set", () => {
   expect(muHashDigest(MU_HASH_PRIME + 1n)).toEqual(muHashDigest(1n));
 });

@@ -90,7 +90,7 @@ describe("pruning", () => {
     expect(await chain.block(entryOf(side[0]!))).toBeUndefined();
   });
 
-  it("keeps the transactions of scripts that somebody holds", async () => {
+  it("keeps the transactions of scripts that are registered with holdBlocks", async () => {
     const line = await grow(BLOCKS_TO_KEEP + 5);
     chain.holdBlocks({ neededFrom: () => Number.POSITIVE_INFINITY, keeps: (script) => script.equals(scriptOf(1)) });
     await chain.prune(5);
@@ -122,7 +122,7 @@ describe("pruning", () => {
     expect(chain.pruning.last).toBe(7);
   });
 
-  it("is refused by a node that keeps all blocks, and can't be taken back", async () => {
+  it("is refused while it is turned off, and can't be turned off once blocks are pruned", async () => {
     await grow(BLOCKS_TO_KEEP + 3);
     await chain.close();
     chain = await open({ prune: { kind: "off" } });
@@ -148,7 +148,7 @@ describe("pruning", () => {
 });
 
 describe("a reorganisation of a pruned chain", () => {
-  it("may undo all blocks that are left", async () => {
+  it("may disconnect all blocks that were not pruned", async () => {
     const line = await grow(BLOCKS_TO_KEEP + 10);
     await chain.prune(10);
     const other = makeLine(line[9]!, BLOCKS_TO_KEEP + 1);
@@ -170,7 +170,7 @@ describe("a reorganisation of a pruned chain", () => {
     await expect(open()).rejects.toMatchObject({ code: "pruned" });
   });
 
-  it("can't be forced by hand", async () => {
+  it("is refused if invalidating a block would disconnect a pruned one", async () => {
     const line = await grow(BLOCKS_TO_KEEP + 10);
     await chain.prune(10);
     await expect(chain.invalidate(blockHash(line[9]!.header))).rejects.toThrow(/was pruned/);
@@ -186,12 +186,12 @@ describe("a reorganisation of a pruned chain", () => {
   });
 });
 
-describe("the size on disk", () => {
+describe("automatic pruning", () => {
   // LevelDB removes files in the background, so one that was listed may be gone.
   const sizeOf = () =>
     readdirSync(dir).reduce((sum, file) => sum + (statSync(join(dir, file), { throwIfNoEntry: false })?.size ?? 0), 0);
 
-  it("stays near the target, and shrinks at once", { timeout: 60_000 }, async () => {
+  it("shrinks the database on disk to near the target size", { timeout: 60_000 }, async () => {
     // 50 kB each.
     const script = Buffer.alloc(50_000, 0x6a);
     const bulky = (parent: Block) => {
@@ -216,7 +216,7 @@ describe("the size on disk", () => {
   });
 });
 
-it("reads the setting as Bitcoin Core does", () => {
+it("the prune setting is parsed as in Bitcoin Core: 0 is off, 1 manual, 550 or more a target in MiB", () => {
   expect(pruneMode(0)).toEqual({ kind: "off" });
   expect(pruneMode(1)).toEqual({ kind: "manual" });
   expect(pruneMode(550)).toEqual({ kind: "automatic", targetBytes: 550 * 2 ** 20 });

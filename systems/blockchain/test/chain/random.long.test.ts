@@ -137,8 +137,8 @@ function follow(): { readonly line: string[]; stop: () => void } {
   return { line, stop };
 }
 
-describe("a random history", () => {
-  it.each([1, 2, 3, 4])("ends as a replay of its blocks does, seed %i", { timeout: 60_000 }, async (seed) => {
+describe("the chain after random blocks, invalidations and restarts", () => {
+  it.each([1, 2, 3, 4])("equals a replay of its blocks (seed %i)", { timeout: 60_000 }, async (seed) => {
     const random = new Random(seed);
     const twin = new Twin();
     let follower = follow();

@@ -100,8 +100,8 @@ async function everything(chain: NodeChain) {
 const isChecked = (chain: NodeChain) =>
   expect.poll(() => chain.snapshot.oldBlocks, { timeout: 20_000 }).toBeUndefined();
 
-describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
-  it("takes headers as far ahead as its snapshot is, if its memory has room for them", async () => {
+describe("a chain that starts from a UTXO snapshot", { timeout: 60_000 }, () => {
+  it("accepts headers up to the snapshot's height, unless they exceed the memory limit", async () => {
     const options = { snapshotHash: hash, maxHeadersAhead: 5 };
     const chain = await open("new", options);
     expect(await chain.addHeaders(headersOf(line))).toMatchObject({ ok: true });
@@ -113,7 +113,7 @@ describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
     await expect(small.snapshot.load(file)).rejects.toThrow("Give it more memory");
   });
 
-  it("serves at once, takes new blocks, and in the end has all that the other has", async () => {
+  it("is usable at once, and equals a fully synced chain after background validation", async () => {
     const chain = await open("new", { snapshotHash: hash });
     expect(chain.snapshot.isAwaited).toBe(true);
     expect(await chain.addBlock(line[0]!)).toMatchObject({ ok: false, reason: "awaits-snapshot" });
@@ -146,7 +146,7 @@ describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
     expect(await everything(last)).toEqual(await everything(old));
   });
 
-  it("refuses a wrong file, and then takes the right one", async () => {
+  it("refuses a corrupt or truncated snapshot file, and then loads the right one", async () => {
     const chain = await open("new", { snapshotHash: hash });
     await chain.addHeaders(headersOf(line));
     const bytes = await readFile(file);
@@ -169,7 +169,7 @@ describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
     await expect(old.snapshot.load(file)).rejects.toThrow(/No snapshot is trusted here/);
   });
 
-  it("stops if the old blocks lead to other coins, and says so again after a restart", async () => {
+  it("fails if background validation yields another UTXO set, and again after a restart", async () => {
     // Somebody made the node trust a file that gives a coin to another owner.
     const scan = await old.scanCoins();
     const forged = { entry: old.at(BASE)!, batches: forge(scan.batches) };
@@ -211,8 +211,8 @@ describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a chain with a snapshot", { timeout: 60_000 }, () => {
-  it("can't be made to undo blocks that it does not have", async () => {
+describe("a chain that has loaded a UTXO snapshot", { timeout: 60_000 }, () => {
+  it("refuses to invalidate a block older than the snapshot", async () => {
     const chain = await started();
     await chain.addBlock(line[BASE]!);
     await expect(chain.invalidate(blockHash(line[5]!.header))).rejects.toThrow(/older than the snapshot/);
@@ -223,7 +223,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
     expect((await open("new")).tip.height).toBe(BASE);
   });
 
-  it("moves to a better branch that leaves before the snapshot, as soon as all old blocks are checked", async () => {
+  it("reorganises to a better branch that forks before the snapshot, after background validation", async () => {
     const chain = await started();
     const branch = makeLine(line[4]!, 20);
     for (const block of [line[BASE]!, ...line.slice(0, 5), ...branch.slice(0, 18)]) await chain.addBlock(block);
@@ -250,7 +250,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
     expect((await open("new")).tip.hash).toEqual(blockHash(line[BASE - 1]!.header));
   });
 
-  it("shows the size of an old block as soon as it has the block", async () => {
+  it("reports the size of a block before the snapshot as soon as it is downloaded", async () => {
     const chain = await started();
     const views = createBlockViews(chain);
     expect(await views.view(chain.at(1)!)).toMatchObject({ size_bytes: 0 });
@@ -258,7 +258,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
     expect(await views.view(chain.at(1)!)).toMatchObject({ size_bytes: blockTotalSize(line[0]!) });
   });
 
-  it("continues while too much else waits for its turn", async () => {
+  it("keeps running if background validation finds the queue of chain operations full", async () => {
     const chain = await started();
     // Lets the first look end.
     await chain.prefer(chain.tip.hash);
@@ -269,7 +269,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
     expect(chain.state).toEqual({ kind: "running" });
   });
 
-  it("loads it whole after a full disk ended the first attempt", async () => {
+  it("has the right balances if a full disk ended the first attempt to load it", async () => {
     const clock = new TestClock();
     const database = new FaultyDatabase(await openDatabase({ dir: join(home, "new") }));
     const chain = await open("new", { snapshotHash: hash, clock, open: async () => database });
@@ -287,7 +287,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
       expect(chain.scriptSummary(scriptOf(owner)).balance).toBe(old.scriptSummary(scriptOf(owner)).balance);
   });
 
-  it("checks old blocks only while the disk has room, and continues by itself", async () => {
+  it("pauses background validation while the disk is full, and resumes by itself", async () => {
     const clock = new TestClock();
     const database = new FaultyDatabase(await openDatabase({ dir: join(home, "new") }));
     const chain = await open("new", { snapshotHash: hash, clock, open: async () => database });
@@ -306,7 +306,7 @@ describe("a chain with a snapshot", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a full disk at the end of the check", { timeout: 60_000 }, () => {
+describe("the end of a snapshot's background validation", { timeout: 60_000 }, () => {
   const clock = new TestClock();
   let database: FaultyDatabase;
   let chain: NodeChain;
@@ -324,7 +324,7 @@ describe("a full disk at the end of the check", { timeout: 60_000 }, () => {
     await expect.poll(kind, { timeout: 20_000 }).toEqual(["running", undefined]);
   };
 
-  it("does not make it compare coins that are partly removed", async () => {
+  it("succeeds although a full disk interrupted the removal of temporary rows", async () => {
     const write = database.write.bind(database);
     let isFull = true;
     database.write = async (operations, options) => {
@@ -340,7 +340,7 @@ describe("a full disk at the end of the check", { timeout: 60_000 }, () => {
     expect(isFull).toBe(false);
   });
 
-  it("may open the database again while coins are compared", async () => {
+  it("succeeds although the database is reopened while the UTXO sets are compared", async () => {
     const scan = database.scan.bind(database);
     let isFirst = true;
     database.scan = (range) => {
@@ -364,14 +364,14 @@ async function* forge(batches: Awaited<ReturnType<NodeChain["scanCoins"]>>["batc
     yield batch.map((item, i) => (i === 0 ? { ...item, coin: { ...item.coin, script: scriptOf(9) } } : item));
 }
 
-it("writes no second file over the first", async () => {
+it("writing a snapshot refuses to overwrite an existing file", async () => {
   const scanCoins = vi.fn();
   await expect(writeSnapshot(file, { scanCoins })).rejects.toMatchObject({ code: "exists" });
   // A scan that nobody reads would keep deleted data on the disk.
   expect(scanCoins).not.toHaveBeenCalled();
 });
 
-it("leaves no file that lacks its end because the disk had no more room", async () => {
+it("writing a snapshot leaves no truncated file after a short write", async () => {
   const here = fileURLToPath(new URL(".", import.meta.url));
   const path = join(home, "short.dat");
   const args = [join(here, "support/limited-writer.mjs"), join(here, "../../dist"), path];

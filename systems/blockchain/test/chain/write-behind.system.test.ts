@@ -41,7 +41,7 @@ async function scanned(range) {
   return rows;
 }
 
-describe("a deferred write", () => {
+describe("a deferred write in the write-behind buffer", () => {
   it("is readable at once, and reaches the disk with the next immediate write", async () => {
     await database.write([put("a", "1"), put("b", "1")], now);
     await database.write([put("a", "2"), del("b"), put("c", "2")], later);
@@ -52,13 +52,13 @@ describe("a deferred write", () => {
     expect(await onDisk("a", "b", "c")).toEqual(["3", undefined, "2"]);
   });
 
-  it("is in a scan", async () => {
+  it("is visible to a range scan", async () => {
     await database.write([put("a", "1"), put("b", "1")], now);
     await database.write([del("a"), put("c", "2")], later);
     expect(await scanned({ gte: key("a"), lt: key("z") })).toEqual(["1", "2"]);
   });
 
-  it("is in a scan even while the disk is full, in its place and up to the limit", async () => {
+  it("is visible to range scans while the disk is full, in key order and within their limit", async () => {
     const names = ["b", "d", "f", "h"];
     await database.write(
       names.map((name) => put(name, name)),
@@ -76,7 +76,7 @@ describe("a deferred write", () => {
     }
   });
 
-  it("does not wait forever", async () => {
+  it("is flushed after a second without further writes", async () => {
     await database.write([put("a", "1")], later);
     clock.advance(1_000);
     await expect.poll(() => onDisk("a")).toEqual(["1"]);
@@ -85,7 +85,7 @@ describe("a deferred write", () => {
     await expect.poll(() => onDisk("a")).toEqual(["2"]);
   });
 
-  it("reaches the disk when that is opened again", async () => {
+  it("is flushed when the database is reopened after a failed flush", async () => {
     await database.write([put("a", "1")], later);
     disk.failWrites = new Error("ENOSPC");
     await expect(database.flush()).rejects.toThrow("ENOSPC");
@@ -113,7 +113,7 @@ describe("a deferred write", () => {
     expect(await onDisk("a", "b", "c")).toEqual(["1", "1", undefined]);
   });
 
-  it("is seen while it is on its way, and a newer one wins", async () => {
+  it("stays readable during a flush, and a newer write to its key wins", async () => {
     await database.write([put("a", "1")], later);
     const flushed = database.flush();
     await database.write([put("a", "2")], later);
@@ -175,7 +175,7 @@ function apply(operations, rows) {
     else rows.delete(text(operation.key));
 }
 
-it("always shows what was written, and leaves the disk as it was after some write, whatever fails", async () => {
+it("under random failures, reads see every write, and the disk holds the state after some write", async () => {
   const random = new Random(3);
   const names = [..."abcdef"];
   const stateOf = (rows) => names.map((name) => rows.get(name)).join();

@@ -33,7 +33,7 @@ const failing = (code) => async () => {
   throw new KubeError(code, `the API says ${code}`);
 };
 
-it("replaces published default keys, and leaves every pod with the same keys", async () => {
+it("`api-keys` replaces published default keys, and leaves every pod with the same keys", async () => {
   let secret = { data: { BITCOIN_API_ADMIN_KEY: base64("mine"), BITCOIN_API_WALLET_KEY: base64("wallet-secret") } };
   const api = {
     get: async () => secret,
@@ -56,7 +56,7 @@ it("replaces published default keys, and leaves every pod with the same keys", a
   expect(first.said.at(-1)).toContain("unreachable");
 });
 
-it("is tried again while the API is unavailable at the first start, but doesn't wait for what only an operator can mend", async () => {
+it("`api-keys` fails if Kubernetes is unreachable at first, but only warns of a missing Secret or role", async () => {
   const early = await pod({ get: failing("unreachable") });
   await expect(early.start()).rejects.toMatchObject({ code: "unreachable" });
   for (const code of ["not-found", "forbidden"]) {

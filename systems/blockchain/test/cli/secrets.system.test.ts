@@ -25,7 +25,7 @@ async function call(method, words, sources, typed, isTTY = false) {
   return { parameters, warnings, shown };
 }
 
-describe("parameters", () => {
+describe("parameters of `blockchain rpc`", () => {
   it.each([
     ["walletpassphrase", ["600"], { stdinwalletpassphrase: true }, "123 456\n", ["123 456", 600]],
     ["walletpassphrase", [], { stdin: true }, "123\n600\n", ["123", 600]],
@@ -34,7 +34,7 @@ describe("parameters", () => {
     ["createwallet", ["w", "false", "false"], { stdin: true }, "secret\n", ["w", false, false, "secret"]],
     ["getblock", ["7"], { stdin: true }, "2\n", [7, 2]],
     ["getblockcount", [], {}, "not read", []],
-  ])("of %s %j with %j are complete", async (method, words, sources, typed, parameters) => {
+  ])("of %s %j with %j are completed from standard input", async (method, words, sources, typed, parameters) => {
     expect(await call(method, words, sources, typed)).toEqual({ parameters, warnings: [], shown: "" });
   });
 
@@ -42,7 +42,7 @@ describe("parameters", () => {
     ["walletpassphrase", ["0123", "600"], ["0123", 600]],
     ["walletpassphrase", ['"12"', "600"], ["12", 600]],
     ["createwallet", ["w", "false", "false", "secret"], ["w", false, false, "secret"]],
-  ])("of %s %j work as before, with a warning", async (method, words, expected) => {
+  ])("of %s %j are accepted on the command line, with a warning about the secret", async (method, words, expected) => {
     const { parameters, warnings } = await call(method, words, {}, "");
     expect(parameters).toEqual(expected);
     expect(warnings).toEqual([expect.stringContaining("--stdin")]);
@@ -55,7 +55,7 @@ describe("parameters", () => {
 });
 
 describe("at a terminal", () => {
-  it("a passphrase is asked for and not shown, a new one twice", async () => {
+  it("a passphrase is prompted for without echo, a new one twice", async () => {
     const unlock = await call("walletpassphrase", ["60"], { stdinwalletpassphrase: true }, "secret\r", true);
     expect(unlock).toMatchObject({ parameters: ["secret", 60], shown: "passphrase> \n" });
     const typed = "secret\rsecret\r";
@@ -67,7 +67,7 @@ describe("at a terminal", () => {
   });
 });
 
-it("the command takes the RPC password first, then the passphrase, and neither is an argument", async () => {
+it("`blockchain rpc` reads the RPC password and then the wallet's passphrase from standard input", async () => {
   const asked = [];
   const server = createServer(async (request, response) => {
     asked.push({ authorization: request.headers.authorization, body: JSON.parse(await text(request)) });

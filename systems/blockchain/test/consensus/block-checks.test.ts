@@ -76,18 +76,18 @@ describe("a block", () => {
     ["no reserved value", withReserved([]), "bad-witness-nonce-size"],
     ["a short reserved value", withReserved([Buffer.alloc(31)]), "bad-witness-nonce-size"],
     ["two reserved values", withReserved([Buffer.alloc(32), Buffer.alloc(32)]), "bad-witness-nonce-size"],
-  ] as const)("with %s gets the expected result", (_, block, reason) => {
+  ] as const)("with %s is rejected with the expected reason", (_, block, reason) => {
     expect(check(block)).toBe(reason);
   });
 
-  test("of too much weight by its witnesses is refused for that", () => {
+  test("whose witnesses exceed the weight limit is rejected with bad-blk-weight", () => {
     const heavy = transactionOf({ inputs: [inputOf(pointOf(3), { witness: [Buffer.alloc(3_999_999)] })] });
     const block = withOthers(heavy);
     expect(blockWeight(block)).toBeGreaterThan(4_000_000);
     expect(check(block)).toBe("bad-blk-weight");
   });
 
-  test("is not marked invalid for what anyone could have altered", () => {
+  test("counts as mutated, not as invalid, for faults that a relaying peer could have introduced", () => {
     const others = [spend, second];
     const block = withOthers(...others);
     expect(blame({ ...block, transactions: [...block.transactions, second] })).toBe("mutated");

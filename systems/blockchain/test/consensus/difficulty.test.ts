@@ -44,7 +44,7 @@ class Simulation {
 const seeds = [1, 2, 3, 4, 5];
 
 describe("devnet's difficulty", () => {
-  test.each(seeds)("comes from the easiest target to a block every ten seconds (seed %i)", (seed) => {
+  test.each(seeds)("converges from the easiest target to a block every ten seconds (seed %i)", (seed) => {
     const chain = new Simulation(seed);
     const settling = chain.mine(300, 1e6);
     expect(settling).toBeLessThan(300 * 10);
@@ -53,7 +53,7 @@ describe("devnet's difficulty", () => {
     expect(seconds).toBeLessThan(11.5);
   });
 
-  test.each(seeds)("follows miners that come and go (seed %i)", (seed) => {
+  test.each(seeds)("follows a falling and a rising hash rate (seed %i)", (seed) => {
     const chain = new Simulation(seed);
     chain.mine(400, 1e6);
     // Seven of eight miners leave. After some slow blocks, the old pace returns.
@@ -65,24 +65,27 @@ describe("devnet's difficulty", () => {
     expect(seconds).toBeLessThan(12);
   });
 
-  test.each(seeds)("does not catch up on a pause (seed %i)", (seed) => {
+  test.each(seeds)("allows no burst of blocks after a day without mining (seed %i)", (seed) => {
     const chain = new Simulation(seed);
     chain.mine(400, 1e6);
     chain.now += 86_400;
     expect(chain.mine(100, 1e6)).toBeGreaterThan(600);
   });
 
-  test.each(seeds)("yields nothing to a fifth of the miners with clocks as far ahead as allowed (seed %i)", (seed) => {
-    const chain = new Simulation(seed);
-    chain.mine(400, 1e6);
-    let block = 0;
-    const clock = (now: number) => (block++ % 5 === 0 ? now + devnet.maxFutureSeconds : now);
-    const seconds = chain.mine(1000, 1e6, clock) / 1000;
-    expect(seconds).toBeGreaterThan(8.5);
-    expect(seconds).toBeLessThan(11.5);
-  });
+  test.each(seeds)(
+    "keeps the block interval if a fifth of the timestamps are as far ahead as allowed (seed %i)",
+    (seed) => {
+      const chain = new Simulation(seed);
+      chain.mine(400, 1e6);
+      let block = 0;
+      const clock = (now: number) => (block++ % 5 === 0 ? now + devnet.maxFutureSeconds : now);
+      const seconds = chain.mine(1000, 1e6, clock) / 1000;
+      expect(seconds).toBeGreaterThan(8.5);
+      expect(seconds).toBeLessThan(11.5);
+    },
+  );
 
-  test("gains nothing from clocks of all miners that jump back and forth", () => {
+  test("does not speed up blocks if all timestamps jump back and forth", () => {
     const chain = new Simulation(7);
     chain.mine(400, 1e6);
     let block = 0;
@@ -96,7 +99,7 @@ describe("devnet's difficulty", () => {
     expect(nextBits(devnet, first)).toBe(devnet.powLimitBits);
   });
 
-  test("is never easier than the easiest nor beyond what a header can say", () => {
+  test("stays between the proof-of-work limit and a target above zero", () => {
     let node = nodesAt(devnet, ...Array.from({ length: 30 }, (_, i) => 2e9 + i * 1000));
     expect(nextBits(devnet, node)).toBe(devnet.powLimitBits);
     for (let i = 0; i < 12_000; i++) node = childOf(node, node.time, nextBits(devnet, node));
@@ -111,13 +114,13 @@ describe("regtest's difficulty", () => {
 });
 
 describe("medianTimePast", () => {
-  test("is the middle of eleven times in order of time", () => {
+  test("is the median of the last eleven timestamps", () => {
     const times = Array.from({ length: 12 }, (_, i) => 2_000_000_000 + ((i * 7) % 11));
     const sorted = times.slice(-11).toSorted((a, b) => a - b);
     expect(medianTimePast(nodesAt(regtest, ...times))).toBe(sorted[5]);
   });
 
-  test("is of what there is near genesis", () => {
+  test("uses the blocks that exist if there are fewer than eleven", () => {
     expect(medianTimePast(genesisNode(regtest))).toBe(regtest.genesis.header.time);
     expect(medianTimePast(nodesAt(regtest, 2e9, 2e9 + 5))).toBe(2e9);
   });

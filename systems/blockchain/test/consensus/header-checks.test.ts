@@ -15,7 +15,7 @@ const reasonOf = (changes: Partial<BlockHeader>): string | undefined =>
   checkHeaderOn(regtest, { ...good, ...changes }, parent, now)?.reason;
 
 describe("checkHeader", () => {
-  test("passes what is right", () => {
+  test("accepts a valid header", () => {
     expect(checkHeader(regtest, good, parent, now)).toBeUndefined();
     expect(checkWork(devnet, devnet.genesis.header)).toBeUndefined();
   });
@@ -29,7 +29,7 @@ describe("checkHeader", () => {
     ["an old version", { version: 3 }, "bad-version(0x00000003)"],
     ["a negative version", { version: -1 }, "bad-version(0xffffffff)"],
     ["the lowest version", { version: 4 }, undefined],
-  ] as const)("answers %s", (_, changes, reason) => {
+  ] as const)("gives the expected result for %s", (_, changes, reason) => {
     expect(reasonOf(changes)).toBe(reason);
   });
 

@@ -6,7 +6,7 @@ import { transactionOf } from "./blocks.ts";
 const pool = new ScriptPool(1);
 afterEach(() => pool.close());
 
-test("a thread that dies fails its batches, and the next batch finds a new one", async () => {
+test("a script worker that crashes fails its batch, and the next batch gets a new worker", async () => {
   const spent = [{ value: 1000, script: Buffer.from([0x51]) }];
   const job = { tx: transactionOf(), spent, txIndex: 0, fromInput: 0, toInput: 1 };
   const good = () => encodeBatch([job], 0);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { isActiveAt, scriptFlagsAt } from "../../src/consensus/soft-forks.ts";
 import { consensusFlags, parseFlags } from "../../src/script/flags.ts";
 
-it("applies every soft fork from the first block on, unless a height is set", () => {
+it("every soft fork is active from the first block, unless an activation height is set", () => {
   expect(isActiveAt(undefined, "segwit", 1)).toBe(true);
   expect([119, 120].map((height) => isActiveAt({ segwit: 120 }, "segwit", height))).toEqual([false, true]);
   expect(scriptFlagsAt(undefined, 0)).toBe(consensusFlags);

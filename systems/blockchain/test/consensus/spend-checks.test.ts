@@ -46,7 +46,7 @@ describe("checkTransaction", () => {
       transactionOf({ outputs: [{ value: 0, script: Buffer.alloc(1_000_000) }] }),
       "bad-txns-oversize",
     ],
-  ] as const)("answers %s", (_, tx, reason) => {
+  ] as const)("gives the expected result for %s", (_, tx, reason) => {
     expect(checkTransaction(tx)?.reason).toBe(reason);
   });
 });
@@ -67,7 +67,7 @@ describe("checkSpend", () => {
     ["too little", [coin(999)], "bad-txns-in-belowout"],
     ["an impossible coin", [coin(MAX_MONEY + 1)], "bad-txns-inputvalues-outofrange"],
     ["impossible coins in sum", [coin(MAX_MONEY), coin(1)], "bad-txns-inputvalues-outofrange"],
-  ] as const)("answers %s", (_, spent, expected) => {
+  ] as const)("gives the expected result for %s", (_, spent, expected) => {
     expect(outcome(transactionOf(), ...spent)).toBe(expected);
   });
 });
@@ -104,12 +104,12 @@ describe("lock times", () => {
     // 25's.
     ["time that is over", relative(isTime + Math.floor((20 * 600) / 512)), 11, true],
     ["time that is not", relative(isTime + Math.floor((20 * 600) / 512) + 1), 11, false],
-  ] as const)("relative to the output spent: %s", (_, tx, coinHeight, expected) => {
+  ] as const)("relative to the spent output (BIP 68): %s", (_, tx, coinHeight, expected) => {
     const spent = [coin(5000, { height: coinHeight })];
     expect(locksSatisfied(tx, spent, tip)).toBe(expected);
   });
 
-  test("the strictest input decides", () => {
+  test("relative to several inputs are decided by the strictest", () => {
     const inputs = [inputOf(pointOf(1), { sequence: 5 }), inputOf(pointOf(2), { sequence: 9 })];
     const locks = relativeLocks(transactionOf({ inputs }), [25, 25], tip);
     expect(locks).toEqual({ height: 33, time: -1 });
@@ -132,14 +132,14 @@ describe("checkBlockSpends", () => {
     expect(reason([taking(50e8 + 501), spend], [coin(1500)])).toBe("bad-cb-amount");
   });
 
-  test("blames the block for what a transaction may do later", () => {
+  test("rejects a premature coinbase spend as a consensus failure of the block", () => {
     const spent = [coin(5000, { isCoinbase: true, height: 50 })];
     const block = blockOn(parent, [taking(50e8), transactionOf()]);
     const wrong = checkBlockSpends(regtest, block, parent, [[], spent]);
     expect(wrong).toMatchObject({ reason: "bad-txns-premature-spend-of-coinbase", blame: "consensus" });
   });
 
-  test("counts relative lock times and signature operations in what is spent", () => {
+  test("enforces relative lock times and the limit on P2SH signature operations", () => {
     const locked = transactionOf({ inputs: [inputOf(pointOf(1), { sequence: 3 })] });
     expect(reason([taking(50e8), locked], [coin(1000, { height: 109 })])).toBe("bad-txns-nonfinal");
     const redeem = Buffer.concat([Buffer.from([0x4d, 0x08, 0x02]), Buffer.alloc(520, 0xac)]);

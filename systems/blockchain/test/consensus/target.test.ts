@@ -4,7 +4,7 @@ import { devnet, regtest } from "../../src/consensus/params.ts";
 import { blockSubsidy } from "../../src/consensus/subsidy.ts";
 import { bitsOf, difficultyOf, hashNumber, meetsTarget, targetOf, workOf } from "../../src/consensus/target.ts";
 
-describe("compact targets", () => {
+describe("compact targets (nBits)", () => {
   test.each([
     [0x01003456, undefined],
     [0x01123456, 0x12n],
@@ -17,7 +17,7 @@ describe("compact targets", () => {
     [0x1d00ffff, 0xffffn << 208n],
     [0xff123456, undefined],
     [0, undefined],
-  ])("%i", (bits, target) => {
+  ])("%i decodes to the expected target, or is invalid", (bits, target) => {
     expect(targetOf(bits)).toBe(target);
   });
 
@@ -32,7 +32,7 @@ describe("compact targets", () => {
     );
   });
 
-  test("stand for work and difficulty as Bitcoin Core counts them", () => {
+  test("give the same work and difficulty as in Bitcoin Core", () => {
     expect(workOf(0x207fffff)).toBe(2n);
     expect(workOf(0x1d00ffff)).toBe(0x100010001n);
     expect(workOf(0)).toBe(0n);
@@ -41,7 +41,7 @@ describe("compact targets", () => {
     expect(difficultyOf(0x207fffff)).toBe(4.6565423739069247e-10);
   });
 
-  test("are met by hashes up to them only", () => {
+  test("are met only by hashes at or below the target", () => {
     const bits = 0x1f00ffff;
     const at = (value: bigint): Buffer => Buffer.from(value.toString(16).padStart(64, "0"), "hex").reverse();
     const target = targetOf(bits) as bigint;
@@ -54,7 +54,7 @@ describe("compact targets", () => {
 });
 
 describe("blockSubsidy", () => {
-  test("halves", () => {
+  test("halves at each interval until it is zero", () => {
     expect([0, 149, 150, 300, 150 * 32, 150 * 33, 150 * 64, 150 * 100].map((h) => blockSubsidy(regtest, h))).toEqual([
       50e8, 50e8, 25e8, 12.5e8, 1, 0, 0, 0,
     ]);

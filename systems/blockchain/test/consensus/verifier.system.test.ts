@@ -47,23 +47,23 @@ function spoiled({ tx, spent }: SpendingTransaction, index: number): SpendingTra
 let verifier: Verifier;
 afterEach(() => verifier.close());
 
-describe.each([0, 2])("a verifier with %i threads", (threads) => {
+describe.each([0, 2])("a script verifier with %i threads", (threads) => {
   const all = Array.from({ length: 20 }, (_, i) => signed(10, i));
 
-  test("passes what is valid", async () => {
+  test("accepts valid transactions", async () => {
     verifier = createVerifier({ threads });
     expect(await verifier.verify(all)).toBeUndefined();
     expect(await verifier.verify([])).toBeUndefined();
   });
 
-  test("names the input that is not", async () => {
+  test("reports the transaction, input and error of an invalid signature", async () => {
     verifier = createVerifier({ threads });
     const wrong = spoiled(all[13] as SpendingTransaction, 6);
     const answer = await verifier.verify(all.with(13, wrong));
     expect(answer).toEqual({ txid: txid(wrong.tx), input: 6, error: "SCHNORR_SIG" });
   });
 
-  test("checks a transaction in parts, each input once", async () => {
+  test("finds an invalid input anywhere in a transaction of 200 inputs", async () => {
     verifier = createVerifier({ threads });
     const large = signed(200, 99);
     expect(await verifier.verify([large])).toBeUndefined();
@@ -73,8 +73,8 @@ describe.each([0, 2])("a verifier with %i threads", (threads) => {
   });
 });
 
-describe("a verifier", () => {
-  test("doesn't check again what it was told to remember", async () => {
+describe("a script verifier", () => {
+  test("answers from its cache for a transaction that was verified with `remember`", async () => {
     verifier = createVerifier({ threads: 0 });
     const good = signed(1, 1);
     const wrongCoin = { tx: good.tx, spent: [{ ...output, value: 1 }] };
@@ -85,7 +85,7 @@ describe("a verifier", () => {
     expect(await verifier.verify([spoiled(good, 0)])).toMatchObject({ error: "SCHNORR_SIG" });
   });
 
-  test("fails what waits when it is closed", async () => {
+  test("rejects pending and new verifications once it is closed", async () => {
     verifier = createVerifier({ threads: 1 });
     const waiting = verifier.verify(new Array(200).fill(signed(20, 1)));
     const failed = expect(waiting).rejects.toMatchObject({ code: "closed" });
@@ -96,7 +96,7 @@ describe("a verifier", () => {
 });
 
 describe("the cache of valid scripts", () => {
-  test("a script that is valid under more flags counts as valid under fewer, not the reverse, and the oldest entry is evicted", () => {
+  test("holds a result for fewer flags too, but not for more, and evicts the oldest entry", () => {
     const cache = new ScriptCache(2);
     const [a, b, c] = [1, 2, 3].map((n) => transactionOf({ lockTime: n })) as [Transaction, Transaction, Transaction];
     cache.add(a, consensusFlags);
@@ -107,14 +107,14 @@ describe("the cache of valid scripts", () => {
   });
 });
 
-test("a batch fits the memory made for it", () => {
+test("a batch of inputs with large scripts is encoded into a buffer of bounded size", () => {
   const { tx, spent } = signed(3, 5);
   const outputs = spent.map((one, i) => ({ ...one, script: Buffer.alloc([0, 253, 70_000][i] as number) }));
   const job = { tx, spent: outputs, txIndex: 0, fromInput: 0, toInput: 3 };
   expect(encodeBatch([job, job], consensusFlags).byteLength).toBeLessThan(2 * 80_000);
 });
 
-test("the rules refuse a block for a script, with its input named", async () => {
+test("the consensus rules reject a block with an invalid signature, with Bitcoin Core's reason", async () => {
   verifier = createVerifier({ threads: 0 });
   const rules = consensusRules(regtest, verifier);
   const parent = nodesAt(regtest, 2_000_000_000);

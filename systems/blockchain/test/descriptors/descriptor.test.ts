@@ -8,10 +8,10 @@ import { mainPrefixes, taken } from "./vectors.ts";
 const hex = (buffers) => buffers?.map((buffer) => buffer.toString("hex"));
 const bare = (text) => text?.split("#")[0];
 
-describe.each(taken)("$privately", ({ privately, publicly, normalized = publicly, scripts }) => {
+describe.each(taken)("the descriptor $privately", ({ privately, publicly, normalized = publicly, scripts }) => {
   const [own, foreign] = [privately, publicly].map((text) => parseDescriptor(text, mainPrefixes));
 
-  it("is written in all forms", () => {
+  it("is serialised in its public, private and normalized forms", () => {
     expect([own, foreign].map((each) => bare(each.text()))).toEqual([publicly, publicly]);
     expect(bare(own.text("private"))).toBe(privately);
     expect(foreign.text("private")).toBeUndefined();
@@ -19,7 +19,7 @@ describe.each(taken)("$privately", ({ privately, publicly, normalized = publicly
     expect([own.hasPrivateKeys, foreign.hasPrivateKeys]).toEqual([true, false]);
   });
 
-  it("has the right scripts", () => {
+  it("expands to the expected scripts", () => {
     expect(scripts.map((_, index) => hex(own.expand(index)?.scripts))).toEqual(scripts);
     const needsPrivateKeys = /\d['h]\/|\*['h]/.test(publicly.replace(/\[.*?\]/g, ""));
     const expected = needsPrivateKeys ? scripts.map(() => undefined) : scripts;
@@ -70,45 +70,45 @@ it.each([
   [`wsh(${"n".repeat(5000)}:pk(${key}))`, "A function is needed within P2WSH"],
   ["addr(asdf)", "Address is not valid"],
   ["raw(asdf)", "Raw script is not hex"],
-])("refuses %s", (text, message) => {
+])("parseDescriptor refuses %s", (text, message) => {
   expect(() => parseDescriptor(text, regtest)).toThrow(message);
 });
 
-it("reads the longest script that taproot's leaves may have, but none that is longer", () => {
+it("parseDescriptor accepts a tapscript leaf of the maximum size, and refuses a longer one", () => {
   const leafOf = (wrappers: number) => parseDescriptor(`tr(${key},${"n".repeat(wrappers)}:pk(${key}))`, regtest);
   const max = 329_448;
   expect(leafOf(max).text("public")).toContain(`,${"n".repeat(max)}:pk(`);
   expect(() => leafOf(max + 1)).toThrow("is not a valid descriptor function");
 });
 
-it("refuses text that would take long to read", () => {
+it("parseDescriptor refuses more than 500,000 characters", () => {
   expect(() => parseDescriptor("(".repeat(500_001), regtest)).toThrow("more than 500000 characters");
 });
 
-it("infers no key from bytes that can't be one", () => {
+it("inferDescriptor falls back to raw() for an invalid public key", () => {
   const script = (first: number) => Buffer.concat([Buffer.of(33, first), Buffer.alloc(32, 1), Buffer.of(0xac)]);
   expect(inferDescriptor(script(3), regtest)).toMatch(/^pk\(/);
   expect(inferDescriptor(script(5), regtest)).toMatch(/^raw\(/);
 });
 
-it("never shows a private key in an error", () => {
+it("a parse error quotes only the first characters of a mistyped private key", () => {
   const mistyped = "cTbnHzkNGBNUxAYDMdxbR1yHQwTHs2Ytb5dCSQfYYSGMUeYvwhqg";
   expect(() => parseDescriptor(`pk(${mistyped})`, regtest)).toThrow("pk(): key 'cTbn...' is not valid");
 });
 
-it("wants a checksum where the caller does", () => {
+it("parseDescriptor refuses a missing checksum if requireChecksum is set", () => {
   expect(() => parseDescriptor(`pk(${key})`, regtest, { requireChecksum: true })).toThrow("Missing checksum");
   const text = `pk(${key})#${checksumOf(`pk(${key})`)}`;
   expect(parseDescriptor(text, regtest, { requireChecksum: true }).text()).toBe(text);
 });
 
-it("reports where keys come from", () => {
+it("expanding a descriptor reports each key's fingerprint and derivation path", () => {
   const { publicly } = taken.find(({ publicly }) => publicly.startsWith("wpkh([ffffffff/13']"));
   const { keys } = parseDescriptor(publicly, mainPrefixes).expand(5);
   expect(keys).toMatchObject([{ fingerprint: Buffer.from("ffffffff", "hex"), path: [13 + 2 ** 31, 1, 2, 5] }]);
 });
 
-it("proves each leaf of a tree of scripts", () => {
+it("the control block of each leaf of a tr() descriptor leads to its merkle root", () => {
   const leaf = `pk(${key.slice(0, -2)})`;
   const text = `tr(${key.slice(0, -2)},{${leaf},{pk(${key.slice(2)}),${leaf}}})`;
   const { scripts, taproot } = parseDescriptor(text, mainPrefixes).expand(0);

@@ -16,7 +16,7 @@ it.each([
   ["wsh(multi(1,K/<1;2>/0,K/9,K/<3;4>))", ["wsh(multi(1,K/1/0,K/9,K/3))", "wsh(multi(1,K/2/0,K/9,K/4))"]],
   ["tr(K/<0;1>,{pk(K/<2;3>),pk(K)})", ["tr(K/0,{pk(K/2),pk(K)})", "tr(K/1,{pk(K/3),pk(K)})"]],
   ["wsh(and_v(v:pk(K/<0;1>/*),older(5)))", ["wsh(and_v(v:pk(K/0/*),older(5)))", "wsh(and_v(v:pk(K/1/*),older(5)))"]],
-])("%s stands for one descriptor for each path", (text, paths) => {
+])("the multipath descriptor %s expands to one descriptor per path", (text, paths) => {
   expect(read(text)).toEqual(paths.map((path) => withChecksum(full(path))));
 });
 
@@ -36,11 +36,11 @@ it.each([
   ["pkh(K/<0;1/*)", "Key path value '<0;1' is not a valid uint32"],
   // Each path is checked: in the second, both keys are the same.
   ["wsh(or_b(pk(K/<0;1>),s:pk(K/<2;1>)))", "duplicate public keys"],
-])("%s is refused", (text, message) => {
+])("the invalid multipath descriptor %s is refused", (text, message) => {
   expect(() => read(text)).toThrow(message);
 });
 
-it("refuses paths that together are longer than a descriptor may be", () => {
+it("a multipath descriptor is refused if its expansions together exceed the length limit", () => {
   const choices = Array.from({ length: 1_000 }, (_, index) => index);
   expect(() => read(`pk(K/<${choices.join(";")}>)`)).toThrow("more than 500000 characters");
 });

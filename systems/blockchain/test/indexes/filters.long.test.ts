@@ -49,7 +49,7 @@ async function expectWhole(index: FilterFollower): Promise<void> {
   }
 }
 
-it("is made for a chain that was stored without it, and follows new blocks", async () => {
+it("the block filter index is built for an existing chain, and follows new blocks", async () => {
   const line = makeLine(genesis, 30);
   await add(line);
   const index = await openFilters(chain, dir, silentLogger);
@@ -59,7 +59,7 @@ it("is made for a chain that was stored without it, and follows new blocks", asy
   await index.close();
 });
 
-it("finds the scripts that a block creates and spends, and no others", async () => {
+it("a block filter matches the scripts that its block creates and spends, and no others", async () => {
   const first = makeBlock(genesis, { owner: 7 });
   const coin = { hash: txid(first.transactions[0]!), index: 0 };
   const second = makeBlock(first, { transactions: [payment([coin], [{ value: SUBSIDY, script: scriptOf(8) }])] });
@@ -79,7 +79,7 @@ it("finds the scripts that a block creates and spends, and no others", async () 
   await index.close();
 });
 
-it("follows reorganisations, and keeps the filters of the branch that was left", async () => {
+it("the block filter index follows a reorganisation, and keeps the filters of the stale branch", async () => {
   const index = await openFilters(chain, dir, silentLogger);
   const old = makeLine(genesis, 5);
   await add(old);
@@ -93,7 +93,7 @@ it("follows reorganisations, and keeps the filters of the branch that was left",
   await index.close();
 });
 
-it("waits for the blocks before a snapshot", async () => {
+it("the block filter index waits for the blocks before a UTXO snapshot", async () => {
   const line = makeLine(genesis, 8);
   await add(line);
   const file = join(dir, "coins.dat");
@@ -113,7 +113,7 @@ it("waits for the blocks before a snapshot", async () => {
   await index.close();
 });
 
-it("lets go only of blocks whose filters survive a power cut", async () => {
+it("the block filter index lets blocks be pruned only once their filters are durable", async () => {
   const database = await openDatabase({ dir: join(dir, "block-filters") });
   let written = 0;
   let durable = 0;
@@ -135,7 +135,9 @@ it("lets go only of blocks whose filters survive a power cut", async () => {
   await index.close();
 });
 
-it("is whole again after copies of any age, branches and failed writes", { timeout: 120_000 }, async () => {
+it("the block filter index recovers from restored backups, reorganisations and failed writes", {
+  timeout: 120_000,
+}, async () => {
   const random = new Random(11);
   const folder = join(dir, "block-filters");
   const copy = await mkdtemp(join(dir, "copy-"));

@@ -28,30 +28,30 @@ function poolOf(given: Readonly<Record<string, Given>>): Pick<Mempool, "get" | "
   };
 }
 
-describe("what ancestors lack to reach 10 satoshis per byte", () => {
+describe("the extra fee that lifts unconfirmed ancestors to 10 sat/vB", () => {
   const lacking = (given: Readonly<Record<string, Given>>, names: string, spent = "") =>
     bumpFee(poolOf(given), 10, [...spent].map(outputOf))([...names].map(outputOf));
   const cheap = { vsize: 200, fee: 200 };
 
-  it("is nothing for confirmed ones, and those that pay enough", () => {
+  it("is zero for confirmed ancestors and those that pay enough", () => {
     expect(lacking({}, "a")).toBe(0);
     expect(lacking({ a: { vsize: 200, fee: 2000 } }, "a")).toBe(0);
   });
 
-  it("counts each once, however many of its outputs are spent", () => {
+  it("counts each ancestor once, however many of its outputs are spent", () => {
     expect(lacking({ a: cheap }, "aa")).toBe(1800);
     expect(lacking({ a: cheap, b: { ...cheap, spends: ["a"] }, c: { ...cheap, spends: ["a"] } }, "bc")).toBe(5400);
   });
 
-  it("is nothing if another child pays for them", () => {
+  it("is zero if another child already pays for them (CPFP)", () => {
     expect(lacking({ a: cheap, b: { vsize: 100, fee: 9000, spends: ["a"] } }, "a")).toBe(0);
   });
 
-  it("does not count on that child if it is replaced", () => {
+  it("ignores a paying child that is being replaced", () => {
     expect(lacking({ a: cheap, b: { vsize: 100, fee: 9000, spends: ["a"] } }, "a", "a")).toBe(1800);
   });
 
-  it("does not count what a parent with a high fee pays for itself", () => {
+  it("is not reduced by the surplus of a parent with a high fee", () => {
     expect(lacking({ a: { vsize: 200, fee: 20_000 }, b: { ...cheap, spends: ["a"] } }, "b")).toBe(1800);
   });
 });

@@ -23,7 +23,7 @@ function line(from: Spend, length: number, fee: number, start = 50 * COIN): Tran
 
 const blockAt = async ({ chain }: TestNode, height: number) => (await chain.block(chain.at(height)!))!;
 
-describe("acceptance", () => {
+describe("mempool acceptance", () => {
   it("gives Bitcoin Core's reject reasons", async () => {
     await using node = await TestNode.open();
     const [a, b] = await node.ripe(2);
@@ -67,14 +67,14 @@ describe("acceptance", () => {
     expect(reasonOf(mempool.accept(good))).toBe("txn-already-known");
   });
 
-  it("tests without changing anything", async () => {
+  it("can be tested without adding the transaction", async () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     expect(reasonOf(node.mempool.test(pay(a!, 50 * COIN, 1000)))).toBe("accepted");
     expect(node.mempool.size).toBe(0);
   });
 
-  it("limits chains of transactions that wait for each other", async () => {
+  it("limits chains of unconfirmed transactions to 25", async () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     const txs = line(a!, 26, 1000);
@@ -87,7 +87,7 @@ describe("acceptance", () => {
     expect(reasonOf(node.mempool.accept(txs[25]!))).toBe("accepted");
   });
 
-  it("keeps a few orphans until their parents come, in any order", async () => {
+  it("keeps a limited number of orphans until their parents arrive, in any order", async () => {
     await using node = await TestNode.open({ policy: { maxOrphans: 3 } });
     const [a] = await node.ripe(1);
     const txs = line(a!, 4, 1000);
@@ -103,8 +103,8 @@ describe("acceptance", () => {
   });
 });
 
-describe("replacement", () => {
-  it("follows the five rules", async () => {
+describe("replace-by-fee", () => {
+  it("follows the rules of BIP 125", async () => {
     await using node = await TestNode.open();
     const [a, b, c] = await node.ripe(3);
     const { mempool } = node;
@@ -147,7 +147,7 @@ describe("replacement", () => {
     }
   });
 
-  it("is allowed by each transaction for itself, not for its children", async () => {
+  it("needs the transaction's own signal, which is not inherited from its parent", async () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     const parent = pay(a!, 50 * COIN, 1000);
@@ -157,7 +157,7 @@ describe("replacement", () => {
     expect(reasonOf(node.mempool.accept(child(9000)))).toBe("txn-mempool-conflict");
   });
 
-  it("evicts a limited number of transactions", async () => {
+  it("is refused if it would evict too many transactions", async () => {
     await using node = await TestNode.open({ policy: { maxReplaced: 2 } });
     const [a] = await node.ripe(1);
     for (const tx of line(a!, 3, 1000)) node.mempool.accept(tx);
@@ -165,8 +165,8 @@ describe("replacement", () => {
   });
 });
 
-describe("bounds", () => {
-  it("evicts what pays least, asks for more afterwards, and forgets that with time", async () => {
+describe("the mempool", () => {
+  it("evicts the lowest fee rates when full, and raises a minimum fee rate that decays with time", async () => {
     await using node = await TestNode.open({ policy: { maxSizeBytes: 20_000 } });
     const coins = await node.ripe(12);
     const results = coins.map((coin, i) => reasonOf(node.mempool.accept(pay(coin, 50 * COIN, 1000 * (i + 1)))));
@@ -185,7 +185,7 @@ describe("bounds", () => {
     expect(node.mempool.info().minFeeRate).toBe(1000);
   });
 
-  it("drops what waits too long", async () => {
+  it("expires transactions after two weeks, when a block arrives", async () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     const removed: MempoolEvent[] = [];
@@ -200,7 +200,7 @@ describe("bounds", () => {
     ]);
   });
 
-  it("drops it without a block too, once another comes", async () => {
+  it("also expires them when another transaction arrives", async () => {
     await using node = await TestNode.open();
     const [a, b] = await node.ripe(2);
     node.mempool.accept(pay(a!, 50 * COIN, 1000));
@@ -237,7 +237,7 @@ describe("reorganisations", () => {
     expect(template.entries.map(({ tx }) => tx)).toEqual([parent, child, grandchild]);
   });
 
-  it("bring back no more related transactions than the pool takes", async () => {
+  it("return undone transactions to the mempool only up to its descendant limit", async () => {
     await using other = await TestNode.open();
     await using node = await TestNode.open({ policy: { maxDescendants: 2 } });
     const [coin] = await other.ripe(1);
@@ -262,7 +262,7 @@ describe("reorganisations", () => {
     expect(node.mempool.size).toBe(0);
   });
 
-  it("keep what spends a coinbase, where the new branch is high enough for it, though the blocks between were not", async () => {
+  it("keep spends of a coinbase that is mature at the new tip, though it was not on the way there", async () => {
     await using node = await TestNode.open();
     await using other = await TestNode.open();
     const coins = await node.mine(2);
@@ -286,7 +286,7 @@ describe("reorganisations", () => {
     expect(node.mempool.size).toBe(0);
   });
 
-  it("drop what the new branch contradicts", async () => {
+  it("evict transactions that conflict with a newly connected block", async () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     const waiting = pay(a!, 50 * COIN, 1000);
@@ -300,8 +300,8 @@ describe("reorganisations", () => {
   });
 });
 
-describe("the file", () => {
-  it("brings the pool back after a restart, with its times and added fees", async () => {
+describe("mempool.dat", () => {
+  it("restores the mempool after a restart, with entry times and fee deltas", async () => {
     await using node = await TestNode.open();
     const [a, b] = await node.ripe(2);
     const txs = [...line(a!, 3, 1000), pay(b!, 50 * COIN, 7000)];
@@ -316,7 +316,7 @@ describe("the file", () => {
     expect(node.mempool.get(txid(txs[3]!))!.modifiedFee).toBe(7500);
   });
 
-  it("that is damaged is left aside", async () => {
+  it("is ignored if it is corrupted", async () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     node.mempool.accept(pay(a!, 50 * COIN, 1000));
@@ -331,7 +331,7 @@ describe("the file", () => {
 });
 
 describe("fee estimates", () => {
-  it("give no estimate with too little data, and then the rate that has sufficed", async () => {
+  it("are absent with too little data, and then follow the fee rates that got confirmed", async () => {
     await using node = await TestNode.open();
     expect(node.mempool.estimateFee(6)).toMatchObject({ feeRate: undefined });
     let coins = await node.ripe(30);
@@ -358,7 +358,7 @@ describe("fee estimates", () => {
   });
 });
 
-it("survives any bytes that claim to be a transaction", async () => {
+it("the mempool does not throw on a transaction with any one byte corrupted", async () => {
   await using node = await TestNode.open();
   const [a] = await node.ripe(1);
   const bytes = encodeTransaction(pay(a!, 50 * COIN, 1000));

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type MempoolOptions, resolve } from "../../src/mempool/options.ts";
 
-it("the mempool gives way to the headers of a growing chain, unless its size was chosen", () => {
+it("the mempool's default size shrinks as headers take more memory, but a configured size does not", () => {
   const bestHeader = { height: 0 };
   const policyOf = (policy = {}) => resolve({ chain: { bestHeader }, policy } as MempoolOptions).policy;
   const [usual, chosen] = [policyOf(), policyOf({ maxSizeBytes: 200e6 })];

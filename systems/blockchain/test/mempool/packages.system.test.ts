@@ -12,7 +12,7 @@ const pay = (from, ...values) =>
     values.map((value) => ({ value, owner: 1 })),
   );
 
-describe("packages", { timeout: 60_000 }, () => {
+describe("transaction packages", { timeout: 60_000 }, () => {
   const shared = {};
   beforeAll(async () => {
     shared.rpc = await openRpc();
@@ -20,7 +20,7 @@ describe("packages", { timeout: 60_000 }, () => {
   });
   afterAll(() => shared.rpc[Symbol.asyncDispose]());
 
-  it("are refused as a whole if they are not valid packages", () => {
+  it("are refused if unsorted, too large, or with duplicates or conflicts", () => {
     const [a, b, c] = shared.coins;
     const parent = pay([a], 49e8);
     const child = pay([outputOf(parent, 0, 1)], 48e8);
@@ -37,7 +37,7 @@ describe("packages", { timeout: 60_000 }, () => {
     expect(isChildWithParents([parent, child, grandchild])).toBe(false);
   });
 
-  it("are tested without being taken", async () => {
+  it("are checked by testmempoolaccept without entering the mempool", async () => {
     const { rpc, coins } = shared;
     const parent = pay([coins[0]], 25e8, 24e8);
     const child = pay([outputOf(parent, 0, 1)], 24.9e8);
@@ -56,7 +56,7 @@ describe("packages", { timeout: 60_000 }, () => {
     expect(rpc.node.mempool.size).toBe(0);
   });
 
-  it("have results for the other transactions only if a script failed", async () => {
+  it("get results for their valid transactions if a script fails, but not if an input is missing", async () => {
     const { rpc, coins } = shared;
     const good = pay([coins[5]], 50e8 - 1000);
     const fees = { base: 0.00001 };
@@ -72,7 +72,7 @@ describe("packages", { timeout: 60_000 }, () => {
     expect([Object.keys(unsaid), missing["reject-reason"]]).toEqual([["txid", "wtxid"], "missing-inputs"]);
   });
 
-  it("are submitted, each transaction by itself if it pays enough", async () => {
+  it("are accepted by submitpackage, each transaction on its own fee rate if that suffices", async () => {
     const { rpc, coins } = shared;
     const parents = [pay([coins[1]], 50e8 - 1000), pay([coins[2]], 50e8 - 2000)];
     const child = pay(
@@ -91,7 +91,7 @@ describe("packages", { timeout: 60_000 }, () => {
     await expect(submit([child])).rejects.toMatchObject({ rpcCode: -25 });
   });
 
-  it("count as a whole for each ancestor in the pool", async () => {
+  it("count as a whole towards the descendant limit of an ancestor in the mempool", async () => {
     await using other = await openRpc({ policy: { maxDescendants: 4 } });
     const { node } = other;
     const [coin] = await node.ripe(1);
@@ -104,7 +104,7 @@ describe("packages", { timeout: 60_000 }, () => {
     );
   });
 
-  it("do not count as taken if the pool had to drop them again", async () => {
+  it("are reported as failed if a full mempool evicts them at once", async () => {
     const maxSizeBytes = 20_000;
     await using full = await openRpc({ policy: { maxSizeBytes } });
     const { node, call } = full;
@@ -122,7 +122,7 @@ describe("packages", { timeout: 60_000 }, () => {
     expect(result["tx-results"][hashText(wtxid(parent))]).toMatchObject({ error: "mempool full" });
   });
 
-  it("let a child pay what a full pool demands for its parent, but not less than for relaying", async () => {
+  it("let a child pay a full mempool's minimum fee for its parent, but not the minimum relay fee", async () => {
     await using full = await openRpc({ policy: { maxSizeBytes: 20_000 } });
     const { node, call } = full;
     const own = await node.ripe(30);

@@ -103,53 +103,58 @@ class Spender {
 /** Counted over all seeds, since a history in which nothing happens would prove nothing. */
 const seen = { accepted: 0, replaced: 0, returned: 0 };
 
-describe("a random history of the pool", () => {
-  it.each([11, 12, 13])("leaves it consistent, seed %i", { timeout: 60_000 }, async (seed) => {
-    const random = new Random(seed);
-    await using node = await TestNode.open({ policy: { maxSizeBytes: 90_000, maxOrphans: 10 } });
-    const spender = new Spender(random, node);
-    for (const coin of await node.ripe(12)) spender.outputs.push({ spend: coin, value: 50e8 });
-    let isReorganising = false;
-    const follow = () =>
-      node.mempool.subscribe((event) => {
-        if (event.kind === "added" && isReorganising) seen.returned++;
-        if (event.kind === "removed" && event.reason === "replaced") seen.replaced++;
-      });
-    follow();
-    for (let step = 0; step < STEPS; step++) {
-      const action = random.next();
-      if (action < 0.75) {
-        if (node.mempool.accept(spender.next()).ok) seen.accepted++;
-      } else if (action < 0.85) {
-        await node.mine(1, random.below(OWNERS));
-      } else if (action < 0.93) {
-        isReorganising = true;
-        const height = Math.max(18, node.chain.tip.height - random.below(4));
-        const target = node.chain.at(height);
-        if (target) await node.chain.invalidate(target.hash);
-        // Mine another branch, which may conflict with the pool.
-        const conflict = spender.next();
-        const fits = node.mempool.test(conflict).ok && conflict.inputs.every(({ prevout }) => node.chain.coin(prevout));
-        await node.miner.generateBlock(scriptOf(2), fits ? [conflict] : []);
-        if (random.chance(0.5) && target) await node.chain.reconsider(target.hash);
-        isReorganising = false;
-      } else if (action < 0.97) {
-        const [entry] = random.shuffled([...node.mempool.entries()]);
-        if (entry) node.mempool.prioritise(entry.txid, random.below(20_000) - 10_000);
-      } else {
-        const before = node.mempool.size;
-        await node.stop();
-        await node.start();
-        follow();
-        expect(node.mempool.size).toBe(before);
+describe("a random sequence of mempool operations", () => {
+  it.each([11, 12, 13])(
+    "leaves the mempool consistent and its block template valid (seed %i)",
+    { timeout: 60_000 },
+    async (seed) => {
+      const random = new Random(seed);
+      await using node = await TestNode.open({ policy: { maxSizeBytes: 90_000, maxOrphans: 10 } });
+      const spender = new Spender(random, node);
+      for (const coin of await node.ripe(12)) spender.outputs.push({ spend: coin, value: 50e8 });
+      let isReorganising = false;
+      const follow = () =>
+        node.mempool.subscribe((event) => {
+          if (event.kind === "added" && isReorganising) seen.returned++;
+          if (event.kind === "removed" && event.reason === "replaced") seen.replaced++;
+        });
+      follow();
+      for (let step = 0; step < STEPS; step++) {
+        const action = random.next();
+        if (action < 0.75) {
+          if (node.mempool.accept(spender.next()).ok) seen.accepted++;
+        } else if (action < 0.85) {
+          await node.mine(1, random.below(OWNERS));
+        } else if (action < 0.93) {
+          isReorganising = true;
+          const height = Math.max(18, node.chain.tip.height - random.below(4));
+          const target = node.chain.at(height);
+          if (target) await node.chain.invalidate(target.hash);
+          // Mine another branch, which may conflict with the pool.
+          const conflict = spender.next();
+          const fits =
+            node.mempool.test(conflict).ok && conflict.inputs.every(({ prevout }) => node.chain.coin(prevout));
+          await node.miner.generateBlock(scriptOf(2), fits ? [conflict] : []);
+          if (random.chance(0.5) && target) await node.chain.reconsider(target.hash);
+          isReorganising = false;
+        } else if (action < 0.97) {
+          const [entry] = random.shuffled([...node.mempool.entries()]);
+          if (entry) node.mempool.prioritise(entry.txid, random.below(20_000) - 10_000);
+        } else {
+          const before = node.mempool.size;
+          await node.stop();
+          await node.start();
+          follow();
+          expect(node.mempool.size).toBe(before);
+        }
+        assertConsistent(node);
+        const block = (await node.miner.template()).block(scriptOf(0), 0);
+        expect(await node.chain.testBlock(block)).toEqual({ ok: true });
       }
-      assertConsistent(node);
-      const block = (await node.miner.template()).block(scriptOf(0), 0);
-      expect(await node.chain.testBlock(block)).toEqual({ ok: true });
-    }
-  });
+    },
+  );
 
-  it("covered every kind of event", () => {
+  it("included accepted, replaced and reorganised transactions", () => {
     expect(seen.accepted).toBeGreaterThan(60);
     expect(seen.replaced).toBeGreaterThan(0);
     expect(seen.returned).toBeGreaterThan(0);

@@ -11,7 +11,9 @@ const LOCKED = { reason: "non-BIP68-final" };
 const childOf = (parent: Transaction, sequence: number): Transaction =>
   spend([{ ...outputOf(parent, 0, 1), sequence }], [{ value: parent.outputs[0]!.value - 1_000, owner: 1 }]);
 
-it("counts from the parent's block, and again once that is lost", { timeout: 60_000 }, async () => {
+it("the mempool counts a relative lock time from the parent's block, and rechecks it after a reorg", {
+  timeout: 60_000,
+}, async () => {
   await using node = await TestNode.open();
   const { chain, mempool, miner } = node;
   const waiting = () => [...mempool.entries()].map((entry) => entry.txid);

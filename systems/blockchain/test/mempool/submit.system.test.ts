@@ -46,8 +46,8 @@ async function nodeWithHeldScripts() {
   return { node, scripts, mempool };
 }
 
-describe("a transaction that is submitted", () => {
-  it("is checked at once when it is small", async () => {
+describe("a transaction submitted to the mempool", () => {
+  it("has its scripts verified on the main thread if it is small", async () => {
     const { node, scripts, mempool } = await nodeWithHeldScripts();
     await using _ = node;
     const [coin] = await node.ripe(1);
@@ -56,7 +56,7 @@ describe("a transaction that is submitted", () => {
     expect([scripts.here, scripts.ahead]).toEqual([[tx], []]);
   });
 
-  it("without its witness is refused, and no peer is punished for it", async () => {
+  it("without its witness is rejected, but not marked invalid", async () => {
     await using node = await TestNode.open();
     const [coin] = await node.ripe(1);
     const tx = small(coin!);
@@ -69,7 +69,7 @@ describe("a transaction that is submitted", () => {
     expect(await node.mempool.submit(tx)).toMatchObject({ ok: true });
   });
 
-  it("is checked by other threads when it is large, and never here if they refuse it", async () => {
+  it("is verified on worker threads if it is large, and not again on the main thread if it fails", async () => {
     const { node, scripts, mempool } = await nodeWithHeldScripts();
     await using _ = node;
     const [coin] = await node.ripe(1);
@@ -85,7 +85,7 @@ describe("a transaction that is submitted", () => {
     expect(scripts.here).toEqual([tx]);
   });
 
-  it("is not worth the threads' time when something else is wrong with it", async () => {
+  it("is not sent to the worker threads if a cheaper check fails", async () => {
     const { node, scripts, mempool } = await nodeWithHeldScripts();
     await using _ = node;
     const [coin] = await node.ripe(1);
@@ -93,7 +93,7 @@ describe("a transaction that is submitted", () => {
     expect([scripts.here, scripts.ahead]).toEqual([[], []]);
   });
 
-  it("is judged by what is there when the threads are done", async () => {
+  it("is rejected if a conflict entered the mempool while the worker threads verified it", async () => {
     const { node, scripts, mempool } = await nodeWithHeldScripts();
     await using _ = node;
     const [coin] = await node.ripe(1);
@@ -106,7 +106,7 @@ describe("a transaction that is submitted", () => {
     expect(mempool.size).toBe(1);
   });
 
-  it("is left to other threads too when its parent comes after it", async () => {
+  it("is also verified on worker threads if it is a large orphan whose parent arrives", async () => {
     const { node, scripts, mempool } = await nodeWithHeldScripts();
     await using _ = node;
     const [coin] = await node.ripe(1);

@@ -15,7 +15,7 @@ const pay = (version: number, from: readonly Coin[], fee: number, outputs = 2): 
 const out = (tx: Transaction, index = 0): Coin => ({ ...outputOf(tx, index, 1), value: tx.outputs[index]!.value });
 const violation = (words: string) => ({ reason: "TRUC-violation", detail: expect.stringContaining(words) });
 
-describe("transactions of version 3", { timeout: 60_000 }, () => {
+describe("TRUC transactions (version 3)", { timeout: 60_000 }, () => {
   let node: TestNode;
   let coins: Spend[];
   beforeAll(async () => {
@@ -51,14 +51,14 @@ describe("transactions of version 3", { timeout: 60_000 }, () => {
     expect(node.mempool.size).toBe(4);
   });
 
-  it("have one unconfirmed parent, and no grandparent", () => {
+  it("have at most one unconfirmed ancestor", () => {
     const [a, b] = [taken(pay(3, [coin()], 1_000)), taken(pay(3, [coin()], 1_000))];
     expect(node.mempool.test(pay(3, [out(a), out(b)], 1_000))).toMatchObject(violation("too many ancestors"));
     const child = taken(pay(3, [out(a)], 1_000));
     expect(node.mempool.test(pay(3, [out(child)], 1_000))).toMatchObject(violation("too many ancestors"));
   });
 
-  it("are replaced without a signal, and by a sibling that pays more", () => {
+  it("are replaceable without signalling, also by a sibling that pays more", () => {
     const parent = taken(pay(3, [coin()], 1_000));
     taken(pay(3, [out(parent)], 1_000));
     const child = taken(pay(3, [out(parent)], 2_000));
@@ -73,7 +73,7 @@ describe("transactions of version 3", { timeout: 60_000 }, () => {
     expect(node.mempool.size).toBe(2);
   });
 
-  it("keep these rules within a package", () => {
+  it("are held to the same limits within a package", () => {
     const parent = pay(3, [coin()], 1_000);
     const child = pay(3, [out(parent)], 1_000);
     const message = (...more: Transaction[]) => node.mempool.testPackage([parent, ...more]).message;

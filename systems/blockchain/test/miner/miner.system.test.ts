@@ -21,7 +21,7 @@ import { shortSlices, turnsDuring } from "../rpc/support/turns.ts";
 const SOON = { timeout: 20_000, interval: 20 };
 const sha256 = (bytes: Buffer): Buffer => createHash("sha256").update(bytes).digest();
 
-describe("the scanner", () => {
+describe("the nonce scanner", () => {
   it("finds exactly the nonces that node:crypto finds", () => {
     const random = new Random(7);
     for (let round = 0; round < 5; round++) {
@@ -62,7 +62,7 @@ describe("a merkle branch", () => {
   });
 });
 
-describe("hashing threads", () => {
+describe("the miner's hashing threads", () => {
   let hashers: Hashers;
   beforeEach(() => {
     hashers = new Hashers(2);
@@ -82,7 +82,7 @@ describe("hashing threads", () => {
     expect(hashers.hashes).toBeGreaterThan(0);
   });
 
-  it("stop when told to, also while they sleep, and work on the next block", async () => {
+  it("stop on abort, also while throttled, and can search again", async () => {
     const impossible = bitsOf(1n);
     for (const cpuShare of [1, 0.01]) {
       const controller = new AbortController();
@@ -95,7 +95,7 @@ describe("hashing threads", () => {
 });
 
 describe("a miner", () => {
-  it("generates blocks that the rules accept, to the script it is told", async () => {
+  it("generates valid blocks that pay the given script", async () => {
     await using node = await TestNode.open();
     const hashes = await node.miner.generate(3, scriptOf(9));
     expect(hashes.map(hashText)).toEqual([1, 2, 3].map((height) => hashText(node.chain.at(height)!.hash)));
@@ -103,13 +103,13 @@ describe("a miner", () => {
     expect(node.miner.status.blocksFound).toBe(3);
   });
 
-  it("gives up after so many tries", async () => {
+  it("gives up after maxTries hashes", async () => {
     await using node = await TestNode.open();
     expect((await node.miner.generate(500, scriptOf(9), { maxTries: 10 })).length).toBeLessThan(20);
     await expect(node.miner.generate(1_000_000, scriptOf(9))).rejects.toMatchObject({ code: "bad-request" });
   });
 
-  it("loses no block in a crash that it said it had found, though others were to follow", async () => {
+  it("has every block that it reports on disk, even if it stops before the requested count", async () => {
     await using node = await TestNode.open();
     const hashes = await node.miner.generate(500, scriptOf(9), { maxTries: 50 });
     // The files as the end of the process would leave them.
@@ -125,7 +125,7 @@ describe("a miner", () => {
     { options: {}, feeDelta: -1_000, isMined: false },
     { options: { policy: { minRelayFeeRate: 0 } }, feeDelta: -1_000, isMined: true },
     { options: { miner: { minFeeRate: 20_000 } }, feeDelta: 0, isMined: false },
-  ])("leaves out what pays less than its minimum: $options", async ({ options, feeDelta, isMined }) => {
+  ])("applies its minimum fee rate to the modified fee: $options", async ({ options, feeDelta, isMined }) => {
     await using node = await TestNode.open(options);
     const tx = spend(await node.ripe(1), [{ value: 50e8 - 1_000, owner: 1 }]);
     node.mempool.accept(tx);
@@ -134,7 +134,7 @@ describe("a miner", () => {
     expect(node.mempool.has(txid(tx))).toBe(!isMined);
   });
 
-  it("takes what pays best with all that it needs, parents first, and collects the fees", async () => {
+  it("selects by ancestor fee rate, puts parents first, and collects the fees", async () => {
     await using node = await TestNode.open();
     const [a, b, c] = await node.ripe(3);
     const poor = spend([a!], [{ value: 50e8 - 1000, owner: 1 }]);
@@ -150,7 +150,7 @@ describe("a miner", () => {
     expect(node.mempool.size).toBe(0);
   });
 
-  it("selects in slices, and again if a selected transaction is replaced meanwhile", async () => {
+  it("yields to the event loop while selecting, and restarts if a selected transaction is replaced", async () => {
     await using node = await TestNode.open();
     const coins = await node.ripe(5);
     const pay = (at: number, fee: number) => spend([coins[at]!], [{ value: 50e8 - fee, owner: 1 }]);
@@ -161,7 +161,7 @@ describe("a miner", () => {
     expect(value.entries.map(({ fee }) => fee)).toEqual([20_000, 8_999, 8_998, 8_997, 8_996]);
   });
 
-  it("leaves as much space for a pool's coinbase as Bitcoin Core", async () => {
+  it("reserves as much weight for the coinbase as Bitcoin Core", async () => {
     await using node = await TestNode.open();
     const [coin] = await node.ripe(1);
     node.mempool.accept(spend([coin!], [{ value: 49e8, owner: 1 }]));
@@ -175,7 +175,7 @@ describe("a miner", () => {
     expect([await countOf(3_992_000), await countOf(3_992_001)]).toEqual([1, 0]);
   });
 
-  it("mines in the background, starts over on another tip, and waits for what its policy says", async () => {
+  it("in the background waits for a transaction if its policy says so, and then mines it", async () => {
     await using node = await TestNode.open({
       miner: { script: scriptOf(3), cpuShare: 1, policy: { kind: "transactions", atLeast: 1 } },
     });

@@ -39,7 +39,7 @@ async function open(env: Readonly<Record<string, string>>): Promise<Call> {
   return async <T>(method: string, ...params: unknown[]) => (await callRpc(target, method, params)) as T;
 }
 
-it("makes the filters of a chain that was there before, and offers them to light clients", async () => {
+it("a node builds block filters for an existing chain, and advertises COMPACT_FILTERS", async () => {
   const before = await open({});
   const [hash] = await before<string[]>("generatetoaddress", 3, ADDRESS);
   expect(await before("getindexinfo")).toEqual({ txindex: { synced: true, best_block_height: 3 } });
@@ -62,7 +62,7 @@ it("makes the filters of a chain that was there before, and offers them to light
 });
 
 describe("scanblocks", () => {
-  it("finds the blocks of descriptors, and leaves out those that only seem to match when told", async () => {
+  it("finds the blocks that match descriptors, and drops false positives on request", async () => {
     const call = await open({ BLOCKFILTERINDEX: "1" });
     const [first, , third] = await call<string[]>("generatetoaddress", 3, ADDRESS);
     const scan = async (...params: unknown[]) =>
@@ -83,7 +83,7 @@ describe("scanblocks", () => {
     expect(await scan(lookalike, 0, 3, "basic", { filter_false_positives: true })).toEqual([]);
   });
 
-  it("refuses what Bitcoin Core refuses", async () => {
+  it("refuses invalid arguments with Bitcoin Core's error codes", async () => {
     const call = await open({ BLOCKFILTERINDEX: "1" });
     const object = [`addr(${ADDRESS})`];
     const refusals = [
@@ -100,11 +100,11 @@ describe("scanblocks", () => {
   });
 });
 
-it("offers no filters that it does not have", async () => {
+it("a node refuses to start with PEERBLOCKFILTERS but no filter index", async () => {
   await expect(open({ PEERBLOCKFILTERS: "1" })).rejects.toMatchObject({ code: "bad-config" });
 });
 
-it("reports what it publishes, and leaves out what it can't", async () => {
+it("getzmqnotifications lists the active publishers, and omits an invalid address", async () => {
   const call = await open({ ZMQPUBRAWBLOCK: "tcp://127.0.0.1:*,nonsense", ZMQPUBRAWBLOCKHWM: "7" });
   const address = expect.stringMatching(/^tcp:\/\/127\.0\.0\.1:\d+$/);
   expect(await call("getzmqnotifications")).toEqual([{ type: "pubrawblock", address, hwm: 7 }]);

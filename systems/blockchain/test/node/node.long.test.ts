@@ -108,7 +108,7 @@ describe("a node", { timeout: 120_000 }, () => {
       await expect(node.call(method, ...params), method).rejects.toMatchObject({ rpcCode });
   });
 
-  it("undoes and redoes blocks as told, with what was in them", async () => {
+  it("updates mempool and wallet on invalidateblock and reconsiderblock", async () => {
     const node = await open();
     const wallet = await node.wallets.defaultWallet();
     await node.call("generatetoaddress", 101, await wallet.newAddress());
@@ -144,7 +144,7 @@ describe("a node", { timeout: 120_000 }, () => {
     expect(await again.call("listbanned")).toMatchObject([{ address: "10.1.1.1/32" }]);
   });
 
-  it("makes transactions of what the caller names (BIP 174's creator)", async () => {
+  it("creates PSBTs and raw transactions from given inputs and outputs (BIP 174's creator)", async () => {
     const node = await open();
     const outputs = [
       { bcrt1qmpwzkuwsqc9snjvgdt4czhjsnywa5yjdqpxskv: 1.4999 },
@@ -179,7 +179,7 @@ describe("a node", { timeout: 120_000 }, () => {
       await expect(node.call("createrawtransaction", from, to)).rejects.toThrow(reason);
   });
 
-  it("tells other programs how to watch its wallet", async () => {
+  it("exports its wallet's descriptors with listdescriptors", async () => {
     const node = await open();
     const wallet = await node.wallets.defaultWallet();
     const address = await wallet.newAddress({ type: "bech32" });
@@ -198,7 +198,7 @@ describe("a node", { timeout: 120_000 }, () => {
     expect(secret.descriptors.every(({ desc }) => desc.includes("]tprv"))).toBe(true);
   });
 
-  it("hands out templates, accepts the blocks made from them, and says why it rejects others", async () => {
+  it("serves getblocktemplate, and accepts or rejects blocks by submitblock with a reason", async () => {
     const node = await open();
     const template = await node.call<Record<string, never>>("getblocktemplate", { rules: ["segwit"] });
     expect(template).toMatchObject({ height: 1, coinbasevalue: 50e8, transactions: [], bits: "207fffff" });
@@ -216,7 +216,7 @@ describe("a node", { timeout: 120_000 }, () => {
     await expect(node.call("sendrawtransaction", "00")).rejects.toThrow("TX decode failed");
   });
 
-  it("accepts named parameters, and refuses callers without the key", async () => {
+  it("answers status and help calls, and refuses wrong or missing credentials", async () => {
     const node = await open(["--rpc-user", "ann"]);
     const status = await nodeStatus(node.call);
     expect(status).toMatchObject({ network: "regtest", height: 0, peers: 0, syncing: false, mining: false });
@@ -232,7 +232,7 @@ describe("a node", { timeout: 120_000 }, () => {
     expect(response.status).toBe(401);
   });
 
-  it("is asked by the command: wallets, addresses, the chain", async () => {
+  it("serves the CLI commands createwallet, listaddresses, printchain and rpc", async () => {
     const node = await open();
     const run = async (...words: string[]): Promise<string> => {
       let text = "";
@@ -262,7 +262,7 @@ describe("a node", { timeout: 120_000 }, () => {
     expect(await run("rpc", "getblockhash", "3")).toBe(`${hashes[2]}\n`);
   });
 
-  it("stops the clock on regtest when told", async () => {
+  it("uses the time of setmocktime for new blocks on regtest", async () => {
     const node = await open();
     await node.call("setmocktime", 2_000_000_000);
     const address = await (await node.wallets.defaultWallet()).newAddress();
@@ -270,7 +270,7 @@ describe("a node", { timeout: 120_000 }, () => {
     expect(await node.call("getblockheader", hash)).toMatchObject({ time: 2_000_000_000 });
   });
 
-  it("answers a waiting call when the block comes", async () => {
+  it("answers waitforblockheight when the block arrives", async () => {
     const node = await open();
     const waiting = node.call("waitforblockheight", 2);
     await node.call("generatetodescriptor", 2, "raw(51)");

@@ -40,7 +40,9 @@ async function open(...more: string[]) {
   return { ...opened, call, rest };
 }
 
-it("keeps what wallets need, and says of the rest that it is pruned", { timeout: 180_000 }, async () => {
+it("a pruned node keeps its wallets' transactions, and refuses to rescan pruned blocks", {
+  timeout: 180_000,
+}, async () => {
   const full = await open();
   await expect(full.call("pruneblockchain", 1)).rejects.toMatchObject({ rpcCode: -1, message: /not in prune mode/ });
   const wallet = await full.wallets.defaultWallet();
@@ -108,7 +110,7 @@ it("keeps what wallets need, and says of the rest that it is pruned", { timeout:
   await again.wallets.create("late", { mnemonic, birthday: 107 });
 });
 
-it("still knows that a pruned block spent the same coin as a payment", { timeout: 180_000 }, async () => {
+it("a wallet's transaction stays conflicted after the conflicting block is pruned", { timeout: 180_000 }, async () => {
   const full = await open("--prune", "1");
   const wallet = await full.wallets.defaultWallet();
   // A key that no wallet has.

@@ -26,28 +26,28 @@ describe("startnode", () => {
   );
 });
 
-describe("addresses", () => {
-  it("are read with and without a port", () => {
+describe("the node's addresses", () => {
+  it("are parsed with and without a port", () => {
     expect(hostPort("a")).toEqual({ host: "a", port: 2001 });
     expect(hostPort("[::1]:5")).toEqual({ host: "::1", port: 5 });
     expect(() => hostPort("a:99999")).toThrow(/host:port/);
   });
 
-  it("of nodes to dial leave out local and oneself", () => {
+  it("of peers to dial exclude `local` and the node's own", () => {
     const own = { host: "10.0.0.1", port: 2001 };
     expect(nodesToDial("local", "", own)).toEqual([]);
     expect(nodesToDial("10.0.0.1:2001, b:1 c", "d", own).map(({ host }) => host)).toEqual(["b", "c", "d"]);
   });
 
-  it("for others to dial are those of one host", () => {
+  it("to advertise are a specific host, never 0.0.0.0", () => {
     expect(externalHost({ host: "0.0.0.0", port: 1 }, undefined)).toBeUndefined();
     expect(externalHost({ host: "0.0.0.0", port: 1 }, "10.1.1.1")).toBe("10.1.1.1");
     expect(externalHost({ host: "127.0.0.1", port: 1 }, undefined)).toBe("127.0.0.1");
   });
 });
 
-describe("mining", () => {
-  it("continues always on devnet and on demand on regtest, unless told otherwise", () => {
+describe("the mining settings", () => {
+  it("default to continuous mining on devnet, and to mining on demand on regtest", () => {
     const interval = { miningIntervalSeconds: 5 };
     expect(miningPolicy({ ...interval, miningWhen: "default" }, "devnet")).toEqual({ kind: "always" });
     expect(miningPolicy({ ...interval, miningWhen: "default" }, "regtest")).toBeUndefined();
@@ -62,7 +62,7 @@ describe("mining", () => {
     expect(noMining({ ...miner, nodeIsMiner: false }, "devnet")).toContain("not a miner");
   });
 
-  it("pays the address of the node, of the Secret, or of the pool by number", () => {
+  it("prefer the miner's address to the address pool, from which the pod's number picks one", () => {
     const none = { nodeMiningAddress: undefined, minerAddress: undefined, walletAddressPool: undefined };
     const rest = { miningWhen: "default", instanceNumber: undefined } as const;
     expect(miningSetting({ ...none, ...rest }, 1)).toBeUndefined();
@@ -75,7 +75,7 @@ describe("readiness", () => {
   const snapshot = { isAwaited: false };
   const chain = { state: { kind: "running" }, tip: { height: 1 }, bestHeader: { height: 9 }, snapshot } as const;
 
-  it("needs no fresh block, only that no peer is ahead", () => {
+  it("fails while the node is syncing, has a full disk or awaits its snapshot", () => {
     expect(readiness(chain as never, { isSyncing: false })()).toBeUndefined();
     expect(readiness(chain as never, { isSyncing: true })()).toBe("catching up: block 1 of 9");
     const full = { ...chain, state: { kind: "disk-full", message: "no room" } };
@@ -85,6 +85,6 @@ describe("readiness", () => {
   });
 });
 
-it("hash rates have units", () => {
+it("hash rates are formatted with SI prefixes", () => {
   expect([0, 999, 1500, 2.5e6].map(rateText)).toEqual(["0.00 H/s", "999 H/s", "1.50 kH/s", "2.50 MH/s"]);
 });

@@ -37,7 +37,9 @@ async function open(name: string, ...more: string[]) {
   return { ...node, call };
 }
 
-it("has all its payments once the old blocks are checked", { timeout: 120_000 }, async () => {
+it("a wallet on a node started from a snapshot has its full balance after background validation", {
+  timeout: 120_000,
+}, async () => {
   const old = await open("old");
   const wallet = await old.wallets.defaultWallet();
   await old.call("generatetoaddress", 101, await wallet.newAddress());
@@ -61,7 +63,7 @@ it("has all its payments once the old blocks are checked", { timeout: 120_000 },
   expect(await fresh.call("getrawtransaction", txid, 1)).toMatchObject({ confirmations: 1 });
 });
 
-it("loads the file once the disk has room for it", async () => {
+it("loading a snapshot is retried after an unknown header and a full disk", async () => {
   vi.useFakeTimers();
   const base = { height: 102 } as ChainEntry;
   const load = vi.fn(async () => ({ base, coinCount: 1 }));
@@ -83,7 +85,7 @@ it("loads the file once the disk has room for it", async () => {
   }
 });
 
-it("wants the hash with the file", async () => {
+it("a node refuses SNAPSHOT without a valid SNAPSHOT_HASH", async () => {
   await expect(open("new", "--snapshot", "/coins.dat")).rejects.toThrow(/SNAPSHOT needs SNAPSHOT_HASH/);
   await expect(open("new", "--snapshot-hash", "12")).rejects.toThrow(/SNAPSHOT_HASH is not a hash/);
 });

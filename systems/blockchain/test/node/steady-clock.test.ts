@@ -17,8 +17,8 @@ beforeEach(() => {
   [wall, monotonic] = [START, 5];
 });
 
-describe("a steady clock", () => {
-  it("continues from where it was while the wall clock is an hour ahead, and agrees with it again afterwards", () => {
+describe("the clock that filters forward jumps (steadyClock)", () => {
+  it("ignores a temporary jump of the wall clock by an hour", () => {
     const steady = steadyClock(clock);
     wall += HOUR;
     pass(10_000);
@@ -28,7 +28,7 @@ describe("a steady clock", () => {
     expect(steady.wallMs()).toBe(START + 20_000);
   });
 
-  it("follows small corrections and steps back", () => {
+  it("follows small corrections and backward jumps", () => {
     const steady = steadyClock(clock);
     wall += MINUTE;
     expect(steady.wallMs()).toBe(START + MINUTE);
@@ -39,7 +39,7 @@ describe("a steady clock", () => {
     expect(steady.wallMs()).toBe(START + MINUTE - HOUR);
   });
 
-  it("believes a leap that a block confirms, and none that is too far even then", () => {
+  it("accepts a forward jump only if a block's timestamp confirms it within the tolerance", () => {
     const steady = steadyClock(clock);
     wall += HOUR;
     expect(steady.confirm(START + HOUR + 3 * MINUTE, 2 * MINUTE)).toBe(false);
@@ -49,7 +49,7 @@ describe("a steady clock", () => {
     expect(steady.confirm(START + 2 * HOUR, 2 * MINUTE)).toBe(false);
   });
 
-  it("believes a leap that has lasted for a quarter of an hour", () => {
+  it("accepts a forward jump that has lasted 15 minutes", () => {
     const steady = steadyClock(clock);
     wall += HOUR;
     steady.wallMs();

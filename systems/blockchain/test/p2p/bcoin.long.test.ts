@@ -50,7 +50,7 @@ const spend = (from: Transaction, value: number, script: Buffer): Transaction =>
   lockTime: 0,
 });
 
-describe.skipIf(path === undefined)("with bcoin", { timeout: BOUND_MS * 2 }, () => {
+describe.skipIf(path === undefined)("with a bcoin peer", { timeout: BOUND_MS * 2 }, () => {
   beforeEach(async () => {
     bcoin = await Bcoin.start(path!);
   }, BOUND_MS);
@@ -59,7 +59,7 @@ describe.skipIf(path === undefined)("with bcoin", { timeout: BOUND_MS * 2 }, () 
     for (const nodes of ours.splice(0)) await nodes.stop();
   });
 
-  it("we fetch its chain, take its payments, and it takes the blocks that we mine of them", async () => {
+  it("the node syncs bcoin's chain and mempool, and bcoin accepts the node's block", async () => {
     const address = await bcoin.wallet<string>("getnewaddress", "default");
     await bcoin.rpc("generatetoaddress", 120, address);
     const node = await openNode();
@@ -79,7 +79,7 @@ describe.skipIf(path === undefined)("with bcoin", { timeout: BOUND_MS * 2 }, () 
     expect(node.mempool.has(hash)).toBe(false);
   });
 
-  it("it fetches ours with what is spent in it, and we continue together", async () => {
+  it("bcoin syncs the node's chain, and the node follows the blocks that bcoin adds", async () => {
     const node = await openNode();
     const first = makeBlock(node.chain.tip);
     await node.chain.addBlock(first);
@@ -100,7 +100,7 @@ describe.skipIf(path === undefined)("with bcoin", { timeout: BOUND_MS * 2 }, () 
     expect(await bcoin.wallet<number>("getbalance")).toBeGreaterThanOrEqual(7);
   });
 
-  it("the branch with more work wins on both sides", async () => {
+  it("bcoin reorganises to the node's branch, which has more work", async () => {
     const node = await openNode();
     await extend(node.chain, 12);
     const address = await bcoin.wallet<string>("getnewaddress", "default");

@@ -92,7 +92,7 @@ const askedForWhole = ({ received }: RawPeer): boolean =>
 const last = (raw: RawPeer): MessageOf<"sendcmpct"> =>
   raw.received.findLast((message): message is MessageOf<"sendcmpct"> => message.command === "sendcmpct")!;
 
-describe("short ids", () => {
+describe("short transaction ids (BIP 152)", () => {
   it("are SipHash-2-4's low 48 bits", () => {
     const bytes = (count: number): Buffer => Buffer.from(Array.from({ length: count }, (_, i) => i));
     // SipHash's authors publish 7127512f72f27cce for 32 bytes.
@@ -100,7 +100,7 @@ describe("short ids", () => {
   });
 });
 
-describe("a block put together", () => {
+describe("reconstructing a compact block", () => {
   const genesisLike = { hash: Buffer.alloc(32), height: 0, time: 1 };
   const block = makeBlock(
     genesisLike,
@@ -108,7 +108,7 @@ describe("a block put together", () => {
   );
   const poolOf = (txs: readonly Transaction[]) => txs.map((tx) => ({ tx, wtxid: wtxid(tx) }));
 
-  it("is the one that was sent, whatever the mempool has of it", () => {
+  it("yields the original block, whichever of its transactions the mempool has", () => {
     const strangers = makeLine(genesisLike, 5).map(({ transactions }) => transactions[0]!);
     fc.assert(
       fc.property(
@@ -127,7 +127,7 @@ describe("a block put together", () => {
     );
   });
 
-  it("asks for a transaction when two of the mempool have its id", () => {
+  it("requests a transaction if two in the mempool match its short id", () => {
     const [, first] = block.transactions;
     const twice = [...poolOf([first!]), { tx: block.transactions[2]!, wtxid: wtxid(first!) }];
     const begun = Reconstruction.begin(compactBlock(block, 1n)!, twice);
@@ -145,7 +145,7 @@ describe("a block put together", () => {
 });
 
 describe("a received compact block", () => {
-  it("is taken at once when the mempool has all of it, and its sender may send the next one so", async () => {
+  it("is connected without a request if the mempool has it all, and enables high-bandwidth mode", async () => {
     const { node, txs, block, raw } = await ready(5);
     for (const tx of txs) expect(node.mempool.accept(tx).ok).toBe(true);
     raw.send(compact(block));
@@ -155,7 +155,7 @@ describe("a received compact block", () => {
     expect(node.mempool.size).toBe(0);
   });
 
-  it("is completed by what the mempool lacks", async () => {
+  it("is completed by getblocktxn for the transactions that the mempool lacks", async () => {
     const { node, txs, block, raw } = await ready(5);
     for (const tx of [txs[0]!, txs[2]!, txs[4]!]) node.mempool.accept(tx);
     raw.send(compact(block));
@@ -166,7 +166,7 @@ describe("a received compact block", () => {
     expect(askedForWhole(raw)).toBe(false);
   });
 
-  it("is fetched whole when it comes out wrong, and nobody is blamed", async () => {
+  it("is fetched in full if reconstruction fails, and the peer stays connected", async () => {
     const { node, txs, block, raw } = await ready(3);
     node.mempool.accept(txs[0]!);
     raw.send(compact(block));
@@ -178,7 +178,7 @@ describe("a received compact block", () => {
     expect(raw.isClosed).toBe(false);
   });
 
-  it("is asked for where a header announced the next block, but deeper ones are not", async () => {
+  it("was requested for a header on the tip, whereas a longer run of headers gets full blocks", async () => {
     const { node, block, raw } = await ready(1);
     raw.send({ command: "headers", headers: [block.header] });
     const { items } = await raw.expect("getdata");
@@ -217,7 +217,7 @@ describe("a received compact block", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(true);
   });
 
-  it("in a row of hundreds, of which the first was missed, leads to one question and no blame", async () => {
+  it("in a run of 299 with an unknown parent causes one getheaders and no disconnect", async () => {
     const { node, raw } = await ready(1);
     const line = makeLine(node.chain.tip, 300);
     const questions = () => raw.received.filter(({ command }) => command === "getheaders").length;
@@ -232,7 +232,7 @@ describe("a received compact block", () => {
     await until(() => questions() - before === 2, "a question about another gap");
   });
 
-  it("whose rest is not what was asked for ends the connection", async () => {
+  it("whose blocktxn lacks the requested transactions ends the connection", async () => {
     const { node, block, raw } = await ready(2);
     raw.send(compact(block));
     const { hash } = await raw.expect("getblocktxn");
@@ -241,7 +241,7 @@ describe("a received compact block", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(true);
   });
 
-  it("is sent at once by three peers at most: the one that was first longest ago is told to stop", async () => {
+  it("enables high-bandwidth mode for at most three peers, and the oldest loses it", async () => {
     const node = await nodeWithPool();
     await extend(node.chain, 1);
     const raws: RawPeer[] = [];
@@ -259,8 +259,8 @@ describe("a received compact block", () => {
   });
 });
 
-describe("a compact block that is asked for", () => {
-  it("is sent near the tip, and completed on request; deeper ones are sent whole", async () => {
+describe("a compact block that the node serves", () => {
+  it("is sent near the tip and completed by blocktxn, while deeper blocks are sent in full", async () => {
     const { node, block, raw } = await ready(3);
     await node.chain.addBlock(block);
     const hash = blockHash(block.header);
@@ -279,7 +279,7 @@ describe("a compact block that is asked for", () => {
     await raw.expect("block");
   });
 
-  it("as the last of those listed is followed by the tip's hash, so that the rest is asked for", async () => {
+  it("as the last of a getblocks batch is followed by an inv of the tip, so that syncing continues", async () => {
     const node = await nodes.add();
     const tip = await extend(node.chain, 502);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -304,7 +304,7 @@ describe("a compact block that is asked for", () => {
     expect(blockHash(header)).toEqual(tip.hash);
   });
 
-  it("with an index that the block does not have ends the connection", async () => {
+  it("ends the connection if getblocktxn asks for an index out of range", async () => {
     const { node, raw } = await ready(1);
     raw.send({ command: "getblocktxn", hash: node.chain.tip.hash, indexes: [1] });
     await until(() => raw.isClosed, "the end");
@@ -312,7 +312,7 @@ describe("a compact block that is asked for", () => {
   });
 });
 
-it("spares nodes most of a block whose transactions they have", async () => {
+it("compact blocks relay a 150 kB block in under 5 kB if the peer has its transactions", async () => {
   const a = await nodeWithPool();
   await extend(a.chain, 30 + MATURITY);
   const b = await nodeWithPool([a.host]);

@@ -121,12 +121,12 @@ const VECTORS: readonly PacketVector[] = [
   },
 ];
 
-describe("an encrypted channel", () => {
-  it.each(VECTORS.map((row) => [row.in_idx, row] as const))("has BIP 324's keys and packets (packet %s)", (_, row) =>
+describe("the v2 transport (BIP 324)", () => {
+  it.each(VECTORS.map((row) => [row.in_idx, row] as const))("matches the BIP's test vector %s", (_, row) =>
     checkPacketVector(row),
   );
 
-  it("passes messages both ways, however the stream is cut, with any garbage, through changes of keys", () => {
+  it("delivers messages both ways with any chunking and garbage, and across rekeying", () => {
     const message = fc.record({
       command: fc.constantFrom("ping", "tx", "block", "addrv2", "version", "wtxidrelay", "something"),
       payload: fc.uint8Array({ maxLength: 600 }).map((bytes) => Buffer.from(bytes)),
@@ -152,7 +152,7 @@ describe("an encrypted channel", () => {
     );
   });
 
-  it("shows the same session on both sides, once each side has proved that it has the keys", () => {
+  it("has the same session id on both sides after the handshake", () => {
     const [a, b] = [dialling(), accepting()];
     expect([a.channel.protocol, b.channel.protocol, a.channel.sessionId]).toEqual([
       "detecting",
@@ -166,7 +166,7 @@ describe("an encrypted channel", () => {
     expect(pair()[0].channel.sessionId).not.toEqual(a.channel.sessionId);
   });
 
-  it("hides what is said, and takes less room than v1", () => {
+  it("encrypts the payload, and needs three bytes less than v1 for a ping", () => {
     const [a] = pair();
     a.channel.send("ping", Buffer.from("12345678"));
     const bytes = a.take();
@@ -174,7 +174,7 @@ describe("an encrypted channel", () => {
     expect(bytes.length).toBe(encodeFrame(magic, "ping", Buffer.alloc(8)).length - 3);
   });
 
-  it("ends at any byte that is changed on the way", () => {
+  it("fails if any byte is altered in transit", () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (place, change) => {
         const [a, b] = pair();
@@ -193,7 +193,7 @@ describe("an encrypted channel", () => {
     );
   });
 
-  it("ends if the garbage was changed, although it means nothing", () => {
+  it("fails if the handshake's garbage is altered in transit", () => {
     const [a, b] = [dialling(Buffer.alloc(50)), accepting()];
     const first = a.take();
     first[80]! ^= 1;
@@ -202,7 +202,7 @@ describe("an encrypted channel", () => {
     expect(failure(() => b.receive(a.take())).message).toContain("changed on the way");
   });
 
-  it("skips decoys and types that it does not know", () => {
+  it("skips decoy packets and unknown message types", () => {
     const b = accepting();
     const { keys, sealer } = byHand(b);
     const decoy = { isDecoy: true };
@@ -223,7 +223,7 @@ describe("an encrypted channel", () => {
     expect(b.frames).toHaveLength(known.length + unknown.length);
   });
 
-  it("takes 4095 bytes of garbage and not one more", () => {
+  it("accepts at most 4095 bytes of garbage", () => {
     const b = accepting();
     const { keys } = byHand(b);
     b.receive(Buffer.alloc(4095));
@@ -244,7 +244,7 @@ describe("an encrypted channel", () => {
     expect(failure(() => b.receive(tooLong.subarray(0, 3))).message).toContain("4000014 bytes");
   });
 
-  it("is not opened by a node of another network", () => {
+  it("fails the handshake with a node of another network", () => {
     const a = dialling();
     const b = endOf((write) => new InboundChannel({ magic: Buffer.of(1, 2, 3, 4), write }));
     const error = failure(() => {
@@ -258,7 +258,7 @@ describe("an encrypted channel", () => {
 describe("a peer that speaks v1", () => {
   const version = encodeFrame(magic, "version", Buffer.from("hello"));
 
-  it("is answered in v1, however its first bytes are cut", () => {
+  it("is answered in v1, however its first bytes are chunked", () => {
     for (const size of [1, 15, 16, 17, 100]) {
       const b = accepting();
       for (let at = 0; at < version.length; at += size) b.receive(version.subarray(at, at + size));
@@ -269,12 +269,12 @@ describe("a peer that speaks v1", () => {
     }
   });
 
-  it("for another network is told apart", () => {
+  it("with another network's magic is refused with that reason", () => {
     const foreign = encodeFrame(Buffer.of(1, 2, 3, 4), "version", EMPTY);
     expect(failure(() => accepting().receive(foreign)).message).toContain("another network");
   });
 
-  it("and is dialled is noticed by its silence or its answer", () => {
+  it("is recognised on an outbound connection by its silence or its v1 reply", () => {
     const a = dialling();
     expect(a.channel.seemsV1Only).toBe(true);
     expect(failure(() => a.receive(encodeFrame(magic, "reject", EMPTY))).message).toContain("only v1");
@@ -282,7 +282,7 @@ describe("a peer that speaks v1", () => {
     expect(pair().map(({ channel }) => channel.seemsV1Only)).toEqual([false, false]);
   });
 
-  it("is sent so few bytes that it can't parse that bcoin does not ban this node", () => {
+  it("gets a v2 handshake too short to reach bcoin's ban threshold for unparsable headers", () => {
     for (let i = 0; i < 20; i++) expect(Math.floor(dialling().take().length / 24)).toBeLessThan(10);
   });
 });

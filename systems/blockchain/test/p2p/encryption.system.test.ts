@@ -73,7 +73,7 @@ function noisy(wiring: Wiring, from: string): Wiring & { spoil(): void } {
 }
 
 describe("two nodes", () => {
-  it("encrypt what they say, and show the same session", async () => {
+  it("sync over the v2 transport, and report the same session id", async () => {
     const a = await nodes.add();
     await extend(a.chain, 50);
     const b = await nodes.add([a.host]);
@@ -90,7 +90,7 @@ describe("two nodes", () => {
     [true, false, 2],
     [false, true, 1],
     [false, false, 1],
-  ])("speak v1 if one can't encrypt (dials: %s, is dialled: %s), after %i connections", async (one, other, count) => {
+  ])("use v1 unless both support v2 (outbound: %s, inbound: %s), after %i connections", async (one, other, count) => {
     const a = await nodes.add([], { encrypts: other });
     await extend(a.chain, 20);
     const wiring = counting(nodes.net.wiring("10.0.0.2"), a.host);
@@ -102,7 +102,7 @@ describe("two nodes", () => {
     expect(wiring.dials()).toBe(count);
   });
 
-  it("encrypt as soon as the older one has been replaced", async () => {
+  it("switch to v2 once the v1-only node restarts with v2", async () => {
     const old = await nodes.add([], { ...impatient, encrypts: false });
     const fresh = await nodes.add([old.host], impatient);
     await until(() => protocols(fresh)[0] === "v1", "connected");
@@ -112,7 +112,7 @@ describe("two nodes", () => {
     await until(() => agree([fresh, replaced]), "in step");
   });
 
-  it("end a connection on which something was changed, blame nobody, and connect again", async () => {
+  it("reconnect after data was corrupted in transit, without discouraging the peer", async () => {
     const a = await nodes.add();
     const wiring = noisy(nodes.net.wiring("10.0.0.2"), a.host);
     const b = await nodes.add([a.host], { ...impatient, wiring });
@@ -126,8 +126,8 @@ describe("two nodes", () => {
   });
 });
 
-describe("a peer that encrypts", () => {
-  it("is held to the same rules as others", async () => {
+describe("a v2 peer", () => {
+  it("is disconnected and discouraged for an invalid header", async () => {
     const node = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host, {}, "v2");
     raw.send({ command: "headers", headers: [{ ...makeBlock(node.chain.tip).header, bits: 0x1d00ffff }] });
@@ -135,7 +135,7 @@ describe("a peer that encrypts", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(true);
   });
 
-  it("and stops in the middle of the key exchange is disconnected", async () => {
+  it("that stalls during the key exchange is disconnected", async () => {
     const node = await nodes.add([], { timing: { handshakeMs: 200 } });
     const transport = await nodes.net.wiring("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
     transport.write(randomBytes(63));
@@ -153,7 +153,7 @@ describe("JSON-RPC", () => {
       { signal: new AbortController().signal, wallet: undefined },
     );
 
-  it("shows and sets it as Bitcoin Core does", async () => {
+  it("reports and selects the transport version as Bitcoin Core does", async () => {
     const a = await nodes.add();
     const b = await nodes.add([], { maxOutbound: 0 });
     const plain = await nodes.add([], { encrypts: false });

@@ -29,7 +29,7 @@ beforeEach(() => {
 });
 afterEach(() => nodes.stop());
 
-it.each([1, 2, 3])("seed %i", async (seed) => {
+it.each([1, 2, 3])("nodes converge without bans after random restarts and partitions (seed %i)", async (seed) => {
   const random = new Random(seed);
   const dials = ({ host }: Pick<TestNode, "host">): string[] => HOSTS.filter((other) => other !== host);
   const running: TestNode[] = [];

@@ -24,7 +24,9 @@ async function grow(chain: Chain, count: number): Promise<void> {
   for (const block of line) await chain.addBlock(block);
 }
 
-it("get filters, hashes and every 1000th header, up to Bitcoin Core's limits", { timeout: 120_000 }, async () => {
+it("light clients get cfilters, cfheaders and checkpoints, up to Bitcoin Core's limits (BIP 157)", {
+  timeout: 120_000,
+}, async () => {
   const node = await nodes.add([], { servesFilters: true });
   const { chain } = node;
   await grow(chain, 2000);
@@ -56,7 +58,7 @@ it("get filters, hashes and every 1000th header, up to Bitcoin Core's limits", {
   await until(() => other.isClosed, "the disconnection for 2001 hashes");
 });
 
-describe("are disconnected when they ask for", () => {
+describe("light clients are disconnected when they ask for", () => {
   const REQUESTS = {
     "another kind of filter": { type: 1, start: 0, stop: "tip" },
     "the filter of an unknown block": { type: BASIC, start: 0, stop: "unknown" },

@@ -52,7 +52,7 @@ async function handled(peer: RawPeer): Promise<void> {
 describe("a flood of headers", () => {
   const chainOptions = { maxSideHeaders: 600, maxHeadersAhead: 600 };
 
-  it("with little work fills its bound and no more, and ends the connection", async () => {
+  it("with little work stays within the header limit, and ends the connection", async () => {
     const node = await nodes.add([], { chainOptions, maxWeakHeaders: 800 });
     await extend(node.chain, 200);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -66,7 +66,7 @@ describe("a flood of headers", () => {
     await servesOn(node);
   });
 
-  it("with more work than any block here leads as far as its bound, and does not hide the branch that has blocks", async () => {
+  it("with more work than the tip stays within the limits, and the node still syncs real blocks", async () => {
     const node = await nodes.add([], { chainOptions });
     await extend(node.chain, 5);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -83,7 +83,7 @@ describe("a flood of headers", () => {
     await servesOn(node);
   });
 
-  it("that connect to nothing, a million of them, leaves nothing behind", async () => {
+  it("that don't connect ends the connection, and none is stored", async () => {
     const node = await nodes.add();
     await extend(node.chain, 1);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -108,7 +108,7 @@ describe("a flood of headers", () => {
   });
 });
 
-describe("blocks", () => {
+describe("blocks from a hostile peer", () => {
   it("without a known parent are not kept, and a peer that keeps sending them is disconnected", async () => {
     const node = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -134,10 +134,10 @@ describe("blocks", () => {
   });
 });
 
-describe("messages", () => {
+describe("messages from a hostile peer", () => {
   const COMMANDS = ["version", "inv", "getdata", "headers", "block", "tx", "addr", "addrv2", "getheaders", "ping"];
 
-  it("of random bytes never take the node down", async () => {
+  it("with random payloads never crash the node", async () => {
     const node = await nodes.add();
     for (let i = 0; i < 100; i++) {
       const raw = await RawPeer.greet(nodes.net, `10.9.${i}.9`, node.host);
@@ -150,20 +150,17 @@ describe("messages", () => {
     await servesOn(node);
   });
 
-  it.each(["inv", "getdata", "notfound"])(
-    "%s with more than 50,000 items is refused, and its sender let go",
-    async (command) => {
-      const node = await nodes.add();
-      const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
-      const payload = Buffer.alloc(3 + 36 * 50_001, 1);
-      payload.writeUInt8(0xfd, 0);
-      payload.writeUInt16LE(50_001, 1);
-      raw.sendBytes(encodeFrame(regtest.magic, command, payload));
-      await until(() => raw.isClosed, "the connection ended");
-    },
-  );
+  it.each(["inv", "getdata", "notfound"])("%s with more than 50,000 items ends the connection", async (command) => {
+    const node = await nodes.add();
+    const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
+    const payload = Buffer.alloc(3 + 36 * 50_001, 1);
+    payload.writeUInt8(0xfd, 0);
+    payload.writeUInt16LE(50_001, 1);
+    raw.sendBytes(encodeFrame(regtest.magic, command, payload));
+    await until(() => raw.isClosed, "the connection ended");
+  });
 
-  it("that ask for much without reading the answers end the connection before they fill memory", async () => {
+  it("whose replies are never read end the connection at the send queue's limit", async () => {
     const node = await nodes.add([], { maxQueueBytes: 200_000 });
     await extend(node.chain, 50);
     const transport = await nodes.net.wiring("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
@@ -184,7 +181,7 @@ describe("messages", () => {
   });
 });
 
-describe("transactions", () => {
+describe("transactions from a hostile peer", () => {
   const orphan = (n: number): Transaction => ({
     version: 2,
     inputs: [{ prevout: { hash: randomBytes(32), index: n }, script: Buffer.alloc(8), sequence: 0, witness: [] }],
@@ -192,7 +189,7 @@ describe("transactions", () => {
     lockTime: 0,
   });
 
-  it("whose parents nobody has are kept to a bound, and so are the questions for their parents", async () => {
+  it("that are orphans are kept up to a limit, with bounded requests for their parents", async () => {
     const dir = await mkdtemp(join(tmpdir(), "blockchain-hostile-"));
     onTestFinished(() => rm(dir, { recursive: true, force: true }));
     let mempool: Mempool | undefined;
@@ -214,7 +211,7 @@ describe("transactions", () => {
     await servesOn(node);
   });
 
-  it("that lack their witness do not keep out the whole ones", async () => {
+  it("stripped of their witness do not block the complete transaction", async () => {
     const sent: Transaction[] = [];
     const submit = async (tx: Transaction): Promise<AcceptResult> => {
       sent.push(tx);
@@ -236,7 +233,7 @@ describe("transactions", () => {
     expect(sent).toHaveLength(2);
   });
 
-  it("are not fetched again with another witness if what they spend is why they are refused", async () => {
+  it("rejected for nonstandard inputs are not requested again by txid", async () => {
     const submit = async (): Promise<AcceptResult> => {
       return { ok: false, kind: "rejected", reason: "bad-txns-nonstandard-inputs", detail: "", isInvalid: false };
     };
@@ -270,7 +267,7 @@ describe("transactions", () => {
 });
 
 describe("many connections", () => {
-  it("from one address do not keep others out", async () => {
+  it("from one address do not lock out other peers", async () => {
     const node = await nodes.add([], { maxInbound: 20 });
     const crowd: RawPeer[] = [];
     for (let i = 0; i < 100; i++) crowd.push(await RawPeer.dial(nodes.net, "10.9.9.9", node.host));
@@ -278,7 +275,7 @@ describe("many connections", () => {
     await servesOn(node);
   });
 
-  it("from many addresses do not either, whether they say something or not", async () => {
+  it("from many addresses do not lock out other peers, with or without a handshake", async () => {
     const node = await nodes.add([], { maxInbound: 12 });
     const crowd: RawPeer[] = [];
     for (let i = 0; i < 40; i++) crowd.push(await RawPeer.greet(nodes.net, `10.9.9.${i}`, node.host));
@@ -287,7 +284,7 @@ describe("many connections", () => {
     await servesOn(node);
   });
 
-  it("behind one address: a bad one goes alone, and others may come while there is room", async () => {
+  it("from one address: only the misbehaving one is dropped, and new ones need a free inbound slot", async () => {
     const node = await nodes.add([], { maxInbound: 10 });
     const good = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
     const misbehave = async (): Promise<void> => {
@@ -304,7 +301,7 @@ describe("many connections", () => {
     await until(() => late.isClosed, "kept out");
   });
 
-  it("by a peer that discovery names: disconnected, never discouraged", async () => {
+  it("spare a peer from service discovery: it is disconnected but never discouraged", async () => {
     const node = await nodes.add();
     const named = await nodes.add();
     node.network.setNamed([{ host: named.host, port: PORT }]);

@@ -21,7 +21,7 @@ afterEach(() => nodes.stop());
 
 const commandsOf = ({ received }: RawPeer): string[] => received.map(({ command }) => command);
 
-it("are never asked for headers", async () => {
+it("light clients are never asked for headers", async () => {
   const node = await nodes.add([], { timing: { headers: { answerMs: 20, refreshMs: 20 } } });
   await extend(node.chain, 1);
   const wallet = await RawPeer.greet(nodes.net, "10.9.9.9", node.host, { services: 0n });
@@ -33,7 +33,7 @@ it("are never asked for headers", async () => {
   expect(commandsOf(wallet)).not.toContain("getheaders");
 });
 
-it("that want to hear of no transactions get none", async () => {
+it("a peer that set relay=false gets no answer when it requests a transaction", async () => {
   const tx = coinbase(1);
   const entry = { tx, txid: txid(tx), wtxid: wtxid(tx) } as unknown as MempoolEntry;
   const mempoolOf = async (): Promise<Mempool> => ({ ...emptyMempool(), get: () => entry });
@@ -51,7 +51,7 @@ it("that want to hear of no transactions get none", async () => {
   expect(withoutRelay).not.toContain("notfound");
 });
 
-it("get no transaction before they hear of it, since that would show when it came here", async () => {
+it("a peer gets notfound for a transaction not yet announced to it, to hide its arrival time", async () => {
   const tx = coinbase(1);
   const entry = { tx, txid: txid(tx), wtxid: wtxid(tx), fee: 1000, vsize: 100 };
   const sent: string[] = [];
@@ -73,7 +73,7 @@ it("get no transaction before they hear of it, since that would show when it cam
   expect(sent).toEqual(["notfound", "inv", "tx"]);
 });
 
-it("that get blocks as electrs does, with an old version of the protocol, are told of each block", async () => {
+it("a client with protocol version 70001, such as electrs, gets blocks by inv and no newer messages", async () => {
   const node = await nodes.add([], { timing: { headers: { answerMs: 20, refreshMs: 20 } } });
   const client = await RawPeer.greet(nodes.net, "10.9.9.9", node.host, { version: 70001, services: 0n, relay: false });
   const tip = await extend(node.chain, 1);
@@ -86,7 +86,7 @@ it("that get blocks as electrs does, with an old version of the protocol, are to
   expect(commandsOf(client).filter((command) => newer.includes(command))).toEqual([]);
 });
 
-it("get a transaction without its witness if they ask for the plain form", async () => {
+it("a peer gets a transaction without its witness for MSG_TX, and with it for MSG_WITNESS_TX", async () => {
   const plain = coinbase(1);
   const witnessed = { ...plain, inputs: plain.inputs.map((input) => ({ ...input, witness: [Buffer.alloc(32)] })) };
   const entry = { tx: witnessed, txid: txid(witnessed), wtxid: wtxid(witnessed) } as unknown as MempoolEntry;
@@ -99,7 +99,7 @@ it("get a transaction without its witness if they ask for the plain form", async
   expect(sent.map(({ transaction }) => transaction.inputs[0]?.witness.length)).toEqual([0, 1]);
 });
 
-it("hear of what waits in the mempool at once, or later if the node is told so, and again from a gateway", async () => {
+it("new peers get an inv of the mempool at once or after a set delay, which forcerelay bypasses", async () => {
   const tx = coinbase(1);
   const entry = { tx, txid: txid(tx), wtxid: wtxid(tx), fee: 1000, vsize: 100 } as unknown as MempoolEntry;
   const pool = { ...emptyMempool(), byAncestorRate: () => [entry].values(), get: () => entry, has: () => true };

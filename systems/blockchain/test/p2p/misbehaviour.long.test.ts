@@ -37,8 +37,8 @@ async function pair(): Promise<readonly [TestNode, TestNode]> {
   return [first, second];
 }
 
-describe("a block that was invalidated by hand", () => {
-  it("does not keep out the peers that continue from it, and all agree again when it is reconsidered", async () => {
+describe("a block invalidated with invalidateblock", () => {
+  it("gets no peer banned that builds on it, and the nodes converge after reconsiderblock", async () => {
     const [doubting, honest] = await pair();
     const { hash } = doubting.chain.at(3)!;
     await doubting.chain.invalidate(hash);
@@ -52,7 +52,7 @@ describe("a block that was invalidated by hand", () => {
     expect(doubting.chain.tip.height).toBe(8);
   });
 
-  it("costs nobody anything by being sent once more", async () => {
+  it("does not get a peer disconnected or discouraged for sending it again", async () => {
     const [doubting, honest] = await pair();
     await doubting.chain.invalidate(doubting.chain.at(3)!.hash);
     const [peer] = doubting.network.peers();
@@ -65,7 +65,7 @@ describe("a block that was invalidated by hand", () => {
     expect([raw.isClosed, doubting.network.isDiscouraged("10.9.9.9")]).toEqual([false, false]);
   });
 
-  it.each([1, 2, 3])("and reconsidered at random nodes never splits them for good (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("on random nodes leaves no lasting split once it is reconsidered (seed %i)", async (seed) => {
     const random = new Random(seed);
     const hosts = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"];
     for (const host of hosts)
@@ -93,7 +93,7 @@ describe("a block that was invalidated by hand", () => {
 describe("a peer", () => {
   const invalidHeader = ({ chain }: TestNode) => ({ ...makeBlock(chain.tip).header, bits: 0x1d00ffff });
 
-  it("that sends an invalid block is discouraged, also when that is seen only as the tip moves to its branch", async () => {
+  it("that sends an invalid block is discouraged, also if only a reorganisation reveals it", async () => {
     const node = await nodes.add();
     const { genesis } = node.chain;
     const tip = await extend(node.chain, 1);
@@ -123,7 +123,7 @@ describe("a peer", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(true);
   });
 
-  it("that was added by hand stays, whatever it does", async () => {
+  it("that was added manually stays connected although it misbehaves", async () => {
     const accepted: RawPeer[] = [];
     await nodes.net.wiring("10.9.9.9").listen("", PORT, (transport) => accepted.push(RawPeer.mute(transport)));
     const node = await nodes.add(["10.9.9.9"], { encrypts: false });
@@ -137,7 +137,7 @@ describe("a peer", () => {
     expect([node.network.peers()[0]?.isReady, node.network.isDiscouraged("10.9.9.9")]).toEqual([true, false]);
   });
 
-  it("that the operator trusts is not asked again for a block of which it has a wrong copy", async () => {
+  it("with the noban permission is not asked again for a block that it sent mutated", async () => {
     const node = await nodes.add([], { permissions: permissionsOf(["noban@10.9.9.9"]) });
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
     const [block] = makeLine(node.chain.genesis, 1);
@@ -157,7 +157,7 @@ describe("a peer", () => {
     await until(() => node.chain.tip.height === 1, "the right copy");
   });
 
-  it("that sends transactions to a node that takes none is disconnected, unless it may relay", async () => {
+  it("that announces transactions to a blocks-only node is disconnected, unless it may relay", async () => {
     const permissions = permissionsOf(["relay@10.9.9.8"]);
     const node = await nodes.add([], { takesTransactions: false, permissions });
     const [stranger, friend] = await Promise.all(
@@ -170,7 +170,7 @@ describe("a peer", () => {
     expect(friend!.isClosed).toBe(false);
   });
 
-  it("of this machine is disconnected, and the machine not discouraged", async () => {
+  it("on localhost is disconnected for misbehaviour, but not discouraged", async () => {
     const node = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "127.0.0.1", node.host);
     raw.send({ command: "headers", headers: [invalidHeader(node)] });
@@ -178,7 +178,7 @@ describe("a peer", () => {
     expect(node.network.isDiscouraged("127.0.0.1")).toBe(false);
   });
 
-  it("that is discouraged is forgiven by clearbanned, by setban, and in time", async () => {
+  it("is no longer discouraged after an unban, after clearing all bans, or after the ban time", async () => {
     let nowMs = 0;
     const clock = { now: () => nowMs, wall: () => 1.7e12 + nowMs };
     const node = await nodes.add([], { banMs: 1000, clock });
@@ -207,7 +207,7 @@ describe("a peer", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(false);
   });
 
-  it("of a later version, with longer and unknown messages, is understood as far as possible", async () => {
+  it("may send longer and unknown messages, as later protocol versions do", async () => {
     const node = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
     const [block] = makeLine(node.chain.genesis, 1);
@@ -222,7 +222,7 @@ describe("a peer", () => {
   });
 });
 
-it("bans that an earlier version made for misbehaviour are lifted, those of the operator stay", async () => {
+it("reading the ban file drops automatic bans of earlier versions, and keeps manual ones", async () => {
   const dir = await mkdtemp(join(tmpdir(), "bans-"));
   onTestFinished(() => rm(dir, { recursive: true, force: true }));
   const path = join(dir, "bans.json");

@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => nodes.stop());
 
 describe("nodes", () => {
-  it("fetch a chain that others have, from several of them", async () => {
+  it("sync an existing chain from one or several peers", async () => {
     const first = await nodes.add();
     await extend(first.chain, 300);
     const second = await nodes.add([first.host]);
@@ -23,7 +23,7 @@ describe("nodes", () => {
     expect(third.network.isSyncing).toBe(false);
   });
 
-  it("hear of new blocks, however they are connected", async () => {
+  it("relay new blocks over several hops, in both directions", async () => {
     const a = await nodes.add();
     const b = await nodes.add([a.host]);
     const c = await nodes.add([b.host]);
@@ -53,7 +53,7 @@ describe("nodes", () => {
     expect(all[0]!.chain.tip.hash).toEqual(winner.hash);
   });
 
-  it("do not talk to themselves", async () => {
+  it("drop connections to themselves", async () => {
     const node = await nodes.add(["10.0.0.1", "myself"]);
     nodes.net.name("myself", "10.0.0.1");
     await extend(node.chain, 1);
@@ -87,7 +87,7 @@ describe("nodes", () => {
     expect([a, b].map(({ network }) => network.peers().length)).toEqual([1, 1]);
   });
 
-  it("hear of others by their peers", async () => {
+  it("discover each other through address gossip", async () => {
     const a = await nodes.add();
     const b = await nodes.add([a.host]);
     await until(() => a.network.knownAddresses().some(({ host }) => host === b.host), "b known to a");
@@ -98,7 +98,7 @@ describe("nodes", () => {
     await until(() => agree([b, c]), "b and c in step without a");
   });
 
-  it("are told of the tip that they don't have, whoever dialled", async () => {
+  it("sync to the better tip, also if the node that has it opened the connection", async () => {
     const a = await nodes.add();
     await extend(a.chain, 20);
     const b = await nodes.add();
@@ -108,7 +108,7 @@ describe("nodes", () => {
     expect(b.chain.tip.height).toBe(20);
   });
 
-  it("end a connection when told, keep banned addresses out, and can be switched off", async () => {
+  it("disconnect and refuse a banned address, and can turn networking off and on", async () => {
     const a = await nodes.add();
     const b = await nodes.add([a.host], { isActive: false });
     expect(b.network.isActive).toBe(false);
@@ -130,7 +130,7 @@ describe("nodes", () => {
 });
 
 describe("a hostile peer", () => {
-  it("that sends nonsense is disconnected; others continue", async () => {
+  it("is disconnected for a wrong magic but not for a bad checksum, and other peers still sync", async () => {
     const a = await nodes.add();
     const b = await nodes.add([a.host]);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
@@ -146,7 +146,7 @@ describe("a hostile peer", () => {
     await until(() => agree([a, b]), "both in step");
   });
 
-  it("that sends an invalid block with valid work is discouraged, and its block forgotten as a tip", async () => {
+  it("that sends an invalid block with valid proof of work is discouraged, and the tip stays", async () => {
     const a = await nodes.add();
     await extend(a.chain, 2);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
@@ -163,7 +163,7 @@ describe("a hostile peer", () => {
     await until(() => agree([a, honest]), "in step with the honest one");
   });
 
-  it("that announces a better chain and holds its blocks back does not keep the node from others", async () => {
+  it("that announces a better chain and withholds its blocks does not stall the sync from others", async () => {
     const a = await nodes.add([], { timing: { tickMs: 10, downloads: { perPeer: 16, stallMs: 300, maxDelays: 2 } } });
     await extend(a.chain, 1);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
@@ -178,7 +178,7 @@ describe("a hostile peer", () => {
     expect(a.network.isSyncing).toBe(false);
   });
 
-  it("is not read beyond its bounds", async () => {
+  it("that announces an oversized message is disconnected before its payload is read", async () => {
     const a = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
     const header = Buffer.alloc(24);
@@ -190,7 +190,7 @@ describe("a hostile peer", () => {
     expect(a.network.totals().messagesRefused).toBe(1);
   });
 
-  it("that floods with headers which connect to nothing is disconnected", async () => {
+  it("that floods the node with unconnected headers is disconnected", async () => {
     const a = await nodes.add();
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
     const stray = makeLine({ hash: Buffer.alloc(32, 7), height: 5, time: 1_700_000_000 }, 1);

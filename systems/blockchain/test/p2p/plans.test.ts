@@ -15,7 +15,7 @@ describe("header sync", () => {
     return peers;
   };
 
-  it("asks each peer once, follows one to its end, then the others", () => {
+  it("asks each peer once, syncs from one to its tip, then asks the others", () => {
     const sync = new HeaderSync(timing);
     for (const peer of [1, 2, 3]) sync.add(peer);
     expect(asked(sync, 0)).toEqual([1, 2, 3]);
@@ -32,7 +32,7 @@ describe("header sync", () => {
     expect(asked(sync, 1020)).toEqual([3]);
   });
 
-  it("does not wait for silent peers, and blames nobody after a standstill", () => {
+  it("does not wait for silent peers, and extends its deadlines after the node itself was paused", () => {
     const sync = new HeaderSync(timing);
     sync.add(1);
     sync.add(2);
@@ -47,7 +47,7 @@ describe("header sync", () => {
     expect(sync.answered(1, true, 5110)).toBe(true);
   });
 
-  it("continues with another when the one that is followed stops", () => {
+  it("switches to another peer when the sync peer stalls", () => {
     const sync = new HeaderSync(timing);
     sync.add(1);
     sync.add(2);
@@ -65,7 +65,7 @@ describe("block downloads", () => {
   const timing = { perPeer: 4, stallMs: 100, maxDelays: 2 };
   const all = (peer: number) => ({ peer, has: () => true });
 
-  it("are spread, bounded per peer, and never asked twice", () => {
+  it("are spread over peers, limited per peer, and never requested twice", () => {
     const downloads = new BlockDownloads(timing);
     const plan = downloads.plan(wanted, [all(1), all(2)], 0);
     expect([plan.get(1)?.length, plan.get(2)?.length]).toEqual([4, 4]);
@@ -83,7 +83,7 @@ describe("block downloads", () => {
     expect(plan.get(1)?.every(({ height }) => height < 2)).toBe(true);
   });
 
-  it("move on from a peer that is late, and give it up the second time", () => {
+  it("move from a stalling peer to another, and give up on the peer at its second stall", () => {
     const downloads = new BlockDownloads(timing);
     downloads.plan(wanted.slice(0, 2), [all(1)], 0);
     downloads.received("b0", 1, 90);
@@ -106,7 +106,7 @@ describe("block downloads", () => {
 describe("transaction requests", () => {
   const item = (key: string) => ({ key, type: 1, hash: Buffer.from(key) });
 
-  it("ask one peer at a time, and the next when it does not deliver", () => {
+  it("go to one peer at a time, and to the next after a timeout", () => {
     const requests = new TransactionRequests({ answerMs: 100, perPeer: 2, perTransaction: 2 });
     expect([1, 2, 3].map((peer) => requests.announced(item("a"), peer))).toEqual([true, true, false]);
     expect([...requests.plan(0).keys()]).toEqual([1]);
@@ -116,7 +116,7 @@ describe("transaction requests", () => {
     expect(requests.size).toBe(0);
   });
 
-  it("are bounded per peer, and the bound is free again when they are settled", () => {
+  it("are limited per peer, and a finished request frees its slot", () => {
     const requests = new TransactionRequests({ answerMs: 100, perPeer: 2, perTransaction: 2 });
     expect(["a", "b", "c"].map((key) => requests.announced(item(key), 1))).toEqual([true, true, false]);
     requests.plan(0);
@@ -124,7 +124,7 @@ describe("transaction requests", () => {
     expect(requests.announced(item("c"), 1)).toBe(true);
   });
 
-  it("continue without a peer that left", () => {
+  it("move to the next peer when the first disconnects", () => {
     const requests = new TransactionRequests();
     requests.announced(item("a"), 1);
     requests.announced(item("a"), 2);
@@ -134,8 +134,8 @@ describe("transaction requests", () => {
   });
 });
 
-describe("the known peers", () => {
-  it("dials named addresses first, with a delay that grows, and forgets bad gossip", () => {
+describe("the address book of peers", () => {
+  it("dials configured addresses first, with backoff, and drops gossiped ones that keep failing", () => {
     const knownPeers = new KnownPeers();
     knownPeers.add("gossip", 1, "gossip");
     knownPeers.setNamed([{ host: "a", port: 1 }]);
@@ -153,7 +153,7 @@ describe("the known peers", () => {
     expect(knownPeers.size).toBe(0);
   });
 
-  it("does not grow by gossip beyond its bound", () => {
+  it("holds at most 1,000 gossiped addresses", () => {
     const knownPeers = new KnownPeers();
     for (let i = 0; i < 5000; i++) knownPeers.add(`10.0.${i >> 8}.${i & 255}`, 1, "gossip");
     expect(knownPeers.size).toBe(1000);
@@ -161,7 +161,7 @@ describe("the known peers", () => {
 });
 
 describe("bans", () => {
-  it("end by themselves, and a longer one stands", () => {
+  it("expire, and a shorter ban does not replace a longer one", () => {
     let now = 0;
     const bans = new BanList(() => now);
     bans.add("a", 100, "");

@@ -16,8 +16,8 @@ function progress(...steps: readonly (readonly [atMs: number, seen: ReturnType<t
   return made;
 }
 
-describe("a node catches up", () => {
-  it("while a peer is ahead by more than the newest blocks", () => {
+describe("a node reports that it is syncing", () => {
+  it("while a peer is more than a few blocks ahead", () => {
     const at = progress();
     expect([view(5, 9, 9), view(5, 8, 8), view(9, 9, 3)].map((seen) => at.isSyncing(seen, 0))).toEqual([
       true,
@@ -31,18 +31,18 @@ describe("a node catches up", () => {
     expect(progress().isSyncing(view(7, 7, 7), 1e9)).toBe(false);
   });
 
-  it("for as long as it is alone, if it starts with headers whose blocks are missing", () => {
+  it("indefinitely if it has no peers, and starts with headers whose blocks are missing", () => {
     const seen = view(246, 3044);
     expect(progress([0, seen]).isSyncing(seen, 1e9)).toBe(true);
   });
 
-  it("until peers have been there for five minutes, none of which has the blocks", () => {
+  it("until it has had peers for five minutes, none of which has the missing blocks", () => {
     const seen = view(246, 3044, 246);
     const at = progress([0, view(246, 3044)], [MINUTE_MS, seen]);
     expect([5, 6].map((minute) => at.isSyncing(seen, minute * MINUTE_MS))).toEqual([true, false]);
   });
 
-  it("no more for headers alone once it was in step, unless it lost all peers just now", () => {
+  it("for headers alone only briefly after losing all peers, once it has been in sync", () => {
     const at = progress([0, view(9, 9, 9)], [0, view(9, 40, 40)], [1, view(9, 40)]);
     expect([2, 6 * MINUTE_MS].map((ms) => at.isSyncing(view(9, 40), ms))).toEqual([true, false]);
     expect(at.isSyncing(view(9, 40, 9), 2)).toBe(false);

@@ -19,7 +19,7 @@ const pruning = { chainOptions: { prune: { kind: "manual" } } } as const;
 const HEIGHT = BLOCKS_TO_KEEP + 60;
 
 describe("a pruned node", { timeout: 60_000 }, () => {
-  it("promises its newest blocks, and sends these alone", async () => {
+  it("advertises NETWORK_LIMITED, serves recent blocks, and disconnects a peer that asks for old ones", async () => {
     const node = await nodes.add([], pruning);
     await extend(node.chain, HEIGHT);
     await node.chain.prune(HEIGHT);
@@ -35,7 +35,7 @@ describe("a pruned node", { timeout: 60_000 }, () => {
     await until(() => peer.isClosed, "the end of the connection");
   });
 
-  it("sends no older blocks instead of their transactions either, even if they are still here", async () => {
+  it("disconnects a peer that sends getblocktxn for an old block, even one not yet pruned", async () => {
     const node = await nodes.add([], pruning);
     await extend(node.chain, HEIGHT);
     const peer = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -44,7 +44,7 @@ describe("a pruned node", { timeout: 60_000 }, () => {
     expect(peer.received.some(({ command }) => command === "block")).toBe(false);
   });
 
-  it("keeps others in step, and is not asked for what it no longer has", async () => {
+  it("serves recent blocks to a syncing node, which fetches older ones from a full node", async () => {
     const source = await nodes.add();
     await extend(source.chain, HEIGHT);
     const full = await nodes.add([source.host]);
@@ -64,7 +64,9 @@ describe("a pruned node", { timeout: 60_000 }, () => {
   });
 });
 
-it("fetches the blocks before a snapshot while it is in step already", { timeout: 60_000 }, async () => {
+it("a node started from a snapshot syncs to the tip, and downloads the older blocks as well", {
+  timeout: 60_000,
+}, async () => {
   const full = await nodes.add();
   await extend(full.chain, 30);
   const file = join(full.dir, "coins.dat");

@@ -3,7 +3,7 @@ import { BanList } from "../../src/p2p/bans.ts";
 import { permissionsOf } from "../../src/p2p/permissions.ts";
 import { anyOf, subnetText, withPrefixLength } from "../../src/p2p/subnet.ts";
 
-it("writes subnets in one way", () => {
+it("subnets are normalised to one CIDR notation, and invalid ones are refused", () => {
   const texts = ["10.1.2.3", "10.1.2.3/32", "10.1.2.3/9", "10.1.2.3/0", "2001:db8:ff::1/33", "::1/128"];
   expect(texts.map(subnetText)).toEqual(["10.1.2.3", "10.1.2.3", "10.0.0.0/9", "0.0.0.0/0", "2001:db8::/33", "::1"]);
   for (const wrong of ["10.1.2.3/33", "10.1.2/8", "10.1.2.3/-1", "10.1.2.3/8/8", "", "example.com", "::1/129"])
@@ -11,7 +11,7 @@ it("writes subnets in one way", () => {
   expect(["10.1.2.3", "10.0.0.0/9", "::1"].map(withPrefixLength)).toEqual(["10.1.2.3/32", "10.0.0.0/9", "::1/128"]);
 });
 
-it("finds an address in a subnet", () => {
+it("IPv4 and IPv6 addresses are matched against subnets", () => {
   const isIn = anyOf(["10.0.0.0/9", "2001:db8::/33", "1.2.3.4"]);
   expect(["10.127.0.1", "10.128.0.1", "2001:db8::5", "2001:db9::5", "name"].map(isIn)).toEqual([
     true,
@@ -22,7 +22,7 @@ it("finds an address in a subnet", () => {
   ]);
 });
 
-it("bans subnets until their time is over", () => {
+it("a subnet's ban covers its addresses until it expires or is removed", () => {
   let now = 0;
   const bans = new BanList(() => now);
   bans.add("10.0.0.0/8", 1000);
@@ -33,7 +33,7 @@ it("bans subnets until their time is over", () => {
   expect([bans.remove("10.0.0.0/8"), bans.isBanned("10.1.1.1")]).toEqual([true, false]);
 });
 
-it("grants permissions by address, with those that they imply", () => {
+it("whitelist entries grant permissions by address, including implied ones", () => {
   const permissions = permissionsOf(["noban@10.0.0.0/8", "forcerelay,in@10.0.0.1", "1.2.3.4"]);
   expect([...permissions("10.0.0.1", false)]).toEqual(["noban", "download", "forcerelay", "relay"]);
   expect([...permissions("1.2.3.4", false)]).toEqual(["noban", "mempool", "download", "relay"]);

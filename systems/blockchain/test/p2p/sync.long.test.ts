@@ -35,7 +35,7 @@ async function sourceOf(length: number): Promise<{ readonly source: TestNode; re
   return { source, line };
 }
 
-describe("a node that was stopped", () => {
+describe("a node that was stopped while syncing", () => {
   type Stage = (chain: Chain, line: readonly Block[]) => Promise<void>;
 
   async function interrupted(stage: Stage, options: TestNodeOptions = {}) {
@@ -61,7 +61,7 @@ describe("a node that was stopped", () => {
           line.filter((_, i) => i % 2 === 0),
         ),
     ],
-  ])("%s fetches the rest, and is not ready before", async (_, height, stage) => {
+  ])("%s fetches the rest, and is not ready until then", async (_, height, stage) => {
     const { source, fresh } = await interrupted(stage);
     for (const again of [await nodes.restore(fresh), await nodes.restart(fresh)]) {
       expect(notReady(again)).toBe(`catching up: block ${height} of ${LENGTH}`);
@@ -71,14 +71,14 @@ describe("a node that was stopped", () => {
     }
   });
 
-  it("does so without indexes too, when the other side dials", async () => {
+  it("fetches the rest without indexes too, from an inbound peer", async () => {
     const chainOptions = { indexes: { transactions: false, scripts: false } };
     const { source, fresh } = await interrupted((chain, line) => add(chain, line.slice(0, 20)), { chainOptions });
     source.network.addNode((await nodes.restart(fresh, [], { chainOptions })).host, PORT);
     await until(() => agree([source, nodes.nodes.at(-1)!]), "the rest of the chain");
   });
 
-  it("fetches from a peer that has only a part of the headers known here", async () => {
+  it("fetches blocks from a peer whose chain is shorter than the known headers", async () => {
     const { line, source } = await sourceOf(LENGTH);
     const behind = await nodes.add();
     // End this node's chain at a block whose hash is in the locator that it will be asked with.
@@ -94,8 +94,8 @@ describe("a node that was stopped", () => {
   });
 });
 
-describe("the chain is fetched", () => {
-  it("from peers that restart meanwhile", async () => {
+describe("block download", () => {
+  it("continues after the peer restarts", async () => {
     const { source } = await sourceOf(300);
     const fresh = await nodes.add([source.host]);
     await until(() => fresh.chain.tip.height > 50, "some blocks");
@@ -104,7 +104,7 @@ describe("the chain is fetched", () => {
     await until(() => agree([again, fresh]), "the rest of the chain");
   });
 
-  it("to the branch that wins meanwhile", async () => {
+  it("switches to a branch that takes the lead meanwhile", async () => {
     const { source, line } = await sourceOf(300);
     const fresh = await nodes.add([source.host]);
     await until(() => fresh.chain.tip.height > 50, "some blocks");
@@ -113,7 +113,7 @@ describe("the chain is fetched", () => {
     await until(() => agree([source, fresh]), "the other branch");
   });
 
-  it("with a branch that has as much work as the tip, since its next block may make it the best", async () => {
+  it("includes a branch with as much work as the tip, without switching to it", async () => {
     const { source } = await sourceOf(20);
     const other = await nodes.add();
     const tip = await extend(other.chain, 20);
@@ -122,7 +122,7 @@ describe("the chain is fetched", () => {
     expect(source.chain.tip).not.toBe(source.chain.entry(tip.hash));
   });
 
-  it("to a branch that a peer announces, though it withholds a better one", async () => {
+  it("follows a branch that a peer announces, though it withholds a better one", async () => {
     const node = await nodes.add();
     const tip = await extend(node.chain, 1);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -140,7 +140,7 @@ describe("the chain is fetched", () => {
     await until(() => node.chain.tip.height === 2, "a new tip");
   });
 
-  it("from others when a peer owes the next blocks and is silent", async () => {
+  it("moves to other peers when one stalls", async () => {
     const { source, line } = await sourceOf(40);
     const fresh = await nodes.add([], { timing: { downloads: CONTESTED_SOON } });
     const silent = await RawPeer.greet(nodes.net, "10.9.9.9", fresh.host);
@@ -150,7 +150,7 @@ describe("the chain is fetched", () => {
     await until(() => agree([source, fresh]), "the blocks of the other");
   });
 
-  it("as far as the clock allows, and on when the clock is right", async () => {
+  it("stops at blocks from the future, and resumes once the clock has caught up", async () => {
     const ahead = new TestClock();
     ahead.jump(10_000_000);
     const source = await nodes.add([], { chainOptions: { clock: ahead } });
@@ -164,7 +164,7 @@ describe("the chain is fetched", () => {
     await until(() => agree([source, fresh]), "the others");
   });
 
-  it("when the disk has room again; until then no block is asked for", async () => {
+  it("pauses while the disk is full, and resumes when there is space", async () => {
     const { source, line } = await sourceOf(40);
     const clock = new TestClock();
     let disk: FaultyDatabase | undefined;
@@ -190,7 +190,7 @@ describe("the chain is fetched", () => {
     await until(() => agree([source, fresh]), "the chain");
   });
 
-  it("from a peer that lacks what it announced only when it announces that anew", async () => {
+  it("does not ask a peer again for blocks that it answered with notfound", async () => {
     const node = await nodes.add();
     const line = makeLine(node.chain.genesis, 5);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
@@ -207,7 +207,7 @@ describe("the chain is fetched", () => {
   });
 });
 
-it("outbound slots that are all taken by nodes with an old chain do not keep a node from a better one", async () => {
+it("a node whose outbound slots all hold stale peers replaces one with a peer on a better chain", async () => {
   let nowMs = 0;
   const clock = { now: () => nowMs, wall: () => Date.now() };
   const [stale, better] = [await nodes.add(), await nodes.add()];

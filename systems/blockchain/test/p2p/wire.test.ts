@@ -85,14 +85,14 @@ const failure = (act: () => unknown): P2pError => {
   throw expect.unreachable("no P2pError");
 };
 
-describe("messages", () => {
-  it.each(MESSAGES.map((message) => [message.command, message] as const))("%s comes back as sent", (_, message) => {
+describe("P2P messages", () => {
+  it.each(MESSAGES.map((message) => [message.command, message] as const))("%s survives a round trip", (_, message) => {
     const [frame, ...rest] = framesOf(encodeMessage(magic, message));
     expect(rest).toEqual([]);
     expect(decodeMessage(frame!)).toEqual(message);
   });
 
-  it("have the bytes that Bitcoin's have", () => {
+  it("are serialised byte for byte as in Bitcoin", () => {
     expect(encodeMessage(magic, { command: "verack" }).toString("hex")).toBe(
       `fabfb5da${Buffer.from("verack".padEnd(12, "\0")).toString("hex")}000000005df6e0e2`,
     );
@@ -105,19 +105,19 @@ describe("messages", () => {
     expect(decodeMessage({ command: "constructor", payload: Buffer.alloc(3) })).toBeUndefined();
   });
 
-  it("may be longer than this node knows, as later versions are", () => {
+  it("may have trailing bytes, as in later protocol versions", () => {
     const { payload } = framesOf(encodeMessage(magic, MESSAGES[0]!))[0]!;
     expect(decodeMessage({ command: "version", payload: Buffer.concat([payload, hash(0)]) })).toEqual(MESSAGES[0]);
   });
 
-  it("with a transaction don't keep what follows it in memory", () => {
+  it("with a transaction don't retain their trailing bytes in memory", () => {
     const payload = Buffer.concat([encodeTransaction(witnessed), Buffer.alloc(1_000_000)]);
     const message = decodeMessage({ command: "tx", payload }) as MessageOf<"tx">;
     expect(message).toEqual({ command: "tx", transaction: witnessed });
     expect(message.transaction.inputs[0]!.script.buffer.byteLength).toBeLessThan(100_000);
   });
 
-  it("with more elements than allowed are misbehaviour, not memory", () => {
+  it("with more items than allowed are refused", () => {
     const items = Array.from({ length: LIMITS.inventory + 1 }, () => ({ type: 1, hash: hash(1) }));
     expect(failure(() => framesOf(encodeMessage(magic, { command: "inv", items }))).code).toBe("malformed");
     const headers = Array.from({ length: LIMITS.headers + 1 }, () => regtest.genesis.header);
@@ -127,21 +127,21 @@ describe("messages", () => {
     );
   });
 
-  it("with indexes beyond any block are malformed", () => {
+  it("with a transaction index too large for any block are malformed", () => {
     const payload = Buffer.concat([hash(5), Buffer.from("02fdffff00", "hex")]);
     expect(failure(() => decodeMessage({ command: "getblocktxn", payload })).code).toBe("malformed");
   });
 
-  it("announce lists that can't be there: refused before anything is made", () => {
+  it("whose item count exceeds their payload are malformed", () => {
     const payload = Buffer.from("feffffff7f", "hex");
     expect(failure(() => decodeMessage({ command: "inv", payload })).code).toBe("malformed");
   });
 });
 
-describe("frames", () => {
+describe("v1 message frames", () => {
   const bytes = Buffer.concat(MESSAGES.map((message) => encodeMessage(magic, message)));
 
-  it("come out the same however the stream is cut", () => {
+  it("decode the same however the stream is chunked", () => {
     const whole = framesOf(bytes);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 50 }), (sizes) => {
@@ -182,7 +182,7 @@ describe("frames", () => {
     expect(frames.map(({ fault }) => fault === undefined)).toEqual([false, true]);
   });
 
-  it("take no room before their bytes come", () => {
+  it("allocate no memory for an announced length until the payload arrives", () => {
     const decoder = new FrameDecoder(magic);
     const header = encodeFrame(magic, "block", Buffer.alloc(4_000_000)).subarray(0, 24);
     expect([...decoder.push(header)]).toEqual([]);
@@ -190,8 +190,8 @@ describe("frames", () => {
   });
 });
 
-describe("parsers", () => {
-  it("never fail but by a P2pError", () => {
+describe("message decoders", () => {
+  it("throw only P2pError on random payloads", () => {
     const commands = fc.constantFrom(...MESSAGES.map(({ command }) => command));
     fc.assert(
       fc.property(commands, fc.uint8Array({ maxLength: 300 }), (command, payload) => {
@@ -205,7 +205,7 @@ describe("parsers", () => {
     );
   });
 
-  it("survive every valid message with some bytes changed", () => {
+  it("throw only P2pError on valid messages with corrupted bytes", () => {
     const change = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }));
     fc.assert(
       fc.property(
@@ -226,7 +226,7 @@ describe("parsers", () => {
     );
   });
 
-  it("know every message of the list", () => {
+  it("exist for every sample message", () => {
     expect(MESSAGES.filter(({ command }) => codecOf(command) === undefined)).toEqual([]);
   });
 });

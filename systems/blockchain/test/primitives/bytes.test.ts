@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ByteReader, ByteWriter } from "../../src/primitives/bytes.ts";
 
-describe("a writer", () => {
+describe("ByteWriter", () => {
   /** Every kind of value once: how it is written, how it is read, and the value. */
   const values: readonly (readonly [(writer: ByteWriter) => unknown, (reader: ByteReader) => unknown, unknown])[] = [
     [(w) => w.u8(0xfe), (r) => r.u8(), 0xfe],
@@ -14,7 +14,7 @@ describe("a writer", () => {
     [(w) => w.varBytes(Buffer.from("abc")), (r) => r.varBytes().toString(), "abc"],
   ];
 
-  it("grows at any byte of any value without losing one", () => {
+  it("grows its buffer in the middle of any value without losing a byte", () => {
     for (let lead = 0; lead <= 64; lead++) {
       for (const [write, read, value] of values) {
         const writer = new ByteWriter(16);
@@ -29,12 +29,12 @@ describe("a writer", () => {
     }
   });
 
-  it("takes at once what is longer than all it has", () => {
+  it("accepts a single write far larger than its buffer", () => {
     const long = Buffer.alloc(100_000, 5);
     expect(new ByteWriter(1).u8(1).bytes(long).take()).toEqual(Buffer.concat([Buffer.from([1]), long]));
   });
 
-  it("writes into the memory given as long as that is enough", () => {
+  it("writes into the given buffer until that is too small", () => {
     const memory = Buffer.alloc(4);
     expect(new ByteWriter(memory).u32(7).take().buffer).toBe(memory.buffer);
     const grown = new ByteWriter(memory).u32(8).u8(9);

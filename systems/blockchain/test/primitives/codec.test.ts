@@ -78,7 +78,7 @@ const damaged = (original: Buffer) =>
     });
 
 describe("transactions", () => {
-  test("survive a round trip, and their sizes are what is written", () => {
+  test("survive a round trip, and their size and weight match their encoding", () => {
     fc.assert(
       fc.property(transaction, (tx) => {
         const encoded = encodeTransaction(tx);
@@ -109,7 +109,7 @@ describe("transactions", () => {
     );
   });
 
-  test("of any bytes are read or malformed, and read as they are written", () => {
+  test("from random bytes are either malformed or encode to the same bytes again", () => {
     fc.assert(
       fc.property(bytes(400), (data) => {
         const tx = orMalformed(() => decodeTransaction(data));
@@ -119,7 +119,7 @@ describe("transactions", () => {
     );
   });
 
-  test("with damage are read or malformed", () => {
+  test("with corrupted bytes are either malformed or encode to the same bytes again", () => {
     const whole = transaction.chain((tx) => damaged(encodeTransaction(tx)));
     fc.assert(
       fc.property(whole, (data) => {
@@ -147,7 +147,7 @@ describe("transactions", () => {
     ["the first that is not a safe integer", 2n ** 53n, "bad-txns-vout-toolarge"],
     ["the most negative", -(2n ** 63n), "bad-txns-vout-negative"],
     ["the first that is not a safe integer below zero", -(2n ** 53n), "bad-txns-vout-negative"],
-  ])("with an amount that is no money (%s) keep their bytes, and are invalid", (_, value, reason) => {
+  ])("with an amount out of range (%s) keep their bytes, and are invalid", (_, value, reason) => {
     const amount = Buffer.alloc(8);
     amount.writeBigInt64LE(value);
     const hex = `0200000001${"11".repeat(36)}00ffffffff01${amount.toString("hex")}00${"00".repeat(4)}`;
@@ -172,7 +172,7 @@ describe("blocks", () => {
     );
   });
 
-  test("with damage are read or malformed", () => {
+  test("with corrupted bytes either decode or are reported as malformed", () => {
     const genesis = encodeBlock(regtest.genesis);
     fc.assert(
       fc.property(damaged(genesis), (data) => {
@@ -182,7 +182,7 @@ describe("blocks", () => {
     );
   });
 
-  test("that announce more transactions than could follow cost nothing", () => {
+  test("whose transaction count exceeds their remaining bytes are refused", () => {
     const data = Buffer.concat([
       encodeHeader(regtest.genesis.header),
       Buffer.from("feffffff01", "hex"),
@@ -192,8 +192,8 @@ describe("blocks", () => {
   });
 });
 
-describe("numbers", () => {
-  test("survive a round trip", () => {
+describe("integers and hashes", () => {
+  test("CompactSize and 64-bit integers survive a round trip", () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 0x02000000 }),
@@ -209,13 +209,13 @@ describe("numbers", () => {
   });
 
   test.each([["fdfc00"], ["feffff0000"], ["ffffffffff00000000"], ["fe01000002"], ["ffffffffffffffffff"]])(
-    "%s is not a compact size",
+    "%s is refused as a CompactSize",
     (hex) => {
       expect(() => new ByteReader(Buffer.from(hex, "hex")).compactSize()).toThrow(BlockchainError);
     },
   );
 
-  test("hashes survive as texts and as keys", () => {
+  test("hashes survive a round trip through hex text and map keys", () => {
     fc.assert(
       fc.property(hash, (value) => {
         expect(hashFromText(hashText(value))).toEqual(value);

@@ -6,23 +6,26 @@ import { checkProof, proveTransactions, readProof, writeProof } from "../../src/
 
 const idsOf = (count) => Array.from({ length: count }, (_, at) => sha256(Buffer.from(`transaction ${at}`)));
 
-it.each([1, 2, 3, 4, 7, 17, 56])("proves any transactions of a block with %i", (count) => {
-  const ids = idsOf(count);
-  for (let round = 0; round < 5; round++) {
-    const proven = ids.filter((_, at) => (at * 7 + round * 3) % (round + 2) === 0);
-    const proof = proveTransactions(ids, (id) => proven.includes(id));
-    const writer = new ByteWriter();
-    writeProof(writer, proof);
-    const read = readProof(new ByteReader(writer.take()));
-    expect(checkProof(read)).toEqual({ root: merkleRoot(ids).root, proven });
-    for (const at of read.hashes.keys()) {
-      const changed = { ...read, hashes: read.hashes.with(at, Buffer.alloc(32)) };
-      expect(checkProof(changed)?.root.equals(merkleRoot(ids).root) ?? false).toBe(false);
+it.each([1, 2, 3, 4, 7, 17, 56])(
+  "a merkle proof verifies for subsets of a block of %i transactions, and fails if altered",
+  (count) => {
+    const ids = idsOf(count);
+    for (let round = 0; round < 5; round++) {
+      const proven = ids.filter((_, at) => (at * 7 + round * 3) % (round + 2) === 0);
+      const proof = proveTransactions(ids, (id) => proven.includes(id));
+      const writer = new ByteWriter();
+      writeProof(writer, proof);
+      const read = readProof(new ByteReader(writer.take()));
+      expect(checkProof(read)).toEqual({ root: merkleRoot(ids).root, proven });
+      for (const at of read.hashes.keys()) {
+        const changed = { ...read, hashes: read.hashes.with(at, Buffer.alloc(32)) };
+        expect(checkProof(changed)?.root.equals(merkleRoot(ids).root) ?? false).toBe(false);
+      }
     }
-  }
-});
+  },
+);
 
-it("takes no proof that is not well-formed", () => {
+it("malformed merkle proofs are refused", () => {
   const ids = idsOf(7);
   const proof = proveTransactions(ids, (id) => id === ids[2]);
   expect(checkProof(proof)).toBeDefined();
@@ -40,7 +43,7 @@ it("takes no proof that is not well-formed", () => {
   expect(checkProof(proveTransactions(repeated, (id) => id === ids[4]))).toBeUndefined();
 });
 
-it("reads no more flags than a block can need", () => {
+it("reading a merkle proof caps its flags at what a block can need", () => {
   const writer = new ByteWriter();
   writeProof(writer, { count: 1, hashes: [Buffer.alloc(32)], flags: Array(100_000).fill(false) });
   const read = readProof(new ByteReader(writer.take()));

@@ -15,7 +15,7 @@ function plainRoot(leaves: readonly Buffer[]): Buffer {
 
 const leavesOf = (count: number): Buffer[] => Array.from({ length: count }, (_, i) => sha256(Buffer.from(String(i))));
 
-it("has the root that its definition gives, also beyond the largest valid block", () => {
+it("merkleRoot matches a naive implementation, also beyond the largest valid block", () => {
   // 18,432 is the most that are hashed four at a time.
   for (const count of [...Array.from({ length: 35 }, (_, i) => i + 1), 1023, 2049, 18_431, 18_432, 18_433]) {
     const leaves = leavesOf(count);
@@ -23,7 +23,7 @@ it("has the root that its definition gives, also beyond the largest valid block"
   }
 });
 
-it("notices two equal hashes that are combined, at every level", () => {
+it("merkleRoot flags duplicated subtrees as mutated (CVE-2012-2459)", () => {
   const leaves = leavesOf(6);
   const { root } = merkleRoot(leaves);
   // The last two again: the tree repeats them anyway, so the root is the same (CVE-2012-2459).

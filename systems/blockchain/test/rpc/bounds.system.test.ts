@@ -42,8 +42,8 @@ async function busyNode() {
   return { ...rpc, wide, tip: hashText(rpc.node.chain.tip.hash) };
 }
 
-describe("the tables", () => {
-  it("name a bound forevery row, and none for a method that is gone", () => {
+describe("the resource limits of RPC methods and routes", () => {
+  it("are declared for every method and route, and for no method that does not exist", () => {
     expect(methods.map(({ name }) => name).sort()).toEqual(Object.keys(METHOD_BOUNDS).sort());
     const known: readonly Bound[] = ["fixed", "request", "ledger", "scan", ...createLanes().keys()];
     const rows = [
@@ -55,7 +55,7 @@ describe("the tables", () => {
   });
 
   const limited = methods.filter(({ bound }) => createLanes().has(bound) && bound !== "wait");
-  it.each(limited)("run only a few calls of $name at once, until their results are written", async (method) => {
+  it.each(limited)("limit concurrent calls of $name until their results are written", async (method) => {
     const run = vi.fn();
     const invoke = createInvoke({} as RpcContext, [{ ...method, parameters: {}, run }]);
     const writing: (() => void)[] = [];
@@ -72,8 +72,8 @@ describe("the tables", () => {
   });
 });
 
-describe("a long answer", () => {
-  it("is written in slices, and has the text that it would have had at once", async () => {
+describe("a large JSON-RPC response", () => {
+  it("yields to the event loop while it is serialised, and equals the synchronous result", async () => {
     const { invoke, wide, tip, call: ask } = await busyNode();
     const hex = encodeTransaction(wide).toString("hex");
     const { checksum } = await ask("getdescriptorinfo", `wpkh(${KEY}/*)`);
@@ -99,7 +99,7 @@ describe("a long answer", () => {
     }
   });
 
-  it("has the text and the descriptor of a long script in pieces", async () => {
+  it("yields to the event loop within the asm and descriptor of a long script", async () => {
     const { invoke } = await busyNode();
     const hex = `${"7602ff00".repeat(50_000)}05`;
     const result = await invoke("decodescript", [hex], call);
@@ -110,7 +110,7 @@ describe("a long answer", () => {
     expect(turns).toBeGreaterThanOrEqual(40);
   });
 
-  it("shows the mempool as it was when it was asked for", async () => {
+  it("shows the mempool as it was at the time of the call", async () => {
     const { invoke, node, call: ask } = await busyNode();
     const before = await ask("getrawmempool", true);
     const result = await invoke("getrawmempool", [true], call);
@@ -119,7 +119,7 @@ describe("a long answer", () => {
     expect(JSON.parse(await written(result))).toEqual(before);
   });
 
-  it("is refused beyond its limit; the rest of its batch is not carried out, and small results are never lost", async () => {
+  it("is refused above the size limit, and the rest of its batch is skipped; small results are kept", async () => {
     const invoke = vi.fn(async (name: string) => (name === "large" ? Array(20).fill("x".repeat(100_000)) : name));
     const batch = JSON.stringify(["small", "large", "pay"].map((method, id) => ({ id, method })));
     const answers = async (maxBytes: number) =>
@@ -134,10 +134,10 @@ describe("a long answer", () => {
   });
 });
 
-describe("a request", () => {
+describe("a JSON-RPC request", () => {
   const ask = async (text: string) => Buffer.concat((await answer(text, async () => "done", call)).body).toString();
 
-  it("has at most 500,000 values and 512 levels, and what is in strings does not count", async () => {
+  it("may have at most 500,000 values and 512 nesting levels, not counting the content of strings", async () => {
     const withParams = (params: string) => ask(`{"id":1,"method":"m","params":${params}}`);
     expect(await withParams(`[${"0,".repeat(500_000)}0]`)).toContain("at most 500000 values");
     expect(await withParams("[".repeat(512) + "]".repeat(512))).toContain("at most 512 levels");
@@ -145,13 +145,13 @@ describe("a request", () => {
     expect(await withParams(JSON.stringify(["\\", `"${"[,".repeat(500_000)}`]))).toContain("done");
   });
 
-  it("that is a batch lets others in between its calls", async () => {
+  it("that is a batch yields to the event loop between its calls", async () => {
     shortSlices();
     const { turns } = await turnsDuring(() => ask(JSON.stringify(Array(50).fill({ id: 1, method: "m" }))));
     expect(turns).toBeGreaterThanOrEqual(49);
   });
 
-  it("with many inputs or descriptors is worked on in slices", async () => {
+  it("with many inputs or descriptors yields to the event loop", async () => {
     const { wide, call: rpc } = await busyNode();
     const inputs = Array.from({ length: 40 }, (_, vout) => ({ txid: hashText(txid(wide)), vout }));
     const [hex, psbt] = [await rpc("createrawtransaction", inputs, []), await rpc("createpsbt", inputs, [])];
@@ -169,7 +169,7 @@ describe("a request", () => {
       expect((await turnsDuring(() => rpc(name, ...params))).turns, name).toBeGreaterThanOrEqual(39);
   });
 
-  it("with a large transaction, many addresses or a file of transactions is read in slices", async () => {
+  it("yields to the event loop while parsing a large transaction, many addresses or mempool.dat", async () => {
     const { node, wide, call: rpc } = await busyNode();
     const hex = encodeTransaction({ ...wide, outputs: Array(40 * ITEMS_PER_STEP).fill(wide.outputs[0]) }).toString(
       "hex",
@@ -191,7 +191,7 @@ describe("a request", () => {
     expect(pauses.mock.calls.length).toBeGreaterThanOrEqual(40);
   });
 
-  it("is refused if it would keep too many coins, keys or transactions", async () => {
+  it("is refused if it exceeds the limits on coins, keys, PSBT bytes, operations or outputs", async () => {
     const { wide, call: rpc } = await busyNode();
     const psbt = await rpc(
       "createpsbt",
@@ -208,7 +208,7 @@ describe("a request", () => {
     await expect(rpc("createpsbt", [], Array(32_259).fill({ data: "" }))).rejects.toThrow("no block has room");
   });
 
-  it("that waits leaves capacity for others", async () => {
+  it("that long-polls is refused while 48 others are waiting", async () => {
     const { invoke, node, call: rpc } = await busyNode();
     const height = node.chain.tip.height + 1;
     const waiting = Array.from({ length: 48 }, () =>
@@ -221,7 +221,7 @@ describe("a request", () => {
   });
 });
 
-it("a page of the web API is made in slices, and has a limited number of outputs", async () => {
+it("a REST page of transactions yields to the event loop, and is refused with too many outputs", async () => {
   const { node, wide } = await busyNode();
   const entry = (tx: typeof wide) => ({ tx, coins: [], time: 0 }) as never;
   const views = new TransactionViews(node.chain);
@@ -240,7 +240,7 @@ it("a transaction that is read from a large block does not keep the block in mem
   expect(found?.tx.outputs[0]?.script.buffer.byteLength).toBeLessThan(encodeTransaction(large).length);
 });
 
-it("an entry with millions of paths to its ancestors looks at each once", async () => {
+it("checking a mempool entry's replaceability visits a shared ancestor only once", async () => {
   const { node } = await busyNode();
   const [coin] = await node.ripe(1);
   const final = { sequence: 0xffff_ffff };
@@ -259,7 +259,7 @@ it("an entry with millions of paths to its ancestors looks at each once", async 
   expect(signals).toHaveBeenCalledOnce();
 });
 
-it("a block is connected in slices, between which readers see the tip and the coins of one moment", async () => {
+it("connecting a block yields to the event loop, and readers see a matching tip and UTXO set", async () => {
   const { node } = await busyNode();
   const [coin] = await node.ripe(1);
   const large = spend([coin!], outputs(2000));

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { MATURITY, scriptOf, spend } from "../chain/support/node.ts";
 import { openRpc } from "./support/node.ts";
 
-describe("methods for the chain", { timeout: 60_000 }, () => {
+describe("JSON-RPC methods for the chain", { timeout: 60_000 }, () => {
   it("getblockstats counts sizes, fees and coins", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
@@ -63,7 +63,7 @@ describe("methods for the chain", { timeout: 60_000 }, () => {
     await expect(call("preciousblock", "00".repeat(32))).rejects.toMatchObject({ rpcCode: -5 });
   });
 
-  it("verifychain finds nothing wrong, on all levels", async () => {
+  it("verifychain passes on an intact chain at every level", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
     const [coin] = await node.ripe(1);
@@ -73,7 +73,7 @@ describe("methods for the chain", { timeout: 60_000 }, () => {
     expect(await call("verifychain")).toBe(true);
   });
 
-  it("reports which rules hold, and how far the coins are", async () => {
+  it("getdeploymentinfo and getchainstates report the soft forks and the validated tip", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
     await node.mine(2);

@@ -15,7 +15,7 @@ const FOUND = [
   "pkh([0c5f9a1e/1/1/1]030d820fc9e8211c4169be8530efbc632775d8286167afd178caaf1089b77daba7)#z2t3ypsa",
 ];
 
-it("takes a multipath descriptor as all of its paths, but mines to none", async () => {
+it("descriptor methods expand a multipath descriptor, but generatetodescriptor refuses it", async () => {
   await using rpc = await openRpc();
   const [both, ...paths] = ["<0;1>", 0, 1].map((step) => withChecksum(`wpkh(${PUBLIC}/${step}/*)`));
   expect(await rpc.call("getdescriptorinfo", both)).toMatchObject({
@@ -31,7 +31,7 @@ it("takes a multipath descriptor as all of its paths, but mines to none", async 
 });
 
 describe("scantxoutset", { timeout: 60_000 }, () => {
-  it("finds the coins of descriptors, and says whose they are", async () => {
+  it("finds the UTXOs of descriptors, each with its inferred descriptor", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
     for (const descriptor of FOUND)
@@ -67,7 +67,7 @@ describe("scantxoutset", { timeout: 60_000 }, () => {
     expect(await call("scantxoutset", "start", [])).toMatchObject({ success: true, txouts: 3 });
   });
 
-  it("refuses what Bitcoin Core refuses, with its codes", async () => {
+  it("refuses invalid arguments with Bitcoin Core's codes and messages", async () => {
     await using rpc = await openRpc();
     const scan = (...objects) => rpc.call("scantxoutset", "start", objects);
     const range = (range) => scan({ desc: "desc", range });
@@ -108,7 +108,7 @@ describe("deriveaddresses", { timeout: 60_000 }, () => {
     ]);
   });
 
-  it("has a descriptor's facts beside it", async () => {
+  it("takes a descriptor for which getdescriptorinfo reports checksum, range and private keys", async () => {
     await using rpc = await openRpc();
     const info = await rpc.call("getdescriptorinfo", descriptor);
     expect(info).toMatchObject({ checksum: "kft60nuy", isrange: true, issolvable: true, hasprivatekeys: true });

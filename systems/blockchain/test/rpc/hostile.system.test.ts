@@ -61,7 +61,7 @@ async function dial({ port }: Served, text = ""): Promise<Socket> {
 }
 
 describe("JSON-RPC", () => {
-  it("runs nothing for a caller with a wrong key", async () => {
+  it("answers 401 and runs nothing for wrong credentials", async () => {
     const server = await serve();
     const wrong = [
       "",
@@ -88,7 +88,7 @@ describe("JSON-RPC", () => {
   });
 
   it.each(["//", "/wallet/%", "/wallet/%ff", "/wallet/a/b", "/wallet/../x", "/x", "/wallet", "/%2f", "*"])(
-    "knows no path %s, and says so",
+    "answers 400 or 404 for the path %s",
     async (path) => {
       const server = await serve();
       const body = call("a");
@@ -176,7 +176,7 @@ describe("JSON-RPC", () => {
     expect(answer.toString()).toMatch(/^HTTP\/1.1 404 /);
   });
 
-  it("disconnects the client that has left its answer unread for longest, and answers the next one whole", async () => {
+  it("disconnects the slowest reader when unread responses exceed their limit, and completes the next", async () => {
     const result = Array(300).fill("x".repeat(100_000));
     const server = await serve({ invoke: async () => result, maxAnswerBytes: 31_000_000 });
     const body = call("a");
@@ -197,13 +197,13 @@ describe("JSON-RPC", () => {
     expect(await Promise.all(slow.map(isWhole))).toEqual([false, true]);
   });
 
-  it("serves others while many clients send half a request and wait", async () => {
+  it("serves others while many clients stall in the middle of a request (Slowloris)", async () => {
     const server = await serve();
     for (let i = 0; i < 100; i++) await dial(server, "POST / HTTP/1.1\r\nHost: x\r\nAuthor");
     expect((await server.ask(call("a"))).status).toBe(200);
   });
 
-  it("lets no web page guess passwords, also under a name of its own; programs may use any name", async () => {
+  it("refuses cross-origin and DNS-rebinding requests from browsers, but takes any Host from programs", async () => {
     const server = await serve();
     const ask = async (headers) => {
       const { authorization } = server;

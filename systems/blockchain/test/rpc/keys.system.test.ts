@@ -7,7 +7,7 @@ const MESSAGE = "This is just a test message";
 const ADDRESS = "mpLQjfK79b7CCV4VMJWEWAj5Mpx8Up5zxB";
 const SIGNATURE = "INbVnW4e6PeRmsv2Qgu8NuopvrVjkcxob+sX8OcZG0SALhWybUjzMLPdAsXI46YZGb0KQTRii+wWIQzRpG/U+S0=";
 
-it("signs messages, and tells signatures from others", async () => {
+it("signmessagewithprivkey signs a message, and verifymessage accepts only the matching signature", async () => {
   await using rpc = await openRpc();
   const { call } = rpc;
   expect(await call("signmessagewithprivkey", KEY, MESSAGE)).toBe(SIGNATURE);
@@ -27,7 +27,7 @@ it("signs messages, and tells signatures from others", async () => {
     await expect(call(...params)).rejects.toMatchObject({ rpcCode, message: expect.stringContaining(message) });
 });
 
-it("makes multisig addresses of all kinds", async () => {
+it("createmultisig makes legacy, P2SH-segwit and bech32 addresses, and refuses invalid arguments", async () => {
   await using rpc = await openRpc();
   const { call } = rpc;
   const keys = [

@@ -19,7 +19,7 @@ const policies = [
   `wsh(and_v(v:pk(${own}/5/*),pk(${theirs}/7/*)))`,
 ];
 
-it("wallets sign forevery policy that they hold keys for", { timeout: 180_000 }, async () => {
+it("a wallet signs for every Miniscript policy that it holds the keys for", { timeout: 180_000 }, async () => {
   await using node = await openWholeNode();
   // biome-ignore lint/suspicious/noExplicitAny: answers of many forms
   const call = (method, ...params) => node.call(method, ...params) as Promise<any>;

@@ -5,7 +5,9 @@ import { encodeTransaction } from "../../src/primitives/transaction.ts";
 import { outputOf, spend } from "../chain/support/node.ts";
 import { openRpc } from "./support/node.ts";
 
-it("reports what spends outputs, and what was prioritised", { timeout: 60_000 }, async () => {
+it("gettxspendingprevout and getprioritisedtransactions report the mempool's spends and fee deltas", {
+  timeout: 60_000,
+}, async () => {
   await using rpc = await openRpc();
   const { call, node } = rpc;
   const [coin, other] = await node.ripe(2);
@@ -28,7 +30,9 @@ it("reports what spends outputs, and what was prioritised", { timeout: 60_000 },
   await expect(call("prioritisetransaction", id, 1, 500)).rejects.toMatchObject({ rpcCode: -8 });
 });
 
-it("announces a transaction again if somebody sends it again", { timeout: 60_000 }, async () => {
+it("sendrawtransaction announces a transaction again if it is already in the mempool", {
+  timeout: 60_000,
+}, async () => {
   const announced = [];
   await using rpc = await openRpc(undefined, { network: { announce: (id) => announced.push(hashText(id)) } });
   const [coin] = await rpc.node.ripe(1);
@@ -39,7 +43,7 @@ it("announces a transaction again if somebody sends it again", { timeout: 60_000
   expect(announced).toEqual([id]);
 });
 
-it("imports what another node saved", { timeout: 60_000 }, async () => {
+it("importmempool loads what another node wrote with savemempool", { timeout: 60_000 }, async () => {
   await using from = await openRpc();
   await using to = await openRpc(undefined, { network: { isSyncing: false } });
   const [coin] = await from.node.ripe(1);
@@ -61,7 +65,7 @@ it("imports what another node saved", { timeout: 60_000 }, async () => {
   await expect(to.call("importmempool", "/nowhere")).rejects.toMatchObject({ rpcCode: -1 });
 });
 
-it("proves that transactions are in a block", { timeout: 60_000 }, async () => {
+it("gettxoutproof makes a merkle proof that verifytxoutproof accepts", { timeout: 60_000 }, async () => {
   await using rpc = await openRpc();
   const { call, node } = rpc;
   for (const coin of await node.ripe(5)) node.mempool.accept(spend([coin], [{ value: 49e8, owner: 2 }]));

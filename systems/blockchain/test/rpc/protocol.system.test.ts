@@ -25,7 +25,7 @@ const ask = async (request: unknown): Promise<{ status: number; body: unknown }>
   return { status, body: answered === "" ? undefined : JSON.parse(answered) };
 };
 
-describe("parameters", () => {
+describe("JSON-RPC parameters", () => {
   const table = { first: param.string(""), second: optional(param.string("")) };
   const read = (given: unknown) => readParameters({ name: "m", parameters: table }, given);
 
@@ -37,8 +37,8 @@ describe("parameters", () => {
   });
 });
 
-describe("the protocol", () => {
-  it("answers version 1 with result and error, and tells errors by the status", async () => {
+describe("the JSON-RPC server", () => {
+  it("answers a 1.0 request with both result and error, and maps errors to HTTP statuses", async () => {
     expect(await ask({ id: 7, method: "a", params: [1] })).toEqual({
       status: 200,
       body: { result: { name: "a", params: [1] }, error: null, id: 7 },
@@ -47,7 +47,7 @@ describe("the protocol", () => {
     expect(await ask({ id: 7, method: "broken" })).toMatchObject({ status: 500, body: { result: null, id: 7 } });
   });
 
-  it("answers version 2 with one of them, and always with 200", async () => {
+  it("answers a 2.0 request with either result or error, and with HTTP 200", async () => {
     expect(await ask({ jsonrpc: "2.0", id: "x", method: "a" })).toEqual({
       status: 200,
       body: { jsonrpc: "2.0", result: { name: "a", params: [] }, id: "x" },
@@ -74,13 +74,13 @@ describe("the protocol", () => {
     expect(await ask(Array(1001).fill({ id: 1, method: "a" }))).toMatchObject({ status: 400 });
   });
 
-  it("refuses what is not a request", async () => {
+  it("answers invalid JSON with -32700 and an invalid request with -32600", async () => {
     expect(await ask("{")).toMatchObject({ status: 500, body: { error: { code: -32700 } } });
     expect(await ask({ id: 1, method: 5 })).toMatchObject({ status: 400, body: { error: { code: -32600 } } });
   });
 });
 
-describe("parameters", () => {
+describe("JSON-RPC parameters", () => {
   const row = method(
     "row",
     "Test",
@@ -102,13 +102,13 @@ describe("parameters", () => {
     return 0;
   };
 
-  it("come by position or by name", () => {
+  it("are read by position or by name, with defaults", () => {
     expect(read([5])).toEqual({ height: 5, verbose: true, note: undefined });
     expect(read({ note: "x", height: 5, verbose: false })).toEqual({ height: 5, verbose: false, note: "x" });
     expect(read([5, null, "x"])).toEqual({ height: 5, verbose: true, note: "x" });
   });
 
-  it("are refused with Bitcoin Core's codes", () => {
+  it("that are missing or invalid are refused with Bitcoin Core's codes", () => {
     expect(code([])).toBe(-1);
     expect(code(["5"])).toBe(-3);
     expect(code([-1])).toBe(-8);
@@ -117,7 +117,7 @@ describe("parameters", () => {
     expect(code("x")).toBe(-32600);
   });
 
-  it("with a word that is not in the list have the code that the method gives them", () => {
+  it("with a value outside their enum are refused with the code that the method specifies", () => {
     const codeOf = (read: () => unknown): number | undefined => {
       try {
         read();
@@ -131,14 +131,14 @@ describe("parameters", () => {
     expect(codeOf(() => param.oneOf("", ["a"]).read(1, "kind"))).toBe(-3);
   });
 
-  it("that are hashes come out in internal byte order", () => {
+  it("that are hashes are converted to internal byte order", () => {
     const hash = param.hash("h").read(`00${"11".repeat(31)}`, "h");
     expect(hash.at(-1)).toBe(0);
     expect(() => param.hash("h").read("12", "h")).toThrow(/length 64/);
   });
 });
 
-it("takes the fields of `options` instead of it, as Bitcoin Core does", () => {
+it("the fields of `options` may be passed as named parameters, as in Bitcoin Core", () => {
   const options = withFields(optional(param.json("more")), ["fee_rate", "lock"]);
   const row = method("pay", "Test", "", { amount: param.integer("how much"), options }, () => 0);
   expect(readParameters(row, { amount: 1, fee_rate: 2, lock: true })).toEqual({
@@ -151,7 +151,7 @@ it("takes the fields of `options` instead of it, as Bitcoin Core does", () => {
   expect(() => readParameters(row, { amount: 1, fee_rat: 2 })).toThrow("Unknown named parameter fee_rat");
 });
 
-it("writes amounts with eight decimals, and nothing else", async () => {
+it("JSON-RPC writes amounts with eight decimals, and leaves other numbers unchanged", async () => {
   const result = [coins(1), coins(50e8), coins(-2820), coins(0), 1, "1.00000000", { fee: coins(21e14) }];
   const { body } = await answer('{"method":"m","id":1}', async () => result, call);
   expect(Buffer.concat(body).toString()).toContain(
@@ -159,12 +159,12 @@ it("writes amounts with eight decimals, and nothing else", async () => {
   );
 });
 
-it("keeps small amounts readable for the command line, and difficulties exact", () => {
+it("the CLI prints small amounts without an exponent, and keeps difficulties exact", () => {
   const text = "[0.00000001,-0.00000099,0.00002820,4.656542373906925e-10,0]";
   expect(jsonText(JSON.parse(text, smallCoins))).toBe("[0.00000001,-0.00000099,0.0000282,4.656542373906925e-10,0]");
 });
 
-it("passes null to a method that distinguishes it from a missing parameter", async () => {
+it("a method that distinguishes null from a missing parameter receives the null", async () => {
   const invoke = createInvoke(
     {} as unknown as RpcContext,
     controlMethods(() => []),

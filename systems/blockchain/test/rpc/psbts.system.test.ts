@@ -66,7 +66,7 @@ describe("PSBTs", { timeout: 60_000 }, () => {
     }
   });
 
-  it("report what is missing", async () => {
+  it("are analysed by analyzepsbt for missing keys, scripts and signatures", async () => {
     await using rpc = await openRpc();
     const { call } = rpc;
     const hash = /^[0-9a-f]{40}$/;
@@ -93,12 +93,12 @@ describe("PSBTs", { timeout: 60_000 }, () => {
       "cHNidP8BAJoCAAAAAkvEW8NnDtdNtDpsmze+Ht2LH35IJcKv00jKAlUs21RrAwAAAAD/////S8Rbw2cO1020OmybN74e3Ysffkglwq/TSMoCVSzbVGsBAAAAAP7///8CwLYClQAAAAAWABSNJKzjaUb3uOxixsvh1GGE3fW7zQD5ApUAAAAAFgAUKNw0x8HRctAgmvoevm4u1SbN7XIAAAAAAAEAnQIAAAACczMa321tVHuN4GKWKRncycI22aX3uXgwSFUKM2orjRsBAAAAAP7///9zMxrfbW1Ue43gYpYpGdzJwjbZpfe5eDBIVQozaiuNGwAAAAAA/v///wIA+QKVAAAAABl2qRT9zXUVA8Ls5iVqynLHe5/vSe1XyYisQM0ClQAAAAAWABRmWQUcjSjghQ8/uH4Bn/zkakwLtAAAAAAAAQEfQM0ClQAAAAAWABRmWQUcjSjghQ8/uH4Bn/zkakwLtAAAAA==",
       "Input 0 specifies invalid prevout",
     ],
-  ])("with errors have no next role but creator: %#", async (psbt, why) => {
+  ])("that are invalid get an error and the next role creator from analyzepsbt: %#", async (psbt, why) => {
     await using rpc = await openRpc();
     expect(await rpc.call("analyzepsbt", psbt)).toEqual({ next: "creator", error: `PSBT is not valid. ${why}` });
   });
 
-  it("are joined, and made of transactions", async () => {
+  it("are joined by joinpsbts, and made from raw transactions by converttopsbt", async () => {
     await using rpc = await openRpc();
     const { call } = rpc;
     const inputs = [1, 2, 3].map((n) => ({ txid: `${n}${n}`.repeat(32), vout: n }));
@@ -126,7 +126,7 @@ describe("PSBTs", { timeout: 60_000 }, () => {
       "cHNidP8BAKOro2MDAwMDA5ggCAAA////CQAtAAD+///1AAAAAAAAAAAAAAAQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAJAAAAAAAAAAAAAAAAAAAAAAAAAD+///1Zm9ybmV3nWx1Y2vmelLmegAAAAAAAAAAAAAAAAAAAAMKAwMDAwMDAwMDAwMACvMBA3FkAAAAAAAAAAAABAAlAAAAAAAAACEWDQ0zDQ0NDQ0NDQ0NCwEAAH9/f39/fwMAAABNo6P///kAAA==",
       "TX decode failed Input Taproot BIP32 keypath has an invalid length",
     ],
-  ])("are refused with Bitcoin Core's messages: %#", async (psbt, message) => {
+  ])("that are malformed are refused with Bitcoin Core's messages: %#", async (psbt, message) => {
     await using rpc = await openRpc();
     await expect(rpc.call("decodepsbt", psbt)).rejects.toMatchObject({ rpcCode: -22, message });
   });

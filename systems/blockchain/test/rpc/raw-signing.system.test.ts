@@ -31,7 +31,7 @@ async function coinsOf(rpc, descriptors) {
 const multisig = `multi(2,${KEYS.join()})`;
 
 describe("signrawtransactionwithkey", { timeout: 60_000 }, () => {
-  it("signs forevery kind of output, and the mempool takes it", async () => {
+  it("signs for every kind of output, and the mempool accepts the result", async () => {
     await using rpc = await openRpc();
     const [key] = KEYS;
     const descriptors = [
@@ -45,7 +45,7 @@ describe("signrawtransactionwithkey", { timeout: 60_000 }, () => {
     }
   });
 
-  it("adds to the signatures that are there, and combinerawtransaction puts them together", async () => {
+  it("adds to existing multisig signatures, and combinerawtransaction merges partial ones", async () => {
     await using rpc = await openRpc();
     const { call } = rpc;
     const sign = (raw, keys, prevout) => call("signrawtransactionwithkey", raw, keys, [prevout]);
@@ -64,7 +64,7 @@ describe("signrawtransactionwithkey", { timeout: 60_000 }, () => {
     }
   });
 
-  it("refuses scripts that do not fit, with Bitcoin Core's messages", async () => {
+  it("refuses missing or mismatching scripts with Bitcoin Core's messages", async () => {
     await using rpc = await openRpc();
     const [{ raw, prevout }] = await coinsOf(rpc, [`wsh(${multisig})`]);
     const sign = (changes, ...more) =>

@@ -5,7 +5,7 @@ import { openWholeNode } from "./support/whole-node.ts";
 const none = "00".repeat(32);
 const raw = `0200000001${"11".repeat(32)}0000000000fdffffff01a086010000000000160014${"22".repeat(20)}00000000`;
 
-it("refuses with Bitcoin Core's codes and words", { timeout: 60_000 }, async () => {
+it("JSON-RPC refuses invalid calls with Bitcoin Core's codes and messages", { timeout: 60_000 }, async () => {
   await using node = await openWholeNode();
   const { call } = node;
   await call("generatetodescriptor", 1, "raw(51)");
@@ -49,13 +49,13 @@ it("refuses with Bitcoin Core's codes and words", { timeout: 60_000 }, async () 
     });
 });
 
-it("tells clients which version of Bitcoin Core it answers like", async () => {
+it("getnetworkinfo reports Bitcoin Core's version 27 and Coracle's user agent", async () => {
   await using node = await openWholeNode();
   const info = await node.call("getnetworkinfo");
   expect(info).toMatchObject({ version: 270000, subversion: expect.stringMatching(/^\/Coracle:[\d.]+\/$/) });
 });
 
-it("bans for as long as the set time says", async () => {
+it("a ban by setban expires according to setmocktime", async () => {
   await using node = await openWholeNode();
   const { call } = node;
   const now = 1_900_000_000;

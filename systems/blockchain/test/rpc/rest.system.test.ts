@@ -37,7 +37,7 @@ async function get(path, question = Buffer.alloc(0)) {
 }
 
 describe("the REST interface", () => {
-  it("gives all that an index of electrs reads", async () => {
+  it("serves the blocks, headers, block parts and spent outputs that electrs reads", async () => {
     const { hash, node, tx } = shared;
     const { height } = node.chain.tip;
     expect((await get(`blockhashbyheight/${height}.bin`)).bytes).toEqual(node.chain.tip.hash);
@@ -57,7 +57,7 @@ describe("the REST interface", () => {
     expect((await get(`spenttxouts/${genesis}.bin`)).bytes).toEqual(Buffer.of(1, 0));
   });
 
-  it("answers as JSON what JSON-RPC answers", async () => {
+  it("returns the same data as JSON-RPC", async () => {
     const { hash, txid, rpc, filters, node } = shared;
     const same = async (path, ...call) => expect((await get(path)).body).toEqual(await rpc.call(...call));
     await same(`block/${hash}.json`, "getblock", hash, 3);
@@ -109,13 +109,13 @@ describe("the REST interface", () => {
     expect([got, body]).toEqual([status, typeof reason === "string" ? reason : expect.stringMatching(reason)]);
   });
 
-  it("refuses parts that a block does not have", async () => {
+  it("refuses a blockpart range outside the block", async () => {
     for (const part of ["offset=0&size=0", "offset=0&size=9999999", "offset=9999999&size=1", "offset=-1&size=1"])
       expect((await get(`blockpart/${shared.hash}.bin?${part}`)).status).toBe(400);
   });
 });
 
-it("exists only where it is wanted, and then without a password, so it takes no long questions", async () => {
+it("REST is served only with --rest, without authentication, and refuses large bodies", async () => {
   const statuses = [];
   for (const more of [[], ["--rest"]]) {
     await using node = await openWholeNode(...more);

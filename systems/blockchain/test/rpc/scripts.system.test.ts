@@ -18,13 +18,13 @@ const SIGNATURE =
   "304502207fa7a6d1e0ee81132a269ad84e68d695483745cde8b541e3bf630749894e342a022100c1f7ab20e13e22fb95281a870f3dcf38d782e53023ee313d741ad0cfbc0c509001";
 
 describe("decodescript", () => {
-  it("shows one key as P2WPKH, by itself or by its hash", async () => {
+  it("shows P2WPKH as the segwit form of P2PK and P2PKH", async () => {
     const segwit = { asm: `0 ${KEY_HASH}`, hex: `0014${KEY_HASH}`, type: "witness_v0_keyhash" };
     expect(await decode(`21${KEY}ac`)).toMatchObject({ asm: `${KEY} OP_CHECKSIG`, type: "pubkey", segwit });
     expect(await decode(`76a914${KEY_HASH}88ac`)).toMatchObject({ type: "pubkeyhash", segwit });
   });
 
-  it("shows other scripts as P2WSH, unless they have an uncompressed key", async () => {
+  it("shows P2WSH as the segwit form of other scripts, unless they have an uncompressed key", async () => {
     expect(await decode(`5121${KEY}51ae`)).toMatchObject({
       type: "multisig",
       desc: expect.stringMatching(`^multi\\(1,${KEY}\\)#`),
@@ -68,7 +68,7 @@ describe("decodescript", () => {
         p2sh: "2MwGk8mw1GBP6U9D5X8gTvgvXpuknmAK3fo",
       },
     ],
-  ])("shows %s as nothing that could not be spent", async (hex, expected) => {
+  ])("shows no unspendable P2SH or segwit form for %s", async (hex, expected) => {
     expect(await decode(hex)).toEqual(expected);
   });
 
@@ -77,7 +77,7 @@ describe("decodescript", () => {
   });
 });
 
-it("signatures in inputs show their hash type, and other scripts do not", () => {
+it("asm shows a signature's sighash type in input scripts only", () => {
   const script = Buffer.from(`48${SIGNATURE}`, "hex");
   expect(inputScriptText(script)).toBe(`${SIGNATURE.slice(0, -2)}[ALL]`);
   expect(scriptText(script)).toBe(SIGNATURE);
@@ -90,7 +90,7 @@ describe("decoderawtransaction", () => {
   const read = (hex: string, isWitness?: boolean): Promise<unknown> =>
     invoke("decoderawtransaction", [hex, isWitness], { signal: new AbortController().signal, wallet: undefined });
 
-  it.each([1, 2])("reads a transaction that has no inputs yet, and %i outputs", async (count) => {
+  it.each([1, 2])("decodes a transaction with no inputs and %i outputs", async (count) => {
     const draft = `0200000000${outputs(count)}00000000`;
     const { vin, vout } = JSON.parse(JSON.stringify(await read(draft)));
     expect({ vin, vout }).toMatchObject({ vin: [], vout: Array(count).fill({ value: 1 }) });

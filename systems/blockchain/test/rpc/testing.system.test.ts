@@ -4,7 +4,7 @@ import { openWholeNode } from "./support/whole-node.ts";
 
 const SOON = { timeout: 20_000, interval: 50 };
 
-it("sends a peer any message, valid or not", { timeout: 60_000 }, async () => {
+it("sendmsgtopeer sends any message, valid or not", { timeout: 60_000 }, async () => {
   await using node = await openWholeNode();
   await using other = await openWholeNode();
   await node.call("addnode", `127.0.0.1:${other.peerPort}`, "onetry");
@@ -18,7 +18,7 @@ it("sends a peer any message, valid or not", { timeout: 60_000 }, async () => {
   await expect.poll(() => node.call("getconnectioncount"), SOON).toBe(0);
 });
 
-it("takes addresses of possible peers once each", { timeout: 60_000 }, async () => {
+it("addpeeraddress adds each IP address once, and refuses host names", { timeout: 60_000 }, async () => {
   await using node = await openWholeNode();
   await node.call("setnetworkactive", false);
   const add = (...parameters) => node.call("addpeeraddress", ...parameters);
@@ -29,7 +29,7 @@ it("takes addresses of possible peers once each", { timeout: 60_000 }, async () 
   expect((await node.call("getaddrmaninfo")).all_networks).toEqual({ new: 1, tried: 1, total: 2 });
 });
 
-it("shows the counts behind an estimate, and echoes text", { timeout: 60_000 }, async () => {
+it("estimaterawfee reports its buckets, and echoipc returns its argument", { timeout: 60_000 }, async () => {
   await using node = await openWholeNode();
   expect(await node.call("estimaterawfee", 6)).toMatchObject({
     medium: { decay: 0.9952, fail: { startrange: 100, totalconfirmed: 0 }, errors: [expect.any(String)] },

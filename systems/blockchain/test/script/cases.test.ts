@@ -105,7 +105,7 @@ test.each([
   ["NOP 1 0x01 0x51", "HASH160 0x14 0xda1745e9b549bd0bfa1a569971c77eba30cd5a4b EQUAL", consensus, "SIG_PUSHONLY"],
   ["0x01 0x00", "HASH160 0x14 0x9f7fd096d37ed2c0e3f7f0cfc924beef4ffceb68 EQUAL", consensus, "EVAL_FALSE"],
   ["0x01 0x00", "HASH160 0x14 0x9f7fd096d37ed2c0e3f7f0cfc924beef4ffceb68 EQUAL", "NONE", "OK"],
-] as const)("%s | %s by %s: %s", (script, spent, flags, expected) => {
+] as const)("scriptSig %s with scriptPubKey %s under flags %s gives %s", (script, spent, flags, expected) => {
   const outcome = runScriptCase({
     script: assemble(script),
     spent: assemble(spent),
@@ -156,7 +156,7 @@ test.each([
     "WITNESS_PROGRAM_MISMATCH",
   ],
   ["taproot before taproot", `1 0x20 0x${"01".repeat(32)}`, ["51"], "P2SH,WITNESS", "OK"],
-] as const)("an output of segwit with %s", (_, spent, witness, flags, expected) => {
+] as const)("spending a segwit output with %s gives the expected result", (_, spent, witness, flags, expected) => {
   const all = witness.map(bytes);
   expect(runScriptCase({ script: bytes(""), spent: assemble(spent), witness: all, value: 0, flags, expected })).toBe(
     expected,
@@ -166,13 +166,13 @@ test.each([
 test.each([
   [10_000, "OP_COUNT"],
   [10_001, "SCRIPT_SIZE"],
-])("a script of %i bytes", (size, expected) => {
+])("a script of %i bytes fails with the error of the limit that it exceeds", (size, expected) => {
   const spent = Buffer.alloc(size, op.OP_NOP);
   const testCase = { script: assemble("1"), spent, witness: none, value: 0, flags: consensus, expected };
   expect(runScriptCase(testCase)).toBe(expected);
 });
 
-test("a script that leaves a thousand items and one more", () => {
+test("the stack may hold 1,000 items, and fails with STACK_SIZE at 1,001", () => {
   const run = (count: number): string =>
     runScriptCase({
       script: Buffer.alloc(count - 1, 0x51),

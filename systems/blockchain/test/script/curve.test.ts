@@ -78,8 +78,8 @@ const published = [
   ],
 ] as const;
 
-describe.each(curves)("%s", (_, curve) => {
-  test("verifies ECDSA with low and high S, and nothing altered", () => {
+describe.each(curves)("secp256k1 (%s)", (_, curve) => {
+  test("verifies ECDSA signatures with low and high S, and rejects altered ones", () => {
     for (let round = 0; round < rounds; round++) {
       const secret = keyOf(round);
       const hash = randomBytes(32);
@@ -100,7 +100,7 @@ describe.each(curves)("%s", (_, curve) => {
     }
   });
 
-  test("takes hybrid keys of the right parity, and no other bytes", () => {
+  test("accepts hybrid public keys of the right parity, and rejects malformed keys", () => {
     const secret = keyOf(1);
     const hash = randomBytes(32);
     const compact = Buffer.from(secp256k1.sign(hash, secret, { prehash: false }));
@@ -115,7 +115,7 @@ describe.each(curves)("%s", (_, curve) => {
     expect(curve.verifyEcdsa(hash, long, Buffer.alloc(64))).toBe(false);
   });
 
-  test("verifies BIP 340, and nothing altered", () => {
+  test("verifies Schnorr signatures (BIP 340), and rejects altered ones", () => {
     for (let round = 0; round < rounds; round++) {
       const secret = keyOf(round);
       const key = Buffer.from(schnorr.getPublicKey(secret));
@@ -131,13 +131,13 @@ describe.each(curves)("%s", (_, curve) => {
     }
   });
 
-  test.each(published)("verifies what BIP 340 publishes (%#)", (key, message, sig, expected) => {
+  test.each(published)("matches BIP 340's test vector %#", (key, message, sig, expected) => {
     expect(curve.verifySchnorr(Buffer.from(message, "hex"), Buffer.from(key, "hex"), Buffer.from(sig, "hex"))).toBe(
       expected,
     );
   });
 
-  test("refuses numbers beyond the field and the order, and zeros", () => {
+  test("rejects keys and signatures with zero or out-of-range values", () => {
     const hash = randomBytes(32);
     const key = Buffer.from(schnorr.getPublicKey(keyOf(1)));
     const sig = Buffer.from(schnorr.sign(hash, keyOf(1)));
@@ -149,7 +149,7 @@ describe.each(curves)("%s", (_, curve) => {
     }
   });
 
-  test("tells a tweaked key from others", () => {
+  test("checks taproot key tweaks, and rejects wrong ones", () => {
     for (let round = 0; round < rounds; round++) {
       const internal = Buffer.from(schnorr.getPublicKey(keyOf(round)));
       const tweak = keyOf(round + 1000);
@@ -174,6 +174,6 @@ describe.each(curves)("%s", (_, curve) => {
   });
 });
 
-test("the native library is preferred", () => {
+test("the native secp256k1 binding is preferred to WebAssembly", () => {
   expect(curveLibrary).toBe(nativeCurve === undefined ? "wasm" : "native");
 });

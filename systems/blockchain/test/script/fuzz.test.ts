@@ -60,7 +60,7 @@ const real = new TransactionChecker(
   0,
 );
 
-describe("any script", () => {
+describe("a random script", () => {
   const input = fc.record({
     script,
     witness: fc.array(fc.oneof(bytes(70), script), { maxLength: 5 }),
@@ -110,8 +110,8 @@ describe("any script", () => {
   });
 });
 
-describe("parsers of scripts", () => {
-  test("take any bytes", () => {
+describe("script parsers and encoders", () => {
+  test("handle arbitrary bytes without throwing", () => {
     fc.assert(
       fc.property(bytes(600), bytes(4), (data, part) => {
         isPushOnly(data);
@@ -123,7 +123,7 @@ describe("parsers of scripts", () => {
     );
   });
 
-  test("push what they are given, minimally", () => {
+  test("encode data as a minimal push that parses back", () => {
     fc.assert(
       fc.property(fc.oneof(bytes(80), bytes(600), fc.constant(Buffer.alloc(70_000))), (data) => {
         const cursor = new ScriptCursor(pushOf(data));
@@ -135,7 +135,7 @@ describe("parsers of scripts", () => {
     );
   });
 
-  test("keep numbers", () => {
+  test("round-trip script numbers in minimal encoding", () => {
     fc.assert(
       fc.property(fc.integer({ min: -(2 ** 39) + 1, max: 2 ** 39 - 1 }), (value) => {
         const encoded = encodeNumber(value);
@@ -159,7 +159,7 @@ describe("signatures", () => {
     );
   });
 
-  test("in strict DER are read as they are written", () => {
+  test("in strict DER parse to their r and s", () => {
     const integer = fc.uint8Array({ minLength: 1, maxLength: 32 }).filter((digits) => digits[0] !== 0);
     const der = (digits: Uint8Array): Buffer => {
       const positive = (digits[0] as number) & 0x80 ? Buffer.concat([Buffer.from([0]), digits]) : Buffer.from(digits);

@@ -25,7 +25,7 @@ function payment(count: number) {
 it.each([
   ["analyze", analyzePsbt],
   ["finalize", finalizePsbt],
-])("to %s a PSBT reads an input as often, however many others there are", (_name, work) => {
+])("the reads per input needed to %s a PSBT do not grow with the number of inputs", (_name, work) => {
   const readsOf = (count: number): number => {
     const psbt = payment(count);
     const get = vi.spyOn(psbt.inputs[0]!, "get");

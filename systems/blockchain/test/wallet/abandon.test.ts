@@ -10,7 +10,9 @@ import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./su
 
 afterEach(tidy);
 
-it("refuses to abandon a payment that the mempool is taking at that moment", { timeout: 60_000 }, async () => {
+it("a wallet refuses to abandon a payment while it is being resubmitted to the mempool", {
+  timeout: 60_000,
+}, async () => {
   const node = await openNode();
   const wallet = await node.wallets.create("w");
   const script = node.scriptOf(await wallet.newAddress());
@@ -53,7 +55,7 @@ describe("a payment that the mempool refuses", { timeout: 60_000 }, () => {
     return wallet;
   }
 
-  it("does not come back if the history is read at that moment", async () => {
+  it("is not restored by a concurrent rescan", async () => {
     let goOn = (): void => undefined;
     let search: Promise<void> | undefined;
     const wallet = await refused(async ({ chain }, payer) => {
@@ -68,7 +70,7 @@ describe("a payment that the mempool refuses", { timeout: 60_000 }, () => {
     expect(atOnce(wallet.history()).map(({ category }) => category)).toEqual(["receive"]);
   });
 
-  it("is not offered again at that moment", async () => {
+  it("is not resubmitted by a concurrent rebroadcast", async () => {
     let attempts = 0;
     const wallet = await refused(async ({ clock, deepen }) => {
       if (++attempts > 1) return;
@@ -80,7 +82,7 @@ describe("a payment that the mempool refuses", { timeout: 60_000 }, () => {
     expect(attempts).toBe(1);
   });
 
-  it("is not called refused if the wallet's file can't forget it, since the next start sends it", async () => {
+  it("reports the I/O error, not the refusal, if it can't be removed from the wallet file", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     node.chain.mine(elsewhere, [foreignPayment([{ value: 5e8, script: node.scriptOf(await wallet.newAddress()) }], 1)]);

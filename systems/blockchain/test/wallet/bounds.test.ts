@@ -26,7 +26,7 @@ async function richNode() {
 }
 
 describe("a wallet", () => {
-  it("lets only one of two callers lock a coin", async () => {
+  it("lets only one of two concurrent callers lock a coin", async () => {
     const { call } = await richNode();
     const [{ txid, vout }] = await call("listunspent");
     shortSlices();
@@ -34,7 +34,7 @@ describe("a wallet", () => {
     expect(both.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
   });
 
-  it("is read in slices by every method that lists it, with the same result", async () => {
+  it("yields to the event loop in every listing method, with the same result", async () => {
     const { call, address } = await richNode();
     const given: Readonly<Record<string, unknown[]>> = {
       getaddressesbylabel: ["shop"],
@@ -58,7 +58,7 @@ describe("a wallet", () => {
   it.each([
     ["one block", (turn: number) => turn === 10],
     ["a block between any two slices", () => true],
-  ])("shows a consistent state although %s arrives", async (_, isDue) => {
+  ])("lists a consistent state although %s arrives meanwhile", async (_, isDue) => {
     const node = await richNode();
     shortSlices();
     const mine = (turn: number) => isDue(turn) && node.chain.mine(node.scriptOf(node.address));
@@ -68,14 +68,14 @@ describe("a wallet", () => {
     expect(new Set(tips)).toEqual(new Set([node.chain.tip().height]));
   });
 
-  it("is not listed when that could end the process", async () => {
+  it("refuses a listing when too little memory is left", async () => {
     const { call } = await richNode();
     shortSlices();
     withLimits({ freeHeapBytes: Number.POSITIVE_INFINITY });
     await expect(call("listunspent")).rejects.toThrow("too little memory left");
   });
 
-  it("signs and derives in slices", async () => {
+  it("yields to the event loop while it signs and derives keys", async () => {
     const { call, address } = await richNode();
     shortSlices();
     expect((await turnsDuring(() => call("sendtoaddress", address, 1040))).turns).toBeGreaterThanOrEqual(20);
@@ -83,7 +83,7 @@ describe("a wallet", () => {
     expect((await call("getwalletinfo")).keypoolsize).toBeGreaterThanOrEqual(130);
   });
 
-  it("chooses coins in slices, and again if they or its change address are used meanwhile", async () => {
+  it("repeats coin selection if its coins or its change address are used meanwhile", async () => {
     const node = await richNode();
     const fund = () => node.call("walletcreatefundedpsbt", [], { [node.address]: 1040 });
     const { psbt } = await fund();
@@ -108,7 +108,7 @@ describe("a wallet", () => {
     expect(vout[value.changepos].scriptPubKey.address).not.toBe(await given);
   });
 
-  it("takes no more keys than the node could load again, and stays as it was", async () => {
+  it("refuses a keypool refill or an import beyond the key limit, and stays unchanged", async () => {
     const { call, on } = await openRpc();
     withLimits({ watchedKeys: 500 });
     await expect(call("keypoolrefill", 1000)).rejects.toThrow("at most 500 keys");

@@ -21,13 +21,13 @@ function watchSubmissions(node: RpcNode): { readonly transaction: Transaction; r
   return seen;
 }
 
-describe("a node that dies while it announces a payment", { timeout: 60_000 }, () => {
+describe("a wallet's payments across a crash", { timeout: 60_000 }, () => {
   it.each([
     ["sendtoaddress", [strangersAddress, 1]],
     ["send", [{ [strangersAddress]: 1 }]],
     ["sendall", [[strangersAddress]]],
   ])(
-    "has it on disk before (%s), announces the same one again, and spends its coins no other way",
+    "are on disk before the broadcast (%s), and are rebroadcast, not double-spent, after a restart",
     async (name, params) => {
       const node = await openRpc();
       const seen = watchSubmissions(node);
@@ -47,7 +47,7 @@ describe("a node that dies while it announces a payment", { timeout: 60_000 }, (
     },
   );
 
-  it("pays each of many requests once, whichever method they use", async () => {
+  it("use distinct coins when made concurrently by different methods, and coin locks persist", async () => {
     const node = await openRpc();
     for (let count = 0; count < 3; count++) node.chain.mine(node.scriptOf(await node.call("getnewaddress")));
     node.deepen(100);

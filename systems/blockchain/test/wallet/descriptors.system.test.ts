@@ -35,7 +35,7 @@ const watcher = async (node: RpcNode, requests: Answer[], name = "watch") => {
   return { answers, watch: (method: string, ...params: unknown[]) => node.on(name, method, ...params) };
 };
 
-describe("a wallet that only watches", { timeout: 60_000 }, () => {
+describe("a watch-only wallet", { timeout: 60_000 }, () => {
   it("takes the second path of a multipath descriptor for change", async () => {
     const node = withRpc(await openNode());
     const desc = withChecksum(`wpkh([d34db33f/84h/1h/0h]${xpub(1)}/<0;1>/*)`);
@@ -105,7 +105,7 @@ describe("a wallet that only watches", { timeout: 60_000 }, () => {
     await expect(again.call("getmnemonic")).rejects.toMatchObject(code("walletError"));
   });
 
-  it("looks for payments only from the given time on, until the chain is searched again", async () => {
+  it("finds payments only from the import's timestamp on, until a rescan", async () => {
     const node = withRpc(await openNode());
     const { watch: first } = await watcher(node, watching(6), "first");
     node.chain.mine(node.scriptOf(await first("getnewaddress")));
@@ -119,7 +119,7 @@ describe("a wallet that only watches", { timeout: 60_000 }, () => {
     expect(await again.on("watch", "getbalance")).toBe(50);
   });
 
-  it("watches single addresses and scripts, which nobody knows how to spend", async () => {
+  it("watches addr() and raw() descriptors, whose coins are not solvable", async () => {
     const node = withRpc(await openNode());
     const script = scriptOf({ kind: "scripthash", hash: Buffer.alloc(20, 7) });
     const address = addressOfScript(script, regtest)!;
@@ -143,7 +143,7 @@ describe("a wallet that only watches", { timeout: 60_000 }, () => {
     ).rejects.toMatchObject(code("walletError"));
   });
 
-  it("answers each request by itself, with Bitcoin Core's errors", async () => {
+  it("answers each request of importdescriptors separately, with Bitcoin Core's errors", async () => {
     const node = withRpc(await openNode());
     const ranged = watching(7)[0]!.desc;
     const single = withChecksum(`wpkh(${Buffer.from(master(7).publicKey!).toString("hex")})`);
@@ -221,7 +221,7 @@ describe("a wallet with imported keys", { timeout: 60_000 }, () => {
     expect((await again.call("sendall", [strangersAddress])).complete).toBe(true);
   });
 
-  it("refuses a payment that needs change, if nothing makes addresses for it", async () => {
+  it("refuses a payment that needs change if it has no change descriptor", async () => {
     const node = await blank();
     await node.call("importdescriptors", [
       { desc: withChecksum(`wpkh(${xprv(12)}/0/*)`), active: true, range: 20, timestamp: 0 },
@@ -234,7 +234,7 @@ describe("a wallet with imported keys", { timeout: 60_000 }, () => {
 });
 
 describe("a wallet file of the first version", { timeout: 60_000 }, () => {
-  it("opens whole, and stays readable for older programs until it has something new", async () => {
+  it("is read completely, and stays at version 1 until a newer feature is used", async () => {
     const node = await openNode();
     await node.wallets.close();
     const released = await readFile(new URL("vectors/released-wallets.dat", import.meta.url), "utf8");

@@ -28,17 +28,20 @@ describe("a payment", { timeout: 60_000 }, () => {
     [2719, 3],
     [2720, 5],
     [-1, 3],
-  ])("spends all coins of an address if that costs at most %s more", async (maxApsFee, inputs) => {
-    const { on, sent } = await openWith(5, { maxApsFee });
-    expect((await sent(await on("sendtoaddress", strangersAddress, 2.95))).vin).toHaveLength(inputs);
-  });
+  ])(
+    "avoids a partial spend of an address only if the extra fee is within maxApsFee = %s",
+    async (maxApsFee, inputs) => {
+      const { on, sent } = await openWith(5, { maxApsFee });
+      expect((await sent(await on("sendtoaddress", strangersAddress, 2.95))).vin).toHaveLength(inputs);
+    },
+  );
 
-  it("spends full groups of an address before the rest", async () => {
+  it("spends a full group of 100 coins of an address before the remainder", async () => {
     const { on, sent } = await openWith(101, { avoidPartialSpends: true });
     expect((await sent(await on("sendtoaddress", strangersAddress, 0.5))).vin).toHaveLength(100);
   });
 
-  it("makes up for what its unconfirmed ancestors lack", async () => {
+  it("adds the fee that its unconfirmed ancestors lack (CPFP)", async () => {
     const { on, pool } = await openWith(1);
     const usual = await on("gettransaction", await on("sendtoaddress", strangersAddress, 0.1));
     pool.bumpFee = () => (outpoints) => outpoints.length * 1000;
@@ -46,7 +49,7 @@ describe("a payment", { timeout: 60_000 }, () => {
     expect(Math.round((usual.fee - more.fee) * 1e8)).toBe(1000);
   });
 
-  it("gets a slightly higher rate from a bump, whatever it paid for its ancestors", async () => {
+  it("is bumped from its own fee rate, not counting what it paid for its ancestors", async () => {
     const { on, pool } = await openWith(1);
     // An ancestor of 1000 bytes, at 1 satoshi per byte.
     pool.bumpFee = (rate) => (outpoints) => (outpoints.length > 0 ? Math.ceil((rate - 1) * 1000) : 0);
@@ -56,13 +59,13 @@ describe("a payment", { timeout: 60_000 }, () => {
     expect(Math.abs(fee * 1e8 - (25 * 144 + 24_000))).toBeLessThan(100);
   });
 
-  it("can't be bumped without coins, and then suggests nothing that is impossible", async () => {
+  it("can't be bumped without spare coins, and reports insufficient funds", async () => {
     const { on } = await openWith(1);
     const id = await on("sendtoaddress", strangersAddress, 1, "", "", true);
     await expect(on("bumpfee", id)).rejects.toThrow("Insufficient funds");
   });
 
-  it("does not make a chain that the mempool refuses", async () => {
+  it("is refused if it would exceed the mempool's chain limits", async () => {
     const { on, pool } = await openWith(1);
     await on("sendtoaddress", strangersAddress, 0.1);
     pool.crowding = () => 1.04;
@@ -72,7 +75,7 @@ describe("a payment", { timeout: 60_000 }, () => {
     });
   });
 
-  it("waits for change to be confirmed if told so", async () => {
+  it("does not spend unconfirmed change if that is turned off", async () => {
     const { on } = await openWith(1, { spendsUnconfirmedChange: false });
     await on("sendtoaddress", strangersAddress, 0.1);
     expect((await on("getbalances")).mine).toMatchObject({ trusted: 0, untrusted_pending: expect.closeTo(0.9, 3) });
@@ -89,7 +92,7 @@ describe("a payment", { timeout: 60_000 }, () => {
     expect([...pool.held.values()].map((one) => hashText(hashOf(one)))).toEqual([txid]);
   });
 
-  it("is not replaced by an earlier one that the mempool dropped, but replaces it again", async () => {
+  it("is rebroadcast in preference to an earlier, conflicting one that the mempool dropped", async () => {
     const { on, pool, chain, clock } = await openWith(1);
     const [{ txid, vout }] = await on("listunspent");
     const pay = async (amount: number) => {
@@ -114,13 +117,13 @@ describe("a payment", { timeout: 60_000 }, () => {
     expect(await offered()).toEqual([hashText(hashOf(later))]);
   });
 
-  it("needs an estimate if there is no other fee rate", async () => {
+  it("fails without a fee estimate if there is no fallback fee rate", async () => {
     const { on, pool } = await openWith(1, { usualFeeRate: undefined, fallbackFeeRate: 0 });
     pool.feeRate = () => undefined as never;
     await expect(on("sendtoaddress", strangersAddress, 0.1)).rejects.toThrow("Fee estimation failed");
   });
 
-  it("has no lock time if the node is hours behind", async () => {
+  it("has lock time 0 if the tip is more than eight hours old", async () => {
     const { on, sent, clock, chain } = await openWith(2);
     const lockTime = async () => (await sent(await on("sendtoaddress", strangersAddress, 0.1))).locktime;
     clock.now = chain.tip().time * 1000;
@@ -130,7 +133,7 @@ describe("a payment", { timeout: 60_000 }, () => {
   });
 });
 
-it("simulates a transaction that has no inputs yet", async () => {
+it("simulaterawtransaction accepts a transaction without inputs", async () => {
   const { on, scriptOf } = await openWith(1);
   const outputs = [{ value: 5e8, script: scriptOf(await on("getnewaddress")) }];
   const draft = encodeTransaction({ version: 2, inputs: [], outputs, lockTime: 0 }).toString("hex");

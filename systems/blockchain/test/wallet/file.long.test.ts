@@ -18,8 +18,8 @@ const abandon = `${"abandon ".repeat(11)}about`;
 const secret = "entropy that must never be seen";
 const cheap = { n: 1024, r: 8, p: 1 };
 
-describe("a sealed secret", { timeout: 60_000 }, () => {
-  it("opens with its passphrase only, and only for what it was bound to", async () => {
+describe("an encrypted wallet secret", { timeout: 60_000 }, () => {
+  it("decrypts only with the right passphrase and associated data, and not if altered", async () => {
     const sealed = await seal(Buffer.from(secret), "right", "these keys", cheap);
     expect((await unseal(sealed, "right", "these keys")).toString()).toBe(secret);
     await expect(unseal(sealed, "wrong", "these keys")).rejects.toMatchObject({ code: "bad-passphrase" });
@@ -31,7 +31,7 @@ describe("a sealed secret", { timeout: 60_000 }, () => {
     await expect(unseal(altered, "right", "these keys")).rejects.toMatchObject({ code: "bad-passphrase" });
   });
 
-  it("differs each time, and opens however the passphrase is composed", async () => {
+  it("is encrypted differently each time, and accepts any Unicode normal form of its passphrase", async () => {
     const [a, b] = [
       await seal(Buffer.from(secret), "caf\u00e9", "", cheap),
       await seal(Buffer.from(secret), "caf\u00e9", "", cheap),
@@ -40,7 +40,7 @@ describe("a sealed secret", { timeout: 60_000 }, () => {
     expect((await unseal(a, "cafe\u0301", "")).toString()).toBe(secret);
   });
 
-  it("refuses key derivation parameters that cost more than a node can afford", () => {
+  it("refuses scrypt parameters that are invalid or too expensive", () => {
     expect(isAffordable({ n: 2 ** 15, r: 8, p: 3 })).toBe(true);
     for (const cost of [
       { n: 2 ** 25, r: 8, p: 1 },
@@ -72,7 +72,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
     expect(await readdir(dirname(node.path))).toEqual(["wallets.dat", "wallets.dat.lock"]);
   });
 
-  it("is refused when it is cut short or altered anywhere, and left alone", async () => {
+  it("is refused if truncated or altered anywhere, and is left unchanged", async () => {
     const { path, config, text } = await filled();
     expect(encodeWallets(decodeWallets(text))).toBe(text);
     const cases = [
@@ -91,7 +91,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
     }
   });
 
-  it("is refused when what it says makes no sense, though its checksum fits", async () => {
+  it("is refused if its content is invalid, even with a correct checksum", async () => {
     const { text } = await filled();
     const document = decodeWallets(text);
     const [first] = document.wallets;
@@ -120,7 +120,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
     expect(() => encodeWallets({ ...document, wallets: [huge] })).toThrow(/too large to be read again/);
   });
 
-  it("does not open an unencrypted wallet whose public keys were exchanged", async () => {
+  it("is refused if an unencrypted wallet's public keys were replaced", async () => {
     const { path, config, text } = await filled();
     const document = decodeWallets(text);
     const [w, plain] = document.wallets;
@@ -150,7 +150,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
 });
 
 describe("the folder of the wallet file", { timeout: 60_000 }, () => {
-  it("keeps no unfinished copy, which may have a secret that is encrypted now", async () => {
+  it("is cleared of partial files at the start, which may hold an unencrypted secret", async () => {
     const node = await openNode();
     await node.wallets.create("w");
     const [partial, other] = [`${node.path}.0a1b2c3d.partial`, `${node.path}.mine`];
@@ -160,7 +160,7 @@ describe("the folder of the wallet file", { timeout: 60_000 }, () => {
     expect(await readdir(dirname(node.path))).toEqual(["wallets.dat", "wallets.dat.lock", "wallets.dat.mine"]);
   });
 
-  it("has its file whole after an attempt to write the backup of one wallet there", async () => {
+  it("keeps the file unchanged if a backup is aimed at the wallet file itself", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     await node.wallets.create("other");
@@ -171,8 +171,8 @@ describe("the folder of the wallet file", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a passphrase", { timeout: 60_000 }, () => {
-  it("unlocks for a time, by the clock and not by the timer", async () => {
+describe("a wallet's passphrase", { timeout: 60_000 }, () => {
+  it("unlocks it until a time on the clock, and can be changed", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w", { passphrase: "first" });
     expect(wallet.info()).toMatchObject({ encrypted: true, unlockedUntil: 0 });
@@ -192,7 +192,7 @@ describe("a passphrase", { timeout: 60_000 }, () => {
     expect(wallet.mnemonic()).toBe(words);
   });
 
-  it("given later encrypts the file, follows the chain while locked, and survives a restart", async () => {
+  it("can be set later, and the locked wallet follows the chain after a restart", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     const address = await wallet.newAddress();
@@ -211,7 +211,7 @@ describe("a passphrase", { timeout: 60_000 }, () => {
     await again.send([{ address: strangersAddress, amount: 1e8 }]);
   });
 
-  it("is not asked of a wallet that has none", async () => {
+  it("can't be empty, and an unencrypted wallet refuses to lock or unlock", async () => {
     const wallet = await (await openNode()).wallets.create("w");
     expect(() => wallet.lock()).toThrow(expect.objectContaining({ code: "not-encrypted" }));
     await expect(wallet.unlock("p", 1)).rejects.toMatchObject({ code: "not-encrypted" });
@@ -220,7 +220,7 @@ describe("a passphrase", { timeout: 60_000 }, () => {
 });
 
 describe("several wallets", { timeout: 60_000 }, () => {
-  it("are told apart, loaded and unloaded, and stay so", async () => {
+  it("need valid and distinct names, and stay loaded or unloaded after a restart", async () => {
     const node = await openNode();
     await node.wallets.create("a");
     await node.wallets.create("b");
@@ -236,7 +236,7 @@ describe("several wallets", { timeout: 60_000 }, () => {
     await expect(wallets.load("c")).rejects.toMatchObject({ code: "not-found" });
   });
 
-  it("are loaded at the start if they were asked to be, where nothing else is usual", async () => {
+  it("are loaded at the start only if marked for it, when that is not the default", async () => {
     const node = await openNode({ staysLoaded: false });
     const { wallets } = node;
     for (const [name, atStart] of [["usual"], ["always", true], ["later", false]] as const)
@@ -274,7 +274,7 @@ describe("the mining address", { timeout: 60_000 }, () => {
       });
   });
 
-  it("is the operator's when set, and refused when mistyped", async () => {
+  it("is taken from the setting if there is one, and refused if mistyped", async () => {
     const node = await openNode();
     const set = await miningAddress(` ${strangersAddress}\n`, place(node.path), node.wallets, regtest);
     expect(set).toEqual({ address: strangersAddress, source: "setting" });

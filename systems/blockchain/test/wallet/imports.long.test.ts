@@ -35,7 +35,7 @@ const load = async (node: RpcNode, text: string, more: object = {}) => {
 };
 
 describe("importing descriptors", { timeout: 60_000 }, () => {
-  it("leaves a file that opens again, however high the indexes are", async () => {
+  it("with very high indexes leaves a wallet file that opens again", async () => {
     const node = await blank();
     const last = 2 ** 31 - 1;
     await load(node, `wpkh(${xprv(1)}/0/*)`, { range: [20_000_000, 20_000_005] });
@@ -57,7 +57,7 @@ describe("importing descriptors", { timeout: 60_000 }, () => {
     expect(await withRpc(await node.reopen()).call("listdescriptors", true)).toEqual(before);
   });
 
-  it("looks for the height of a time once, since that takes a look at every block", async () => {
+  it("searches only once for the height of a timestamp that several requests share", async () => {
     const node = await blank();
     const asked = vi.spyOn(node.chain, "heightSince");
     const requests = [1, 2, 3].map((seed) => ({ desc: withChecksum(`wpkh(${xprv(seed)}/0)`), timestamp: 5 }));
@@ -105,7 +105,7 @@ describe("importing descriptors", { timeout: 60_000 }, () => {
     expect(await readFile(node.path, "utf8")).not.toContain(Buffer.from(xprv(2)).toString("hex"));
   });
 
-  it("keeps no private key in memory that could derive addresses while the wallet is locked", async () => {
+  it("with hardened derivation does not let a locked wallet extend its key pool", async () => {
     const node = await blank("p");
     await load(node, `wpkh(${xprv(1)}/0h/*h)`, { active: true });
     await node.call("walletlock");
@@ -121,7 +121,7 @@ describe("importing descriptors", { timeout: 60_000 }, () => {
 });
 
 describe("a wallet with imported keys", { timeout: 60_000 }, () => {
-  it("does not unlock once somebody put another descriptor into its file", async () => {
+  it("refuses to unlock if a descriptor in its file was tampered with", async () => {
     const node = await blank("p");
     await load(node, `wpkh(${xprv(1)}/1/*)`, { active: true, internal: true });
     await node.wallets.close();
@@ -135,7 +135,7 @@ describe("a wallet with imported keys", { timeout: 60_000 }, () => {
     expect((await again.call("getwalletinfo")).unlocked_until).toBe(0);
   });
 
-  it("hands out no address of a key that somebody put into its file", async () => {
+  it("gives out no address if a derived key in its file was tampered with", async () => {
     const node = await blank("p");
     await load(node, `wpkh(${xprv(1)}/0h/*h)`, { active: true });
     await node.wallets.close();
@@ -150,7 +150,7 @@ describe("a wallet with imported keys", { timeout: 60_000 }, () => {
     await expect(again.call("getnewaddress")).rejects.toThrow(/the file was altered/);
   });
 
-  it("sends no change to a descriptor that it only watches", async () => {
+  it("sends change to a solvable output, though an active change descriptor has a timelock", async () => {
     const node = withRpc(await openNode());
     await node.call("createwallet", "keys");
     const script = node.scriptOf(await node.call("getnewaddress"));
@@ -165,7 +165,7 @@ describe("a wallet with imported keys", { timeout: 60_000 }, () => {
 });
 
 describe("rescanblockchain", { timeout: 60_000 }, () => {
-  it("looks for earlier payments only up to stop_height", async () => {
+  it("finds payments only between start_height and stop_height", async () => {
     const node = withRpc(await openNode());
     const wallet = await node.wallets.create("first");
     const script = node.scriptOf(await wallet.newAddress());

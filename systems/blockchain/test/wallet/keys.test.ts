@@ -51,13 +51,13 @@ describe("mnemonics (BIP 39)", () => {
     ],
   ];
 
-  it.each(vectors)("of entropy %s", async (entropy, words, seed) => {
+  it.each(vectors)("match the test vector for entropy %s", async (entropy, words, seed) => {
     expect(mnemonicOf(Buffer.from(entropy, "hex"))).toBe(words);
     expect(entropyOf(words).toString("hex")).toBe(entropy);
     expect((await seedOf(entropyOf(words), "TREZOR")).toString("hex")).toBe(seed);
   });
 
-  it("are read however they are spaced, and refused with what is wrong and without the words", () => {
+  it("are parsed with any spacing and case, and errors name the fault without quoting words", () => {
     expect(entropyOf(`  ${abandon.toUpperCase().replaceAll(" ", "\n ")} `).toString("hex")).toBe("00".repeat(16));
     expect(() => entropyOf(abandon.replace("about", "abandon"))).toThrow(/not a mnemonic/);
     expect(() => entropyOf("abandon abandon")).toThrow(/not a mnemonic/);
@@ -90,7 +90,7 @@ describe("derivation (BIP 32)", () => {
     );
   });
 
-  it("of public children agrees with the library that derives private ones", () => {
+  it("of public children agrees with @scure/bip32", () => {
     const account = HDKey.fromMasterSeed(Buffer.alloc(32, 5)).derive("m/84'/1'/0'");
     const node = { publicKey: Buffer.from(account.publicKey!), chainCode: Buffer.from(account.chainCode!) };
     for (const branch of branchNumbers) {
@@ -118,7 +118,7 @@ describe("accounts", () => {
     return { accounts, handOut };
   };
 
-  it("hand out BIP 44's and BIP 49's addresses", async () => {
+  it("derive the expected BIP 44 and BIP 49 addresses", async () => {
     const { handOut } = await ringOf();
     expect([handOut(44, 0), handOut(49, 0)].map(({ script }) => addressOfScript(script, main))).toEqual([
       "1LqBGSKuX5yYUonjxT5qGfpUsXKYYWeabA",
@@ -126,7 +126,7 @@ describe("accounts", () => {
     ]);
   });
 
-  it("hand out BIP 84's addresses", async () => {
+  it("derive BIP 84's test addresses", async () => {
     const { handOut, accounts } = await ringOf();
     const owned = [handOut(84, 0), handOut(84, 0), handOut(84, 1)];
     expect(owned.map(({ script }) => addressOfScript(script, main))).toEqual([
@@ -143,7 +143,7 @@ describe("accounts", () => {
     );
   });
 
-  it("hand out BIP 86's addresses", async () => {
+  it("derive BIP 86's test addresses", async () => {
     const { handOut } = await ringOf();
     const owned = [handOut(86, 0), handOut(86, 0), handOut(86, 1)];
     expect(owned.map(({ script }) => addressOfScript(script, main))).toEqual([
@@ -156,7 +156,7 @@ describe("accounts", () => {
     );
   });
 
-  it("tweak private and public keys alike", async () => {
+  it("apply matching taproot tweaks to private and public keys", async () => {
     const { accounts } = await ringOf();
     for (let index = 0; index < 8; index++) {
       const privateKey = Buffer.from(accounts[86].deriveChild(0).deriveChild(index).privateKey!);
@@ -166,7 +166,7 @@ describe("accounts", () => {
   });
 });
 
-describe("a ring", () => {
+describe("a wallet's key pool (KeyRing)", () => {
   const account = HDKey.fromMasterSeed(Buffer.alloc(32, 9), versions).publicExtendedKey;
   const ringOf = (next = { 84: [0, 0], 86: [0, 0] } as const) => {
     const record = { accounts: { 84: account, 86: account }, fingerprint: "00000000", next, birthday: 0 };
@@ -193,14 +193,14 @@ describe("a ring", () => {
     expect(ring.ownerOf(script(6))).toBeUndefined();
   });
 
-  it("continues where the file says", () => {
+  it("resumes at the stored indexes", () => {
     const { ring } = ringOf({ 84: [4, 2], 86: [0, 0] } as never);
     expect([ring.handOut(ring.branches[0]!).index, ring.handOut(ring.branches[1]!).index]).toEqual([4, 2]);
     expect(nextIndexes(ring.branches)).toEqual({ 84: [5, 3], 86: [0, 0] });
   });
 });
 
-it("a key that stands in all scripts of a descriptor is looked for once", () => {
+it("a public key shared by all scripts of a ranged descriptor causes only one private key lookup", () => {
   const shared = "03a34b99f22c790c4e36b2b3c2c35a36db06226e41c692fc82b8b56ac1c540c5bd";
   const parent =
     "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";

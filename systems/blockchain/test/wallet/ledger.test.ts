@@ -3,7 +3,7 @@ import type { Owned } from "../../src/wallet/keys/ring.ts";
 import { Ledger } from "../../src/wallet/ledger/ledger.ts";
 import { coinbase } from "./support/chain.ts";
 
-it("keeps nothing of a block's memory, nor of what else was made at that moment", () => {
+it("a wallet's ledger copies hashes and scripts, so that it does not retain the block's buffer", () => {
   const message = Buffer.alloc(100_000, 1);
   const [ours, theirs] = [message.subarray(0, 22), message.subarray(22, 57)];
   const owner = { branch: { isChange: false }, script: Buffer.from(ours) } as unknown as Owned;

@@ -36,7 +36,9 @@ async function expectFreed(first: TestNode, payment: string): Promise<void> {
   expect(sight(await first.reopen())).toEqual([SMALL, "conflicted"]);
 }
 
-it("free their other coins for good if the parent's inputs were spent otherwise", { timeout: 60_000 }, async () => {
+it("a payment whose parent is double-spent in a reorganisation frees its other coins", {
+  timeout: 60_000,
+}, async () => {
   const { node, script, strangerPays, payAll } = await start();
   node.chain.mine(elsewhere, [strangerPays(script)]);
   const sent = await payAll();
@@ -45,7 +47,7 @@ it("free their other coins for good if the parent's inputs were spent otherwise"
   await expectFreed(node, sent.txid);
 });
 
-it("free their other coins for good if the parent was a reward", { timeout: 60_000 }, async () => {
+it("a payment that spends a coinbase lost in a reorganisation frees its other coins", { timeout: 60_000 }, async () => {
   const { node, script, payAll } = await start();
   node.chain.mine(script);
   node.deepen(100);
@@ -54,7 +56,9 @@ it("free their other coins for good if the parent was a reward", { timeout: 60_0
   await expectFreed(node, sent.txid);
 });
 
-it("are found by a restored wallet, although the mempool has the parent last", { timeout: 60_000 }, async () => {
+it("a restored wallet finds an unconfirmed payment although the mempool lists its parent after it", {
+  timeout: 60_000,
+}, async () => {
   const { node, wallet, script, strangerPays } = await start();
   node.chain.mine(elsewhere, [strangerPays(script)]);
   await wallet.send([{ address: strangersAddress, amount: 50e8 }], { subtractFeeFrom: [strangersAddress] });

@@ -40,7 +40,7 @@ const sightOf = (wallet: Wallet) => ({
 });
 
 describe("wallets of a node", { timeout: 180_000 }, () => {
-  it("pay, lose blocks, restart, and equal a replay after each", async () => {
+  it("match a wallet restored from the mnemonic after payments, reorganisations and a restart", async () => {
     const home = await mkdtemp(join(tmpdir(), "coracle-wallet-node-"));
     folders.push(home);
     let node = await open(home);

@@ -46,16 +46,16 @@ class AnyKey extends KeyStore {
 }
 const all = { hashType: sigHash.all, finalize: false };
 
-describe("reading", { timeout: 60_000 }, () => {
+describe("parsing a PSBT", { timeout: 60_000 }, () => {
   it.each([...vectors.bip174.invalid, ...vectors.bip371.invalid].map((text, at) => [at, text] as const))(
-    "refuses the BIPs' invalid case %i",
+    "refuses the invalid test vector %i of BIP 174 and BIP 371",
     (_, text) => {
       expect(() => parsePsbt(text)).toThrow(expect.objectContaining({ code: "bad-psbt" }));
     },
   );
 
   it.each([...vectors.bip174.valid, ...vectors.bip371.valid].map((text, at) => [at, text] as const))(
-    "takes the BIPs' valid case %i and writes what it read",
+    "round-trips the valid test vector %i of BIP 174 and BIP 371",
     (_, text) => {
       const once = encodePsbt(parsePsbt(text));
       expect(encodePsbt(decodePsbt(once))).toEqual(once);
@@ -63,7 +63,7 @@ describe("reading", { timeout: 60_000 }, () => {
     },
   );
 
-  it("refuses versions that it does not know, and what is no base64", () => {
+  it("refuses unknown versions and invalid base64", () => {
     const version = Buffer.alloc(4);
     version.writeUInt32LE(2);
     const psbt = parsePsbt(workflow["created"]!);
@@ -79,7 +79,7 @@ describe("reading", { timeout: 60_000 }, () => {
     ["a whole taproot tree", "outputs", outputField.tapTree, "", "01c0015102c0015102c00151", true],
     ["a SHA-256 preimage whose key is not a hash", "inputs", 0x0b, "00".repeat(20), "51", false],
     ["a SHA-256 preimage", "inputs", 0x0b, "00".repeat(32), "51", true],
-  ])("judges %s", (_, part, type, key, value, isValid) => {
+  ])("gives the expected verdict on %s", (_, part, type, key, value, isValid) => {
     const psbt = parsePsbt(workflow["created"]!);
     const [first, ...rest] = psbt[part];
     const changed = [first!.with(type, Buffer.from(value, "hex"), Buffer.from(key, "hex")), ...rest];
@@ -88,7 +88,7 @@ describe("reading", { timeout: 60_000 }, () => {
     else expect(() => decodePsbt(bytes)).toThrow(expect.objectContaining({ code: "bad-psbt" }));
   });
 
-  it("of altered bytes throws nothing but its own error", () => {
+  it("with corrupted bytes throws only WalletError", () => {
     const original = Buffer.from(workflow["combined"]!, "base64");
     let state = 12345;
     const random = (n: number): number => {
@@ -109,7 +109,7 @@ describe("reading", { timeout: 60_000 }, () => {
   });
 });
 
-describe("the workflow of BIP 174", () => {
+describe("the example PSBT of BIP 174", () => {
   const updated = parsePsbt(workflow["typed"]!);
 
   it("is created", () => {
@@ -145,18 +145,18 @@ describe("the workflow of BIP 174", () => {
     expect(encodeTransaction(extractTransaction(psbt)!).toString("hex")).toBe(workflow["extractedHex"]);
   });
 
-  it("keeps what it does not know when combining", () => {
+  it("keeps unknown fields when combined", () => {
     const parts = [parsePsbt(workflow["unknownA"]!), parsePsbt(workflow["unknownB"]!)];
     expect(formatPsbt(combinePsbts(parts))).toBe(workflow["unknownCombined"]);
   });
 
-  it("is not final with too few signatures, nor extracted", () => {
+  it("is neither finalized nor extracted with too few signatures", () => {
     const { psbt, complete } = atOnce(finalizePsbt(parsePsbt(workflow["signedFirst"]!)));
     expect(complete).toBe(false);
     expect(extractTransaction(psbt)).toBeUndefined();
   });
 
-  it("is not final with a signature that is wrong", () => {
+  it("is not finalized with a wrong signature", () => {
     const combined = parsePsbt(workflow["combined"]!);
     const broken: Psbt = {
       ...combined,
@@ -169,7 +169,7 @@ describe("the workflow of BIP 174", () => {
   });
 });
 
-describe("a signer", () => {
+describe("a PSBT signer", () => {
   it.each(vectors.bip174.notToBeSigned.map((text, at) => [at, text] as const))(
     "does not sign what must not be signed (case %i of BIP 174)",
     (number, text) => {

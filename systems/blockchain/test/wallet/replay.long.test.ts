@@ -136,8 +136,8 @@ async function giveUpLost(wallet: Wallet): Promise<void> {
     if (wallet.transaction(id)?.status.kind === "inactive") await wallet.abandon(id).catch(expectCode("bad-argument"));
 }
 
-describe("a wallet after any history", { timeout: 120_000 }, () => {
-  it.each([1, 2, 3, 4])("equals a replay of the chain (seed %i)", async (seed) => {
+describe("a wallet after random payments, reorganisations and restarts", { timeout: 120_000 }, () => {
+  it.each([1, 2, 3, 4])("equals one restored from its mnemonic (seed %i)", async (seed) => {
     const random = randomOf(seed);
     let node = await openNode({ random, gapLimit: 50 });
     const world: World = { node, wallet: await node.wallets.create("w"), random, nonce: 0 };
@@ -160,8 +160,8 @@ describe("a wallet after any history", { timeout: 120_000 }, () => {
   });
 });
 
-describe("a reorganisation", { timeout: 120_000 }, () => {
-  it("takes a reward away with all that was paid from it, and brings both back", async () => {
+describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
+  it("marks an orphaned coinbase and the payments from it as conflicted", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     node.chain.mine(node.scriptOf(await wallet.newAddress()));
@@ -179,7 +179,7 @@ describe("a reorganisation", { timeout: 120_000 }, () => {
     expect(wallet.transaction(sent.txid)?.status.kind).toBe("conflicted");
   });
 
-  it("undoes a double spend, so that the payment stands again", async () => {
+  it("that undoes a double spend lets the original payment confirm", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     const payment = foreignPayment([{ value: 5000, script: node.scriptOf(await wallet.newAddress()) }], 1);
@@ -208,7 +208,7 @@ describe("a reorganisation", { timeout: 120_000 }, () => {
     expect(wallet.balances().immature).toBe(50e8);
   });
 
-  it("while history is read changes nothing of the outcome", async () => {
+  it("during a rescan gives the same result as a restore afterwards", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     for (let count = 0; count < 5; count++) node.chain.mine(node.scriptOf(await wallet.newAddress()));

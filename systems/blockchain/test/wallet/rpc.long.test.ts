@@ -10,7 +10,7 @@ import { strangersAddress, tidy } from "./support/wallets.ts";
 afterEach(tidy);
 
 describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
-  it("pays, bumps and reports it as Bitcoin Core does", async () => {
+  it("sends, bumps and reports a payment as Bitcoin Core does", async () => {
     const { call, chain, pool } = await openRpc();
     expect(await call("getbalance")).toBe(50);
     const id = await call("sendtoaddress", strangersAddress, 1.5, "bread", "", false, true, null, null, null, 3);
@@ -80,19 +80,19 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     await expect(call("send", { [strangersAddress]: 1 }, null, null, null, options)).rejects.toThrow(reason);
   });
 
-  it.each(["1f-4", "", "0x10", " 1", "Infinity"])("takes no amount %j", async (amount) => {
+  it.each(["1f-4", "", "0x10", " 1", "Infinity"])("refuses the amount %j", async (amount) => {
     const { call } = await openRpc();
     await expect(call("sendtoaddress", strangersAddress, amount)).rejects.toThrow("Invalid amount");
   });
 
-  it("gives change of any type", async () => {
+  it("honours change_type and change_position", async () => {
     const { call } = await openRpc();
     const options = { change_type: "legacy", change_position: 0, add_to_wallet: false };
     const { psbt } = await call("send", { [strangersAddress]: 1 }, null, null, null, options);
     expect((await call("decodepsbt", psbt)).tx.vout[0].scriptPubKey.type).toBe("pubkeyhash");
   });
 
-  it("keeps locks after a restart, unless told otherwise", async () => {
+  it("can make a coin's existing lock persistent, but refuses to lock it twice otherwise", async () => {
     const { call } = await openRpc({ locksLast: false });
     const [{ txid: id, vout }] = await call("listunspent");
     await call("lockunspent", false, [{ txid: id, vout }]);
@@ -113,7 +113,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     expect(details).toContainEqual(expect.objectContaining({ category: "receive", label: "spare" }));
   });
 
-  it("names addresses", async () => {
+  it("labels addresses, and describes them in getaddressinfo", async () => {
     const { call } = await openRpc();
     const address = await call("getnewaddress", "shop");
     expect(await call("getaddressinfo", address)).toMatchObject({
@@ -133,7 +133,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     await expect(call("getnewaddress", "", "oldest")).rejects.toMatchObject(code("invalidAddressOrKey"));
   });
 
-  it("locks and unlocks", async () => {
+  it("encrypts, unlocks and locks the wallet", async () => {
     const { call } = await openRpc();
     await expect(call("walletpassphrase", "p", 1)).rejects.toMatchObject(code("walletWrongEncryptionState"));
     await call("encryptwallet", "p");
@@ -147,7 +147,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     expect((await call("getwalletinfo")).unlocked_until).toBe(0);
   });
 
-  it("chooses the wallet by path, and refuses to guess", async () => {
+  it("selects the wallet by URL path, and requires one if several are loaded", async () => {
     const { call, on } = await openRpc();
     await call("createwallet", "second");
     await expect(call("getbalance")).rejects.toMatchObject(code("walletNotSpecified"));
@@ -196,7 +196,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     await expect(call("decodepsbt", "nonsense")).rejects.toMatchObject(code("deserialization"));
   });
 
-  it("funds a transaction that has nothing but one output, which looks like one with witnesses", async () => {
+  it("funds a transaction without inputs, whose encoding looks like the segwit marker", async () => {
     const { call, scriptOf } = await openRpc();
     const outputs = [{ value: 1e8, script: scriptOf(strangersAddress) }];
     const raw = encodeTransaction({ version: 2, inputs: [], outputs, lockTime: 0 }).toString("hex");
@@ -209,7 +209,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     await expect(call("fundrawtransaction", raw, {}, true)).rejects.toMatchObject(code("deserialization"));
   });
 
-  it.each(["bech32", "p2sh-segwit"])("signs for %s outputs that only the caller knows", async (type) => {
+  it.each(["bech32", "p2sh-segwit"])("signs for %s outputs given only in prevtxs", async (type) => {
     const { call, scriptOf } = await openRpc();
     const script = scriptOf(await call("getnewaddress", "", type));
     const input = {
@@ -226,7 +226,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     await expect(sign({ ...known, vout: undefined })).rejects.toThrow("Missing vout");
   });
 
-  it("signs transactions that somebody else built, from both kinds of coins", async () => {
+  it("signs a raw transaction with segwit v0 and taproot inputs, and reports unknown ones", async () => {
     const { call, chain, scriptOf } = await openRpc();
     const taproot = await call("getnewaddress", "", "bech32m");
     chain.mine(Buffer.of(0x6a), [foreignPayment([{ value: 5000, script: scriptOf(taproot) }], 1)]);

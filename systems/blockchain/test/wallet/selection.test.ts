@@ -43,31 +43,31 @@ describe("coin selection", () => {
     expect(chosen([100_900, 60_000, 40_001, 30])).toEqual({ coins: [60_000, 40_001], hasChange: false });
   });
 
-  it("else takes the smallest coin that suffices with change", () => {
+  it("falls back to the smallest single coin that suffices with change", () => {
     expect(chosen([900_000, 300_000, 50_000, 20_000])).toEqual({ coins: [300_000], hasChange: true });
   });
 
-  it("else the largest, as few as possible", () => {
+  it("takes the largest coins first if no single coin suffices", () => {
     expect(chosen([50_000, 41_000, 33_000, 20_500])).toEqual({ coins: [50_000, 41_000, 33_000], hasChange: true });
   });
 
-  it("never takes coins that cost more than they bring", () => {
+  it("never takes coins with a negative effective value", () => {
     expect(chosen([99_000, -10, -5, 1_000])).toEqual({ coins: [99_000, 1_000], hasChange: false });
     expect(chosen([-10, -20])).toBeUndefined();
   });
 
-  it("reports when it is not enough, or too heavy for one transaction", () => {
+  it("fails if funds are insufficient or the inputs exceed the weight limit", () => {
     expect(chosen([50_000, 49_999])).toBeUndefined();
     expect(chosen(new Array(500).fill(250), { maxWeight: 100_000 })).toBeUndefined();
   });
 
-  it("ends in time whatever the coins", () => {
+  it("terminates on 200 similar coins without an exact match", () => {
     const awkward = Array.from({ length: 200 }, (_, at) => 1_000_003 + at * 7);
     expect(chosen(awkward, { target: 50_000_000 })?.hasChange).toBe(true);
   });
 });
 
-describe("building", { timeout: 60_000 }, () => {
+describe("building a transaction", { timeout: 60_000 }, () => {
   const coin = (value: number, weight = keyInputWeight.bech32): SpendableCoin => ({
     outpoint: { hash: Buffer.alloc(32, 2), index: 0 },
     value,
@@ -122,7 +122,7 @@ describe("building", { timeout: 60_000 }, () => {
     expect(refused).toBeGreaterThan(50);
   });
 
-  it("spends the coins of an address together if asked to, but never too many", () => {
+  it("spends an address's coins together with avoidPartialSpends, at most 100 of them", () => {
     const at = (value: number, address: number) => ({ ...coin(value), script: Buffer.of(0, 20, address) });
     const maySpend = [at(130_000, 1), at(150_000, 1), at(900_000, 2), at(120_000, 1)];
     const values = (result: { readonly coins: readonly SpendableCoin[] }) => result.coins.map(({ value }) => value);
@@ -140,20 +140,20 @@ describe("building", { timeout: 60_000 }, () => {
     expect(built.fee).toBe(Math.ceil(built.vsize * 10) + 10_000);
   });
 
-  it("gives what is too little for change to the miner", () => {
+  it("adds change that is too small to the fee", () => {
     const { transaction, fee, changeIndex } = build({ ...options, maySpend: [coin(102_000)] });
     expect(transaction.outputs).toHaveLength(1);
     expect([fee, changeIndex]).toEqual([2_000, undefined]);
   });
 
-  it("counts what is too little for change as a part of the fee that the receiver pays", () => {
+  it("counts change that is too small towards a fee that is subtracted from the payment", () => {
     const payments = [{ value: 100_000, script, paysFee: true }];
     const built = build({ ...options, payments, maySpend: [coin(100_100)] });
     expect(built.fee).toBe(built.vsize * 10);
     expect(built.transaction.outputs).toEqual([{ value: 100_100 - built.fee, script }]);
   });
 
-  it("keeps change that is worth spending once fees are low", () => {
+  it("keeps change that is worth spending at a low future fee rate", () => {
     // At 100 satoshis per byte, the payment costs 14,400 with change, which can be spent for 680 later.
     const built = build({ ...options, feeRate: 100, maySpend: [coin(117_000)] });
     expect(built.transaction.outputs).toHaveLength(2);

@@ -43,8 +43,8 @@ function requireValid(transaction: Transaction, { chain, pool }: TestNode): void
 const poolTransaction = ({ pool }: TestNode, id: string): Transaction =>
   [...pool.transactions()].find((one) => hashText(txid(one)) === id)!;
 
-describe("balances", { timeout: 60_000 }, () => {
-  it("tell confirmed, immature, pending and our own change apart", async () => {
+describe("a wallet's balances", { timeout: 60_000 }, () => {
+  it("distinguish confirmed, immature, pending and own unconfirmed change", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     node.chain.mine(node.scriptOf(await wallet.newAddress()));
@@ -61,7 +61,7 @@ describe("balances", { timeout: 60_000 }, () => {
     expect(wallet.balances()).toEqual({ trusted: 40 * COIN - fee, pending: 3 * COIN, immature: 0, confirmed: 0 });
   });
 
-  it("see payments to addresses of both kinds, and not to strangers", async () => {
+  it("count payments to its segwit and taproot addresses, and no others", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     const [segwit, taproot] = [await wallet.newAddress(), await wallet.newAddress({ type: "bech32m" })];
@@ -79,8 +79,8 @@ describe("balances", { timeout: 60_000 }, () => {
   });
 });
 
-describe("sending", { timeout: 60_000 }, () => {
-  it("makes valid transactions from coins of both kinds, confirmed and change", async () => {
+describe("sending from a wallet", { timeout: 60_000 }, () => {
+  it("makes valid transactions from segwit, taproot and unconfirmed change outputs", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     for (const type of ["bech32", "bech32m", "bech32"] as const)
@@ -101,7 +101,7 @@ describe("sending", { timeout: 60_000 }, () => {
     ).toEqual([-120, -10, -10]);
   });
 
-  it("never spends what others have not confirmed, nor more than there is", async () => {
+  it("refuses unconfirmed coins from others, overspending, dust and invalid addresses", async () => {
     const node = await richNode();
     const { wallet } = node;
     node.pool.add(foreignPayment([{ value: 30 * COIN, script: node.scriptOf(await wallet.newAddress()) }], 1));
@@ -118,14 +118,14 @@ describe("sending", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(1);
   });
 
-  it("takes the fee off a payment when asked", async () => {
+  it("subtracts the fee from the amount on request", async () => {
     const { wallet, ...node } = await richNode();
     const payments = [{ address: strangersAddress, amount: 50 * COIN }];
     const { txid: id, fee } = await wallet.send(payments, { subtractFeeFrom: [strangersAddress] });
     expect(poolTransaction(node, id).outputs).toEqual([{ value: 50 * COIN - fee, script: elsewhere }]);
   });
 
-  it("costs no more than was agreed to, even if other payments come first", async () => {
+  it("fails if concurrent payments raise its fee above maxFee", async () => {
     const { wallet, pool } = await richNode(2);
     const payment = { address: strangersAddress, amount: 30 * COIN };
     const { fee: maxFee } = atOnce(wallet.quotes.payment(payment, { feeRate: 2 }));
@@ -165,7 +165,7 @@ describe("sending", { timeout: 60_000 }, () => {
     expect(changes.size).toBe(4);
   });
 
-  it("gives the coins back when the mempool refuses", async () => {
+  it("releases the coins if the mempool rejects the transaction", async () => {
     const { wallet, pool } = await richNode();
     pool.refuse = "min relay fee not met";
     await expect(wallet.send([{ address: strangersAddress, amount: COIN }])).rejects.toMatchObject({
@@ -176,7 +176,7 @@ describe("sending", { timeout: 60_000 }, () => {
     await wallet.send([{ address: strangersAddress, amount: COIN }]);
   });
 
-  it("of many at once never spends a coin twice", async () => {
+  it("concurrently never spends a coin twice", async () => {
     const { wallet, pool } = await richNode(3);
     const amounts = [11, 12, 13, 14, 15, 16];
     await Promise.all(amounts.map((amount) => wallet.send([{ address: strangersAddress, amount: amount * COIN }])));
@@ -189,7 +189,7 @@ describe("sending", { timeout: 60_000 }, () => {
 });
 
 describe("fee bumps", { timeout: 60_000 }, () => {
-  it("replace a payment by one with the same inputs and payments that pays more", async () => {
+  it("replace a payment with one that has the same inputs and recipients and a higher fee", async () => {
     const { wallet, ...node } = await richNode();
     const sent = await wallet.send([{ address: strangersAddress, amount: COIN }], { feeRate: 2 });
     const original = poolTransaction(node, sent.txid);
@@ -217,7 +217,7 @@ describe("fee bumps", { timeout: 60_000 }, () => {
     expect(replacement.inputs).toHaveLength(2);
   });
 
-  it("are refused for a payment that does not signal, or whose change is spent", async () => {
+  it("are refused for a payment that does not signal RBF, or that has descendants", async () => {
     const { wallet } = await richNode(1);
     const final = await wallet.send([{ address: strangersAddress, amount: COIN }], { replaceable: false });
     await expect(wallet.bumpFee(final.txid)).rejects.toThrow(/not BIP 125/);
@@ -227,8 +227,8 @@ describe("fee bumps", { timeout: 60_000 }, () => {
   });
 });
 
-describe("abandoning", { timeout: 60_000 }, () => {
-  it("frees the coins of a payment that the mempool lost, and of all that follow from it", async () => {
+describe("abandoning a payment", { timeout: 60_000 }, () => {
+  it("frees its coins and abandons its descendants, once it has left the mempool", async () => {
     const { wallet, ...node } = await richNode();
     const parent = await wallet.send([{ address: strangersAddress, amount: COIN }]);
     const child = await wallet.send([{ address: strangersAddress, amount: COIN }]);
@@ -242,7 +242,7 @@ describe("abandoning", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a restart", { timeout: 60_000 }, () => {
+describe("a restart of the wallet", { timeout: 60_000 }, () => {
   it("keeps addresses, labels, locked coins, unconfirmed and replaced payments", async () => {
     const { wallet, ...node } = await richNode(3);
     const address = await wallet.newAddress({ label: "rent" });
@@ -268,7 +268,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     expect(await again.newAddress()).not.toBe(address);
   });
 
-  it("remembers a payment that the mempool forgot", async () => {
+  it("keeps and resubmits a payment that the mempool lost", async () => {
     const { wallet, ...node } = await richNode();
     const { txid: id } = await wallet.send([{ address: strangersAddress, amount: COIN }]);
     node.pool.held.clear();
@@ -285,7 +285,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(1);
   });
 
-  it("is not needed for a payment that the mempool dropped to be offered again", async () => {
+  it("is not needed to resubmit an evicted payment", async () => {
     const { wallet, ...node } = await richNode();
     const { txid: id } = await wallet.send([{ address: strangersAddress, amount: COIN }]);
     const [payment] = node.pool.transactions();
@@ -299,7 +299,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(1);
   });
 
-  it("is not needed for payments that a reorganisation lost: they are offered when the new branch is as high", async () => {
+  it("is not needed to resubmit a payment after a reorganisation, once the old height is reached", async () => {
     const { wallet, ...node } = await richNode(2);
     const sent = await wallet.send([{ address: strangersAddress, amount: COIN }]);
     node.chain.mine(elsewhere, [poolTransaction(node, sent.txid)], node.pool);
@@ -334,7 +334,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     await expect.poll(kinds).toEqual(["mempool", "mempool"]);
   });
 
-  it("finds out that another's input of a common payment was spent otherwise meanwhile, and that it is free again", async () => {
+  it("detects that a joint transaction's foreign input was double-spent, and a reorg that undoes it", async () => {
     const { wallet, ...node } = await richNode();
     const script = Buffer.from([0x51, 0x51]);
     const theirs = node.chain.mine(script).transactions[0]!;
@@ -361,7 +361,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     expect(again.transaction(id)?.status.kind).toBe("inactive");
   });
 
-  it("by a second process is refused while the first has the file", async () => {
+  it("is refused while the wallet file is still open elsewhere", async () => {
     const node = await openNode();
     await expect(openWallets(node.path, node.config)).rejects.toMatchObject({
       code: "bad-file",
@@ -372,8 +372,8 @@ describe("a restart", { timeout: 60_000 }, () => {
   });
 });
 
-describe("restoring", { timeout: 60_000 }, () => {
-  it("from the words finds everything again, addresses beyond the last paid too", async () => {
+describe("restoring a wallet", { timeout: 60_000 }, () => {
+  it("from its mnemonic finds all coins, also after a gap of unused addresses", async () => {
     const { wallet, ...node } = await richNode();
     for (let count = 0; count < 15; count++) await wallet.newAddress();
     const late = await wallet.newAddress({ type: "bech32m" });
@@ -396,7 +396,7 @@ describe("restoring", { timeout: 60_000 }, () => {
     await expect(node.wallets.restore("copy", `${node.path}.backup`)).rejects.toMatchObject({ code: "exists" });
   });
 
-  it("takes payments before the birthday only after a rescan, which moves the birthday if there are any", async () => {
+  it("finds payments before its birthday only by a rescan, which then moves the birthday back", async () => {
     const { wallet, ...node } = await richNode();
     const options = { mnemonic: wallet.mnemonic(), birthday: 50 };
     const late = await node.wallets.create("late", options);
@@ -409,8 +409,8 @@ describe("restoring", { timeout: 60_000 }, () => {
   });
 });
 
-describe("watchers", { timeout: 60_000 }, () => {
-  it("are told of payments, confirmations and what is undone", async () => {
+describe("subscribers to wallet events", { timeout: 60_000 }, () => {
+  it("are notified of payments, confirmations and undone confirmations", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     const events: Pick<WalletEvent, "kind" | "amount">[] = [];
@@ -424,7 +424,7 @@ describe("watchers", { timeout: 60_000 }, () => {
     expect(events).toEqual(["payment", "confirmed", "unconfirmed"].map((kind) => ({ kind, amount: 5000 })));
   });
 
-  it("are told once of the wallet's own payments", async () => {
+  it("are notified only once of the wallet's own payment", async () => {
     const { wallet, wallets, pool } = await richNode();
     const events: WalletEvent[] = [];
     wallets.subscribe((event) => events.push(event));

@@ -18,7 +18,7 @@ async function folder() {
   return dir;
 }
 
-it("are random, differ, stay over a restart, and only the owner can read them", async () => {
+it("generated API keys are random, distinct and persistent, in a file only its owner can read", async () => {
   const path = keysPath(join(await folder(), "wallets", "wallets.dat"));
   const first = await keepKeys(path, {});
   expect(first.made).toEqual(first.keys);
@@ -34,13 +34,13 @@ it("are random, differ, stay over a restart, and only the owner can read them", 
   expect(stdout.trim()).toBe(first.keys.wallet);
 });
 
-it("are read as a shell reads them", async () => {
+it("the API key file is parsed with a shell's quoting and comments", async () => {
   const path = join(await folder(), "api-keys.env");
   await writeFile(path, `\ufeffBITCOIN_API_ADMIN_KEY="a #1"  # ours\r\nBITCOIN_API_WALLET_KEY=b#2 # theirs\r\n`);
   expect(await readKeys(path)).toEqual({ admin: "a #1", wallet: "b#2" });
 });
 
-it("give way to the operator's keys, but not to published default keys", async () => {
+it("configured API keys take precedence over generated ones, except published default keys", async () => {
   const path = join(await folder(), "api-keys.env");
   const chosen = chosenKeys({ bitcoinApiAdminKey: "mine", bitcoinApiWalletKey: "wallet-secret" });
   expect(chosen).toEqual({ admin: "mine" });
@@ -55,7 +55,7 @@ it("give way to the operator's keys, but not to published default keys", async (
 });
 
 it.each(["admin-secret", "wallet-secret"])(
-  "%s is refused, and a client that still sends it is told where the keys are",
+  "the published default key %s is refused, and the error says where the real keys are",
   async (key) => {
     const web = await startWeb();
     const { status, body } = await web.get("/api/wallet/wallets", { "X-API-Key": key });
@@ -65,7 +65,7 @@ it.each(["admin-secret", "wallet-secret"])(
   },
 );
 
-it("a node without settings serves this machine alone, by the keys of its file, and closes its folders to others", async () => {
+it("a node by default listens on localhost, uses its generated keys, and keeps its folders private", async () => {
   const dir = await folder();
   // Earlier versions created the folder with this mode.
   await mkdir(join(dir, "wallets"), { mode: 0o755 });
@@ -90,7 +90,7 @@ it("a node without settings serves this machine alone, by the keys of its file, 
   expect(await openToOthers(join(dir, "data", "blocks"))).toEqual([]);
 }, 60_000);
 
-it("`api-keys` makes them before the node's first start", async () => {
+it("`api-keys` creates the key file before the node's first start, and keeps existing keys", async () => {
   const dir = await folder();
   const program = ownProgram("systems/blockchain/bin/blockchain.js");
   const run = () => spawnSync(process.execPath, [program, "api-keys"], { cwd: dir, env: {}, encoding: "utf8" });

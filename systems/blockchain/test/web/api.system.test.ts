@@ -53,19 +53,22 @@ const fields: readonly (readonly [string, readonly string[]])[] = [
   ],
 ];
 
-describe("reading", () => {
-  it.each(fields)("%s answers at /api/v1 without a key and at /api/admin with the admin's", async (path, names) => {
-    const web = await startWeb();
-    for (const { status, body } of [await web.get(`/api/v1${path}`), await web.get(`/api/admin${path}`, admin)]) {
-      expect(status).toBe(200);
-      expect(body).toMatchObject({ success: true, error: null, timestamp: expect.stringMatching(/^\d{4}-.*Z$/) });
-      expect(Object.keys(body.data)).toEqual(expect.arrayContaining([...names]));
-    }
-    expect((await web.get(`/api/admin${path}`)).status).toBe(401);
-    expect((await web.get(`/api/admin${path}`, wallet)).status).toBe(403);
-  });
+describe("reading from the REST API", () => {
+  it.each(fields)(
+    "%s answers at /api/v1 without a key, and at /api/admin only with the admin key",
+    async (path, names) => {
+      const web = await startWeb();
+      for (const { status, body } of [await web.get(`/api/v1${path}`), await web.get(`/api/admin${path}`, admin)]) {
+        expect(status).toBe(200);
+        expect(body).toMatchObject({ success: true, error: null, timestamp: expect.stringMatching(/^\d{4}-.*Z$/) });
+        expect(Object.keys(body.data)).toEqual(expect.arrayContaining([...names]));
+      }
+      expect((await web.get(`/api/admin${path}`)).status).toBe(401);
+      expect((await web.get(`/api/admin${path}`, wallet)).status).toBe(403);
+    },
+  );
 
-  it("pages lists", async () => {
+  it("paginates lists, and refuses invalid query parameters", async () => {
     const web = await startWeb({ backend: fakeBackend(30) });
     const { body } = await web.get("/api/v1/blockchain/blocks?page=4&limit=10");
     expect(body.data).toMatchObject({ page: 4, limit: 10, total: 31 });
@@ -77,7 +80,7 @@ describe("reading", () => {
       expect((await web.get(`/api/v1/blockchain/blocks?${wrong}`)).status, wrong).toBe(400);
   });
 
-  it("answers 404, in the same form, for what is not known", async () => {
+  it("answers 404 in the usual envelope for unknown blocks, transactions and paths", async () => {
     const web = await startWeb();
     for (const path of [
       `blockchain/blocks/${id(99_999)}`,
@@ -111,13 +114,13 @@ describe("spending and mining", () => {
     expect((await web.post(`/api/admin${path}`, body, admin)).status).toBe(done);
   });
 
-  it("needs no key if a setting allows that", async () => {
+  it("need no key at /api/v1 if openSpending is set", async () => {
     const web = await startWeb({ settings: { openSpending: true } });
     for (const [path, body, done] of posts) expect((await web.post(`/api/v1${path}`, body)).status).toBe(done);
     expect((await web.post("/api/wallet/transactions", payment)).status).toBe(401);
   });
 
-  it("pays from the address that is named", async () => {
+  it("a payment spends from the given from_address", async () => {
     const backend = fakeBackend();
     const web = await startWeb({ backend });
     for (const path of ["/api/wallet/transactions", "/api/v1/transactions"]) {
@@ -129,7 +132,7 @@ describe("spending and mining", () => {
     );
   });
 
-  it("refuses bodies that are not what they should be", async () => {
+  it("invalid request bodies get 400 and never reach the node", async () => {
     const backend = fakeBackend();
     const web = await startWeb({ backend });
     const wrong: readonly (readonly [string, unknown])[] = [
@@ -151,17 +154,17 @@ describe("spending and mining", () => {
     expect(backend.calls).toEqual([]);
   });
 
-  it("reports why a transaction is refused", async () => {
+  it("a rejected broadcast gets 422 with the reject reason", async () => {
     const web = await startWeb();
     const { status, body } = await web.post("/api/v1/transactions/broadcast", { hex: "00".repeat(20) });
     expect([status, body.error]).toEqual([422, "bad-txns-inputs-missingorspent"]);
   });
 });
 
-describe("health", () => {
+describe("the health check", () => {
   const paths = ["/health", "/api/health"].flatMap((prefix) => [prefix, `${prefix}/live`, `${prefix}/ready`]);
 
-  it.each(paths)("%s can fail", async (path) => {
+  it.each(paths)("%s answers 200 while the node is healthy, and 503 when it is not", async (path) => {
     const backend = fakeBackend();
     const web = await startWeb({ backend });
     const good = await web.get(path);
@@ -182,7 +185,7 @@ describe("health", () => {
     expect([bad.status, bad.body.success, bad.body.data.reason]).toEqual([503, false, "database damaged"]);
   });
 
-  it("is below /api/admin for the admin", async () => {
+  it("under /api/admin requires the admin key", async () => {
     const web = await startWeb();
     for (const path of ["", "/live", "/ready"]) {
       expect((await web.get(`/api/admin/health${path}`)).status).toBe(401);
@@ -192,7 +195,7 @@ describe("health", () => {
 });
 
 describe("background mining", () => {
-  it("is started and stopped with the admin's key, nowhere else", async () => {
+  it("is started and stopped only under /api/admin, with the admin key", async () => {
     const backend = fakeBackend();
     const web = await startWeb({ backend });
     const post = (path: string, key: string) => web.post(path, {}, { "X-API-Key": key });
@@ -205,8 +208,8 @@ describe("background mining", () => {
   });
 });
 
-describe("the description", () => {
-  it("has every path of the API, and the keys they need", async () => {
+describe("the OpenAPI document", () => {
+  it("lists the API's paths and the keys that they require", async () => {
     const web = await startWeb();
     const { body } = await web.get("/api-docs/openapi.json");
     const paths = Object.keys(body.paths);
@@ -225,7 +228,7 @@ describe("the description", () => {
     expect(paths.filter((path) => !/^\/(api|health)/.test(path))).toEqual([]);
   });
 
-  it("is shown without anything from elsewhere", async () => {
+  it("is shown at /swagger-ui without external resources", async () => {
     const web = await startWeb();
     const page = await web.get("/swagger-ui/");
     expect(page.status).toBe(200);

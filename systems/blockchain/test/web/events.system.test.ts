@@ -35,8 +35,8 @@ async function listen(
 const block = { kind: "block", block: blockView(31) } as const;
 const payment = { kind: "payment", wallet: "default", txid: id(4), amount: 5, state: "payment" } as const;
 
-describe("events", () => {
-  it("come as they happen; those of wallets to those with a key only", async () => {
+describe("Server-Sent Events", () => {
+  it("are delivered live, and wallet events only to clients with a key", async () => {
     const backend = fakeBackend();
     const web = await startWeb({ backend });
     expect((await listen(web, "/api/wallet/events")).status).toBe(401);
@@ -51,7 +51,7 @@ describe("events", () => {
     expect(anyone.text()).toContain(`"hash":"${id(32)}"`);
   });
 
-  it("are told again from the last one that a client had", async () => {
+  it("are replayed from Last-Event-ID, or replaced by `reset` if that id is unknown", async () => {
     const backend = fakeBackend();
     const web = await startWeb({ backend, events: { kept: 2 } });
     const first = await listen(web);
@@ -71,7 +71,7 @@ describe("events", () => {
     }
   });
 
-  it("have a bound of listeners, and end when the server does", async () => {
+  it("limit the number of clients, and end when the server stops", async () => {
     const web = await startWeb({ events: { maxClients: 1 } });
     const one = await listen(web);
     expect((await listen(web)).status).toBe(503);
@@ -86,7 +86,7 @@ describe("events", () => {
     });
   });
 
-  it("have a bound for each address, as the trusted proxy tells it", async () => {
+  it("limit clients per address, as given by a trusted proxy", async () => {
     const web = await startWeb({ events: { maxPerAddress: 1 }, settings: { trustedProxyHops: 1 } });
     const from = (address: string) => listen(web, "/api/v1/events", { "X-Forwarded-For": address });
     expect((await from("192.0.2.1")).status).toBe(200);
@@ -100,7 +100,7 @@ describe("events", () => {
     await until(() => one.text().includes(": alive"));
   });
 
-  it("let go of a client that doesn't read", async () => {
+  it("disconnect a client that doesn't read", async () => {
     const backend = fakeBackend();
     const web = await startWeb({ backend, events: { maxUnreadBytes: 1000 } });
     const socket = connect(web.web.port, "127.0.0.1");

@@ -23,7 +23,7 @@ const get = (path: string, headers = ""): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n${headers}\r\n`;
 const statusOf = (answer: string): number => Number(/^HTTP\/1.1 (\d+)/.exec(answer)?.[1]);
 
-describe("paths", () => {
+describe("request paths", () => {
   it.each([
     "/api/admin/../v1/blockchain",
     "/api/v1/%2e%2e/admin/peers",
@@ -47,14 +47,14 @@ describe("paths", () => {
   });
 
   it.each(["/API/ADMIN/peers", "/api/Admin/peers", "/api/admin/peers/", "/api/admin;/peers", "/api/%61dmin/peers"])(
-    "%s gives no more than the key allows",
+    "%s does not bypass the admin key",
     async (path) => {
       const web = await startWeb();
       expect([400, 401, 404]).toContain(statusOf(await raw(web, get(path))));
     },
   );
 
-  it("never turn an unknown API path or file into the page", async () => {
+  it("of unknown API routes and files get 404, not the HTML page", async () => {
     const web = await startWeb();
     for (const path of [
       "/api",
@@ -72,8 +72,8 @@ describe("paths", () => {
   });
 });
 
-describe("keys", () => {
-  it("must be single, complete, and in their header", async () => {
+describe("API keys", () => {
+  it("are accepted only as a single X-API-Key header", async () => {
     const web = await startWeb();
     const wrong = [
       "",
@@ -88,7 +88,7 @@ describe("keys", () => {
     expect(statusOf(await raw(web, get("/api/admin/peers", `x-api-key: ${adminKey}\r\n`)))).toBe(200);
   });
 
-  it("are never repeated in an answer", async () => {
+  it("are not echoed in an error response", async () => {
     const web = await startWeb();
     const answer = await raw(web, get("/api/admin/nothing", `X-API-Key: ${adminKey}\r\n`));
     expect(statusOf(answer)).toBe(404);
@@ -96,18 +96,18 @@ describe("keys", () => {
   });
 });
 
-describe("bodies and headers", () => {
+describe("HTTP messages", () => {
   const post = (path: string, headers: string, body = ""): string =>
     `POST ${path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nX-API-Key: ${walletKey}\r\n${headers}\r\n${body}`;
 
-  it("have a size limit", async () => {
+  it("with an oversized body or header are refused", async () => {
     const web = await startWeb();
     const tooLong = post("/api/v1/transactions", "Content-Type: application/json\r\nContent-Length: 2000000\r\n");
     expect(statusOf(await raw(web, tooLong))).toBe(413);
     expect(statusOf(await raw(web, get("/api/v1/blockchain", `X-Long: ${"x".repeat(20_000)}\r\n`)))).toBe(431);
   });
 
-  it("are read in one way only", async () => {
+  it("with ambiguous framing, a wrong content type or a method override are refused", async () => {
     const web = await startWeb();
     const both = "Content-Type: application/json\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n";
     expect(statusOf(await raw(web, post("/api/v1/wallet", both, "0\r\n\r\n")))).toBe(400);
@@ -121,7 +121,7 @@ describe("bodies and headers", () => {
     );
   });
 
-  it("carry the security headers back, in errors too", async () => {
+  it("from the server have security headers, also for errors", async () => {
     const web = await startWeb();
     for (const path of ["/api/v1/blockchain", "/api/nothing", "/", "//"]) {
       const answer = await raw(web, get(path));
@@ -130,7 +130,7 @@ describe("bodies and headers", () => {
     }
   });
 
-  it("never reveal internal errors", async () => {
+  it("from the server never reveal internal errors", async () => {
     const { fakeBackend } = await import("./support/fake-backend.ts");
     const backend = {
       ...fakeBackend(),
@@ -145,8 +145,8 @@ describe("bodies and headers", () => {
   });
 });
 
-describe("the pages' files", () => {
-  it("are served from their folder only, and pages as soon as they are built", async () => {
+describe("the web UI's static files", () => {
+  it("are served only from the assets folder, and without a restart once they are built", async () => {
     const folder = await mkdtemp(join(tmpdir(), "pages-"));
     onTestFinished(() => rm(folder, { recursive: true, force: true }));
     const web = await startWeb({ pagesDir: folder });
@@ -165,7 +165,7 @@ describe("the pages' files", () => {
 });
 
 describe("many connections", () => {
-  it("that send half a request and wait leave room for other clients", async () => {
+  it("that stall in the middle of a request (Slowloris) do not block other clients", async () => {
     const web = await startWeb();
     const slow = Array.from({ length: 200 }, () => {
       const socket = connect(web.web.port, "127.0.0.1", () => socket.write("GET /api/v1/blockchain HTTP/1.1\r\nHos"));

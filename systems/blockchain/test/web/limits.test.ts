@@ -18,8 +18,8 @@ strategy = "ip"
 global_bucket = { tokens_count = 20, add_tokens_every = 6 }
 `;
 
-describe("a bucket", () => {
-  it("gives what a counter that gains a token per interval gives", () => {
+describe("a token bucket", () => {
+  it("behaves like a counter that gains a token per interval", () => {
     const schedule = fc.array(fc.integer({ min: 0, max: 5000 }), { maxLength: 60 });
     fc.assert(
       fc.property(
@@ -46,7 +46,7 @@ describe("a bucket", () => {
     );
   });
 
-  it("takes from all or from none", () => {
+  it("loses no token if another bucket refuses the same request", () => {
     const store = createLocalStore(() => 0);
     const wide: Bucket = { capacity: 10, refillMs: 1000 };
     const narrow: Bucket = { capacity: 1, refillMs: 1000 };
@@ -95,7 +95,7 @@ describe("Settings.toml", () => {
   });
 });
 
-describe("claims", () => {
+describe("rate limit keys", () => {
   const request = (over: Partial<LimitedRequest> = {}): LimitedRequest => ({
     ip: "192.0.2.1",
     path: "/api/v1/blockchain",
@@ -115,14 +115,14 @@ describe("claims", () => {
   const capacities = (strategy: string, buckets: string, over: Partial<LimitedRequest>) =>
     claimsOf(limiter(strategy, buckets), request(over)).map(({ bucket }) => bucket.capacity);
 
-  it("are one per address, and per network of IPv6", () => {
+  it("are per IPv4 address, and per IPv6 network", () => {
     expect(keys("ip", global, { ip: "192.0.2.1" })).not.toEqual(keys("ip", global, { ip: "192.0.2.2" }));
     expect(keys("ip", global, { ip: "2001:db8::1" })).toEqual(keys("ip", global, { ip: "2001:db8:0:0:ffff::2" }));
     expect(keys("ip", global, { ip: "2001:db8::1" })).not.toEqual(keys("ip", global, { ip: "2001:db8:0:1::1" }));
     expect(capacities("ip", `${global}\n${perValue("192.0.2.9")}`, { ip: "192.0.2.9" })).toEqual([1]);
   });
 
-  it("are one per path, by name or by route, and one for all that isn't there", () => {
+  it("are per path or route, with one shared key for all unknown paths", () => {
     const both = `${global}\n${perValue("/api/v1/wallet/:address")}`;
     expect(capacities("url", both, {})).toEqual([3]);
     expect(capacities("url", both, { path: "/api/v1/wallet/x", route: "/api/v1/wallet/:address" })).toEqual([1]);
@@ -130,7 +130,7 @@ describe("claims", () => {
     expect(invented[0]).toEqual(invented[1]);
   });
 
-  it("follow headers, query and body by name", () => {
+  it("are taken from named headers, query parameters and body fields", () => {
     expect(keys("header", perValue("X-Key"), {})).toEqual([]);
     const byKey = ["a", "b"].map((key) => keys("header", perValue("X-Key"), { headers: { "x-key": key } }));
     expect(byKey[0]).not.toEqual(byKey[1]);
@@ -140,7 +140,7 @@ describe("claims", () => {
     expect(keys("body", perValue("user"), { body: ["user"] })).toEqual([]);
   });
 
-  it("have keys of bounded length", () => {
+  it("have a bounded length", () => {
     const [key = ""] = keys("header", perValue("x-key"), { headers: { "x-key": "y".repeat(10_000) } });
     expect(key.length).toBeLessThan(64);
   });
@@ -155,13 +155,13 @@ describe("the client's address", () => {
     ["10.0.0.1", "1.1.1.1", 2, "10.0.0.1"],
     ["10.0.0.1", undefined, 1, "10.0.0.1"],
     ["10.0.0.1", "1.1.1.1, <script>", 1, "10.0.0.1"],
-  ])("of %s with %s behind %i proxies is %s", (socket, forwarded, hops, expected) => {
+  ])("for socket %s with X-Forwarded-For %s behind %i proxies is %s", (socket, forwarded, hops, expected) => {
     expect(clientAddress(socket, forwarded, hops)).toBe(expected);
   });
 });
 
-describe("headers", () => {
-  it("report the strictest limit and when to come again", () => {
+describe("rate limit headers", () => {
+  it("report the strictest limit and Retry-After", () => {
     const [wide, narrow] = drawAll(
       [
         { capacity: 20, refillMs: 6000 },

@@ -7,8 +7,8 @@ import { adminKey } from "./support/server.ts";
 
 provideBrowser();
 
-describe.skipIf(!executablePath)("the pages", () => {
-  it("pay at one webserver what a miner mines and another webserver shows as confirmed, without a reload", async () => {
+describe.skipIf(!executablePath)("the web UI", () => {
+  it("sends a payment that a miner confirms, and another webserver shows it without a reload", async () => {
     const miner = await startNode({ env: { NODE_IS_MINER: "yes", MINING_WHEN: "transactions" } });
     const webserver = () => startNode({ env: { NODE_IS_WEB_SERVER: "yes" }, peers: [miner] });
     const [payer, shop] = await Promise.all([webserver(), webserver()]);
@@ -56,7 +56,7 @@ describe.skipIf(!executablePath)("the pages", () => {
     await payerPage.getByRole("row").filter({ hasText: "+1.5" }).waitFor();
   }, 300_000);
 
-  it("find what is pasted, draw how the chain grows, and fit a phone and the keyboard", async () => {
+  it("searches, plots the chain's growth, and works on a phone and by keyboard", async () => {
     const node = await startNode({ env: { NODE_IS_WEB_SERVER: "yes" } });
     const { address } = await ask<{ address: string }>(node, "/api/wallet/wallet", { label: "mine" });
     await ask(node, "/api/admin/mining/generatetoaddress", { nblocks: 30, address });
@@ -109,7 +109,7 @@ describe.skipIf(!executablePath)("the pages", () => {
     await until(async () => (await ground()) === light);
   }, 300_000);
 
-  it("stop and start a miner's own mining by the admin's button, and say why a webserver has none", async () => {
+  it("lets the admin stop and start mining, and explains that a webserver does not mine", async () => {
     const both = { NODE_IS_MINER: "yes", NODE_IS_WEB_SERVER: "yes", MINING_WHEN: "transactions" };
     const miner = await startNode({ env: both });
     const page = await open(miner, "/node");

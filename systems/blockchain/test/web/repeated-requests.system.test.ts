@@ -52,7 +52,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     }
   });
 
-  it("is refused if another request had the key, until the key is forgotten after a day", async () => {
+  it("is refused if a different request used the key, until the key expires after a day", async () => {
     const node = await richNode();
     const web = await serve(node, join(await newFolder(), "keys.json"));
     expect((await web.post(path, payment, once("k"))).status).toBe(201);
@@ -67,7 +67,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     for (const wrong of ["x".repeat(256), '""']) expect((await web.post(path, payment, once(wrong))).status).toBe(400);
   });
 
-  it("is refused while the first one is being paid", async () => {
+  it("is paid once if it is sent three times concurrently", async () => {
     const node = await richNode();
     const web = await serve(node, join(await newFolder(), "keys.json"));
     const answers = await Promise.all([1, 2, 3].map(() => web.post(path, payment, once("k"))));
@@ -76,7 +76,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(1);
   });
 
-  it("is tried again if it failed, even if only a crash kept it from going out", async () => {
+  it("is retried if the first attempt was never sent, also after a restart", async () => {
     const file = join(await newFolder(), "keys.json");
     const node = await richNode();
     const web = await serve(node, file);
@@ -91,7 +91,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(1);
   });
 
-  it("is not paid again because another wallet is asked to pay with its key", async () => {
+  it("is refused if its key is reused for another wallet or route", async () => {
     const node = await richNode();
     const other = await node.wallets.create("other");
     node.chain.mine(node.scriptOf(await other.newAddress()));
@@ -104,7 +104,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(1);
   });
 
-  it("is not paid again after one with a higher fee took its place", async () => {
+  it("is not paid again after a fee bump replaced it", async () => {
     const file = join(await newFolder(), "keys.json");
     const node = await richNode();
     const web = await serve(node, file);
@@ -117,7 +117,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     expect(node.pool.held.size).toBe(0);
   });
 
-  it("does not go out if its answer can't be kept", async () => {
+  it("is not broadcast if its response can't be stored", async () => {
     const node = await richNode();
     const folder = await newFolder();
     await writeFile(join(folder, "file"), "");
@@ -127,7 +127,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     expect(atOnce(node.wallets.get("rich")!.history())).toHaveLength(3);
   });
 
-  it("is unknown to the wallet until its answer is kept, so that nothing else saves it", async () => {
+  it("enters the wallet only after the callback that stores its response", async () => {
     const node = await richNode();
     const wallet = node.wallets.get("rich")!;
     const seen: number[] = [];
@@ -138,7 +138,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     expect([...seen, wallet.unconfirmed().length]).toEqual([0, 1]);
   });
 
-  it("has its fee raised once", async () => {
+  it("has its fee bumped only once by a repeated request", async () => {
     const node = await richNode();
     const web = await serve(node, join(await newFolder(), "keys.json"));
     const { txid } = (await web.post(path, payment, once("a"))).body.data;
@@ -150,8 +150,8 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a new wallet", { timeout: 60_000 }, () => {
-  it("is made once for each key, and is found by it and not by its name", async () => {
+describe("a wallet created with an Idempotency-Key", { timeout: 60_000 }, () => {
+  it("is created only once, and can be looked up by that key", async () => {
     const file = join(await newFolder(), "keys.json");
     const node = await openNode();
     const web = await serve(node, file);

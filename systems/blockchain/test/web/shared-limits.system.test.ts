@@ -28,8 +28,8 @@ async function allowedOf(servers: readonly TestServer[], requests: number): Prom
 /** Asks for the mode without using up tokens. */
 const modeOf = async (web: TestServer): Promise<string> => (await web.get("/health")).body.data.rate_limits.mode;
 
-describe("without Redis in the settings", () => {
-  it("limits, says when to retry, and leaves health and pages alone", async () => {
+describe("rate limiting without Redis", () => {
+  it("answers 429 with Retry-After, and exempts health checks", async () => {
     const web = await startWeb({ limits: settings(3) });
     expect((await web.get(path)).headers.get("ratelimit")).toBe('"ip";r=2;t=3600');
     expect(await allowedOf([web], 5)).toBe(2);
@@ -45,7 +45,7 @@ describe("without Redis in the settings", () => {
     expect((await web.get("/api/admin/peers", { "X-API-Key": adminKey })).status).toBe(429);
   });
 
-  it("believes X-Forwarded-For only from the proxies that it is told of", async () => {
+  it("trusts X-Forwarded-For only behind configured proxies", async () => {
     const from = (address: string) => ({ "X-Forwarded-For": address });
     const open = await startWeb({ limits: settings(1) });
     expect((await open.get(path, from("1.1.1.1"))).status).toBe(200);
@@ -56,7 +56,7 @@ describe("without Redis in the settings", () => {
     expect((await behind.get(path, from("3.3.3.3, 2.2.2.2"))).status).toBe(429);
   });
 
-  it("counts by what is in the body", async () => {
+  it("can count by a field of the request body", async () => {
     const web = await startWeb({
       limits: `[rate_limiter]
 [[rate_limiter.limiter]]
@@ -67,7 +67,7 @@ buckets_per_value = [{ value = "hex", tokens_count = 1, add_tokens_every = 3600 
     expect([(await send("00")).status, (await send("00")).status, (await send("01")).status]).toEqual([422, 429, 422]);
   });
 
-  it("leaves out listed addresses", async () => {
+  it("exempts the addresses in ip_whitelist", async () => {
     const web = await startWeb({
       limits: settings(1).replace("[rate_limiter]", '[rate_limiter]\nip_whitelist = ["127.0.0.0/8"]'),
     });
@@ -75,7 +75,7 @@ buckets_per_value = [{ value = "hex", tokens_count = 1, add_tokens_every = 3600 
   });
 });
 
-describe.skipIf(!redisServer)("with Redis", () => {
+describe.skipIf(!redisServer)("rate limiting with Redis", () => {
   it("shares one bucket among webservers", async () => {
     const redis = await startRedis(redisServer!);
     const servers = await Promise.all([1, 2].map(() => startWeb({ limits: settings(10, redis.port) })));
@@ -92,7 +92,7 @@ describe.skipIf(!redisServer)("with Redis", () => {
     expect(ttl).toBeLessThanOrEqual(10 * 3_600_000);
   });
 
-  it("counts alone while Redis is dead, says so, and shares again by itself", async () => {
+  it("falls back to local buckets while Redis is down, reports that, and recovers by itself", async () => {
     const redis = await startRedis(redisServer!);
     const metrics = new Registry();
     const web = await startWeb({ limits: settings(10, redis.port), metrics });

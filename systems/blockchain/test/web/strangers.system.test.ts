@@ -22,8 +22,8 @@ const payment = JSON.stringify({ from_address: someAddress, to_address: someAddr
 const named = { host: "chain.example.com" };
 const key = { "x-api-key": adminKey };
 
-describe("a public name", () => {
-  it("is answered to only when it is listed, outside Kubernetes", async () => {
+describe("a public host name in the Host header", () => {
+  it("is accepted outside Kubernetes only if it is in allowedHosts", async () => {
     const web = await startWeb();
     for (const path of ["/", "/api/v1/blockchain", "/api/v1/events", "/api/health/ready"])
       expect([path, await ask(web, path, named)]).toEqual([path, 421]);
@@ -33,7 +33,7 @@ describe("a public name", () => {
     expect(await ask(listed, "/api/admin/peers", { ...named, ...key })).toBe(200);
   });
 
-  it("that an Ingress gave a pod works at once, but where no key is asked for it must be listed to spend", async () => {
+  it("is accepted in Kubernetes while none is listed, except for spending without a key", async () => {
     const pod = await startWeb({ settings: { anyName: true, openSpending: true } });
     expect(await ask(pod, "/api/v1/blockchain", named)).toBe(200);
     expect(await ask(pod, "/api/admin/peers", { ...named, ...key })).toBe(200);
@@ -76,7 +76,7 @@ describe.skipIf(!executablePath)("in a browser, a page of another site", () => {
     return { web, page, calls: backend.calls };
   }
 
-  it("can't pay from another port, where the node's own page can", async () => {
+  it("can't pay cross-origin (CSRF), while the node's own page can", async () => {
     const { web, page, calls } = await unguarded();
     const site = createServer((_, response) => response.setHeader("content-type", "text/html").end("<p>a page"));
     site.listen(0, "127.0.0.1");
@@ -90,7 +90,7 @@ describe.skipIf(!executablePath)("in a browser, a page of another site", () => {
     expect(calls).toEqual([expect.stringContaining("send")]);
   }, 60_000);
 
-  it("can't pay under a name that it has pointed at the node", async () => {
+  it("can't pay through DNS rebinding", async () => {
     const { web, page, calls } = await unguarded();
     const site = `http://strange.example:${web.web.port}`;
     // The browser shows the refusal as a page of this name. It has the same origin as a page that was loaded before the

@@ -78,7 +78,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     expect(await page.getByLabel("Wallet", { exact: true }).inputValue()).toBe("locked");
   }, 300_000);
 
-  it("mine first coins, tell mistakes and costs before anything is signed, and show a higher fee before it is paid", async () => {
+  it("mine first coins, show input errors and fees before signing, and preview a fee bump", async () => {
     const node = await startNode({ env: webserver });
     const page = await open(node, "/wallet");
     await signIn(page);
@@ -183,7 +183,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     expect(await ask(node, "/api/wallet/wallets/savings")).toMatchObject({ balance: 0 });
   }, 300_000);
 
-  it("ask so little that one reader never meets the limits that the manifests ship", async () => {
+  it("stay within the shipped rate limits however fast one user navigates", async () => {
     const limits = new URL("../../compose/Settings.toml", import.meta.url).pathname;
     const dir = await mkdtemp(join(tmpdir(), "blockchain-pages-"));
     onTestFinished(() => rm(dir, { recursive: true, force: true }));

@@ -53,7 +53,7 @@ const startBeside = ({ address: host, port }: AddressInfo): Promise<TestServer> 
   });
 
 describe("webservers behind one address", () => {
-  it("keep a new wallet at the first of them, and all show it", async () => {
+  it("store a new wallet on the first pod, and serve it from every pod", async () => {
     const pods = await startPods([[], [], []]);
     const made = await pods[2]!.web.post("/api/wallet/wallets", { name: "savings" }, key);
     expect(made).toMatchObject({ status: 201, body: { data: { id: "web-0:savings", mnemonic: "words of savings" } } });
@@ -69,7 +69,7 @@ describe("webservers behind one address", () => {
     expect(pods.map(({ backend }) => backend.calls.length)).toEqual([1, 0, 0]);
   });
 
-  it("still find wallets that were made at the others, and tell those of one name apart", async () => {
+  it("find wallets stored on other pods, and distinguish those of the same name", async () => {
     const pods = await startPods([["default"], ["default", "old"], []]);
     for (const { web } of pods) {
       const { body } = await web.get("/api/wallet/wallets", key);
@@ -87,7 +87,7 @@ describe("webservers behind one address", () => {
     expect(pods.map(({ backend }) => backend.calls.length)).toEqual([0, 3, 0]);
   });
 
-  it("never show an empty list while the wallets' owner is down, and keep showing the chain", async () => {
+  it("answer 503 for wallets while the pod that stores them is down, and still serve the chain", async () => {
     const pods = await startPods([["savings"], []]);
     await pods[0]!.web.web.stop();
     const { web } = pods[1]!;
@@ -103,7 +103,7 @@ describe("webservers behind one address", () => {
     expect((await web.get(`/api/v1/wallet/${addressOf("savings")}`)).status).toBe(200);
   });
 
-  it("do not mistake an owner that refuses their key for one without wallets", async () => {
+  it("answer 503, not an empty list, if the pod with the wallets refuses their API key", async () => {
     const [keeper, other] = await startPods([["savings"], []]);
     const { host, port } = keeper!.web.web;
     const webservers = {
@@ -116,7 +116,7 @@ describe("webservers behind one address", () => {
     expect((await renewed.get("/api/wallet/wallets", { "X-API-Key": "newer" })).status).toBe(503);
   });
 
-  it("understand one of the released version, as there is during an update", async () => {
+  it("can forward to a webserver of the previous release, as during a rolling update", async () => {
     const asked: string[] = [];
     const address = await listen((request, response) => {
       asked.push(`${request.method} ${request.url}`);
@@ -132,7 +132,7 @@ describe("webservers behind one address", () => {
     expect(asked).toEqual(["GET /api/wallet/wallets", "POST /api/wallet/wallets/savings/addresses?a=1"]);
   });
 
-  it("say that a payment may have been made if its answer breaks off", async () => {
+  it("report that a forwarded payment may have been made if its response is cut off", async () => {
     const address = await listen((_, response) => {
       response.writeHead(201, { "content-type": "application/json", "content-length": 100 });
       response.write('{"success":', () => response.destroy());
@@ -153,7 +153,7 @@ describe("webservers behind one address", () => {
     expect(address2.error).not.toMatch(/not done twice/);
   });
 
-  it("finish a payment that was passed on while they stop", async () => {
+  it("finish a forwarded payment during shutdown", async () => {
     const arrivals = new EventEmitter();
     const { web, post } = await startBeside(await listen((_, response) => arrivals.emit("payment", response)));
     const arrival = once(arrivals, "payment");
@@ -166,7 +166,7 @@ describe("webservers behind one address", () => {
     await stopped;
   });
 
-  it("check the key at both, and count a request once", async () => {
+  it("require the API key for a forwarded request, and count it once towards the rate limit", async () => {
     const limits = `[rate_limiter]\n[[rate_limiter.limiter]]\nstrategy = "ip"\nglobal_bucket = { tokens_count = 3, add_tokens_every = 60 }`;
     const pods = await startPods([["savings"], []], limits);
     const { web } = pods[1]!;
@@ -183,7 +183,7 @@ describe("webservers behind one address", () => {
     expect(statuses).toEqual([200, 200, 200, 429]);
   });
 
-  it("pass on a wallet's events", async () => {
+  it("forward a wallet's event stream", async () => {
     const [keeper, other] = await startPods([["savings"], []]);
     const response = await fetch(`${other!.web.url}/api/wallet/events?wallet=web-0:savings`, { headers: key });
     expect(response.headers.get("content-type")).toContain("text/event-stream");

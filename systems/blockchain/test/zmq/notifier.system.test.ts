@@ -79,8 +79,8 @@ async function heard(socket: ZmqSocket, count: number): Promise<string[]> {
   return texts;
 }
 
-describe.skipIf(!zmq)("a subscriber hears", () => {
-  it("of transactions and blocks, in the order in which they happen", async () => {
+describe.skipIf(!zmq)("a ZeroMQ subscriber", () => {
+  it("receives transactions and blocks in the order of the events", async () => {
     const [coin] = await node.ripe(1);
     const socket = await listen("hash", "raw");
     const tx = spend([coin!], [{ value: 49e8, owner: 1 }]);
@@ -117,7 +117,7 @@ describe.skipIf(!zmq)("a subscriber hears", () => {
     expect(await heard(socket, 1)).toEqual([`sequence ${id}R${node.mempool.sequence}`]);
   });
 
-  it("only what it subscribed to, and can count what it missed", async () => {
+  it("receives its subscribed topics with consecutive sequence numbers", async () => {
     const socket = await listen("hashblock");
     await node.mine(1);
     const first = read(await socket.receive());

@@ -67,28 +67,28 @@ async function readToEnd(): Promise<number> {
   return bytes;
 }
 
-describe("a subscriber that does not read", () => {
-  it("loses what comes after its high water mark, and then hears the news again", async () => {
+describe("a ZeroMQ subscriber that does not read", () => {
+  it("loses messages beyond its high water mark, and receives new ones once it reads again", async () => {
     await subscribe();
     // Together less than the limit in bytes, but more than the system buffers.
     await publish(240, 64 * KIB, 10);
     expect(await readToEnd()).toBeLessThan(200 * 64 * KIB);
   });
 
-  it("never has more than some megabytes waiting, whatever its high water mark", async () => {
+  it("has a send queue limited in bytes, whatever its high water mark", async () => {
     await subscribe();
     await publish(100, KIB * KIB, 0);
     expect(await readToEnd()).toBeLessThan(40 * KIB * KIB);
   });
 
-  it("gets no more answers to its pings", async () => {
+  it("can't fill memory with replies to its pings", async () => {
     await subscribe();
     const pings = Buffer.concat(Array<Buffer>(1000).fill(encodeCommand("PING", Buffer.alloc(1000))));
     for (let i = 0; i < 60; i++) await new Promise((resolve) => client.write(pings, resolve));
     expect(await readToEnd()).toBeLessThan(40 * KIB * KIB);
   });
 
-  it("loses nothing of many messages in one turn, as a block brings them", async () => {
+  it("loses nothing of a burst of messages in one tick, as a block causes", async () => {
     await subscribe();
     for (let i = 0; i < 5000; i++) publisher.publish(TOPIC, 10, () => [Buffer.alloc(KIB)]);
     expect(await readToEnd()).toBeGreaterThan(5000 * KIB);
@@ -107,14 +107,14 @@ it.each([
     "endless topics",
     Buffer.concat([greeting, SUBSCRIBER, ...Array.from({ length: 101 }, (_, i) => encodeMessage([Buffer.of(1, i)]))]),
   ],
-])("closes a connection that sends %s", async (_what, bytes) => {
+])("the publisher closes a connection that sends %s", async (_what, bytes) => {
   client.resume();
   client.write(bytes);
   await once(client, "close");
   expect(client.destroyed).toBe(true);
 });
 
-it("takes over the file of a node that was killed, but not that of a running one", async () => {
+it("the publisher reuses the IPC socket file of a killed process, but not of a running one", async () => {
   const dir = await mkdtemp(join(tmpdir(), "zmq-"));
   const path = join(dir, "news");
   const program = `require("net").createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, "SIGKILL"))`;
@@ -126,7 +126,7 @@ it("takes over the file of a node that was killed, but not that of a running one
   await rm(dir, { recursive: true });
 });
 
-it("never removes a file that is not a socket", async () => {
+it("the publisher never removes a file that is not a socket", async () => {
   const dir = await mkdtemp(join(tmpdir(), "zmq-"));
   const path = join(dir, "wallets.dat");
   await writeFile(path, "coins");
@@ -135,7 +135,7 @@ it("never removes a file that is not a socket", async () => {
   await rm(dir, { recursive: true });
 });
 
-it("refuses invalid addresses", async () => {
+it("the publisher refuses invalid addresses and one that is in use", async () => {
   for (const address of ["foo", "tcp://127.0.0.1", "tcp://127.0.0.1:99999", "udp://127.0.0.1:1"])
     await expect(Publisher.open(address, silentLogger), address).rejects.toMatchObject({ code: "bad-config" });
   await expect(Publisher.open(publisher.address, silentLogger)).rejects.toMatchObject({ code: "bad-config" });

@@ -1,3 +1,4 @@
+/** A React hook that fetches data from the node's REST API, and caches the responses for this tab. */
 import { useCallback, useEffect, useState } from "react";
 import { ApiError, changesMade, request } from "./client.ts";
 import { useLive } from "./live.tsx";

@@ -1,4 +1,4 @@
-/** Whether somebody can see this page. */
+/** Whether this browser tab is visible to the user. */
 
 /** How long a page may be out of sight before it counts as hidden. */
 const HIDDEN_MS = 3000;

@@ -1,3 +1,4 @@
+/** The block explorer's page for one address and its transactions. */
 import type { AddressView, Page, TransactionView } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";

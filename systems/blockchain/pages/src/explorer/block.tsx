@@ -1,3 +1,4 @@
+/** The block explorer's page for one block: its header and its transactions. */
 import type { BlockView, Page, TransactionView } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";

@@ -1,3 +1,4 @@
+/** The block explorer's paginated list of blocks. */
 import type { BlockView, Page } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";

@@ -1,3 +1,4 @@
+/** The block explorer's start page: figures about the chain, and the newest blocks. */
 import type { BlockView, Page } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";

@@ -1,3 +1,4 @@
+/** The block explorer's page for the mempool: fee estimates and unconfirmed transactions. */
 import { useState } from "react";
 import type { FeesView, Page, TransactionView } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";

@@ -1,4 +1,4 @@
-/** Draws the next block, as full as it would be now, and the newest ones. */
+/** The block explorer's row of blocks: the next one, as full as it would be now, and the newest ones. */
 import { useRef, useState } from "react";
 import type { BlockView, ChainView } from "../../../src/web/views.ts";
 import { Age, useNow } from "../parts/age.tsx";

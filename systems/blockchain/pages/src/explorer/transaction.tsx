@@ -1,3 +1,4 @@
+/** The block explorer's page for one transaction. */
 import { useEffect, useState } from "react";
 import type { FeesView, TransactionView } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";

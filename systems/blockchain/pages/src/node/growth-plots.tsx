@@ -1,3 +1,4 @@
+/** Plots the hash rate and the time between blocks for the newest blocks. */
 import type { BlockView, Page } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";

@@ -1,4 +1,4 @@
-/** Calculates the data of the plots from blocks. Pure. */
+/** Calculates hash rates and block intervals from blocks, for the plots on the node's page. */
 import type { BlockView } from "../../../src/web/views.ts";
 import type { Point } from "../parts/plot.tsx";
 

@@ -1,4 +1,4 @@
-/** Lists whose rows stay where they are, so that nobody clicks what has just moved under the pointer. */
+/** Holds new rows of a live list back until the user asks for them, so that nothing moves under the pointer. */
 import { useState } from "react";
 import { count } from "./format.ts";
 

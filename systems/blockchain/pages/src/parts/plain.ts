@@ -1,7 +1,4 @@
-/**
- * Says in a person's words what the API answered. The API's own words are for programs: they speak of satoshis and of
- * fields.
- */
+/** Rewords the REST API's errors, which speak of satoshis and field names, for users of the web UI. */
 import { ApiError, messageOf } from "../api/client.ts";
 import { withUnit } from "./format.ts";
 

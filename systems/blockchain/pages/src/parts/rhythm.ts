@@ -1,4 +1,4 @@
-/** When blocks come, and so when a payment will be confirmed. */
+/** Describes how often blocks are mined, and so when a payment will be confirmed. */
 import type { FeesView } from "../../../src/web/views.ts";
 import { duration } from "./format.ts";
 

@@ -15,7 +15,7 @@ interface BumpProps extends WalletContext {
   readonly close: () => void;
 }
 
-/** Shows the old and the new fee of a waiting payment before the new one is paid. */
+/** Shows the old and the new fee of an unconfirmed payment before its fee is bumped (BIP 125). */
 export function Bump({ wallet, apiKey, changed, txid, close }: BumpProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);

@@ -1,4 +1,4 @@
-/** What every view of a wallet receives, and the addresses of these views. */
+/** The props that all views of a wallet share, and the URLs of these views. */
 import type { WalletView } from "../../../src/web/views.ts";
 
 export interface WalletContext {

@@ -19,7 +19,7 @@ const kinds = [
   ["restore", "Restore one from its words"],
 ] as const;
 
-/** Creates a wallet and goes on to its words, or restores one from its words. */
+/** Creates a wallet and then shows its mnemonic, or restores one from a mnemonic. */
 export function Create({ apiKey, wallets, reload }: CreateProps) {
   const [kind, setKind] = useState<"new" | "restore">("new");
   /** The same for each attempt to make a wallet of this name. */

@@ -1,4 +1,4 @@
-/** A payment as a person types it, and as the node understands it. Pure. */
+/** The payment form's state, and its conversion to the request that the node's API takes. */
 import type { FeesView } from "../../../src/web/views.ts";
 import { satoshisOf } from "../parts/format.ts";
 import { isWholeAddress } from "./mistakes.ts";

@@ -1,4 +1,4 @@
-/** The fields of a payment. */
+/** The input fields of the payment form. */
 import type { ReactNode } from "react";
 import type { FeesView, PaymentPreview } from "../../../src/web/views.ts";
 import { coins } from "../parts/format.ts";

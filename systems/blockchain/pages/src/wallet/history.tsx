@@ -1,3 +1,4 @@
+/** The wallet's transaction history, in pages, with fee bumps for unconfirmed payments. */
 import { useState } from "react";
 import type { HistoryView, Page } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";

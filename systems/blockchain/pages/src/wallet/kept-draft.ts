@@ -1,4 +1,4 @@
-/** Keeps what was typed about a payment for this tab, so that neither a reload nor another view loses it. */
+/** Saves the payment form's content for this tab, so that it survives a reload or a switch to another view. */
 import { newOnce } from "../api/client.ts";
 import { type Draft, emptyDraft } from "./draft.ts";
 

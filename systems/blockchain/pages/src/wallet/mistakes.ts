@@ -1,4 +1,4 @@
-/** Finds mistakes while a payment is typed, before the node is asked. Pure. */
+/** Validates the payment form's address and amount in the browser, while they are typed. */
 import { coins, satoshisOf } from "../parts/format.ts";
 
 /** How addresses of each network begin. */

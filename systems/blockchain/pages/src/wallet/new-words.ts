@@ -1,6 +1,6 @@
 /**
- * The words of wallets that were just made in this tab, so that those with a passphrase need not be unlocked to show
- * them. By the wallets' ids, and kept in memory only.
+ * The mnemonics of wallets just created in this tab, by wallet id and in memory only. So an encrypted wallet need not
+ * be unlocked to show its mnemonic.
  */
 export const newWords = new Map<string, string>();
 

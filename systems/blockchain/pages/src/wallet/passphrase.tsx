@@ -4,7 +4,7 @@ import { ApiError, request } from "../api/client.ts";
 import { type WalletContext, walletPath } from "./context.ts";
 import { withPassphrase } from "./typed-passphrase.ts";
 
-/** Long enough for one payment. */
+/** How long the wallet is unlocked: long enough to sign one payment. */
 const SECONDS = 30;
 
 interface PassphraseProps extends Pick<WalletContext, "wallet" | "changed"> {

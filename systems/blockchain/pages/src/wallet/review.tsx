@@ -15,7 +15,7 @@ interface ReviewProps extends WalletContext {
   readonly order: Order;
   readonly comment: string;
   readonly preview: PaymentPreview;
-  /** The same for each attempt to send what was typed, until one succeeds. So nothing is paid twice. */
+  /** The Idempotency-Key: the same for each attempt until one succeeds, so that nothing is paid twice. */
   readonly once: string;
   /** When it is expected in a block. */
   readonly when: string | undefined;
@@ -26,7 +26,7 @@ interface ReviewProps extends WalletContext {
   readonly otherSent: () => void;
 }
 
-/** The last look at a payment, which can't be undone. Nothing is signed before. */
+/** Asks the user to confirm a payment, which can't be undone. Nothing is signed before that. */
 export function Review({
   wallet,
   apiKey,

@@ -1,4 +1,4 @@
-/** The wallet page: choosing a wallet, its balance, and the view that the address names. */
+/** The wallet page: choosing a wallet, its balance, and the view that the URL selects. */
 import { type ReactNode, useEffect } from "react";
 import type { WalletView } from "../../../src/web/views.ts";
 import { ApiError } from "../api/client.ts";

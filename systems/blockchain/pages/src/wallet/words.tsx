@@ -1,4 +1,4 @@
-/** Shows a wallet's recovery words, and has their owner confirm some of them. */
+/** Shows a wallet's recovery words (its BIP 39 mnemonic), and has their owner confirm some of them. */
 import { type FormEvent, useEffect, useState } from "react";
 import { request } from "../api/client.ts";
 import { Failure, StepHeading } from "../parts/parts.tsx";

@@ -1,7 +1,7 @@
 import { chainSteps, eachSteps, inSlices } from "../../turns.ts";
 import type { Operation } from "../store/database.ts";
 
-/** Makes the rows of a block in slices, and puts them into one list. */
+/** Collects a block's database operations into one list, yielding to the event loop in between. */
 export async function collectRows(...sources: readonly Iterable<Operation>[]): Promise<Operation[]> {
   const rows: Operation[] = [];
   await inSlices(chainSteps(sources, (source) => eachSteps(source, (row) => rows.push(row))));

@@ -1,4 +1,4 @@
-/** The rows that a block adds to the indexes of transactions and scripts, or removes from them. Pure. */
+/** The database entries that a block adds to the transaction and script indexes, or removes from them. */
 import { type Block, HEADER_SIZE } from "../../primitives/block.ts";
 import { compactSizeLength } from "../../primitives/bytes.ts";
 import { hashKey } from "../../primitives/hash.ts";

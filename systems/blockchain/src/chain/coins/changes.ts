@@ -1,4 +1,4 @@
-/** How a block changes the set of coins, when it is connected and when it is disconnected. Pure. */
+/** How a block changes the UTXO set, when it is connected and when it is disconnected. Pure. */
 import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey, type Transaction, type TxOutput, txid } from "../../primitives/transaction.ts";

@@ -1,4 +1,4 @@
-/** Reads all coins: to count them, to hash them, or to look for some. */
+/** Scans the whole UTXO set: to count its coins, to hash them, or to search them. */
 import { createHash } from "node:crypto";
 import { sha256 } from "../../primitives/hash.ts";
 import { Turns } from "../../turns.ts";

@@ -1,4 +1,4 @@
-/** Prunes the oldest blocks whenever all together take more space than they should. */
+/** Automatic pruning: deletes the oldest blocks whenever the stored blocks exceed the target size. */
 import type { Logger } from "@coracle/pod";
 import type { Chain } from "../types.ts";
 import { BLOCKS_TO_KEEP } from "./mode.ts";

@@ -1,4 +1,4 @@
-/** The rows that prune a block. Pure. */
+/** The database operations that prune one block. */
 import type { Block } from "../../primitives/block.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
 import { atOnce } from "../../turns.ts";

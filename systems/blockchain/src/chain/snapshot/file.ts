@@ -1,6 +1,7 @@
 /**
- * The file of a snapshot, in the format of Bitcoin Core 27's `dumptxoutset`: the hash of the block (32 bytes), the
- * number of coins (8 bytes), and each coin after its transaction id (32 bytes) and index (4 bytes). Sorted by these two.
+ * The file of a UTXO snapshot, in the format of Bitcoin Core 27's `dumptxoutset`: the hash of the block (32 bytes), the
+ * number of coins (8 bytes), and each coin after its transaction id (32 bytes) and index (4 bytes). Sorted by these
+ * two.
  */
 import { createHash } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Fills the tables of a new node with the coins of a snapshot. */
+/** Loads the coins of a UTXO snapshot into a new node's database. */
 import { createHash } from "node:crypto";
 import { BlockchainError } from "../../errors.ts";
 import { hashKey, hashText, sha256 } from "../../primitives/hash.ts";

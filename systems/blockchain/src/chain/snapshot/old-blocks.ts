@@ -1,9 +1,10 @@
 /**
- * Checks the blocks before a snapshot while the node already serves.
+ * Background validation, as in Bitcoin Core's assumeutxo: checks the blocks before a UTXO snapshot while the node
+ * already serves.
  *
  * They are connected from genesis on, to a second set of coins in a table of its own. At the snapshot's block, that set
  * must have the snapshot's hash. Each block also adds its transactions to the indexes, in the same write. So after the
- * last one, the node has what one has that fetched all blocks from the beginning, and a crash needs no repair.
+ * last one, the node has the same data as one that synced from genesis, and a crash needs no repair.
  */
 import { BlockchainError } from "../../errors.ts";
 import type { Block } from "../../primitives/block.ts";

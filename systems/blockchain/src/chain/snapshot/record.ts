@@ -1,4 +1,6 @@
-/** What the database remembers about the snapshot that the node started from, until all blocks before it are checked. */
+/**
+ * The database's record of the UTXO snapshot that the node started from, kept until all earlier blocks are validated.
+ */
 import type { ChainStore } from "../store/chain-store.ts";
 import type { Database, Operation } from "../store/database.ts";
 import { endOf, FACTS, TABLES } from "../store/keys.ts";

@@ -1,4 +1,4 @@
-/** Starts a new node from a snapshot of the coins, and has the blocks before it checked afterwards. */
+/** Starts a new node from a UTXO snapshot (assumeutxo), and has the earlier blocks validated in the background. */
 import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
 import { limits } from "../../limits/limits.ts";

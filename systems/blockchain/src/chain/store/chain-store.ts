@@ -1,4 +1,4 @@
-/** Reads and writes entries and blocks in the chain's tables. */
+/** Reads and writes headers and blocks in the chain's database. */
 import { type Block, type BlockHeader, blockHash, decodeBlockSteps, encodeBlock } from "../../primitives/block.ts";
 import { ByteReader } from "../../primitives/bytes.ts";
 import { readTransaction, type Transaction } from "../../primitives/transaction.ts";

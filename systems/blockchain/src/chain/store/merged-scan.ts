@@ -1,4 +1,4 @@
-/** Reads entries of a database as they will be once changes that still wait in memory are written. */
+/** A range scan of the database that also sees the writes still buffered in memory. */
 import type { Database, Operation, Range } from "./database.ts";
 
 type Rows = ReturnType<Database["scan"]>;

@@ -1,4 +1,4 @@
-/** The values of all tables except that of the coins. */
+/** Encodes and decodes the values in the chain's database, except coins (see `coins.ts`). */
 import { type BlockHeader, decodeHeader, encodeHeader, HEADER_SIZE } from "../../primitives/block.ts";
 import { sha256 } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";

@@ -1,3 +1,4 @@
+/** An entry of the header tree, like Bitcoin Core's `CBlockIndex`: a header with its height, work and status. */
 import { workOf } from "../../consensus/target.ts";
 import { type BlockHeader, blockHash } from "../../primitives/block.ts";
 import { hashFromKey, hashKey } from "../../primitives/hash.ts";

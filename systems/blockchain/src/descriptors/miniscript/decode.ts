@@ -1,4 +1,4 @@
-/** Finds the Miniscript expression that a script stands for. Reads from the end, where operations tell their parts. */
+/** Decodes a script to its Miniscript expression. Reads from the end, where the opcodes identify each fragment. */
 import { op } from "../../script/opcodes.ts";
 import { decodeNumber, isMinimalNumber, isMinimalPush, ScriptCursor } from "../../script/parse.ts";
 import type { KeyExpression } from "../key.ts";

@@ -1,4 +1,4 @@
-/** The expressions of Miniscript, without those that are only shorter names for others. */
+/** The fragments of Miniscript, without the aliases that are only syntactic sugar. */
 export const WRAPPERS = ["a", "s", "c", "d", "v", "j", "n"] as const;
 export const HASHES = { sha256: 32, hash256: 32, ripemd160: 20, hash160: 20 } as const;
 export const PAIRS = ["and_v", "and_b", "or_b", "or_c", "or_d", "or_i"] as const;

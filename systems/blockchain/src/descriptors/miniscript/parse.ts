@@ -1,4 +1,4 @@
-/** Reads Miniscript expressions. */
+/** Parses Miniscript expressions from text. */
 import type { KeyExpression } from "../key.ts";
 import { splitList } from "../syntax.ts";
 import { HASHES, PAIRS, WRAPPERS } from "./fragments.ts";

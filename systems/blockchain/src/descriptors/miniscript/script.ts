@@ -1,4 +1,4 @@
-/** The scripts that Miniscript expressions stand for. */
+/** Compiles Miniscript expressions to Bitcoin script. */
 import { hash160 } from "../../primitives/hash.ts";
 import { op } from "../../script/opcodes.ts";
 import { pushNumber, pushOf } from "../../script/parse.ts";

@@ -1,5 +1,5 @@
 /**
- * Calculates what unconfirmed transactions lack to reach a fee rate.
+ * Calculates the extra fee that lifts a coin's unconfirmed ancestors to a given fee rate (child pays for parent).
  *
  * Miners take a transaction only together with its unconfirmed ancestors. So whoever spends from a cheap one has to make
  * up for it, or confirms later than its own fee rate suggests. Nothing is lacking if another transaction pays for the

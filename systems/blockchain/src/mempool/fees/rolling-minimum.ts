@@ -1,7 +1,7 @@
 /**
- * The minimum fee rate that a full pool demands, by Bitcoin Core's rule. After an eviction, new transactions must pay
- * more than the evicted ones did. Otherwise the same bytes would come and go for ever. Once a block has made room, the
- * minimum halves every twelve hours, and faster the emptier the pool is.
+ * The minimum fee rate that a full mempool demands, by Bitcoin Core's rule. After an eviction, new transactions must
+ * pay more than the evicted ones did. Otherwise the same bytes would come and go for ever. Once a block has made room,
+ * the minimum halves every twelve hours, and faster the emptier the pool is.
  */
 const HALF_LIFE_SECONDS = 12 * 3600;
 /** The minimum is recalculated at most this often. */

@@ -1,3 +1,4 @@
+/** A transaction in the mempool, with its fee, its size, and totals over its ancestors and descendants. */
 import type { Coin } from "../../chain/types.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type Transaction, totalSize, txid, txWeight, wtxid } from "../../primitives/transaction.ts";

@@ -1,6 +1,6 @@
 /**
- * The graph of which transactions in the pool spend from which. It maintains totals over each entry's ancestors and
- * descendants, since limits, eviction and mining need them all the time.
+ * The dependency graph of the mempool's transactions. It maintains totals over each entry's ancestors and descendants,
+ * since limits, eviction and mining need them all the time.
  *
  * Invariants, which `assertConsistent` checks in tests:
  * 1. `parents` and `children` mirror each other and the spent outputs.

@@ -1,4 +1,4 @@
-/** An item and where it is in the heap. */
+/** An item of `IndexedHeap`, with its current index. */
 interface Slot<T> {
   readonly item: T;
   index: number;

@@ -1,4 +1,4 @@
-/** Replaces transactions in the pool by others that pay more, by the rules of BIP 125 as Bitcoin Core applies them. */
+/** Replace-by-fee in the mempool, by the rules of BIP 125 as Bitcoin Core applies them. */
 import { hashText } from "../../primitives/hash.ts";
 import type { PoolEntry } from "../graph/entry.ts";
 import type { PoolGraph } from "../graph/graph.ts";

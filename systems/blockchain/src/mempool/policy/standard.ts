@@ -1,6 +1,6 @@
 /**
- * What nodes relay by default, by Bitcoin Core's policy. It is less than blocks may contain, which keeps room for later
- * rules and protects other nodes' resources.
+ * Bitcoin Core's standardness rules: what nodes relay by default. They are stricter than consensus, which leaves room
+ * for soft forks and protects other nodes' resources.
  */
 import type { Coin } from "../../chain/types.ts";
 import { type Transaction, type TxOutput, txWeight } from "../../primitives/transaction.ts";

@@ -37,7 +37,7 @@ export interface TemplateParts {
 /** If the pool loses selected transactions faster than it can be read, the last attempt makes no pause. */
 const MAX_SLICED_ATTEMPTS = 3;
 
-/** Works in slices, and begins again if the tip moves or a selected transaction leaves the pool meanwhile. */
+/** Yields to the event loop, and begins again if the tip moves or a selected transaction leaves the pool meanwhile. */
 export async function createTemplate(parts: TemplateParts): Promise<BlockTemplate> {
   const { chain, pool } = parts;
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {

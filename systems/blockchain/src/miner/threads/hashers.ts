@@ -1,4 +1,4 @@
-/** Threads that search for a nonce together. */
+/** A pool of worker threads that search for a block's nonce in parallel. */
 
 import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";

@@ -1,6 +1,6 @@
 /**
- * Exchanges the addresses of other nodes. In a cluster, discovery matters more. This is how webservers learn of each
- * other, and how nodes outside a cluster are found.
+ * Address gossip (`addr`, `getaddr`). In Kubernetes, service discovery matters more. This is how webservers learn of
+ * each other, and how nodes outside a cluster are found.
  */
 import { isIP } from "node:net";
 import { LIMITS } from "../limits.ts";

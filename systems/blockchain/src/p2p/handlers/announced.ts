@@ -1,4 +1,4 @@
-/** What a peer has for this node, and in which form to ask for it. */
+/** Requests the blocks that a peer has announced, and chooses between compact and full blocks. */
 import type { ChainEntry } from "../../chain/types.ts";
 import { isActiveAt } from "../../consensus/soft-forks.ts";
 import type { NetState } from "../net-state.ts";

@@ -1,4 +1,4 @@
-/** Receives blocks. */
+/** Handles the blocks that peers send, and passes them to the chain. */
 import type { BlockResult, Rejection } from "../../chain/types.ts";
 import { messageOf } from "../../errors.ts";
 import { type Block, blockHash } from "../../primitives/block.ts";

@@ -1,4 +1,4 @@
-/** Sends compact blocks, and the transactions that a peer needs to complete them. */
+/** Sends compact blocks (BIP 152), and the transactions that a peer needs to complete them. */
 import { randomBytes } from "node:crypto";
 import type { ChainEntry } from "../../chain/types.ts";
 import { messageOf } from "../../errors.ts";

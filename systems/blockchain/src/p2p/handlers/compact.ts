@@ -51,7 +51,7 @@ const MAX_COMPLETING = 3;
 
 /**
  * Whether to ask this peer too, although another was asked first: that one may be slow on purpose. Only peers that were
- * chosen to announce blocks are asked. The last place is for one that this node dialled, unless it has one already.
+ * chosen to announce blocks are asked. The last slot is for one that this node dialled, unless it has one already.
  */
 function mayHelp({ peers }: NetState, peer: Peer, entry: ChainEntry): boolean {
   if (peer.announcesCompactSinceMs === undefined) return false;

@@ -1,4 +1,4 @@
-/** Requests, sends and announces headers. */
+/** Requests block headers from peers, serves them, and announces new ones. */
 import type { ChainEntry, Rejection } from "../../chain/types.ts";
 import { workOf } from "../../consensus/target.ts";
 import type { BlockHeader } from "../../primitives/block.ts";

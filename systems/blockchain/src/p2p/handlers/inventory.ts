@@ -1,4 +1,4 @@
-/** Handles announcements and requests by hash. */
+/** Handles peers' announcements (`inv`) and requests (`getdata`) of blocks and transactions. */
 import type { ChainEntry } from "../../chain/types.ts";
 import type { MempoolEntry } from "../../mempool/types.ts";
 import { encodeBlock } from "../../primitives/block.ts";

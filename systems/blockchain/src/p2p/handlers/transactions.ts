@@ -1,4 +1,4 @@
-/** Receives transactions. */
+/** Handles the transactions that peers send, and passes them to the mempool. */
 import type { Sender } from "../../mempool/types.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
 import { type Transaction, txid, wtxid } from "../../primitives/transaction.ts";

@@ -10,8 +10,9 @@ import type { Transport, Wiring } from "./transport.ts";
 /** How long to wait before an address is checked again that is already connected or unwelcome. */
 const RECHECK_MS = 3000;
 /**
- * How often to dial one extra peer while all places are taken. All current peers may be on the same side of a former
- * partition, or may have stopped at an old block. Without trying others, this node would never hear of a better chain.
+ * How often to dial one extra peer while all outbound slots are taken. All current peers may be on the same side of a
+ * former partition, or may have stopped at an old block. Without trying others, this node would never hear of a better
+ * chain.
  */
 const EXTRA_EVERY_MS = 120_000;
 
@@ -28,7 +29,7 @@ export interface DialerOptions {
   readonly maxOutbound: number;
   /** Whether to dial addresses that other nodes named. */
   readonly dialsStrangers: boolean;
-  /** What peers are dialled with, unless another protocol was chosen by hand. */
+  /** What peers are dialled with, unless another protocol was chosen manually. */
   readonly protocol: Protocol;
   /** The number of outbound connections, without those being dialled. */
   outbound(): number;
@@ -52,7 +53,7 @@ export class Dialer {
   readonly #self = new Set<string>();
   readonly #running = new Set<Promise<void>>();
   #stopping = new AbortController();
-  /** When all places were last found newly taken, or when the last extra peer was found. */
+  /** When the outbound slots last became full, or when the last extra peer was found. */
   #fullMs = Number.POSITIVE_INFINITY;
 
   constructor(options: DialerOptions) {
@@ -67,7 +68,7 @@ export class Dialer {
     if (this.#self.size < 1000) this.#self.add(addressKey(host, port));
   }
 
-  /** Dials the addresses that are due, as far as there are places. */
+  /** Dials the addresses that are due, as long as slots are free. */
   tick(): void {
     const { knownPeers, clock, isConnected, dialsStrangers } = this.#options;
     const isTaken = (key: string): boolean => this.#dialling.has(key) || this.#self.has(key);
@@ -89,12 +90,12 @@ export class Dialer {
     return (isExtraDue ? 1 : free) - this.#dialling.size;
   }
 
-  /** Tries once, even if all places are taken. */
+  /** Tries once, even if all slots are taken. */
   dialOnce(host: string, port: number, protocol?: Protocol): void {
     this.#start({ host, port, source: "manual", protocol });
   }
 
-  /** As `dialOnce`, but the peer is not one that was added by hand. */
+  /** As `dialOnce`, but the peer does not count as manually added. */
   dialFor(host: string, port: number, kind: ConnectionKind, protocol: Protocol): void {
     this.#start({ host, port, source: "named", protocol, kind });
   }

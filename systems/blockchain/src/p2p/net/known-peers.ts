@@ -17,7 +17,7 @@ export interface KnownPeer {
   readonly source: AddressSource;
   /** What the node there offers, as it said itself or as others say. */
   readonly services: bigint;
-  /** The protocol to dial it with. Undefined if that was not chosen by hand. */
+  /** The protocol to dial it with. Undefined if that was not chosen manually. */
   readonly protocol: Protocol | undefined;
   readonly failures: number;
   readonly nextDialMs: number;

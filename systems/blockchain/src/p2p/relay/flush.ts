@@ -1,4 +1,4 @@
-/** Sends the announcements that have accumulated. */
+/** Sends peers the transaction announcements that were queued for them. */
 import { hashKey } from "../../primitives/hash.ts";
 import { LIMITS } from "../limits.ts";
 import type { Peer } from "../peer.ts";

@@ -1,10 +1,10 @@
 /**
- * The contents of a packet: the message's type and its payload. Common types take one byte, others a zero byte and
- * twelve characters.
+ * The contents of a BIP 324 packet: the message's type and its payload. Common types take one byte, others a zero byte
+ * and twelve characters.
  */
 import { COMMAND_BYTES, commandOf, type Frame } from "../wire/frame.ts";
 
-/** The types with a short form (BIP 324). Their place is their number, beginning with 1. */
+/** The types with a short form (BIP 324). Their position is their number, beginning with 1. */
 const SHORT_TYPES: readonly string[] = [
   "addr",
   "block",

@@ -1,4 +1,6 @@
-/** The channel of a peer that dialled this node. Its first bytes show which protocol it speaks. */
+/**
+ * Detects from its first bytes whether an inbound peer uses the plaintext (v1) or encrypted (v2, BIP 324) transport.
+ */
 import { type Channel, type ChannelOptions, PlainChannel } from "../wire/channel.ts";
 import { type Frame, VERSION_COMMAND } from "../wire/frame.ts";
 import { EncryptedChannel } from "./encrypted-channel.ts";

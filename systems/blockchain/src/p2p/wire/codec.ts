@@ -1,4 +1,4 @@
-/** The encoding of one message. */
+/** The interface of a codec for one type of P2P message. */
 import type { ByteReader, ByteWriter } from "../../primitives/bytes.ts";
 
 export interface Codec<M> {

@@ -1,4 +1,7 @@
-/** The messages of BIP 152. The position of a transaction is encoded as the distance from the previous one. */
+/**
+ * Encodes the messages for compact blocks (BIP 152). The position of a transaction is encoded as the distance from the
+ * previous one.
+ */
 import { readHeader, writeHeader } from "../../primitives/block.ts";
 import type { ByteReader, ByteWriter } from "../../primitives/bytes.ts";
 import { readTransaction, type Transaction, writeTransaction } from "../../primitives/transaction.ts";

@@ -1,4 +1,4 @@
-/** The messages of BIP 157. */
+/** Encodes the messages for block filters (BIP 157). */
 import { LIMITS } from "../limits.ts";
 import type { Codec } from "./codec.ts";
 import type { Bodies, FilterRangeBody } from "./types.ts";

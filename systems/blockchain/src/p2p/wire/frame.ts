@@ -1,6 +1,6 @@
 /**
- * Frames of the plain protocol (v1): 4 bytes for the network's magic, 12 for the command, 4 for the length and 4 for
- * the checksum, followed by the payload. A length above the limit of its command is refused.
+ * Frames of the plaintext P2P transport (v1): 4 bytes for the network's magic, 12 for the command, 4 for the length and
+ * 4 for the checksum, followed by the payload. A length above the limit of its command is refused.
  */
 import { sha256d } from "../../primitives/hash.ts";
 import { P2pError } from "../errors.ts";

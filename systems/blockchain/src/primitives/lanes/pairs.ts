@@ -1,6 +1,6 @@
 /**
  * Hashes a whole level of a merkle tree at once: SHA-256d of four pairs of hashes in the lanes of 128-bit vectors. For
- * each pair, node:crypto takes five times as long, since most of its time goes to the way there and back.
+ * each pair, node:crypto takes five times as long, since most of its time goes to the overhead of the native call.
  */
 import { assemble, load, op } from "./assembler.ts";
 import { MESSAGE, padding, push, rounds, splat, UNUSED, VARIABLES, vectorsBefore, type Word } from "./rounds.ts";
@@ -20,7 +20,7 @@ const set = op.setLocal;
 const numbered = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => first + i);
 const locals = (first: number, count: number): Word[] => numbered(first, count).map((local) => ({ local }));
 
-/** A pair has 64 bytes, twice as many as its hash. So its place is twice that of the result. */
+/** A pair has 64 bytes, twice as many as its hash. So its offset is twice that of the result. */
 const pairAddress = [...get(STEP), ...get(STEP), ...op.i32Add];
 
 function loadPairs(code: number[]): void {

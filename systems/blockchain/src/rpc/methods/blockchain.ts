@@ -1,4 +1,4 @@
-/** Methods for the chain and its coins. */
+/** JSON-RPC methods for the chain and its coins. */
 import type { Chain, ChainEntry, CoinSetHash } from "../../chain/types.ts";
 import { difficultyOf } from "../../consensus/target.ts";
 import { encodeHeader } from "../../primitives/block.ts";

@@ -1,4 +1,4 @@
-/** Methods that tell which rules hold and how far the chain's state is, and that check it. */
+/** JSON-RPC methods that report soft forks and the chain's validation state, and that verify the chain. */
 import type { Network } from "../../consensus/params.ts";
 import type { SoftFork } from "../../consensus/soft-forks.ts";
 import { hashText } from "../../primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Methods that control the node itself. */
+/** JSON-RPC methods that control the node itself. */
 import { formatAddress, parseAddress } from "../../address/address.ts";
 import { scriptOf } from "../../address/scripts.ts";
 import { messageOf } from "../../errors.ts";

@@ -1,4 +1,4 @@
-/** Methods for output descriptors. */
+/** JSON-RPC methods for output descriptors. */
 import { addressOfScript } from "../../address/address.ts";
 import { checksumOf, type Descriptor } from "../../descriptors/descriptor.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";

@@ -1,4 +1,4 @@
-/** Methods that estimate fees. */
+/** JSON-RPC methods that estimate fees. */
 import { DECAY, MAX_TARGET } from "../../mempool/fees/estimator.ts";
 import type { RateRange } from "../../mempool/types.ts";
 import { type RpcMethod, rpc } from "../context.ts";

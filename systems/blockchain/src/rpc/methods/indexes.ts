@@ -1,4 +1,4 @@
-/** Methods for the indexes, and for the block filters in one of them. */
+/** JSON-RPC methods for the indexes, and for the block filters in one of them. */
 import type { ChainEntry } from "../../chain/types.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
 import { hashText } from "../../primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Methods for keys that the caller names, without a wallet: signed messages and multisig addresses. */
+/** JSON-RPC methods for keys that the caller names, without a wallet: signed messages and multisig addresses. */
 import { formatAddress, parseAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";

@@ -1,4 +1,4 @@
-/** Creates transactions from what the caller gives, without using a wallet's coins or keys. */
+/** JSON-RPC methods that create raw transactions and PSBTs from given inputs and outputs, without a wallet. */
 import { scriptOfAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";

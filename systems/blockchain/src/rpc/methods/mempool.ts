@@ -1,4 +1,4 @@
-/** Methods for the mempool. */
+/** JSON-RPC methods for the mempool. */
 
 import type { MempoolEntry } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Methods for block templates, for blocks from other miners, and for generating blocks. */
+/** JSON-RPC methods for block templates, for blocks from other miners, and for generating blocks. */
 import { scriptOfAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import type { ChainEntry, Rejection } from "../../chain/types.ts";

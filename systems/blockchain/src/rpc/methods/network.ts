@@ -1,4 +1,4 @@
-/** Methods for peers. */
+/** JSON-RPC methods for peers. */
 
 import type { Ban } from "../../p2p/bans.ts";
 import { clockOffset, clockWarning } from "../../p2p/clock-check.ts";

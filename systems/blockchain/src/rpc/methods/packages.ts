@@ -1,4 +1,4 @@
-/** Methods that judge several transactions at once. */
+/** JSON-RPC methods that test or submit packages: related transactions that the mempool validates together. */
 
 import { isChildWithParents, MAX_IN_PACKAGE } from "../../mempool/packages.ts";
 import { feeAt } from "../../mempool/policy/policy.ts";

@@ -1,4 +1,4 @@
-/** Methods that prove that transactions are in a block, and that check such proofs. */
+/** JSON-RPC methods that create and verify merkle proofs that transactions are in a block. */
 import type { ChainEntry } from "../../chain/types.ts";
 import { blockHash, readHeader, writeHeader } from "../../primitives/block.ts";
 import { ByteReader, ByteWriter } from "../../primitives/bytes.ts";

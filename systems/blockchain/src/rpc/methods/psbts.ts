@@ -1,4 +1,4 @@
-/** Methods for PSBTs that need no wallet. */
+/** JSON-RPC methods for PSBTs that need no wallet. */
 import { randomInt } from "node:crypto";
 import { KeyStore } from "../../descriptors/key-store.ts";
 import { limits } from "../../limits/limits.ts";

@@ -1,4 +1,4 @@
-/** Methods that sign transactions with keys that the caller names, and that combine signatures. */
+/** JSON-RPC methods that sign transactions with keys that the caller names, and that combine signatures. */
 import { witnessScript } from "../../address/scripts.ts";
 import { KeyStore } from "../../descriptors/key-store.ts";
 import { hash160, hashText } from "../../primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Methods that write a snapshot of the coins, and start a new node from one. */
+/** JSON-RPC methods that write a UTXO snapshot, and start a new node from one. */
 import { resolve } from "node:path";
 import { writeSnapshot } from "../../chain/snapshot/file.ts";
 import type { Chain } from "../../chain/types.ts";

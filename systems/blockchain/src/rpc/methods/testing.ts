@@ -1,4 +1,4 @@
-/** Methods for tests of the node itself. Bitcoin Core's functional tests call them. */
+/** JSON-RPC methods for tests of the node itself. Bitcoin Core's functional tests call them. */
 import { isIP } from "node:net";
 import { COMMAND_BYTES } from "../../p2p/wire/frame.ts";
 import { type RpcMethod, rpc } from "../context.ts";

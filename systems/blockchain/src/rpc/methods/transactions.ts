@@ -1,4 +1,4 @@
-/** Methods that find, decode, test and send transactions. */
+/** JSON-RPC methods that find, decode, test and send transactions. */
 
 import { BlockchainError } from "../../errors.ts";
 import type { AcceptResult } from "../../mempool/types.ts";

@@ -1,4 +1,4 @@
-/** Methods that wait for an event. */
+/** JSON-RPC methods that long-poll for a block. */
 import { hashText } from "../../primitives/hash.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import type { Call } from "../method.ts";

@@ -1,4 +1,4 @@
-/** What a REST request gets: one content in the format that its path ends with, or a refusal. */
+/** The response to a REST request: its content in the format that the path's extension names, or an error. */
 import { BlockchainError } from "../../errors.ts";
 import type { AnswerWriter } from "../answer-writer.ts";
 

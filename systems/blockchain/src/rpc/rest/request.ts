@@ -1,4 +1,4 @@
-/** Reads the parts of a REST request, and refuses wrong ones in Bitcoin Core's words. */
+/** Reads the parts of a REST request, and refuses invalid ones with Bitcoin Core's messages. */
 import { isPruned } from "../../chain/prune/mode.ts";
 import type { ChainEntry, ChainView } from "../../chain/types.ts";
 import { hashFromText } from "../../primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Decides who may call: anyone who can read the cookie file, and the user from the settings. */
+/** Authenticates JSON-RPC callers: by the cookie file, or by the user and password from the settings. */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";

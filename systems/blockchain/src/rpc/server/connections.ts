@@ -1,7 +1,6 @@
 /**
- * Limits the number of connections. Anybody may open some, since REST needs no password. So when all places are taken, a
- * new connection takes the place of the stranger who has asked nothing for the longest time. Those who have shown a
- * password keep theirs.
+ * Limits the number of connections. Anybody may open some, since REST needs no password. So at the limit, a new
+ * connection evicts the unauthenticated one that has been idle for longest. Authenticated ones are never evicted.
  */
 import type { Socket } from "node:net";
 
@@ -25,7 +24,7 @@ export class Connections {
     socket.once("close", () => this.#forget(socket));
   }
 
-  /** A stranger asks something. */
+  /** An unauthenticated client sends a request. */
   heard(socket: Socket): void {
     if (this.#strangers.delete(socket)) this.#strangers.add(socket);
   }

@@ -1,4 +1,6 @@
-/** Reads one request and sends its answer, within the room that its kind of clients has. */
+/**
+ * Reads one HTTP request and sends its response, within the limits on memory and concurrency for its kind of client.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { HeldBytes, Holding } from "../../limits/held-bytes.ts";
 import type { Lane } from "../../limits/lane.ts";
@@ -8,7 +10,7 @@ export const JSON_TYPE = "application/json";
 /** Up to this size, a request is never refused for lack of memory, and does not wait for larger ones. */
 const SMALL_BYTES = 256 * 1024;
 
-/** Callers with a password have one, and readers of REST another, so that strangers can't keep the former out. */
+/** A set of limits. Authenticated callers and REST clients each have their own, so REST can't starve JSON-RPC. */
 export interface Room {
   readonly maxBodyBytes: number;
   /** The calls that run at once. Further ones are refused. */

@@ -1,4 +1,7 @@
-/** Reads the JSON of a request. Ten megabytes of tiny values would take seconds and hundreds of megabytes to read. */
+/**
+ * Parses a request's JSON, with limits on the number of values and their nesting. Ten megabytes of tiny values would
+ * take seconds and hundreds of megabytes to read.
+ */
 import { RpcError } from "../errors.ts";
 
 const MAX_VALUES = 500_000;

@@ -21,7 +21,7 @@ const MAX_REST_BYTES = 64 * 1024;
 const MAX_CONNECTIONS = 128;
 /** How many calls may run at once. Further ones are refused. */
 const MAX_CALLS = 64;
-/** The same for REST. Anybody may use it, so it must not take the places of those who have a password. */
+/** The same for REST. Anybody may use it, so it must not take the slots of authenticated callers. */
 const MAX_REST_CALLS = 32;
 const MAX_URL_LENGTH = 8192;
 const STOP_GRACE_MS = 2000;

@@ -1,4 +1,4 @@
-/** Methods for addresses and their labels. */
+/** JSON-RPC methods for addresses and their labels. */
 
 import type { Steps } from "../../turns.ts";
 import type { Wallet } from "../../wallet/api.ts";

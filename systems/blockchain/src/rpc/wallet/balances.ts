@@ -1,4 +1,4 @@
-/** Methods for a wallet's balances. */
+/** JSON-RPC methods for a wallet's balances. */
 
 import type { Steps } from "../../turns.ts";
 import type { Wallet } from "../../wallet/api.ts";

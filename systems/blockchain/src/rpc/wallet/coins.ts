@@ -1,4 +1,4 @@
-/** Methods that list and lock a wallet's coins. */
+/** JSON-RPC methods that list and lock a wallet's coins. */
 import { withChecksum } from "../../address/descriptor.ts";
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { mapSteps, type Steps } from "../../turns.ts";

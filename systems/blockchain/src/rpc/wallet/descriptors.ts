@@ -1,4 +1,4 @@
-/** Methods that import and show a wallet's descriptors. */
+/** JSON-RPC methods that import and show a wallet's descriptors. */
 import { withChecksum } from "../../address/descriptor.ts";
 import { DescriptorError } from "../../descriptors/errors.ts";
 import type { ImportOutcome } from "../../wallet/import/importer.ts";

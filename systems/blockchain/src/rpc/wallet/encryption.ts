@@ -1,4 +1,4 @@
-/** Methods for a wallet's passphrase and its words. */
+/** JSON-RPC methods for a wallet's passphrase and its mnemonic. */
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param } from "../method.ts";

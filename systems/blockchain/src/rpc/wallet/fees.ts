@@ -1,4 +1,4 @@
-/** Reads how a caller chooses the fee of a payment. */
+/** Parses the JSON-RPC parameters that choose a payment's fee. */
 import { RpcError } from "../errors.ts";
 import { DECIMAL, optional, type Parameter, param } from "../method.ts";
 import { satoshis } from "../values.ts";

@@ -1,4 +1,4 @@
-/** Methods that choose coins for a transaction: `send`, `sendall`, and those that leave it unsigned. */
+/** JSON-RPC methods that choose coins for a transaction: `send`, `sendall`, and those that leave it unsigned. */
 import { scriptOfAddress } from "../../address/address.ts";
 import { encodeTransaction, type TxOutput } from "../../primitives/transaction.ts";
 import { inSlices, type Steps } from "../../turns.ts";

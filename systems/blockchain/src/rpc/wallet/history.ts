@@ -1,4 +1,4 @@
-/** Methods for a wallet's transactions. */
+/** JSON-RPC methods for a wallet's transactions. */
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction } from "../../primitives/transaction.ts";
 import type { Steps } from "../../turns.ts";

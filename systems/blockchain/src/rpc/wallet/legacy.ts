@@ -1,4 +1,4 @@
-/** Methods of Bitcoin Core's legacy wallets. They answer as Bitcoin Core does for wallets with descriptors. */
+/** JSON-RPC methods of Bitcoin Core's legacy wallets. They answer as Bitcoin Core does for wallets with descriptors. */
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param } from "../method.ts";

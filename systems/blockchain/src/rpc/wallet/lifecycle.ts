@@ -1,4 +1,4 @@
-/** Methods that create, load and back up wallets. */
+/** JSON-RPC methods that create, load and back up wallets. */
 
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";

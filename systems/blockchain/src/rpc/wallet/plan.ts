@@ -1,4 +1,4 @@
-/** Reads what a caller chooses of a payment: its outputs, inputs, change and fee. */
+/** Parses the JSON-RPC parameters of a payment: its outputs, inputs, change and fee. */
 import { outPointKey, type TxOutput } from "../../primitives/transaction.ts";
 import type { PaymentOutput } from "../../wallet/spend/build.ts";
 import type { ChosenInput, PlanOptions } from "../../wallet/spend/planner.ts";

@@ -1,4 +1,4 @@
-/** Methods that sum up what a wallet's addresses and labels received. */
+/** JSON-RPC methods that sum up what a wallet's addresses and labels received. */
 
 import type { Steps } from "../../turns.ts";
 import type { Wallet } from "../../wallet/api.ts";

@@ -1,4 +1,4 @@
-/** Methods that search the chain for a wallet's payments. */
+/** JSON-RPC methods that search the chain for a wallet's payments. */
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";

@@ -1,4 +1,4 @@
-/** Methods that send payments and raise their fees. */
+/** JSON-RPC methods that send payments and raise their fees. */
 import { hashText } from "../../primitives/hash.ts";
 import type { RpcCode } from "../../rpc-codes.ts";
 import { inSlices } from "../../turns.ts";

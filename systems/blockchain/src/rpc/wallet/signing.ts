@@ -1,4 +1,4 @@
-/** Methods for PSBTs and raw transactions. */
+/** JSON-RPC methods for PSBTs and raw transactions. */
 
 import { destinationOf } from "../../address/scripts.ts";
 import { KeyStore } from "../../descriptors/key-store.ts";

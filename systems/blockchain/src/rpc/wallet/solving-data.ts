@@ -1,4 +1,4 @@
-/** Weighs inputs that are not the wallet's own, with keys, scripts and descriptors that the caller gives. */
+/** `solving_data`: the keys, scripts and descriptors from which the weight of external inputs is estimated. */
 import { isPoint } from "tiny-secp256k1";
 import { destinationOf, witnessScript } from "../../address/scripts.ts";
 import { parseDescriptors } from "../../descriptors/descriptor.ts";

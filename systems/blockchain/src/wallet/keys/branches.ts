@@ -1,4 +1,4 @@
-/** Converts the branches of a wallet between their forms in the file and in memory. */
+/** Converts a wallet's branches (descriptors with their next index) between their forms in the file and in memory. */
 import { type Descriptor, parseDescriptor } from "../../descriptors/descriptor.ts";
 import type { WalletNetwork } from "../config.ts";
 import type { NextIndexes, StoredDescriptor, WalletRecord } from "../file/document.ts";

@@ -1,4 +1,4 @@
-/** What a wallet tells about its keys and descriptors. */
+/** The information that a wallet reports about its keys and descriptors. */
 import type { WalletDescriptor, WalletInfo } from "../types.ts";
 import { accountDescriptor } from "./account.ts";
 import type { Keychain } from "./keychain.ts";

@@ -1,6 +1,6 @@
 /**
  * A wallet's stored secret, and the private keys of its accounts while it is unlocked. Locking overwrites the keys in
- * memory with zeros. That is impossible for strings, such as the passphrase and the words, so these are never kept.
+ * memory with zeros. That is impossible for strings, such as the passphrase and the mnemonic, so these are never kept.
  */
 import type { HDKey } from "@scure/bip32";
 import { WalletError } from "../../wallet-error.ts";

@@ -1,4 +1,4 @@
-/** The words that restore a wallet (BIP 39, English). */
+/** The mnemonic that restores a wallet (BIP 39, English). */
 import { entropyToMnemonic, mnemonicToEntropy, mnemonicToSeedWebcrypto } from "@scure/bip39";
 import { wordlist } from "@scure/bip39/wordlists/english.js";
 import { WalletError } from "../../wallet-error.ts";

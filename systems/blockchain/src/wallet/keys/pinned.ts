@@ -1,4 +1,4 @@
-/** Descriptors of a single index: every key is written in hexadecimal, behind its origin. */
+/** Writes a ranged descriptor for one index, with each derived key in hexadecimal after its origin. */
 import type { AddressPrefixes } from "../../address/prefixes.ts";
 import { destinationOf } from "../../address/scripts.ts";
 import type { Descriptor } from "../../descriptors/descriptor.ts";

@@ -1,6 +1,7 @@
 /**
- * All scripts of a wallet, to recognise payments to it. Each ranged branch also has the scripts of the addresses after
- * the last one that was handed out or paid. So the wallet also sees payments to addresses that a copy of it handed out.
+ * A wallet's key pool: all its scripts, by descriptor ("branch"), to recognise payments to it. A ranged descriptor is
+ * derived up to the gap limit beyond the last address that was handed out or paid. So the wallet also sees payments to
+ * addresses that a copy of it handed out.
  */
 
 import type { Descriptor } from "../../descriptors/descriptor.ts";

@@ -1,6 +1,6 @@
 /**
- * The scripts of wallets that do not follow the chain. A pruned node needs them: it keeps the transactions of these
- * wallets too, so that they can be loaded again.
+ * The scripts of wallets that are not loaded. A pruned node needs them: it keeps the transactions of these wallets too,
+ * so that they can be loaded again.
  */
 import type { WalletRecord } from "../file/document.ts";
 import type { WalletChain } from "../ports.ts";

@@ -1,4 +1,4 @@
-/** Calculates balances from a ledger's coins, and decides which coins may be spent. */
+/** Calculates balances from a wallet's coins, and decides which coins may be spent. */
 import type { Balances } from "../types.ts";
 import type { Ledger, OwnCoin } from "./ledger.ts";
 import { isReused } from "./reuse.ts";

@@ -1,4 +1,4 @@
-/** Converts a ledger's rows to the entries of an account history. */
+/** Converts a wallet's transactions to the entries of its history, as `listtransactions` shows them. */
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
 import type { Steps } from "../../turns.ts";

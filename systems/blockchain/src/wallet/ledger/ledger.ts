@@ -1,5 +1,5 @@
 /**
- * What a wallet knows about its transactions.
+ * A wallet's ledger: its transactions ("rows"), and their outputs that pay the wallet ("credits").
  *
  * The ledger is a pure function of the events from chain and mempool. So a wallet that went through a reorganisation
  * shows the same as one that reads only the final chain. Balances are never updated; they are always calculated from

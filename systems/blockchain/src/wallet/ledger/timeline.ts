@@ -1,5 +1,5 @@
 /**
- * Sorts a ledger's rows: those that wait for a block first, then by time, newest first. A page of a long history costs
+ * Sorts a wallet's transactions: unconfirmed ones first, then by time, newest first. A page of a long history costs
  * only as much as its own entries.
  */
 import { timeOf } from "./history.ts";

@@ -1,6 +1,6 @@
 /**
- * Plans unsigned transactions from a wallet as it is at one moment. A large wallet takes many slices, so a plan begins
- * again if the wallet changes in between. Nothing changes here, except that a change address is used up in the last step.
+ * Plans unsigned transactions from a consistent state of a wallet. Planning yields to the event loop, and begins again
+ * if the wallet changes meanwhile. Nothing changes here, except that a change address is used up at the end.
  */
 import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey, type Transaction, type TxOutput } from "../../primitives/transaction.ts";

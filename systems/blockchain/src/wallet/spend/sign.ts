@@ -1,4 +1,4 @@
-/** Unlocks the kinds of outputs that a single key can spend. */
+/** Signs inputs that spend single-key outputs. */
 import { destinationOf, pubKeyHashScript, scriptHashScript, witnessScript } from "../../address/scripts.ts";
 import { hash160 } from "../../primitives/hash.ts";
 import type { Unlocking } from "../../psbt/finalize.ts";

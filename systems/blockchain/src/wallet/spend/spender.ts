@@ -1,4 +1,4 @@
-/** Selects coins for a wallet's payments, and builds them, based on its ledger. */
+/** Selects a wallet's coins for its payments, and builds the transactions. */
 import { isTruc } from "../../mempool/policy/truc.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
 import { eachSteps, filterSteps, mapSteps, type Steps } from "../../turns.ts";

@@ -1,5 +1,5 @@
 /**
- * Uses shared buckets while Redis answers, and switches to local ones at once when it doesn't.
+ * The rate limiter's token buckets: shared ones while Redis answers, and local ones as soon as it doesn't.
  *
  * Without Redis, it would be bad to let every request through, and worse to refuse every request. So each webserver
  * then counts on its own, starting from the last values in Redis, and says so in every answer.

@@ -1,4 +1,7 @@
-/** Determines from which buckets a request takes tokens. Depends only on the limits and on what the client sent. */
+/**
+ * Determines from which of the rate limiter's token buckets a request takes tokens. Depends only on the limits and on
+ * what the client sent.
+ */
 import { hash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Bucket } from "./bucket.ts";

@@ -3,7 +3,7 @@ import type { BucketStore, Claim } from "./types.ts";
 
 const MAX_KEYS = 50_000;
 
-/** The buckets of this process. */
+/** The rate limiter's token buckets in this process's memory. */
 export interface LocalStore extends BucketStore {
   drawNow(claims: readonly Claim[]): Draw[];
   /** Copies the state from another store, so that a switch between stores doesn't refill every bucket. */

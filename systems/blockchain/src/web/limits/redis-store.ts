@@ -1,4 +1,4 @@
-/** Buckets in Redis, which all webservers share. */
+/** The rate limiter's token buckets in Redis, which all webservers share. */
 import { Redis } from "ioredis";
 import { messageOf } from "../../errors.ts";
 import { type Draw, drawOf, hasToken } from "./bucket.ts";

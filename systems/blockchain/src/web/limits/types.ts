@@ -1,3 +1,4 @@
+/** The types of the web API's rate limiter. */
 import type { BlockList } from "node:net";
 import type { Bucket, Draw } from "./bucket.ts";
 

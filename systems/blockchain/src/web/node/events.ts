@@ -16,7 +16,7 @@ export interface EventSources {
   readonly blocks: BlockViews;
 }
 
-/** Forwards events of the node's parts to the listener. Returns a function that stops this. */
+/** Forwards events of the chain, the mempool and the wallets to the listener. Returns a function that stops this. */
 export function followNode(
   { chain, mempool, wallets, blocks }: EventSources,
   notify: (event: NodeEvent) => void,

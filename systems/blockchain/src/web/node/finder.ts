@@ -1,4 +1,4 @@
-/** Finds what a text names: a block by its height or hash, a transaction, or an address. */
+/** The explorer's search: finds a block by its height or hash, a transaction, or an address. */
 import { isPruned } from "../../chain/prune/mode.ts";
 import type { Chain, ChainEntry } from "../../chain/types.ts";
 import type { Mempool } from "../../mempool/types.ts";

@@ -20,7 +20,10 @@ interface Placed {
   readonly confirmations: number;
 }
 
-/** Makes the views of one answer, in slices. Rejects with BlockchainError("bad-request") if they are too large. */
+/**
+ * Makes the views of one answer, yielding to the event loop. Rejects with BlockchainError("bad-request") if they are
+ * too large.
+ */
 export class TransactionViews {
   readonly #chain: Chain;
   #parts = 0;

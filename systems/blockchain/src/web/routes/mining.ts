@@ -1,3 +1,4 @@
+/** The REST API's routes for mining. */
 import * as schemas from "../schemas.ts";
 import { type Route, route } from "./route.ts";
 

@@ -1,4 +1,4 @@
-/** Payments that their clients may repeat without paying twice. */
+/** Makes payment routes idempotent: a request repeated with the same `Idempotency-Key` pays only once. */
 
 import type { Wallet } from "../../wallet/api.ts";
 import type { Sent } from "../../wallet/types.ts";

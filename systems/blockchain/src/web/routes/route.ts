@@ -1,4 +1,4 @@
-/** A row of the API's table. The same rows serve requests, check them, and create the OpenAPI document. */
+/** The definition of one REST route. It serves requests, validates them, and generates the OpenAPI document. */
 
 import type { Bound } from "../../limits/bounds.ts";
 import type { Access } from "../access.ts";

@@ -1,4 +1,4 @@
-/** What the routes of wallets share. */
+/** Shared by the wallet routes: finds the wallet that a request names. */
 
 import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";

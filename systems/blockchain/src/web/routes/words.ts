@@ -1,4 +1,4 @@
-/** Routes for a wallet's recovery words. */
+/** Routes for a wallet's recovery words (its BIP 39 mnemonic). */
 import type { Wallet } from "../../wallet/api.ts";
 import * as schemas from "../schemas.ts";
 import { type Route, route } from "./route.ts";

@@ -1,4 +1,4 @@
-/** Brings each request about a wallet to the webserver that keeps it. */
+/** Forwards each request about a wallet to the webserver pod that stores that wallet. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { withTimeout } from "@coracle/base/async";

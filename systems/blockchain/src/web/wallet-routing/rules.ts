@@ -1,4 +1,4 @@
-/** Decides which webserver keeps the wallet that a request is about. */
+/** Decides which webserver pod stores the wallet that a request is about. */
 
 import type { Wallets } from "../../wallet/api.ts";
 import { DEFAULT_WALLET } from "../../wallet/wallets.ts";
