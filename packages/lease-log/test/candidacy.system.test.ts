@@ -58,7 +58,7 @@ function ask(
 
 const abstains = (why: RegExp) => ({ abstain: expect.stringMatching(why) });
 
-it("reports of members that left are forgotten", () => {
+it("the status reports of members that have left are discarded", () => {
   const node = { reports: new Map() };
   for (let member = 0; member < 1000; member++)
     noteReport({ node, at: { now: member * 100 } }, `m${member}`, report({}));
@@ -66,7 +66,7 @@ it("reports of members that left are forgotten", () => {
   expect(node.reports.has("m999")).toBe(true);
 });
 
-describe("with a record", () => {
+describe("with an in-sync set in the Lease", () => {
   it("a member with all entries may become candidate, with an epoch above all that it has seen", () => {
     expect(ask(record(["a", "b"]))).toEqual({ epochAbove: 4 });
   });
@@ -88,13 +88,13 @@ describe("with a record", () => {
     expect(ask(record(["a"]), { config, reports: { b: ahead } })).toEqual({ epochAbove: 4 });
   });
 
-  it("a node that wrote the record to start, and crashed before its first write, may continue", () => {
+  it("a member that created the Lease on first boot and crashed before its first write may be elected", () => {
     expect(ask(record(["a"], { dataId: "F" }), { meta: BLANK })).toEqual({ epochAbove: 0 });
   });
 });
 
-describe("without a record", () => {
-  it("a first boot waits for peers to say that they are empty, for a while", () => {
+describe("without an in-sync set in the Lease", () => {
+  it("a new cluster starts once peers report empty disks or bootstrapWaitMs passes, not if one has data", () => {
     const blank = report({ dataId: undefined, inSync: undefined, isComplete: false, epochSeen: 0 });
     expect(ask(undefined, { meta: BLANK })).toMatchObject(abstains(/waiting for b/));
     const started = { epochAbove: 0, annotations: { "in-sync": expect.stringContaining('"members":["a"]') } };
@@ -124,11 +124,11 @@ describe("without a record", () => {
       /c, which was in sync/,
     ],
     ["there is a primary", { c: report({ isLeading: true }) }, /c is the primary/],
-  ])("data stays put while %s", (_, reports, why) => {
+  ])("a member with data does not stand for election while %s", (_, reports, why) => {
     expect(ask(undefined, { reports })).toMatchObject(abstains(why));
   });
 
-  it("a member that is given up may have added another, so everybody must answer first", () => {
+  it("after the operator writes off a member, all others must answer first: it may have added one", () => {
     const without = (ids: string) => ({ holder: undefined, epoch: 0, annotations: { "in-sync-without": ids } });
     const peers = ["a", "b", "c"];
     expect(ask(without("b"), { peers })).toMatchObject(abstains(/c, which may have been in sync.*-without=b,c/));
@@ -138,20 +138,20 @@ describe("without a record", () => {
     expect(ask(without("b,c"), { peers })).toMatchObject({ epochAbove: 4 });
   });
 
-  it("an empty disk that has seen a record of data starts nothing when that record goes", () => {
+  it("an empty member that has seen a Lease with data starts no new cluster when the Lease is deleted", () => {
     const node = new Stepper({ meta: BLANK });
     node.now = DEFAULT_TIMING.bootstrapWaitMs + 1;
     node.step({ type: "arbiter", observed: record(["b"], { holder: "b" }), termEpoch: undefined });
     expect(node.core.candidacy(undefined, node.now)).toMatchObject(abstains(/the Lease was deleted/));
   });
 
-  it("the last in-sync set leads again when it is there as a whole", () => {
+  it("a member may be elected once every member of the last in-sync set has answered", () => {
     const answer = ask(undefined, { reports: { b: report({ epochSeen: 9 }) } });
     expect(answer).toEqual({ epochAbove: 9, annotations: { "in-sync": expect.stringContaining('"dataId":"D"') } });
   });
 });
 
-it("a deleted record is rebuilt only by what the others say since it was missed: one may have won a term before", () => {
+it("a deleted Lease is rebuilt only from peer reports received after the deletion", () => {
   const node = new Stepper();
   node.step({ type: "arbiter", observed: recordOf(4, ["a", "b"], "b"), termEpoch: undefined });
   node.receive("b", report({}));
@@ -162,7 +162,7 @@ it("a deleted record is rebuilt only by what the others say since it was missed:
   expect(node.core.candidacy(undefined, node.now)).toMatchObject({ epochAbove: 4 });
 });
 
-describe("a Lease that was put back to an older state", () => {
+describe("a Lease that was rolled back to an older state", () => {
   const leaseAt = (renewal: number, members = ["a", "b"], epoch = 4): ArbiterRecord => ({
     ...recordOf(epoch, members, "b"),
     renewal,
@@ -180,12 +180,12 @@ describe("a Lease that was put back to an older state", () => {
     expect(ask(leaseAt(0, ["a", "b"], 6), given)).toEqual({ epochAbove: META.epochSeen + (meta.epochSeen ? 1 : 0) });
   });
 
-  it("is trusted in the state that was seen last, and in a newer one", () => {
+  it("is trusted if it is as new as the last one seen, or newer", () => {
     for (const renewal of [7, 8])
       expect(ask(leaseAt(renewal), { meta: { ...META, ...seen } })).toEqual({ epochAbove: 4 });
   });
 
-  it("is not judged by what another cluster's disk has seen", () => {
+  it("is not compared with what a member of another cluster has seen", () => {
     const foreign = report({ ...seen, dataId: "E", epochSeen: 9 });
     expect(ask(leaseAt(6), { reports: { c: foreign } })).toEqual({ epochAbove: 4 });
   });
@@ -202,7 +202,7 @@ describe("a Lease that was put back to an older state", () => {
     return { node, now };
   }
 
-  it("does no harm where the last primary counted on this node after that: all that was acknowledged is here", () => {
+  it("may be taken by a member that the last primary still counted as in sync after the rollback", () => {
     const { node, now } = putBack();
     node.now += 100;
     node.heartbeat("b", 4, { echo: now - 1 });
@@ -212,14 +212,14 @@ describe("a Lease that was put back to an older state", () => {
     expect(node.core.candidacy(leaseAt(6), node.now)).toEqual({ epochAbove: 4, annotations: rebuilt });
   });
 
-  it("puts an end to that as soon as it changes again", () => {
+  it("voids the primary's earlier heartbeats as proof of being in sync when it changes again", () => {
     const { node, now } = putBack();
     node.heartbeat("b", 4, { echo: now });
     node.now += 100;
     expect(node.core.candidacy(leaseAt(5), node.now)).toMatchObject(abstains(/does not answer/));
   });
 
-  it("is persisted periodically, and at once when it excludes this node", () => {
+  it("is detectable: the newest Lease is persisted periodically, and at once if it excludes this node", () => {
     const node = new Stepper();
     expect(node.step({ type: "lease", observed: leaseAt(8), isKept: false }).note).toBeUndefined();
     expect(node.step({ type: "lease", observed: leaseAt(9), isKept: true }).note?.lease).toEqual({
@@ -231,7 +231,7 @@ describe("a Lease that was put back to an older state", () => {
   });
 });
 
-it("a replica that learns of a new in-sync set remembers with it how far the Lease had come", () => {
+it("a replica persists the Lease's epoch and renewal together with each new in-sync set", () => {
   const node = new Stepper();
   node.probe("b", 5);
   const heartbeat = { type: "heartbeat", epoch: 5, commit: 0, openIndex: 0, echo: 0, confirm: { forMs: 0, until: 0 } };
@@ -244,7 +244,7 @@ it("a replica that learns of a new in-sync set remembers with it how far the Lea
 });
 
 describe("a member that has just started", () => {
-  it("asks the others whether they know of a newer Lease, and does not wait for the dead", () => {
+  it("asks its peers for a newer Lease before it stands for election, but only waits briefly", () => {
     const observed = record(["a", "b"]);
     const soon = { now: 100 };
     expect(ask(observed, soon)).toMatchObject(abstains(/asking b/));
@@ -252,7 +252,7 @@ describe("a member that has just started", () => {
     expect(ask(observed, { now: 1000 })).toEqual({ epochAbove: 4 });
   });
 
-  it("does so after a long pause as well, but not when its primary has only just gone silent", () => {
+  it("also asks its peers after a long process pause, but not when only its primary went silent", () => {
     const node = new Stepper();
     const candidacy = () => node.core.candidacy(record(["a", "b"]), node.now);
     node.probe("b", 4);

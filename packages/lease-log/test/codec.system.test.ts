@@ -10,7 +10,7 @@ const number = fc.nat(2 ** 31);
 const commands = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 12 });
 
 describe("messages", () => {
-  it("survive a round trip", () => {
+  it("decode to what was encoded", () => {
     const append: fc.Arbitrary<Append> = fc.record({
       type: fc.constant("append" as const),
       epoch: number,
@@ -51,7 +51,7 @@ describe("messages", () => {
     expect(decodeMessage(encodeMessage(heartbeat)).message).toEqual(heartbeat);
   });
 
-  it("of any other bytes are refused with a typed error", () => {
+  it("of random bytes either decode or fail with a WireError", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         try {
@@ -66,8 +66,8 @@ describe("messages", () => {
   });
 });
 
-describe("blocks", () => {
-  it("hold their entries, whole and in part", () => {
+describe("blocks of log entries", () => {
+  it("return the encoded entries, also when sliced", () => {
     fc.assert(
       fc.property(commands, fc.nat(12), fc.nat(12), fc.integer({ min: 1, max: 200 }), (list, a, b, max) => {
         const block = checkBlock(10, list.length, encodeBlock(10, 7, list).bytes);

@@ -28,36 +28,39 @@ function compactionOf() {
 it.each([
   ["is short of room", 2 ** 21, false],
   ["is too full for the writes that would make the log longer", 2 ** 19, true],
-])("on a disk that %s keeps the newest entry only, for which it may need another one", async (_, sizeBytes, isFull) => {
-  const calls: string[] = [];
-  let last = 5;
-  const storage = {
-    bytesAfter: () => 0,
-    indexOfLast: () => 0,
-    dropBefore: async (index: number) => void calls.push(`drop before ${index}`),
-    roll: async () => void calls.push("roll"),
-    firstIndex: 1,
-    sizeBytes,
-  };
-  const stateMachine = { applied: () => ({ epoch: 1, index: last }), flush: async () => void calls.push("flush") };
-  const settings = {
-    stateMachine,
-    limits: { retainBytes: 2 ** 30 },
-    isShort: () => true,
-    isFull: () => isFull,
-    clock: systemClock,
-  };
-  const compaction = new Compaction(CORE, storage, settings, async ({ length }) => {
-    calls.push(`propose ${length} bytes`);
-    last++;
-  });
-  expect(compaction.isDue).toBe(true);
-  await compaction.run();
-  expect(calls).toEqual(["roll", "propose 0 bytes", "flush", "drop before 6"]);
-  expect(compaction.isDue).toBe(false);
-});
+])(
+  "compaction on a disk that %s appends an empty entry and drops all entries before it",
+  async (_, sizeBytes, isFull) => {
+    const calls: string[] = [];
+    let last = 5;
+    const storage = {
+      bytesAfter: () => 0,
+      indexOfLast: () => 0,
+      dropBefore: async (index: number) => void calls.push(`drop before ${index}`),
+      roll: async () => void calls.push("roll"),
+      firstIndex: 1,
+      sizeBytes,
+    };
+    const stateMachine = { applied: () => ({ epoch: 1, index: last }), flush: async () => void calls.push("flush") };
+    const settings = {
+      stateMachine,
+      limits: { retainBytes: 2 ** 30 },
+      isShort: () => true,
+      isFull: () => isFull,
+      clock: systemClock,
+    };
+    const compaction = new Compaction(CORE, storage, settings, async ({ length }) => {
+      calls.push(`propose ${length} bytes`);
+      last++;
+    });
+    expect(compaction.isDue).toBe(true);
+    await compaction.run();
+    expect(calls).toEqual(["roll", "propose 0 bytes", "flush", "drop before 6"]);
+    expect(compaction.isDue).toBe(false);
+  },
+);
 
-it("keeps the log for a replica's snapshot although another transfer of the same index has ended", async () => {
+it("compaction keeps the log pinned for a snapshot transfer after another at the same index has ended", async () => {
   const dropped: number[] = [];
   let index = 5;
   const storage = {
@@ -80,7 +83,7 @@ it("keeps the log for a replica's snapshot although another transfer of the same
   expect(dropped).toEqual([5, 9]);
 });
 
-it("keeps what a replica needs to catch up, although it is more than the log retains", async () => {
+it("compaction keeps the entries that a lagging replica needs, even beyond retainBytes", async () => {
   const dropped: number[] = [];
   const storage = {
     bytesAfter: () => 0,
@@ -97,8 +100,8 @@ it("keeps what a replica needs to catch up, although it is more than the log ret
   expect(dropped).toEqual([20, 90]);
 });
 
-describe("while the state is replaced", () => {
-  it("no flush begins; once that has ended, or failed, one may", async () => {
+describe("while a snapshot replaces the state machine's state", () => {
+  it("no flush starts, but one may after the replacement has failed", async () => {
     const { compaction, flushes } = compactionOf();
     const replaced = compaction.hold(async () => {
       void compaction.run();
@@ -110,7 +113,7 @@ describe("while the state is replaced", () => {
     expect(flushes).toHaveLength(1);
   });
 
-  it.each(["ended", "failed"])("no flush is under way: it is waited for until it has %s", async (end) => {
+  it.each(["ended", "failed"])("no flush runs: the replacement waits until a running flush has %s", async (end) => {
     const { compaction, flushes } = compactionOf();
     const events: string[] = [];
     const running = compaction.run().catch(() => undefined);

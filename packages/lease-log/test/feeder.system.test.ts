@@ -54,7 +54,7 @@ const feed = (to: string, after: number, through: number): Feed => ({
 });
 
 describe("entries for replicas", () => {
-  it("leave at once in sync mode", () => {
+  it("are sent at once in sync mode", () => {
     const feeder = feederIn("sync");
     feeder.feed([feed("b", 0, 1), feed("c", 0, 1)]);
     feeder.feed([feed("b", 1, 3)]);
@@ -66,7 +66,7 @@ describe("entries for replicas", () => {
     ]);
   });
 
-  it("leave at once in async mode after a quiet time, and else together at the end of the pause", () => {
+  it("are sent at once in async mode after an idle period, and otherwise batched for asyncSendMs", () => {
     const feeder = feederIn("async");
     feeder.feed([feed("b", 0, 1), feed("c", 0, 1)]);
     expect(sent).toEqual(["b after 0: 1", "c after 0: 1"]);
@@ -81,7 +81,7 @@ describe("entries for replicas", () => {
     expect(sent.slice(4)).toEqual(["b after 2: 1"]);
   });
 
-  it("are not sent when their epoch ended in the pause: the log may have been cut", () => {
+  it("are not sent if their epoch ended while they were batched, since the log may have been truncated", () => {
     const feeder = feederIn("async");
     feeder.feed([feed("b", 0, 1)]);
     feeder.feed([feed("b", 1, 2)]);
@@ -91,7 +91,7 @@ describe("entries for replicas", () => {
     expect(fed.at(-1)).toMatchObject({ to: "b", through: 1, isSent: false });
   });
 
-  it("are dropped by a stop", () => {
+  it("that are still batched are dropped on stop", () => {
     const feeder = feederIn("async");
     feeder.feed([feed("b", 0, 1)]);
     feeder.feed([feed("b", 1, 2)]);

@@ -18,7 +18,7 @@ describe("epochs", () => {
     expect(node.append("b", 6, PREV, 1).append).toMatchObject({ epoch: 6, count: 1 });
   });
 
-  it.each([5, 7])("takes nothing of epoch %i from a primary that it follows in 6", (epoch) => {
+  it.each([5, 7])("a replica in epoch 6 refuses its primary's entries of epoch %i", (epoch) => {
     const node = new Stepper();
     node.probe("b", 6);
     const batch = node.append("b", epoch, PREV, 1, 10);
@@ -37,7 +37,7 @@ describe("epochs", () => {
 describe("another cluster's primary", () => {
   const probe = { type: "probe", epoch: 9, session: 1, dataId: "E" } as const;
 
-  it("is refused, and its epoch does not count", () => {
+  it("is refused, and its epoch is not persisted", () => {
     const node = new Stepper();
     const batch = node.receive("b", probe);
     expect(batch.sends).toEqual([{ to: "b", message: { type: "refuse", reason: "foreign", epoch: 4 } }]);
@@ -64,7 +64,7 @@ describe("another cluster's primary", () => {
 });
 
 describe("entries", () => {
-  it("what conflicts with the primary's log goes, and is no longer durable until it is written anew", () => {
+  it("that conflict with the primary's log are truncated, and their replacements acknowledged once durable", () => {
     const node = new Stepper({ applied: 8 });
     node.probe("b", 6);
     const batch = node.append("b", 6, { epoch: 4, index: 9 }, 2, 11);
@@ -73,7 +73,7 @@ describe("entries", () => {
     expect(acks(node.step({ type: "durable", index: 11 }))).toMatchObject([{ matched: 11 }]);
   });
 
-  it("what was durable when that was queued, and cut before it is taken, counts no more", () => {
+  it("that were truncated are not acknowledged because of an fsync notice queued before the truncation", () => {
     const node = new Stepper({ applied: 8 });
     const log = { durableIndex: 10 };
     const queued = durableIn(log);
@@ -85,7 +85,7 @@ describe("entries", () => {
     expect(acks(node.step(durableIn(log)))).toMatchObject([{ matched: 11 }]);
   });
 
-  it("a probe that comes late does not end the newer session", () => {
+  it("are still acknowledged in the newer replication session when an older session's probe arrives late", () => {
     const node = new Stepper();
     node.probe("b", 6, 2);
     node.append("b", 6, PREV, 0);
@@ -94,7 +94,7 @@ describe("entries", () => {
     expect(node.probe("b", 6, 2).sends).toMatchObject([{ message: { type: "state", session: 2 } }]);
   });
 
-  it("a snapshot that was offered before the log went on does not undo it", () => {
+  it("that were accepted in a session are not replaced by a snapshot offered late in that session", () => {
     const node = new Stepper();
     node.probe("b", 6);
     node.append("b", 6, PREV, 0);
@@ -117,13 +117,13 @@ describe("entries", () => {
   it.each([
     ["of another epoch", { epoch: 3, index: 10 }],
     ["that is missing here", { epoch: 4, index: 12 }],
-  ])("nothing is taken behind an entry %s", (_, prev) => {
+  ])("are not appended after a previous entry %s", (_, prev) => {
     const node = new Stepper();
     node.probe("b", 6);
     expect(node.append("b", 6, prev, 1).append).toBeUndefined();
   });
 
-  it("only what the primary has shown to be its own is acknowledged and applied", () => {
+  it("are acknowledged and applied only up to the index known to match the primary's log", () => {
     const node = new Stepper();
     node.probe("b", 6);
     expect(acks(node.heartbeat("b", 6, { commit: 10 }))).toMatchObject([{ matched: 0 }]);
@@ -133,7 +133,7 @@ describe("entries", () => {
   });
 });
 
-it("a state is as current as the primary's last message, once all that was committed then is applied", () => {
+it("a replica's staleMs counts from its last heartbeat, once it has applied that heartbeat's commits", () => {
   const node = new Stepper();
   node.probe("b", 6);
   node.heartbeat("b", 6, { commit: 10, echo: 900 });
@@ -142,8 +142,8 @@ it("a state is as current as the primary's last message, once all that was commi
   expect(node.core.status(node.now).staleMs).toBe(100);
 });
 
-describe("a disk that was behind", () => {
-  it("is complete once it holds durably what was committed, and the entry that opened the epoch", () => {
+describe("a lagging replica's disk", () => {
+  it("is marked complete once all commits and the epoch's first entry are durable on it", () => {
     const node = new Stepper({ meta: { isComplete: false } });
     node.probe("b", 6);
     expect(node.heartbeat("b", 6, { commit: 10, openIndex: 11 }).meta).not.toMatchObject({ isComplete: true });
@@ -151,7 +151,7 @@ describe("a disk that was behind", () => {
     expect(node.step({ type: "durable", index: 11 }).meta).toMatchObject({ isComplete: true });
   });
 
-  it.each([0, 5000])("is not by a word to an earlier process on it, which had told the time %i", (echo) => {
+  it.each([0, 5000])("is not marked complete by a heartbeat meant for an earlier process (echoed time %i)", (echo) => {
     const node = new Stepper({ meta: { isComplete: false } });
     node.probe("b", 6);
     expect(node.append("b", 6, PREV, 0).meta).toBeUndefined();
@@ -159,14 +159,14 @@ describe("a disk that was behind", () => {
     expect(node.heartbeat("b", 6, { commit: 10, openIndex: 10 }).meta).toMatchObject({ isComplete: true });
   });
 
-  it("does not count by its length alone: it must be the primary's log", () => {
+  it("is not marked complete by its log's length alone, only once the log matches the primary's", () => {
     const node = new Stepper({ meta: { isComplete: false } });
     node.probe("b", 6);
     expect(node.heartbeat("b", 6, { commit: 9, openIndex: 9 }).meta).not.toMatchObject({ isComplete: true });
     expect(node.append("b", 6, PREV, 0).meta).toMatchObject({ isComplete: true });
   });
 
-  it("is not complete again by what was committed before an old snapshot came", () => {
+  it("is not marked complete by a commit index that it heard before installing a snapshot", () => {
     const node = new Stepper();
     node.probe("b", 6);
     node.heartbeat("b", 6, { commit: 5, openIndex: 5 });
@@ -175,7 +175,7 @@ describe("a disk that was behind", () => {
     expect(node.append("b", 6, { epoch: 4, index: 6 }, 0).meta).toBeUndefined();
   });
 
-  it("holds nothing when the snapshot failed", () => {
+  it("is empty after a snapshot failed to install", () => {
     const node = new Stepper({ applied: 10 });
     node.probe("b", 6);
     node.step({ type: "snapshot-offered", from: "b", epoch: 6 });
@@ -183,7 +183,7 @@ describe("a disk that was behind", () => {
     expect(node.core.status(node.now)).toMatchObject({ last: { index: 0 }, commitIndex: 0, applied: { index: 0 } });
   });
 
-  it("counts no more from the moment a snapshot is taken in, until it is there", () => {
+  it("is marked incomplete, and accepts no entries, while a snapshot is being installed", () => {
     const node = new Stepper();
     node.probe("b", 6);
     node.append("b", 6, PREV, 1);
@@ -199,13 +199,13 @@ describe("a disk that was behind", () => {
   });
 });
 
-describe("failsafe", () => {
+describe("failsafe mode", () => {
   /** A node without ticks counts as one that was busy, and listens before it takes the Lease. */
   function stayAwake(node: Stepper, ms: number): void {
     for (const end = node.now + ms; node.now < end; node.step({ type: "tick" })) node.now += 50;
   }
 
-  it("a member that confirms does not take the Lease for the requested time, unless its holder releases it", () => {
+  it("a member that confirms the primary leaves the Lease alone for the requested time, unless released", () => {
     const node = new Stepper();
     node.probe("b", 6);
     const batch = node.heartbeat("b", 6, { until: 77 });
@@ -221,7 +221,7 @@ describe("failsafe", () => {
     expect(freed.core.candidacy({ ...held, holder: undefined }, freed.now)).toEqual({ epochAbove: 6 });
   });
 
-  it("a member that may be taking the Lease itself does not confirm", () => {
+  it("a member that may be taking the Lease itself does not confirm the primary", () => {
     const node = new Stepper();
     stayAwake(node, 2000);
     node.probe("b", 6);

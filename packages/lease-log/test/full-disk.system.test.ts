@@ -23,7 +23,7 @@ function behind({ members = ["b", "c"], isFull = true } = {}) {
 }
 
 describe("a replica with a full disk", () => {
-  it("asks for a copy once nothing has become durable for 2 s, and takes no more of the log then", () => {
+  it("asks for a snapshot after 2 s without a durable write, and then appends no more entries", () => {
     const { node, asked } = behind();
     node.append("b", 5, { epoch: 4, index: 10 }, 1);
     expect(asked()).toBe(false);
@@ -44,7 +44,7 @@ describe("a replica with a full disk", () => {
   it.each([
     ["it is in sync", { members: ["a", "b"] }],
     ["it has room", { isFull: false }],
-  ])("keeps what it holds while %s", (_, given) => {
+  ])("does not ask for a snapshot while %s", (_, given) => {
     const { node, asked } = behind(given);
     asked();
     node.now += 60_000;
@@ -67,7 +67,7 @@ describe("a primary", () => {
     return node.receive("c", state).snapshots.length;
   };
 
-  it("offers the state to a full replica that nobody counts on, less and less often while it is not taken", () => {
+  it("offers a snapshot to a full, out-of-sync replica, with exponential backoff while it is declined", () => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     const offers: number[] = [];
@@ -82,7 +82,7 @@ describe("a primary", () => {
     expect(wants(node, 2)).toBe(1);
   });
 
-  it("continues with the log of one that commits count on", () => {
+  it("offers no snapshot to a full replica that is in sync", () => {
     const node = new Stepper();
     node.lead(5, ["a", "c"]);
     expect(wants(node, 1)).toBe(0);
@@ -91,7 +91,7 @@ describe("a primary", () => {
   it.each([
     [true, 1000],
     [false, 5000],
-  ])("waits for an in-sync replica without progress; isFull %s: %i ms", (isFull, timeoutMs) => {
+  ])("removes a stalled replica from the in-sync set (disk full: %s) after %i ms", (isFull, timeoutMs) => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     node.connect("b", 5);
@@ -114,7 +114,7 @@ describe("a group", () => {
   let group: Group;
   afterEach(() => group.close());
 
-  it("copies to a replica whose disk is too small once the state fits, and says once that it does not", async () => {
+  it("installs a snapshot on a replica once it fits its disk, and logs one error until then", async () => {
     const errors: string[] = [];
     let room = 10;
     const nothing = () => {};

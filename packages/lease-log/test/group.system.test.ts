@@ -10,7 +10,7 @@ const same = (lists: readonly (readonly string[])[]) => new Set(lists.map((list)
 const converged = () => same([...group.members.values()].map((member) => member.machine.list));
 
 describe("a group of three in sync mode", () => {
-  it("elects one primary, takes the others in, and replicates", async () => {
+  it("elects one primary, adds the others to the in-sync set, and replicates", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     const results = await Promise.all(Array.from({ length: 200 }, (_, i) => primary.log.propose(bytes(`w${i}`))));
@@ -42,7 +42,7 @@ describe("a group of three in sync mode", () => {
   });
 
   it.each(["sync", "async"] as const)(
-    "continues at once when a %s primary stops that may not let its Lease go",
+    "fails over at once when a %s primary stops and the API refuses to release its Lease",
     async (mode) => {
       group = await Group.open(["a", "b", "c"], { mode });
       const { id, arbiter } = await group.primaryWith(3);
@@ -55,7 +55,7 @@ describe("a group of three in sync mode", () => {
     },
   );
 
-  it("stands for election no more from the moment it is told to stop, so that it can't take back the Lease it lets go", async () => {
+  it("has a stopping member abstain from elections, so that it can't retake the Lease that it releases", async () => {
     group = await Group.open(["a", "b", "c"]);
     const { log } = await group.primaryWith(3);
     const record = { holder: undefined, epoch: log.status().epoch, annotations: {} };
@@ -65,7 +65,7 @@ describe("a group of three in sync mode", () => {
     await stopped;
   });
 
-  it("answers everything that is proposed while it stops", async () => {
+  it("settles every proposal that is made while the primary stops", async () => {
     group = await Group.open(["a"]);
     const { log } = await group.primaryWith(1);
     let isStopped = false;
@@ -94,7 +94,7 @@ describe("a group of three in sync mode", () => {
     await expect(group.get(to).log.switchover("nobody")).rejects.toMatchObject({ code: "switchover-failed" });
   });
 
-  it("lets a member go without holding up writes, and hands over when the primary leaves", async () => {
+  it("keeps accepting writes when a replica leaves, and hands over when the primary leaves", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     const other = primary.id === "a" ? "b" : "a";
@@ -122,7 +122,7 @@ describe("a group of three in sync mode", () => {
     expect(primary.machine.list).toHaveLength(21);
   });
 
-  it("stops while the API is unavailable when a member does not confirm", async () => {
+  it("loses its primary if a replica stops confirming it while the Kubernetes API is unavailable", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     const silent = primary.id === "a" ? "b" : "a";
@@ -135,8 +135,8 @@ describe("a group of three in sync mode", () => {
   });
 });
 
-describe("disks", () => {
-  it("a replica far behind takes a snapshot, then the log", async () => {
+describe("durability and recovery", () => {
+  it("a replica that is far behind installs a snapshot, then follows the log", async () => {
     const taken: string[] = [];
     const options = {
       limits: { retainBytes: 1, cacheBytes: 1 },
@@ -155,7 +155,7 @@ describe("disks", () => {
     expect(taken).toEqual(["a"]);
   });
 
-  it("a stop flushes the state, after a flush that is under way", async () => {
+  it("stop() waits for a running flush, then flushes the state again", async () => {
     const stateMachine = new ListMachine();
     const flush = stateMachine.flush.bind(stateMachine);
     const flushes: string[] = [];
@@ -179,7 +179,7 @@ describe("disks", () => {
     expect(flushes).toEqual(["begins", "ends", "begins", "ends"]);
   });
 
-  it("all crash at once and come back with everything acknowledged", async () => {
+  it("no acknowledged write is lost when all members crash at once", async () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     await primary.log.proposeAll(Array.from({ length: 30 }, (_, i) => bytes(`w${i}`)));
@@ -189,7 +189,7 @@ describe("disks", () => {
     expect(next.machine.list).toEqual(Array.from({ length: 30 }, (_, i) => `w${i}`));
   });
 
-  it("a primary whose system has no room hands over to a replica that has, and to none that lacks it too", async () => {
+  it("a primary with a full disk hands over to a replica with free space, never to another full one", async () => {
     const full = new Set<string>();
     group = await Group.open(["a", "b", "c"], (id) => ({
       timing: { slowReplicaMs: 100 },
@@ -216,7 +216,7 @@ describe("disks", () => {
     expect(group.get(roomy).log.status().role).toBe("primary");
   });
 
-  it("an emptied disk neither leads nor feeds, though the record names it: it copies", async () => {
+  it("an in-sync member whose disk was wiped does not become primary, and copies the data again", async () => {
     group = await Group.open(["a", "b"]);
     const primary = await group.primaryWith(2);
     await primary.log.propose(bytes("precious"));
@@ -232,7 +232,7 @@ describe("disks", () => {
     await until(() => wiped.machine.list.includes("precious"), "the copy");
   });
 
-  it("refuses the disk of another cluster, and takes the member in once that was emptied", async () => {
+  it("a member with another cluster's disk is refused, and joins once the disk is wiped", async () => {
     group = await Group.open(["a"]);
     await group.primaryWith(1);
     await group.crash("a");
@@ -248,7 +248,7 @@ describe("disks", () => {
     await group.primaryWith(2);
   });
 
-  it("after the Lease was deleted, leads again only with the last in-sync set at hand", async () => {
+  it("after the Lease is deleted, no primary is elected until the whole last in-sync set is back", async () => {
     group = await Group.open(["a", "b"]);
     const primary = await group.primaryWith(2);
     await primary.log.propose(bytes("kept"));
@@ -265,7 +265,7 @@ describe("disks", () => {
   });
 });
 
-describe("a Lease that is put back to an older state", () => {
+describe("a Lease that is rolled back to an older state", () => {
   /** Three members. `behind` misses the second half of 100 writes, and `saved` is the Lease from before that half. */
   async function leaveBehind() {
     group = await Group.open(["a", "b", "c"]);
@@ -281,7 +281,7 @@ describe("a Lease that is put back to an older state", () => {
   }
   const all = Array.from({ length: 100 }, (_, i) => `w${i}`);
 
-  it("is written anew by its holder, which continues", async () => {
+  it("is rewritten by its holder, which stays primary", async () => {
     const { primary, saved } = await leaveBehind();
     const { epoch } = primary.log.status();
     group.lease.record = saved;
@@ -311,7 +311,7 @@ describe("a Lease that is put back to an older state", () => {
   });
 
   it.each([false, true])(
-    "lets the rest continue once the operator gives up a disk; back with an empty one: %s",
+    "allows an election once the operator writes off a member's disk (it returns empty: %s)",
     async (isBack) => {
       const { primary, behind, other, saved } = await leaveBehind();
       await group.crash(primary.id);
@@ -336,7 +336,7 @@ describe("a Lease that is put back to an older state", () => {
 });
 
 describe("async mode", () => {
-  it("acknowledges alone, and a former primary that diverged takes a snapshot", async () => {
+  it("acknowledges writes without a replica, and a former primary's diverged state is replaced", async () => {
     group = await Group.open(["a", "b"], { mode: "async" });
     const primary = await group.primaryWith(2);
     const other = primary.id === "a" ? "b" : "a";
@@ -355,7 +355,7 @@ describe("async mode", () => {
 });
 
 describe("minInSync", () => {
-  it("blocks writes, and says so, while too few are in sync", async () => {
+  it("refuses writes with the code `blocked` while too few members are in sync", async () => {
     group = await Group.open(["a", "b"], { minInSync: 2 });
     const primary = await group.primaryWith(2);
     await primary.log.propose(bytes("one"));

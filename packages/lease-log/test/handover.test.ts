@@ -18,19 +18,19 @@ function begin() {
   return { roles, result: handover.result, timeOut: () => onTimeout() };
 }
 
-it("is done when the successor leads", async () => {
+it("a switchover resolves when the chosen successor becomes primary", async () => {
   const { roles, result } = begin();
   roles.update({ role: "replica", primary: "b", epoch: 5 });
   await expect(result).resolves.toBeUndefined();
 });
 
-it.each(["c", "a"])("has failed as soon as %s leads instead, and says so", async (primary) => {
+it.each(["c", "a"])("a switchover fails as soon as %s becomes primary instead of the successor", async (primary) => {
   const { roles, result } = begin();
   roles.update({ role: "replica", primary, epoch: 5 });
   await expect(result).rejects.toMatchObject({ code: "switchover-failed", message: `${primary} took over, not b` });
 });
 
-it("has failed when nobody leads in time", async () => {
+it("a switchover fails if the successor does not become primary in time", async () => {
   const { result, timeOut } = begin();
   timeOut();
   await expect(result).rejects.toMatchObject({ code: "switchover-failed", message: /b did not take over in time/ });

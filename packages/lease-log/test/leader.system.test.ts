@@ -32,7 +32,7 @@ function pass(node: Stepper, ms: number): void {
 const canReadAt = (node: Stepper): boolean => node.core.canRead({ now: node.now, termLeftMs: node.termLeftMs }, 11);
 
 describe("a commit", () => {
-  it("waits foreveryone in sync and for the own disk", () => {
+  it("waits for every in-sync replica and for the primary's own disk", () => {
     const node = leading();
     expect(node.ack("b", 5, 11).applyTo).toBeUndefined();
     expect(node.ack("c", 5, 11).applyTo).toBe(11);
@@ -41,19 +41,19 @@ describe("a commit", () => {
     expect(node.step({ type: "durable", index: 12 }).applyTo).toBe(12);
   });
 
-  it("of an older epoch's entries waits for the entry that opened this one", () => {
+  it("of an older epoch's entries waits for the first entry of the current epoch", () => {
     const node = leading();
     for (const id of ["b", "c"]) expect(node.ack(id, 5, 10).applyTo).toBeUndefined();
     expect(node.core.hasOpened).toBe(false);
   });
 
-  it("needs minInSync members in the record", () => {
+  it("needs minInSync members in the in-sync set", () => {
     const node = leading(["a"], { config: { minInSync: 2 } });
     for (const id of ["b", "c"]) node.ack(id, 5, 11);
     expect(node.core.hasOpened).toBe(false);
   });
 
-  it("counts no acknowledgement of another epoch, of an older session, or of more than there is", () => {
+  it("ignores acknowledgements of another epoch, of an older session, or beyond the end of the log", () => {
     const node = leading(["a", "b"]);
     expect(node.ack("b", 4, 11).applyTo).toBeUndefined();
     expect(node.ack("b", 5, 11, { session: 0 }).applyTo).toBeUndefined();
@@ -62,7 +62,7 @@ describe("a commit", () => {
     expect(node.step({ type: "durable", index: 12 }).applyTo).toBeUndefined();
   });
 
-  it("counts nothing that was acknowledged before a new session", () => {
+  it("ignores what a replica acknowledged before it reconnected", () => {
     const node = opened(["a", "b"]);
     node.step({ type: "propose", count: 1 });
     node.ack("b", 5, 12);
@@ -87,7 +87,7 @@ describe("a first boot", () => {
   const lead = (core: Core, epoch: number) =>
     core.step({ type: "arbiter", observed: recordOf(epoch, ["a"]), termEpoch: epoch }, at);
 
-  it("names the disk only once its opening entry is there: cut off before, it begins again, with whatever of the log is left", () => {
+  it("stores the cluster id only once its first entry is durable, and starts over after an earlier crash", () => {
     const { meta } = lead(boot(blank, 0), 1);
     expect(meta).toEqual({ ...blank, epochSeen: 1 });
     for (const last of [0, 1, 3]) {
@@ -99,7 +99,7 @@ describe("a first boot", () => {
     }
   });
 
-  it("is over when somebody else may hold the data, or the disk is another", () => {
+  it("is not resumed if the in-sync set has another member, or the Lease has another cluster id", () => {
     for (const meta of [blank, { ...blank, freshDataId: "E" }]) {
       const members = meta === blank ? ["a", "b"] : ["a"];
       expect(boot(meta, 0).candidacy(recordOf(1, members), 1000)).toEqual({
@@ -109,8 +109,8 @@ describe("a first boot", () => {
   });
 });
 
-describe("authority", () => {
-  it("ends with the term; a read needs it, the opening entry, and a state that is that far", () => {
+describe("a primary's leadership", () => {
+  it("allows reads only within the term, and once the epoch's first entry is committed and applied", () => {
     const node = leading(["a", "b"]);
     const at = { now: node.now, termLeftMs: 5000 };
     expect(node.core.canRead(at, 10)).toBe(false);
@@ -120,14 +120,14 @@ describe("authority", () => {
     expect(node.core.canRead({ ...at, termLeftMs: 0 }, 11)).toBe(false);
   });
 
-  it("is checked before anything else", () => {
+  it("is lost at the next input after the term expires, before any entries are sent", () => {
     const node = opened();
     pass(node, 5000);
     node.termLeftMs = 0;
     expect(node.ack("b", 5, 11)).toMatchObject({ lost: "the term ended", feeds: [] });
   });
 
-  it("begins when the Lease as observed shows the term", () => {
+  it("begins only once the observed Lease shows this holder and this epoch", () => {
     const node = new Stepper();
     node.termLeftMs = 5000;
     node.step({ type: "arbiter", observed: recordOf(5, ["a"], "b"), termEpoch: 5 });
@@ -137,13 +137,13 @@ describe("authority", () => {
     expect(node.core.isLeading).toBe(true);
   });
 
-  it("is not that of a later term, which another may have held in between", () => {
+  it("does not carry over to a later term, since another member may have led in between", () => {
     const node = opened();
     const { lost } = node.step({ type: "arbiter", observed: recordOf(7, ["a"]), termEpoch: 7 });
     expect(lost).toBe("the term ended");
   });
 
-  it("lasts in failsafe while everyone in sync confirms, and the Lease is not known to be another's", () => {
+  it("outlasts the term in failsafe mode while all in-sync replicas confirm and nobody takes the Lease", () => {
     const node = opened();
     pass(node, 5000);
     const { now } = node;
@@ -159,7 +159,7 @@ describe("authority", () => {
     expect(node.core.isLeading).toBe(false);
   });
 
-  it("is not given up at once when a confirmation lapses: reads wait, and the others are asked again", () => {
+  it("survives a brief lapse of confirmations: reads wait, and the replicas are asked again", () => {
     const node = opened();
     pass(node, 5000);
     const confirmAll = () => ["b", "c"].map((id) => node.ack(id, 5, 11, { confirms: node.now + 1600 }));
@@ -180,7 +180,7 @@ describe("authority", () => {
     expect(node.core.isLeading).toBe(false);
   });
 
-  it("is given up with the last confirmation in async, where writes wait for nobody", () => {
+  it("ends in async mode as soon as the replicas' last confirmation expires", () => {
     const node = opened(["a", "b"], { config: { mode: "async" } });
     node.ack("b", 5, 11, { confirms: node.now + 1600 });
     node.termLeftMs = 0;
@@ -190,7 +190,7 @@ describe("authority", () => {
     expect(node.core.isLeading).toBe(false);
   });
 
-  it("asks everyone to confirm it at each heartbeat, long before the term ends, for as long as a term lasts", () => {
+  it("is sent to all replicas for confirmation with each heartbeat, for the length of a term", () => {
     const node = opened();
     node.now += 1000;
     const asked = node
@@ -201,7 +201,7 @@ describe("authority", () => {
     expect(asked).toEqual(["b", "c"].map((to) => ({ to, ...confirm })));
   });
 
-  it("ends with the term, whoever confirms, once this node lets the Lease go", () => {
+  it("ends with the term once the primary releases the Lease, despite the replicas' confirmations", () => {
     const node = opened();
     for (const id of ["b", "c"]) node.ack(id, 5, 11, { confirms: node.now + 1600 });
     node.core.letGo();
@@ -220,7 +220,7 @@ describe("authority", () => {
     ["that does not name it", 5, ["b"], {}],
     ["of other data", 5, ["a"], { meta: { dataId: "E" } }],
     ["when its disk lacks some", 5, ["a"], { meta: { isComplete: false } }],
-  ])("is not taken up from a record %s", (_, epoch, members, given) => {
+  ])("is not assumed from a Lease %s", (_, epoch, members, given) => {
     const node = new Stepper(given);
     node.lead(epoch, members);
     expect(node.core.isLeading).toBe(false);
@@ -228,7 +228,7 @@ describe("authority", () => {
 });
 
 describe("a replica", () => {
-  it("is sent the log from the common prefix on, once it has answered this session", () => {
+  it("is sent the log after the common prefix, once it has answered the current session's probe", () => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     expect(node.state("b", 4, 8).feeds).toEqual([]);
@@ -244,7 +244,7 @@ describe("a replica", () => {
     expect(node.step({ type: "propose", count: 1 }).feeds.filter(({ to }) => to === "b")).toEqual([]);
   });
 
-  it("is asked again if it started anew and took up an older session", () => {
+  it("is probed again after replicaTimeoutMs if it keeps acknowledging in an older session", () => {
     const node = opened(["a", "b"]);
     const probes = () =>
       node.ack("b", 5, 11, { session: 0 }).sends.filter(({ message }) => message.type === "probe").length;
@@ -253,7 +253,7 @@ describe("a replica", () => {
     expect(probes()).toBe(1);
   });
 
-  it("is sent a snapshot when its state holds more than the two logs share", () => {
+  it("is sent a snapshot if it has applied entries beyond the common prefix of both logs", () => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     expect(node.state("b", 5, 12, { applied: 11 })).toMatchObject({ feeds: [], snapshots: [{ to: "b" }] });
@@ -293,7 +293,7 @@ describe("the log after a snapshot", () => {
   });
 });
 
-it("a replica says which commands it knows, the primary tells it, and one of an earlier version knows the first ones", () => {
+it("the primary's status shows each replica's commandsVersion, or 0 if the replica sends none", () => {
   const replica = new Stepper({ config: { commandsVersion: 3 } });
   expect(replica.probe("b", 6).sends).toMatchObject([{ message: { type: "state", commandsVersion: 3 } }]);
   const node = new Stepper();
@@ -335,8 +335,8 @@ describe("a switchover", () => {
   });
 });
 
-describe("a switchover in async", () => {
-  it("waits for the successor, which commits do not wait for", () => {
+describe("a switchover in async mode", () => {
+  it("waits until the successor has all entries, although commits do not wait for it", () => {
     const node = opened(["a", "b", "c"], { config: { mode: "async" } });
     node.step({ type: "propose", count: 1 });
     expect(node.step({ type: "durable", index: 12 }).applyTo).toBe(12);
@@ -362,13 +362,13 @@ describe("the in-sync set", () => {
     return { node, version: record?.version as number };
   }
 
-  it("lets go of a member only once that is written", () => {
+  it("stops holding commits for a removed member only once the removal is written to the Lease", () => {
     const { node, version } = shrinking();
     expect(node.step({ type: "recorded", version: version + 1, isWritten: true }).applyTo).toBeUndefined();
     expect(node.step({ type: "recorded", version, isWritten: true }).applyTo).toBe(12);
   });
 
-  it("waits for both sets while nobody knows what became of a write, and writes under a new number", () => {
+  it("is rewritten with a higher version after an unconfirmed write, and commits wait for both sets", () => {
     const { node, version } = shrinking();
     const { applyTo, record } = node.step({ type: "recorded", version, isWritten: false });
     expect(applyTo).toBeUndefined();
@@ -377,7 +377,7 @@ describe("the in-sync set", () => {
     expect(node.step({ type: "recorded", version: record?.version as number, isWritten: true }).applyTo).toBe(12);
   });
 
-  it("writes the record anew when somebody has put an older one in its place, or removed it", () => {
+  it("is written to the Lease again if somebody replaces it with an older one, or removes it", () => {
     const { node, version } = shrinking();
     const see = (annotations: Readonly<Record<string, string>>) => {
       node.step({ type: "arbiter", observed: { holder: "a", epoch: 5, annotations }, termEpoch: 5 });
@@ -411,7 +411,7 @@ describe("the in-sync set", () => {
     expect(node.ack("b", 5, 13).applyTo).toBe(13);
   });
 
-  it("adds no member before it has the opening entry, since an earlier primary may have acknowledged what came before", () => {
+  it("adds no member that lacks the epoch's first entry, and so may lack an earlier primary's commits", () => {
     const node = new Stepper();
     node.lead(5, ["a", "c"]);
     node.step({ type: "durable", index: 11 });
@@ -422,7 +422,7 @@ describe("the in-sync set", () => {
     expect(node.ack("b", 5, 11).record?.members).toEqual(["a", "c", "b"]);
   });
 
-  it("waits in failsafe for nobody who was about to join: that could not be written", () => {
+  it("stops waiting for a joining member in failsafe mode, where the Lease can't be written", () => {
     const node = new Stepper();
     node.lead(5, ["a"]);
     node.step({ type: "durable", index: 11 });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { LeaseWatch } from "../src/driver/lease-watch.ts";
 
-it("reports every renewal once, and has the disk remember one every 30 seconds", () => {
+it("LeaseWatch reports each renewal of the Lease once, and marks one for persisting every 30 seconds", () => {
   const arbiter = { observed: undefined };
   const told = [];
   let now = 0;

@@ -20,7 +20,7 @@ function logOf(list: readonly number[]): LogIndex {
   return log;
 }
 
-it("knows the epoch of each entry through appends, truncations and compactions", () => {
+it("LogIndex knows the epoch of each entry through appends, truncations and compactions", () => {
   fc.assert(
     fc.property(epochs, fc.nat(30), fc.nat(30), (list, cut, drop) => {
       const last = Math.min(cut, list.length);
@@ -37,7 +37,7 @@ it("knows the epoch of each entry through appends, truncations and compactions",
   );
 });
 
-it("finds the common prefix of two logs that share a history", () => {
+it("LogIndex finds the common prefix of two logs that share a history", () => {
   fc.assert(
     fc.property(epochs, epochs, epochs, fc.nat(30), (shared, mine, theirs, drop) => {
       const end = shared.at(-1) ?? 0;

@@ -30,15 +30,18 @@ interface Preparation {
 
 const ALL = ["before", "long", "after"];
 
-it.each(["resolve", "reject"] as const)("acknowledges entries meanwhile, and applies them on %s", async (end) => {
-  const { primary, replica, calls } = await preparing();
-  expect([primary.machine.list, replica.machine.list, calls.length]).toEqual([ALL, ["before"], 1]);
-  calls[0]?.[end]();
-  await until(() => replica.machine.list.length === 3, "the rest");
-  expect(replica.machine.list).toEqual(ALL);
-});
+it.each(["resolve", "reject"] as const)(
+  "a replica acknowledges entries while it prepares a long one, and applies them on %s",
+  async (end) => {
+    const { primary, replica, calls } = await preparing();
+    expect([primary.machine.list, replica.machine.list, calls.length]).toEqual([ALL, ["before"], 1]);
+    calls[0]?.[end]();
+    await until(() => replica.machine.list.length === 3, "the rest");
+    expect(replica.machine.list).toEqual(ALL);
+  },
+);
 
-it("reports how old its state really is", async () => {
+it("a replica's staleMs grows while it prepares a long entry", async () => {
   const { replica, calls } = await preparing();
   expect(replica.log.status().applied).toEqual(replica.machine.applied());
   const since = performance.now();
@@ -48,7 +51,7 @@ it("reports how old its state really is", async () => {
   await until(() => replica.log.status().staleMs < 195, "a fresh replica");
 });
 
-it("applies everything before it leads, and nothing twice", async () => {
+it("a replica that prepares a long entry applies all entries, once each, before it becomes primary", async () => {
   const { primary, replica, calls } = await preparing();
   let seen: readonly string[] = [];
   replica.log.subscribe(({ role }) => {
@@ -62,7 +65,7 @@ it("applies everything before it leads, and nothing twice", async () => {
   expect(replica.machine.list).toEqual([...ALL, "next"]);
 });
 
-it("stops waiting after maxBusyMs only if another long entry waits too", async () => {
+it("a replica stops waiting for a long entry's preparation after maxBusyMs only if another is queued", async () => {
   const { primary, replica } = await preparing({ timing: { maxBusyMs: 300 } });
   const since = performance.now();
   await until(() => performance.now() - since > 400, "that time to pass");
@@ -72,7 +75,7 @@ it("stops waiting after maxBusyMs only if another long entry waits too", async (
   expect(replica.machine.list).toEqual(ALL);
 });
 
-it("stops waiting when more has come behind it than the cache holds", async () => {
+it("a replica cancels a long entry's preparation once more than cacheBytes are queued after it", async () => {
   const { primary, replica, cancel } = await preparing({
     timing: { maxBusyMs: 600_000 },
     limits: { cacheBytes: 1 << 20 },
@@ -85,7 +88,7 @@ it("stops waiting when more has come behind it than the cache holds", async () =
   expect(cancel).toHaveBeenCalledOnce();
 });
 
-it("applies nothing once it has stopped", async () => {
+it("a stopped replica applies nothing when a long entry's preparation finishes", async () => {
   const { replica, calls } = await preparing();
   await group.crash(replica.id);
   calls[0]?.resolve();

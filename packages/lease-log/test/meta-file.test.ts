@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => rm(root, { recursive: true, force: true }));
 
 describe("a meta file", () => {
-  it("is read as it was written", async () => {
+  it("is read back as it was written", async () => {
     const meta: Meta = {
       dataId: "data",
       freshDataId: "fresh",
@@ -46,14 +46,14 @@ describe("a meta file", () => {
     await expect(readMeta(path)).rejects.toMatchObject({ code: "corrupt" });
   });
 
-  it("that can't be read is not one that is missing", async () => {
+  it("that can't be read is an error, unlike one that is missing", async () => {
     expect(await readMeta(path)).toBeUndefined();
     await mkdir(path);
     await expect(readMeta(path)).rejects.toMatchObject({ code: "failed" });
   });
 });
 
-it("of the states that wait for the disk only the newest is written, and each is durable when its promise says so", async () => {
+it("MetaWriter coalesces queued writes into the newest state, and resolves each once it is durable", async () => {
   const written: number[] = [];
   const goOn: (() => void)[] = [];
   const write = ({ epochSeen }: Meta) =>

@@ -40,7 +40,7 @@ const confirms = (batch: ReturnType<Stepper["step"]>) =>
   batch.sends.flatMap(({ message }) => (message.type === "ack" ? [message.confirms] : []));
 
 describe("a replica whose primary is silent", () => {
-  it("may take the Lease early once its promise is over, and drops the silent one with the same write", () => {
+  it("may take the Lease early once its promise expires, and drops the primary from the in-sync set", () => {
     const node = follower();
     const lease = promised(["a", "b", "c"]);
     pass(node, PROMISE_MS - 1);
@@ -60,7 +60,7 @@ describe("a replica whose primary is silent", () => {
     });
   });
 
-  it("keeps the silent one in the record where only one member would remain", () => {
+  it("keeps that primary in the in-sync set if only one member would remain", () => {
     const node = follower();
     node.now += PROMISE_MS;
     expect(node.core.candidacy(promised(["a", "b"]), node.now)).toEqual({ epochAbove: 5 });
@@ -72,7 +72,7 @@ describe("a replica whose primary is silent", () => {
     ["of a primary that it has not followed", promised(["a", "b"], { holder: "c" })],
     ["that does not name it", promised(["b", "c"])],
     ["that was let go", promised(["a", "b"], { holder: undefined })],
-  ])("waits for the end of a Lease %s", (_, lease) => {
+  ])("waits for the expiry of a Lease %s", (_, lease) => {
     const node = follower();
     pass(node, 5000);
     expect(node.core.mayTakeEarly(lease, node.now)).toBe(false);
@@ -128,7 +128,7 @@ describe("a replica whose primary is silent", () => {
   });
 });
 
-describe("a primary that leads no more, and can't let the Lease go", () => {
+describe("a primary that has stepped down but can't release the Lease", () => {
   const last = { epoch: 4, index: 10 };
   const report = { type: "report", dataId: "D", epochSeen: 5, isComplete: true, isLeading: false, last } as const;
 
@@ -147,7 +147,7 @@ describe("a primary that leads no more, and can't let the Lease go", () => {
     expect(node.core.mayTakeEarly({ ...lease, epoch: 6 }, node.now)).toBe(false);
   });
 
-  it("says so to all others, and never while it leads", () => {
+  it("announces the end of its epoch to all other members, but never while it still leads", () => {
     const node = new Stepper({ config: FAST });
     const told = () => node.step({ type: "ended", epoch: 5 }).sends.map(({ to, message }) => [to, message]);
     node.lead(5, ["a", "b"]);
@@ -159,8 +159,8 @@ describe("a primary that leads no more, and can't let the Lease go", () => {
   });
 });
 
-describe("a promise", () => {
-  it("is given up by a Lease that was let go in its very epoch, and in no other", () => {
+describe("a replica's promise not to take the Lease", () => {
+  it("ends when the Lease is released in the promise's epoch, but not in another epoch", () => {
     const free = promised(["a", "b"], { holder: undefined });
     const answer = (epoch: number) => {
       const node = follower();
@@ -170,7 +170,7 @@ describe("a promise", () => {
     expect(answer(6)).toMatchObject({ retryMs: PROMISE_MS });
   });
 
-  it("may have been given before a restart, so a new process waits as long", () => {
+  it("may date from before a restart, so a new process waits as long as a promise lasts", () => {
     const node = new Stepper({ config: FAST });
     node.now = 900;
     const free = promised(["a", "b"], { holder: undefined });
@@ -181,7 +181,7 @@ describe("a promise", () => {
     expect(node.core.candidacy(promised(["a"], { holder: undefined }), node.now)).toEqual({ epochAbove: 4 });
   });
 
-  it("is withheld while an own request may be under way; given after all, it puts off a term that is won late", () => {
+  it("is withheld while the replica may be taking the Lease, and if given later, delays its own term", () => {
     const node = follower();
     node.now += PROMISE_MS;
     node.core.candidacy(promised(["a", "b"]), node.now);
@@ -200,7 +200,7 @@ describe("a promise", () => {
   });
 });
 
-describe("a primary", () => {
+describe("a primary with fast failover", () => {
   /** `a` leads epoch 5 with `b`, and has committed its opening entry. */
   function primary(keepsPromises: boolean): Stepper {
     const node = new Stepper({ config: FAST });
@@ -214,7 +214,7 @@ describe("a primary", () => {
   }
   const canRead = (node: Stepper) => node.core.canRead({ now: node.now, termLeftMs: node.termLeftMs }, 11);
 
-  it("declares that all have promised; from then on reads need the promises, and a lapse deposes nobody", () => {
+  it("records that all replicas promised not to take the Lease; a lapse then only pauses reads", () => {
     const node = primary(true);
     const { record } = node.step({ type: "tick" });
     expect(record).toEqual({ ...setOf(5, ["a", "b"], 1), isPromised: true });
@@ -228,7 +228,7 @@ describe("a primary", () => {
     expect(canRead(node)).toBe(true);
   });
 
-  it("takes that back when promises lapse again and again, and goes by its term until they hold", () => {
+  it("bases reads on its Lease term while the replicas' promises keep lapsing, until they hold again", () => {
     const node = primary(true);
     node.step({ type: "tick" });
     node.step({ type: "recorded", version: 1, isWritten: true });
@@ -253,7 +253,7 @@ describe("a primary", () => {
     expect(canRead(node)).toBe(false);
   });
 
-  it("needs them also when it does not know whether that was written", () => {
+  it("needs the replicas' promises for reads even if recording them in the Lease may have failed", () => {
     const node = primary(true);
     node.step({ type: "tick" });
     node.step({ type: "recorded", version: 1, isWritten: false });
@@ -261,7 +261,7 @@ describe("a primary", () => {
     expect(canRead(node)).toBe(false);
   });
 
-  it("goes by its term while a member of an earlier version is in sync", () => {
+  it("bases reads on its Lease term while a member of an earlier version is in sync", () => {
     const node = primary(false);
     expect(node.step({ type: "tick" }).record).toBeUndefined();
     node.now += 800;
@@ -270,7 +270,7 @@ describe("a primary", () => {
     expect(canRead(node)).toBe(false);
   });
 
-  it("takes its Lease anew although an older copy is in its place, since it has asked the others", () => {
+  it("retakes a Lease that was rolled back, once it has asked the other members", () => {
     const node = primary(true);
     const lease = { ...recordOf(5, ["a", "b"]), renewal: 7 };
     node.step({ type: "lease", observed: lease, isKept: false });
@@ -285,7 +285,7 @@ describe("a primary", () => {
     expect(node.core.candidacy({ ...lease, renewal: 3 }, node.now)).toMatchObject({ epochAbove: 5 });
   });
 
-  it("puts its Lease in the place of an older copy only if promises have held since its last write", () => {
+  it("overwrites a rolled-back Lease only if the replicas' promises have held since its last write", () => {
     const node = primary(true);
     node.step({ type: "tick" });
     node.step({ type: "recorded", version: 1, isWritten: true });

@@ -8,7 +8,7 @@ const { heartbeatMs } = DEFAULT_TIMING;
 const restOf = ({ core, now, termLeftMs }) => core.restMs({ now, termLeftMs });
 
 describe("a replica", () => {
-  it("rests while it hears its primary and has applied everything", () => {
+  it("ticks less often while it hears its primary and has applied everything", () => {
     const node = new Stepper({ applied: 10 });
     expect(restOf(node)).toBe(0);
     node.probe("b", 5);
@@ -21,7 +21,7 @@ describe("a replica", () => {
     expect(restOf(node)).toBe(0);
   });
 
-  it("does not rest once it has won a term that its promise puts off", () => {
+  it("ticks at the normal rate once it has won a term that its own promise delays", () => {
     const node = new Stepper({ applied: 10, config: { fastFailover: true } });
     node.probe("b", 5);
     node.heartbeat("b", 5, { until: node.now + 800 });
@@ -46,7 +46,7 @@ describe("a primary", () => {
     return node;
   }
 
-  it("rests until the next heartbeat while all replicas have everything, but not beyond its term", () => {
+  it("skips ticks until the next heartbeat while all replicas are caught up, but not beyond its term", () => {
     const node = leading();
     expect(restOf(node)).toBe(heartbeatMs);
     node.now += 100;
@@ -61,7 +61,7 @@ describe("a primary", () => {
     [100, 200],
     [250, 250],
     [1000, 1000],
-  ])("with heartbeats every %d ms sends them every %d ms while it rests", (ms, idleMs) => {
+  ])("with heartbeats every %d ms sends them every %d ms while idle", (ms, idleMs) => {
     const node = leading({ ...DEFAULT_TIMING, heartbeatMs: ms });
     const isSent = (now) => {
       node.now = now;
@@ -76,7 +76,7 @@ describe("a primary", () => {
     ["a write is under way", { type: "propose", count: 1 }],
     ["a replica is gone", { type: "peer-down", id: "c" }],
     ["a switchover has begun", { type: "handover", to: "b" }],
-  ])("does not rest if %s", (_, input) => {
+  ])("ticks at the normal rate if %s", (_, input) => {
     const node = leading();
     node.step(input);
     expect(restOf(node)).toBe(0);
@@ -85,10 +85,10 @@ describe("a primary", () => {
   it.each([
     ["a replica misses a heartbeat", { now: 1000 + heartbeatMs * 5 }],
     ["its term is over", { termLeftMs: 0 }],
-  ])("does not rest if %s", (_, change) => expect(restOf(Object.assign(leading(), change))).toBe(0));
+  ])("ticks at the normal rate if %s", (_, change) => expect(restOf(Object.assign(leading(), change))).toBe(0));
 });
 
-it("ends a longer pause when something begins, and stops", () => {
+it("the tick timer cuts an idle interval short on a proposal or a report, and ends on stop", () => {
   const [proposal, heartbeat, report] = [
     { type: "propose", count: 1 },
     { type: "message", from: "b", message: { type: "heartbeat" } },

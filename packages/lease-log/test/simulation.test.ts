@@ -25,7 +25,7 @@ const FROM = Number(process.env.SIM_FROM ?? 1);
 const ONLY = process.env.SIM_SEED;
 const FAILED_SEEDS = [4_000_291, 30_002_345];
 
-describe("the promises hold under faults", () => {
+describe("the log's guarantees hold under simulated faults", () => {
   it.each(KINDS)("$name", { timeout: 3_600_000 }, (kind) => {
     const { name, oneIn, options, does } = kind;
     const sum = { acknowledged: 0, reads: 0, epochs: 0, crashes: 0 };
@@ -56,7 +56,7 @@ const change = (file: string, from: string, to: string): Change => ({ file: `src
 const load = (changes: readonly Change[]) =>
   loadBroken<{ run: typeof run }>(new URL("./sim/world.ts", import.meta.url), changes);
 
-describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, Change[], number?]>([
     ["commits without waiting for the others", [change("leader.ts", 'node.config.mode === "sync"', "false")]],
@@ -102,7 +102,9 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
     expect(found, "a seed that breaks a promise").toBeDefined();
   });
 
-  it("fast failover: members learn how long a busy primary is silent", { timeout: 120_000 }, async () => {
+  it("fast failover: adapting the timeout to a stalling primary more than halves the failovers", {
+    timeout: 120_000,
+  }, async () => {
     const impatient = await load([
       change("failover-timeout.ts", "const isForgotten = now - silence.at > REMEMBERED_MS", "const isForgotten = true"),
     ]);

@@ -61,14 +61,14 @@ describe("a first boot", () => {
   it.each([
     ["a log", 2, NOWHERE],
     ["a state", 0, { epoch: 1, index: 2 }],
-  ])("is none where %s stands without a meta file: refused, and nothing written", async (_, entries, applied) => {
+  ])("is refused as corrupt if %s exists without a meta file, and writes nothing", async (_, entries, applied) => {
     await writeLog(1, Array.from({ length: entries }, () => entry(1)).flat());
     await expect(start(applied)).rejects.toMatchObject({ code: "corrupt" });
     expect(await readdir(dir)).toEqual(["log"]);
   });
 });
 
-describe("a log that meets the state", () => {
+describe("recovery of a log that is consistent with the state machine", () => {
   const THREE = [...entry(4), ...entry(4), ...entry(6)];
   it.each([
     { name: "whole", first: 1, records: THREE, applied: NOWHERE, base: NOWHERE, last: 3, cached: [1, 2, 3] },
@@ -126,7 +126,7 @@ describe("a log that meets the state", () => {
       last: 14,
       cached: [13, 14],
     },
-  ])("that is $name", async ({ first, records, applied, base, last, cached }) => {
+  ])("keeps a log that is $name", async ({ first, records, applied, base, last, cached }) => {
     await writeMeta(metaPath(), META);
     await writeLog(first, records);
     const found = await start(applied);
@@ -136,14 +136,14 @@ describe("a log that meets the state", () => {
   });
 });
 
-describe("a log that does not meet the state", () => {
+describe("recovery of a log that is inconsistent with the state machine", () => {
   it.each([
     { name: "lost, with the state", first: 1, records: [], applied: NOWHERE },
     { name: "lost, but for the state", first: 1, records: [], applied: { epoch: 4, index: 3 } },
     { name: "shorter than the state", first: 1, records: entry(4), applied: { epoch: 4, index: 2 } },
     { name: "of another epoch than the state", first: 1, records: entry(4), applied: { epoch: 3, index: 1 } },
     { name: "beginning behind the state", first: 10, records: entry(4), applied: { epoch: 4, index: 9 } },
-  ])("that is $name: it starts over at the state, and counts for nothing, after another start as well", async (row) => {
+  ])("resets a log that is $name, and marks the disk incomplete, also across a restart", async (row) => {
     const { first, records, applied } = row;
     await writeMeta(metaPath(), META);
     await writeLog(first, records);
@@ -154,8 +154,8 @@ describe("a log that does not meet the state", () => {
   });
 });
 
-describe("what follows an index", () => {
-  it("is counted from the start of the log", async () => {
+describe("the log's size after an index", () => {
+  it("excludes entries from before the log was reset to a snapshot", async () => {
     const storage = await Storage.open(dir, { maxCommandBytes: 1000, cacheBytes: 1000 }, () => {});
     await storage.append(encodeBlock(1, 1, [Buffer.alloc(500)]));
     await storage.reset({ epoch: 2, index: 50 });

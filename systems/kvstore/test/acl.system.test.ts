@@ -24,7 +24,7 @@ async function withUser(name: string, rules: string): Promise<{ admin: Line; use
   return { admin, user };
 }
 
-it("may name its keys and run its commands, and no others", async () => {
+it("an ACL user may access only its own key patterns and run only its allowed commands", async () => {
   const { admin, user } = await withUser("reader", "~own:* %R~shared:* +@read +set +copy +sort +batchput");
   await admin.sendLine("mset own:1 1 shared:1 2 secret 3");
   expect(await user.sendLine("mget own:1 shared:1")).toEqual(["*2 [$1 1, $1 2]"]);
@@ -43,7 +43,7 @@ it("may name its keys and run its commands, and no others", async () => {
   expect(await admin.sendLine("get secret")).toEqual(["$1 3"]);
 });
 
-it("needs only the right to write to the key that SORT or GEORADIUS stores into", async () => {
+it("an ACL user needs only write permission on the STORE key of SORT and GEORADIUS", async () => {
   const { admin, user } = await withUser("storer", "%R~in:* %W~out:* +sort +georadius");
   await admin.sendLine("rpush in:list 2 1");
   await admin.sendLine("geoadd in:places 13 38 here");
@@ -56,13 +56,13 @@ it("needs only the right to write to the key that SORT or GEORADIUS stores into"
   expect(await user.sendLine("sort out:list store out:other")).toEqual([DENIED_KEY]);
 });
 
-it("can't read another stream by way of a group that is called streams", async () => {
+it("an ACL user can't read a forbidden stream through XREADGROUP with a group named `streams`", async () => {
   const { admin, user } = await withUser("consumer", "~s* +xreadgroup");
   await admin.sendLine("xgroup create other streams $ mkstream");
   expect(await user.sendLine("xreadgroup group streams s1 streams other >")).toEqual([DENIED_KEY]);
 });
 
-it("gets the most specific denial if no selector allows the command", async () => {
+it("an ACL user gets the most specific denial if no selector allows the command", async () => {
   const { admin, user } = await withUser("several", "+mget ~key (+mget ~key ~other) (+sort ~list %R~*)");
   await admin.sendLine("acl log reset");
   expect(await user.sendLine("mget key other more")).toEqual([DENIED_KEY]);
@@ -70,7 +70,7 @@ it("gets the most specific denial if no selector allows the command", async () =
   expect(await user.sendLine("sort list by more*")).toEqual(["*0"]);
 });
 
-it("is held to its rights in scripts, functions and transactions", async () => {
+it("an ACL user's permissions also apply inside scripts and transactions", async () => {
   const { admin, user } = await withUser("scripter", "~own:* +@scripting +get +set +@transaction");
   const denied = "ACL failure in script: No permissions to access a key";
   for (const name of ["get", "GET"])
@@ -88,7 +88,7 @@ it("is held to its rights in scripts, functions and transactions", async () => {
   expect(await admin.sendLine("get own:1")).toEqual(["$1 1"]);
 });
 
-it("is cut off from channels that it may not hear any more, and when it is removed", async () => {
+it("an ACL user is disconnected when it loses access to a subscribed channel, or is deleted", async () => {
   const { admin, user } = await withUser("listener", "&news:* +@pubsub");
   expect(await user.sendLine("subscribe secret")).toEqual(["-NOPERM No permissions to access a channel"]);
   expect((await user.sendLine("psubscribe news:*"))[0]).toContain("psubscribe");
@@ -99,7 +99,7 @@ it("is cut off from channels that it may not hear any more, and when it is remov
   await another.closed();
 });
 
-it("loses its rights at the next command, whoever is told", async () => {
+it("ACL SETUSER applies to the user's next command on an open connection", async () => {
   const { admin, user } = await withUser("worker", "~* +@all");
   expect(await user.sendLine("set x 1")).toEqual(["+OK"]);
   await admin.sendLine("acl setuser worker -@all +ping");
@@ -110,7 +110,7 @@ it("loses its rights at the next command, whoever is told", async () => {
   expect((await other.sendLine("auth worker secret"))[0]).toContain("-WRONGPASS");
 });
 
-it("takes nothing if it has lost its rights while it waited", async () => {
+it("a blocked BLPOP pops nothing if its user lost access to the key while it waited", async () => {
   const { admin, user } = await withUser("waiter", "~jobs +blpop");
   const answer = user.sendLine("blpop jobs 0");
   await expect.poll(async () => (await admin.sendLine("info clients"))[0]).toContain("blocked_clients:1");
@@ -119,7 +119,7 @@ it("takes nothing if it has lost its rights while it waited", async () => {
   expect([await answer, await admin.sendLine("llen jobs")]).toEqual([[DENIED_KEY], [":1"]]);
 });
 
-it("that an earlier version stored keeps its flags, while a new one gets those of Redis 7.4", async () => {
+it("an ACL user stored by an earlier version keeps its flags, and a new one gets those of Redis 7.4", async () => {
   const stored = metadataArguments("users", Buffer.from("mark"), [["old", Buffer.from('["on"]')]]);
   await solo.log.propose(encodeEntry(Date.now(), [operationOn("edit", [Buffer.from("note"), ...stored])]));
   const admin = await Line.open(solo.server.port);

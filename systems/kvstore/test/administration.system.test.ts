@@ -175,7 +175,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     acl deluser bob`,
 };
 
-describe.skipIf(!redis74())("beside a real Redis", () => {
+describe.skipIf(!redis74())("administration commands reply as a real Redis does", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
@@ -208,7 +208,7 @@ describe("INFO", () => {
   const fieldsOf = (answer = ""): Record<string, string> =>
     Object.fromEntries([...answer.matchAll(/^([a-z]\S*?):(.*?)\r?$/gm)].map(([, name, value]) => [name, value]));
 
-  it("has what exporters read, with true values", async () => {
+  it("reports correct values in the fields that Prometheus exporters read", async () => {
     await here(
       "flushall",
       "config resetstat",
@@ -238,14 +238,14 @@ describe("INFO", () => {
       expect(Number(fields[name])).toBeGreaterThanOrEqual(0);
   });
 
-  it("does not count what clients make up", async () => {
+  it("adds no command statistics for unknown subcommands, but counts a script's custom errors", async () => {
     await here("config resetstat", "client nosuch1", "client nosuch2", `eval "return redis.error_reply('MADE up')" 0`);
     const fields = fieldsOf((await here("info all"))[0]);
     expect(Object.keys(fields).filter((name) => name.startsWith("cmdstat_client"))).toEqual(["cmdstat_client"]);
     expect(fields.errorstat_MADE).toBe("count=1");
   });
 
-  it("leaves out what is asked for by name", async () => {
+  it("shows only the requested sections, and omits Commandstats by default", async () => {
     const [brief, named, several] = await here("info", "info commandstats", "info cpu keyspace");
     expect(brief).not.toContain("# Commandstats");
     expect(named).toContain("# Commandstats");
@@ -254,7 +254,7 @@ describe("INFO", () => {
 });
 
 describe("SLOWLOG", () => {
-  it("has calls with their words, and no passwords", async () => {
+  it("lists commands with their arguments, shortened and with passwords redacted", async () => {
     await here("config set slowlog-log-slower-than 0", "slowlog reset");
     const long = "x".repeat(200);
     const answers = await here(`set a ${long}`, "auth default secret", "acl setuser x >secret", "slowlog get");
@@ -266,7 +266,7 @@ describe("SLOWLOG", () => {
 });
 
 describe("LATENCY", () => {
-  it("counts calls by how long they took", async () => {
+  it("HISTOGRAM reports the calls of each command and subcommand", async () => {
     await here("config resetstat", "get a", "get b", "config get save");
     const [histogram] = await here("latency histogram get config");
     expect(histogram).toMatch(/\$3 get, \*4 \[\$5 calls, :2, \$14 histogram_usec/);

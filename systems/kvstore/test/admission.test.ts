@@ -11,7 +11,7 @@ const lease = (value?: string, epoch = 3) => ({
   annotations: value === undefined ? {} : { [PROOF_ANNOTATION]: value },
 });
 
-describe("proof", () => {
+describe("authentication between members", () => {
   it.each([
     ["known", undefined, true, "a new kvstore, or the Lease not read yet"],
     ["known", lease(undefined, 0), true, "no Lease"],
@@ -23,11 +23,11 @@ describe("proof", () => {
     ["absent", undefined, false, "older manifests"],
     ["absent", lease(), false, "older manifests, an older Lease"],
     ["absent", lease("required"), true, "the Secret is gone or closed to this pod"],
-  ] as const)("with the secret %s and the Lease %o: required %s (%s)", (secret, record, isRequired) => {
+  ] as const)("with the secret %s and the Lease %o is required: %s (%s)", (secret, record, isRequired) => {
     expect(isProofRequired(secret, record)).toBe(isRequired);
   });
 
-  it("counts as missing for every member below the highest ordinal, present or not", () => {
+  it("counts as missing for every pod up to the highest ordinal that has not authenticated", () => {
     const missing = (shown: string[], ...proven: string[]) =>
       unprovenMembers("kv", shown, (name) => proven.includes(name));
     expect(missing(["kv-0", "kv-1", "kv-2"], "kv-1", "kv-2")).toEqual(["kv-0"]);
@@ -36,7 +36,7 @@ describe("proof", () => {
     expect(missing(["kv-0", "kv-999999999"], "kv-0")).toHaveLength(10);
   });
 
-  it("says to the operator what is open", () => {
+  it("selects the notice for the operator from the secret, the Lease and the unauthenticated members", () => {
     expect(nextWord("absent", lease(), [])).toBe("unprotected");
     expect(nextWord("absent", lease("required"), [])).toBe("shutOut");
     expect(nextWord("known", lease(), ["kv-0"])).toBe("open");
@@ -78,13 +78,13 @@ async function primary(isUpgrade: boolean) {
 }
 
 describe("a primary", () => {
-  it("demands proof on a new Lease from its first moment", async () => {
+  it("requires members to authenticate from the start on a new Lease", async () => {
     const { admission, written } = await primary(false);
     expect(await written()).toBe("required");
     expect(admission.proof.isRequired?.()).toBe(true);
   });
 
-  it("lets older members in until each has been replaced, and never again", async () => {
+  it("admits unauthenticated older members until all are upgraded, and never again", async () => {
     const { admission, said: output, written } = await primary(true);
     admission.proof.dialled?.("kv-1", true);
     admission.proof.dialled?.("kv-2", false);

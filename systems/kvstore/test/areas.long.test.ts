@@ -78,7 +78,9 @@ function contentOf(store: Store, database: number): [string, string][] {
   ]);
 }
 
-it("keeps what the maps keep, through restarts and copies, and frees all the rest", { timeout: 120_000 }, async () => {
+it("the 16 databases match a model across restarts and snapshots, and leave no orphaned rows", {
+  timeout: 120_000,
+}, async () => {
   const root = await mkdtemp(join(tmpdir(), "kvstore-databases-"));
   const open = (name: string) => openStore({ dir: join(root, name), now: () => 0 });
   let [name, now] = ["first", 0];

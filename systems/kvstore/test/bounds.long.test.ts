@@ -82,18 +82,18 @@ async function costed(line: string): Promise<string> {
   return reply.slice(0, 200);
 }
 
-it("every command has exactly one bound", () => {
+it("every command is listed under exactly one kind of cost limit", () => {
   const { BOUNDED_OTHERWISE, ...lists } = calls;
   const named = [...Object.values(lists), ...Object.values(BOUNDED_OTHERWISE)].flat().map((line) => wordsOf(line)[0]);
   expect(named.sort()).toEqual(COMMANDS.map(({ name }) => name).sort());
 });
 
-it("no command that reads or writes data is left without a call", () => {
+it("every command that reads or writes data has a worst-case call in this test", () => {
   const uncalled = new Set([...calls.WITHOUT_KEYS, ...Object.values(calls.BOUNDED_OTHERWISE).flat()]);
   expect(COMMANDS.filter(({ name, kind }) => uncalled.has(name) && kind !== "session")).toEqual([]);
 });
 
-describe("is refused, and leaves nothing in the log:", () => {
+describe("a command over the cost limit is refused, and adds no log entry:", () => {
   it.each([...calls.REFUSED_READS, ...calls.REFUSED_WRITES])("%s", async (line) => {
     const { entries } = solo.log;
     expect(await costed(line)).toMatch(REFUSAL);
@@ -101,7 +101,7 @@ describe("is refused, and leaves nothing in the log:", () => {
   });
 });
 
-describe("is answered:", () => {
+describe("a command within the cost limit succeeds:", () => {
   it.each([...calls.WALKING_READS, ...calls.SMALL_READS, ...calls.SMALL_WRITES])("%s", async (line) => {
     expect(await costed(line)).not.toMatch(/^-/);
   });

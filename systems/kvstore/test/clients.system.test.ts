@@ -19,7 +19,7 @@ afterEach(() => group[Symbol.asyncDispose]());
 
 const portOf = ({ replica }): number => replica.server.port;
 
-it("libraries repeat their commands and keep their subscriptions, though the Service still names the former primary", async () => {
+it("ioredis retries commands and keeps subscriptions while the Service still routes to the old primary", async () => {
   const first = await group.settled();
   let target = portOf(first);
   await using service = await startService(() => target);

@@ -53,19 +53,22 @@ function become(next: typeof stage): void {
 it.each([
   ["serve", ":1"],
   ["moved", MOVED],
-] as const)("a write waits while reads and other slots continue, until its route is %s", async (end, answer) => {
-  become("frozen");
-  const written = run("incr b", "incr a", "incr b");
-  await until(async () => (await run("get b"))[0] === "$1 1");
-  expect(await run("get a", "incr c")).toEqual(["$-1", ":1"]);
-  become(end);
-  expect(await written).toEqual([":1", answer, ":2"]);
-});
+] as const)(
+  "a write to a frozen slot waits until its route is %s, while reads and other slots continue",
+  async (end, answer) => {
+    become("frozen");
+    const written = run("incr b", "incr a", "incr b");
+    await until(async () => (await run("get b"))[0] === "$1 1");
+    expect(await run("get a", "incr c")).toEqual(["$-1", ":1"]);
+    become(end);
+    expect(await written).toEqual([":1", answer, ":2"]);
+  },
+);
 
 const WRITES = [["incr a"], ["multi", "incr a", "exec"], [`eval "return redis.call('incr', KEYS[1])" 1 a`]];
 
 it.each(WRITES.flatMap((lines) => [[lines, "serve"] as const, [lines, "moved"] as const]))(
-  "%j stays out of the log if its slot freezes while it waits for a round, until its route is %s",
+  "queued %j is not logged if its slot freezes for a migration, until its route is %s",
   async (lines, end) => {
     const { propose } = solo.log;
     let endRound: (() => void) | undefined;

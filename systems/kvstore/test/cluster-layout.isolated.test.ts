@@ -53,7 +53,7 @@ it("a shard without a primary keeps a node for its slots, and counts as failed",
   expect(infoText(layout, 16_284)).toMatch(/state:ok\r\n.*slots_ok:100\r\n.*slots_fail:16284\r\n/s);
 });
 
-it("nobody waits any more for a handover that has lasted too long, but again for the next", async () => {
+it("commands stop waiting for a slot handover after MAX_WAIT_MS, but wait again for the next one", async () => {
   vi.useFakeTimers();
   let [isOver, onChange] = [false, (): void => {}];
   const handovers = new Handovers({

@@ -80,7 +80,7 @@ async function expectFilled(at: Target): Promise<void> {
   }
 }
 
-it("writes and reads keys of all shards, and shows them", async () => {
+it("the CLI writes and reads keys on all shards, and `status` lists the shards", async () => {
   expect(await kvstore("batchput", "d,c,b,e", "4,3,2,5")).toBe("OK\n");
   expect(await kvstore("put", "a", "1")).toBe("OK\n");
   expect(await kvstore("delete", "e")).toBe("OK\n");
@@ -89,7 +89,7 @@ it("writes and reads keys of all shards, and shows them", async () => {
   expect(await kvstore("status")).toMatch(/SHARD +PRIMARY.*\n0 +kvstore-0 +1\/1 +8192 .*\n1 +kvstore-1 +1\/1 +8192 /);
 });
 
-it("a backup goes into another number of shards, and into a store without shards", async () => {
+it("a backup restores into a different number of shards, and into an unsharded store", async () => {
   await fill(target);
   await callOnce(await primaryOf(1), "FUNCTION", "LOAD", "REPLACE", LIBRARY);
   const { file, keys } = await backup({ target, dir, keep: 1 });
@@ -113,7 +113,7 @@ it("a backup goes into another number of shards, and into a store without shards
   await expectFilled(alone);
 });
 
-it("backups, ranges and a restore have every key once while slots move", async () => {
+it("backup, readrange and restore see every key exactly once while slots migrate", async () => {
   await fill(target);
   let isMoving = true;
   const moved = resize(3)
@@ -130,7 +130,7 @@ it("backups, ranges and a restore have every key once while slots move", async (
   await expectFilled(target);
 });
 
-it("a dump for Redis has all shards, and comes back into them", async () => {
+it("an RDB backup contains the keys of all shards, and restores into them", async () => {
   await fill(target);
   const { file } = await backup({ target, dir, keep: 1, format: "rdb" });
   await flush();
@@ -138,7 +138,7 @@ it("a dump for Redis has all shards, and comes back into them", async () => {
   await expectFilled(target);
 });
 
-it("a backup with keys in another database is refused, but not one whose other databases are empty", async () => {
+it("shards refuse a backup with keys outside database 0, but not one whose other databases are empty", async () => {
   await using solo = await startSolo();
   const alone = targetAt(solo.server.port);
   await fill({ ...alone, database: 1 });
@@ -151,11 +151,11 @@ it("a backup with keys in another database is refused, but not one whose other d
   await expectFilled(target);
 });
 
-it("a program that knows no shards can't replace the keys of one", async () => {
+it("REPLACEMENT BEGIN on a single shard is refused, since all shards must be restored together", async () => {
   await expect(callOnce(target, "REPLACEMENT", "BEGIN")).rejects.toThrow("must be restored together");
 });
 
-it("a restore that ends in only one shard says so", async () => {
+it("a restore that completes on only one shard reports the state of each shard", async () => {
   await fill(target);
   const owner = await sharded.ownerOf("a");
   await using rival = await Client.open(targetAt(owner.replica.server.port));
@@ -169,14 +169,14 @@ it("a restore that ends in only one shard says so", async () => {
   expect(await callOnce(target, "EXISTS", "a")).toBe(1);
 });
 
-it("counts the keys of a slot in another thread if there are many", async () => {
+it("CLUSTER COUNTKEYSINSLOT counts a slot with 20,000 keys", async () => {
   for (let n = 0; n < 2; n++)
     await callOnce(target, "MSET", ...Array.from({ length: 10_000 }, (_, i) => [`{b}${n}:${i}`, ""]).flat());
   const owner = targetAt((await sharded.ownerOf("b")).replica.server.port);
   expect(await callOnce(owner, "CLUSTER", "COUNTKEYSINSLOT", "3300")).toBe(20_000);
 });
 
-it("the shards that are left can be saved when one is lost, but only on request, and not as the latest backup", async () => {
+it("with a shard lost, a backup needs --allow-missing-slots and does not count as the latest", async () => {
   await using damaged = await Sharded.create({ shards: 2, wanted: 2 });
   await damaged.balanced();
   const left = targetAt((await damaged.primary(0)).replica.server.port);

@@ -27,7 +27,7 @@ const runCommands = (...lines: string[]): Promise<string[]> => send(ports[0], ..
 const moved = (): string => `-MOVED 15495 ${HOST}:${ports[1]}`;
 
 describe("a command", () => {
-  it("runs where its slot is, and the connection stays for the next", async () => {
+  it("runs on its slot's shard or gets MOVED, and the connection stays open", async () => {
     expect(
       await runCommands("set b 1", "set a 1", "incr b", "get a", "get b", "blpop a 0", "watch a", "spublish a x"),
     ).toEqual([...["+OK", moved(), ":2", moved(), "$1 2"], ...[moved(), moved(), moved()]]);
@@ -69,7 +69,7 @@ describe("a command", () => {
     expect(refused.map((error) => /^-ERR (\w+) option of SORT denied/.exec(error)?.[1])).toEqual(["BY", "GET", "GET"]);
   });
 
-  it("without keys sees those of its own shard", async () => {
+  it("without key arguments sees only the keys of its own shard", async () => {
     await Promise.all([runCommands("set b 1"), send(ports[1], ["set", "a", "1"])]);
     expect(await runCommands("keys *", "dbsize", "randomkey", "readrange a z")).toEqual([
       ...["*1 [$1 b]", ":1", "$1 b"],
@@ -79,12 +79,12 @@ describe("a command", () => {
 });
 
 describe("a transaction", () => {
-  it("fails if one of its commands belongs elsewhere", async () => {
+  it("is aborted if one of its commands has a key of another shard", async () => {
     const answers = await runCommands("multi", "set b 1", "set a 1", "exec", "get b");
     expect(answers).toEqual(["+OK", "+QUEUED", moved(), expect.stringMatching(/^-EXECABORT/), "$-1"]);
   });
 
-  it("must keep to one slot, and is over if it does not", async () => {
+  it("fails with CROSSSLOT if its keys are in different slots", async () => {
     expect((await runCommands("multi", "set b 1", "set c 1", "exec", "get b")).slice(3)).toEqual([CROSSSLOT, "$-1"]);
     expect((await runCommands("multi", "set b 1", "incr {b}n", "exec")).at(-1)).toBe("*2 [+OK, :1]");
   });
@@ -107,7 +107,7 @@ describe("a script", () => {
     expect(await run(flags, body)).toContain(answer);
   });
 
-  it("goes where the keys are that it names, and a function keeps to their slot", async () => {
+  it("is redirected by its declared keys, and a function may only access their slot", async () => {
     const library = "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', 'c') end)";
     await send(ports[0], ["function", "load", library]);
     expect(await runCommands('eval "return 1" 1 a', "fcall f 1 a", "fcall f 1 b", "fcall f 1 c")).toEqual([
@@ -148,7 +148,7 @@ describe("CLUSTER", () => {
   });
 });
 
-it("a message reaches the subscribers of all shards, and one of a shard channel only those of its own", async () => {
+it("PUBLISH reaches the subscribers of all shards, and SPUBLISH only those of the channel's shard", async () => {
   using here = await Line.open(ports[0]);
   using there = await Line.open(ports[1]);
   await here.sendLine("ssubscribe b");
@@ -162,7 +162,7 @@ it("a message reaches the subscribers of all shards, and one of a shard channel 
   expect(await here.sendLine("ping")).toContain("*3 [$8 smessage, $1 b, $5 first]");
 });
 
-it("ioredis finds both shards", async () => {
+it("ioredis in cluster mode discovers both shards", async () => {
   const client = new Cluster([{ host: HOST, port: ports[0] }]);
   try {
     await Promise.all(["a", "b", "c"].map((key) => client.set(key, key)));

@@ -53,7 +53,7 @@ const fields = (store: Store, key: string) =>
 const partsOf = (store: Store) => [...store.reader().parts.range({})].filter(({ key }) => key.readUIntBE(0, 6) > 0);
 
 describe("a large hash", () => {
-  it("behaves like a small one, in memory, in the tree and after a restart", async () => {
+  it("has the same fields in memory, on disk and after a restart", async () => {
     const store = await open("a");
     expect(fill(store, "h", 1000)).toBe(1000);
     expect(run(store, operation("edit", "hincrby", "h", "f7", "5"))).toBe(12n);
@@ -72,7 +72,7 @@ describe("a large hash", () => {
     expect(fields(await open("a"), "h")).toEqual([...wanted].sort());
   });
 
-  it("is walked by cursor, each field at least once, whatever changes meanwhile", async () => {
+  it("returns each field at least once to a cursor scan, despite concurrent changes", async () => {
     const store = await open("a");
     fill(store, "h", 5000);
     const seen = new Set<string>();
@@ -96,7 +96,7 @@ describe("a large hash", () => {
     expect(fields(store, "h")).toEqual(["=3", ...long.map((field, i) => `${field}=${i + 1}`)].sort());
   });
 
-  it("leaves no parts when it goes, however it goes", async () => {
+  it("leaves no rows behind when it is deleted, overwritten, emptied or expired", async () => {
     const store = await open("a");
     const ends: (() => unknown)[] = [
       () => run(store, operation("remove", "h")),
@@ -118,7 +118,7 @@ describe("a large hash", () => {
     }
   });
 
-  it("keeps its parts when it is renamed, and shares none when it is copied", async () => {
+  it("keeps its rows when it is renamed, and shares none with a copy", async () => {
     const store = await open("a");
     fill(store, "h", 700);
     run(store, operation("rename", "h", "other", ""));
@@ -130,7 +130,7 @@ describe("a large hash", () => {
     expect(partsOf(store)).toHaveLength(700);
   });
 
-  it("goes with a snapshot, and with a restore of everything", async () => {
+  it("is restored from a snapshot, which replaces the rows that were there", async () => {
     const [from, to] = [await open("a"), await open("b")];
     fill(from, "h", 700);
     run(from, operation("edit", "hset", "small", "a", "1"));
@@ -145,7 +145,7 @@ describe("a large hash", () => {
     expect(partsOf(to)).toEqual([]);
   });
 
-  it("is marked in the data file, so that programs that know strings only refuse it", async () => {
+  it("raises the data file's format version, so that versions that know only strings refuse the file", async () => {
     const store = await open("a");
     const format = async () => {
       await store.flush();
@@ -162,7 +162,7 @@ describe("a large hash", () => {
     expect(await format()).toBe(2);
   });
 
-  it("can be tried out without a trace", async () => {
+  it("is unaffected by a dry run that deletes it", async () => {
     const store = await open("a");
     fill(store, "h", 700);
     const scratch = store.scratch(clock);
@@ -177,7 +177,7 @@ describe("a large hash", () => {
 });
 
 describe("a key with a value of another type", () => {
-  it("is left as it is", async () => {
+  it("makes commands fail with WRONGTYPE, and is not changed", async () => {
     const store = await open("a");
     run(store, operation("put", "s", storedValue(Buffer.from("1"))), operation("edit", "hset", "h", "f", "1"));
     const wrong = { message: "WRONGTYPE Operation against a key holding the wrong kind of value" };

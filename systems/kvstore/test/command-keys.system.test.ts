@@ -13,7 +13,7 @@ const MISLEADING = [
   ...["eval x 0 a", "evalsha x 2 a b c", "fcall_ro f 1 a b", "restore a 0 x", "watch a b", "xinfo groups a"],
 ];
 
-it.skipIf(!redis74())("the keys of every command are those that Redis finds", async () => {
+it.skipIf(!redis74())("COMMAND GETKEYS returns the same keys as Redis for every command", async () => {
   await using redis = await startRedis74();
   await using solo = await startSolo();
   const { REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES } = calls;

@@ -81,7 +81,7 @@ const comparable = (answer: string): string =>
     ? String(answer.match(/ db=\d+/g)?.sort())
     : answer.replace(/^\$\d+ # |avg_ttl=\S+|^\+[\d.]+ (?=\[)| 127[\d.:]+/g, "");
 
-describe.skipIf(!redis74())("answers as Redis does:", () => {
+describe.skipIf(!redis74())("commands on several databases reply as Redis does:", () => {
   let redis: RedisServer;
   beforeAll(async () => {
     redis = await startRedis74();
@@ -114,7 +114,7 @@ describe.skipIf(!redis74())("answers as Redis does:", () => {
   });
 });
 
-it("removes the expired keys of all databases, and reports them", async () => {
+it("expired keys are removed in every database, with keyspace notifications", async () => {
   await using own = await startSolo();
   using listener = await Line.open(own.server.port);
   await run(
@@ -128,7 +128,7 @@ it("removes the expired keys of all databases, and reports them", async () => {
 });
 
 it.each(["kvstore", "rdb"] as const)(
-  "a backup in the format %s has all databases, as they were swapped",
+  "a backup in the format %s contains all databases, also after SWAPDB",
   async (format) => {
     const dir = await mkdtemp(join(tmpdir(), "kvstore-databases-"));
     onTestFinished(() => rm(dir, { recursive: true }));
@@ -171,7 +171,7 @@ describe("while a member may be of an older version", () => {
   it.each([
     ["streaming", KNOWS_DATABASES - 1, /^-ERR older version: other/],
     ["connecting", 0, /^-TRYAGAIN other must be running/],
-  ] as const)("nothing about other databases is logged: it is %s", async (state, version, refusal) => {
+  ] as const)("writes to databases other than 0 are refused (the member is %s)", async (state, version, refusal) => {
     await using own = await startSolo();
     own.log.become(member(state, version));
     const propose = vi.spyOn(own.log, "propose");
@@ -183,7 +183,7 @@ describe("while a member may be of an older version", () => {
     expect(logged.filter(({ code, database }) => code > 19 || database !== undefined)).toEqual([]);
   });
 
-  it("a member that is away stops nothing once they have been used", async () => {
+  it("a disconnected member does not block writes to other databases once these have been used", async () => {
     await using own = await startSolo();
     await run(own.server.port, "select 1 | set k v | dbsize | flushall");
     own.log.become(member("connecting", 0));
@@ -191,7 +191,7 @@ describe("while a member may be of an older version", () => {
   });
 });
 
-it("counts very many changes for DBSIZE on another thread, and not at all for INFO", async () => {
+it("DBSIZE and INFO do not look up 20,000 unflushed keys on the main thread", async () => {
   await using own = await startSolo();
   const pairs = Array.from({ length: 20_000 }, (_, n) => [Buffer.from(`k${n}`), storedValue(Buffer.of(1))]);
   const peek = vi.spyOn(TreeKeyspace.prototype, "peek");

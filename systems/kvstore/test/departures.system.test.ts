@@ -13,7 +13,7 @@ const blocked = async (port: number) =>
 it.each([
   ["QUIT", resp("QUIT")],
   ["a megabyte of further commands", Buffer.concat(Array(100).fill(resp("ECHO", "x".repeat(10_000))))],
-])("a job stays in its list if the waiting client sent %s and left", async (_, more) => {
+])("BRPOP pops nothing if the blocked client sent %s and disconnected", async (_, more) => {
   await using solo = await startSolo();
   const { port } = solo.server;
   const worker = connect(port, "127.0.0.1");
@@ -25,13 +25,13 @@ it.each([
   expect(await blocked(port)).toBe("0");
 });
 
-it("a client that leaves at once does not begin to wait", async () => {
+it("a client that disconnects right after BRPOP pops nothing", async () => {
   await using solo = await startSolo();
   await once(connect(solo.server.port, "127.0.0.1").end(BRPOP).resume(), "close");
   expect(await send(solo.server.port, ["lpush", "jobs", "a"], ["llen", "jobs"])).toEqual([":1", ":1"]);
 });
 
-it("a client that leaves during CLIENT PAUSE takes nothing afterwards", async () => {
+it("a client that disconnects during CLIENT PAUSE pops nothing afterwards", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;
   await send(port, ["lpush", "jobs", "a"], ["client", "pause", "1000000", "write"]);
@@ -39,7 +39,7 @@ it("a client that leaves during CLIENT PAUSE takes nothing afterwards", async ()
   expect(await send(port, ["client", "unpause"], ["lpush", "jobs", "b"])).toEqual(["+OK", ":2"]);
 });
 
-it("the commands behind a waiting one are all answered once it is served", async () => {
+it("commands pipelined after a blocked BRPOP are all answered once it returns", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;
   const echoes = Array.from({ length: 100 }, (_, i) => ["echo", String(i).padEnd(10_000)]);

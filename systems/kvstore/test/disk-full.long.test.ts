@@ -51,7 +51,7 @@ async function writeUntilRefused(client: Client): Promise<{ readonly count: numb
   }
 }
 
-it("filled by kvstore itself takes removals to the last key, also after a crash, and then writes again", {
+it("a disk that kvstore filled still accepts deletes, also after a crash, and then writes again", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
@@ -77,7 +77,7 @@ it("filled by kvstore itself takes removals to the last key, also after a crash,
   await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
 });
 
-it("that is almost all taken by a data file with free pages continues taking writes", {
+it("a disk that is nearly filled by a data file with free pages keeps accepting writes", {
   timeout: 60_000,
 }, async (context) => {
   if (!isMounted) return context.skip();

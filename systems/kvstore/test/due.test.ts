@@ -17,8 +17,8 @@ const sorted = (current: Map<string, number>, time: number) =>
     .sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1))
     .map(([id]) => id);
 
-describe("keys by their expiry", () => {
-  it("come in order, ties by key, changed and removed ones where they are now", () => {
+describe("the heap of expiring keys", () => {
+  it("yields keys by expiry, then by name, and reflects updates and removals", () => {
     const current = new Map<string, number>();
     const { due, set } = dueOver(current);
     let state = 7;
@@ -35,7 +35,7 @@ describe("keys by their expiry", () => {
     }
   });
 
-  it("that are set repeatedly do not accumulate entries", () => {
+  it("does not accumulate entries for a key that is set repeatedly", () => {
     const { due, set } = dueOver(new Map());
     for (let i = 0; i < 100_000; i++) set("same", i);
     expect(due.positions).toBeLessThan(200);

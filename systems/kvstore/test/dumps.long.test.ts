@@ -107,7 +107,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([...clusters.values()].flat().map((node) => node[Symbol.asyncDispose]())));
 
 describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
-  it.skipIf(!path)("comes in and goes back, by dumps and by DUMP and RESTORE", async () => {
+  it.skipIf(!path)("is imported and exported, as RDB files and by DUMP and RESTORE", async () => {
     await using redis = await startRedisAt(path as string);
     await fill(redis, MORE_MADE);
     const expectAll = async (port: number): Promise<void> => {
@@ -136,7 +136,7 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
     await expectSame(back.port, redis, MORE_ASKED);
   });
 
-  it.skipIf(!path)("comes in from all nodes of a cluster, and no key twice", async () => {
+  it.skipIf(!path)("is imported from all nodes of a cluster, and a key in two dumps is refused", async () => {
     const [first, second] = clusters.get(path as string) as Cluster;
     for (const { port } of [first, second])
       await until(async () => (await send(port, ["cluster", "info"]))[0]?.includes("cluster_state:ok"), "the cluster");
@@ -152,8 +152,8 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
   });
 });
 
-describe.skipIf(!program("redis-server"))("a cluster with TLS", () => {
-  it("comes in with its CA and a client certificate, though it announces an address", async () => {
+describe.skipIf(!program("redis-server"))("a Redis cluster with TLS", () => {
+  it("is imported with its CA and a client certificate, although it announces an IP address", async () => {
     const ca = makeCertificate(dir, "ca").certFile;
     const { certFile, keyFile } = makeCertificate(dir, "node", { by: "ca", altNames: "DNS:localhost" });
     const [port, busPort] = await freePorts(2);
@@ -181,8 +181,8 @@ describe.skipIf(!program("redis-server"))("a cluster with TLS", () => {
   });
 });
 
-describe.skipIf(!REDIS_8)("what only Redis 8 has", () => {
-  it("is named, and the rest comes in if the user says so", async () => {
+describe.skipIf(!REDIS_8)("data that only Redis 8 supports", () => {
+  it("is reported as skipped with --skip-unsupported, and the rest is imported", async () => {
     await using redis = await startRedisAt(REDIS_8 as string);
     await fill(
       redis,
@@ -206,10 +206,10 @@ describe.skipIf(!REDIS_8)("what only Redis 8 has", () => {
   });
 });
 
-describe.skipIf(!program("redis-server"))("a dump", () => {
+describe.skipIf(!program("redis-server"))("an RDB dump", () => {
   const script = (text: string): Words => ["eval", text, "0"];
 
-  it("with long strings and large collections comes in and goes back", async () => {
+  it("with long strings and large collections is imported and exported unchanged", async () => {
     await using redis = await startRedis();
     await fill(redis, [
       script("redis.call('set', 'report', string.rep('abc', 1200000), 'px', 100000000)"),
@@ -230,7 +230,7 @@ describe.skipIf(!program("redis-server"))("a dump", () => {
     expect((await readdir(dir)).filter((name) => !/\.(rdb|sha256)$/.test(name))).toEqual([]);
   });
 
-  it("with what can't be kept changes nothing and names it, or comes in without it", async () => {
+  it("with unsupported keys is refused with their names, or imported without them on request", async () => {
     await using redis = await startRedis("--databases", "17");
     await fill(redis, [
       ["set", "fine", "v"],
@@ -257,7 +257,7 @@ describe.skipIf(!program("redis-server"))("a dump", () => {
     expect(await ours("keys *")).toEqual(["*1 [$4 fine]"]);
   });
 
-  it("may be packed by gzip, and other files are called what they are", async () => {
+  it("may be gzipped, and other kinds of file are refused with what they are", async () => {
     await using redis = await startRedis("--dir", dir, "--appendonly", "yes");
     await fill(redis, ["set a 1", "save"].map(wordsOf));
     const packed = gzipSync(await readFile(join(dir, "dump.rdb")));

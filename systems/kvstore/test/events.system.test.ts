@@ -42,7 +42,7 @@ async function eventsAt(port: number, flags: string): Promise<string[]> {
   return received;
 }
 
-it.skipIf(!redis74())("are Redis' own", async () => {
+it.skipIf(!redis74())("keyspace notifications are the same as those of Redis", async () => {
   await using redis = await startRedis74();
   await using solo = await startSolo();
   for (const flags of ["KEA", "En", "Eg$"])

@@ -32,7 +32,7 @@ function bytesIn({ fence }: Store): number {
   return rows.reduce((sum, { key, stored }) => sum + ROW_BYTES + key.length + stored.length, 0);
 }
 
-describe("the count of bytes", () => {
+describe("the byte count for maxmemory", () => {
   const members = (key: number, count: number) => many(count, (i) => `${key} member ${i}`);
   const changes = fc
     .tuple(fc.nat(3), fc.integer({ min: 1, max: 700 }), fc.nat(13))
@@ -56,7 +56,7 @@ describe("the count of bytes", () => {
         ][kind] as Words,
     );
 
-  it("is exact after any changes, also those during its walk and those of long writes", async () => {
+  it("is exact after random writes, including long ones and those during the initial scan", async () => {
     await using solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 5000 } });
     const { keys, space } = solo.store.fence;
     for (const commands of fc.sample(fc.array(changes, { minLength: 20, maxLength: 20 }), 6)) {
@@ -73,8 +73,8 @@ describe("the count of bytes", () => {
   });
 });
 
-describe("the table of accesses", () => {
-  it("stays within its memory, and forgets the keys that were used longest ago", () => {
+describe("the table of key accesses for LRU and LFU", () => {
+  it("stays within its memory limit, and forgets the least recently used keys", () => {
     const accesses = new Accesses(256 * KIB, () => 1000);
     const idOf = (i: number): number => Math.imul(i, 0x9e3779b1);
     for (let i = 0; i < 100_000; i++) accesses.set(idOf(i));
@@ -93,7 +93,7 @@ describe("the table of accesses", () => {
 });
 
 describe("eviction", () => {
-  it("keeps up with writers that never pause, and spares the keys in use", async () => {
+  it("keeps up with continuous writers, and spares hot keys", async () => {
     await using solo = await startSolo(lru(512 * KIB));
     const { port } = solo.server;
     const hot = many(200, (i) => `a-hot:${i}`);
@@ -117,7 +117,7 @@ describe("eviction", () => {
     expect(usedBy(solo)).toBeGreaterThan(500 * KIB);
   });
 
-  it("holds back writers whose values each need more than one round of evictions", async () => {
+  it("throttles writers whose values each need several batches of evictions", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const small = (from: number): Words => ["mset", ...many(10_000, (i) => [`${from + i}`, "v"]).flat()];
     await send(solo.server.port, ...[0, 10_000, 20_000, 30_000].map(small));
@@ -127,7 +127,7 @@ describe("eviction", () => {
     }
   });
 
-  it("frees a large collection in slices, and takes no other key meanwhile", async () => {
+  it("frees a large collection incrementally, and evicts no other key meanwhile", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const { port } = solo.server;
     await send(
@@ -142,7 +142,7 @@ describe("eviction", () => {
     expect(solo.log.entries - before).toBeGreaterThan(4);
   });
 
-  it("finds keys with an expiry in all databases, also those from before the bound", async () => {
+  it("finds volatile keys in all databases, including those written before maxmemory was set", async () => {
     await using solo = await startSolo();
     const inEach = (make: (i: number) => Words, count: number) =>
       send(solo.server.port, ...["0", "3", "15"].flatMap((database) => [["select", database], ...many(count, make)]));
@@ -159,7 +159,7 @@ describe("eviction", () => {
     expect(solo.store.count().size).toBeGreaterThan(1750);
   });
 
-  it("finds keys with an expiry behind many hashes of which only fields expire, before it answers OOM", async () => {
+  it("finds volatile keys among many hashes in which only fields expire, before it replies OOM", async () => {
     await using solo = await startSolo();
     const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
     await run(...many(2200, (i) => [`hset ${i} f v`, `hexpire ${i} 5000 fields 1 f`]).flat());
@@ -176,7 +176,7 @@ describe("eviction", () => {
     expect(await run("exists 1", "set a 1")).toEqual([":0", expect.stringMatching(/^-OOM/)]);
   });
 
-  it("finds keys with an expiry behind many of a slot that is handed over, and those once it stays", async () => {
+  it("skips thousands of volatile keys of a migrating slot, and evicts them if the migration is aborted", async () => {
     await using solo = await startSolo();
     const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
     await run(...many(4200, (i) => `set {b}${i} v ex 5000`), "set {a} v ex 9000");
@@ -189,7 +189,7 @@ describe("eviction", () => {
     await until(() => solo.store.fence.keys.size < 4200);
   });
 
-  it("counts anew after a restore, which the bound does not refuse", async () => {
+  it("recounts the used bytes after a restore, which maxmemory does not block", async () => {
     await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 10 } });
     await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 50_000 });
     await client.call("set", "before", "v".repeat(1000));
@@ -200,7 +200,7 @@ describe("eviction", () => {
     expect(usedBy(solo)).toBe(3 + 5 + 17);
   });
 
-  it("spares the keys of slots that are being handed over", async () => {
+  it("spares the keys of migrating slots", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const keys = many(200, (i) => `key:${i}`);
     await send(solo.server.port, ...keys.map((key) => ["set", key, "v"]));

@@ -35,8 +35,8 @@ async function shrinkTo(share: number): Promise<void> {
   await until(async () => (await info("used_memory_dataset")) <= bound, "eviction");
 }
 
-describe("the settings", () => {
-  it("take Redis' notation, and refuse what it refuses", async () => {
+describe("the maxmemory settings", () => {
+  it("accept Redis' notation, and refuse invalid values", async () => {
     expect(
       await run(
         "config set maxmemory 2mb maxmemory-policy ALLKEYS-LRU maxmemory-samples 10",
@@ -56,7 +56,7 @@ describe("the settings", () => {
     ]);
   });
 
-  it("count keys, values and 17 bytes for each, and nothing without a bound", async () => {
+  it("count a key, its value and 17 bytes of overhead, and nothing while maxmemory is unset", async () => {
     await run("set key value");
     expect([await info("used_memory_dataset"), solo.store.fence.keys.tally]).toEqual([Number.NaN, undefined]);
     expect((await run("object freq key"))[0]).toMatch(/only while maxmemory is set/);
@@ -65,7 +65,7 @@ describe("the settings", () => {
   });
 });
 
-describe("a policy", () => {
+describe("the eviction policy", () => {
   const [hot, cold, lasting] = [names("hot", 50), names("cold", 450), names("lasting", 100)];
   const fill = async (policy: string): Promise<void> => {
     await run(`config set maxmemory 1gb maxmemory-policy ${policy}`);
@@ -73,28 +73,34 @@ describe("a policy", () => {
     await each([...hot, ...cold], (key, i) => ["set", key, VALUE, "ex", `${100_000 - i}`]);
   };
 
-  it.each(["allkeys-lru", "volatile-lru"])("%s keeps what was read last, also by scripts", async (policy) => {
-    await fill(policy);
-    await each(hot, (key, i) => (i % 2 ? ["get", key] : ["eval", "return redis.call('get', KEYS[1])", "1", key]));
-    // Looking at a key is no use of it.
-    await each(cold, (key) => ["ttl", key]);
-    await shrinkTo(0.5);
-    expect(await existing(hot)).toBe(50);
-    expect(await existing(lasting)).toBe(policy === "volatile-lru" ? 100 : 0);
-    expect(await info("evicted_keys")).toBe(600 - (await existing([...hot, ...cold, ...lasting])));
-  });
+  it.each(["allkeys-lru", "volatile-lru"])(
+    "%s keeps recently read keys, including those read by scripts",
+    async (policy) => {
+      await fill(policy);
+      await each(hot, (key, i) => (i % 2 ? ["get", key] : ["eval", "return redis.call('get', KEYS[1])", "1", key]));
+      // Looking at a key is no use of it.
+      await each(cold, (key) => ["ttl", key]);
+      await shrinkTo(0.5);
+      expect(await existing(hot)).toBe(50);
+      expect(await existing(lasting)).toBe(policy === "volatile-lru" ? 100 : 0);
+      expect(await info("evicted_keys")).toBe(600 - (await existing([...hot, ...cold, ...lasting])));
+    },
+  );
 
-  it.each(["allkeys-lfu", "volatile-lfu"])("%s keeps what is read often, though others came later", async (policy) => {
-    await fill(policy);
-    const payload = String((await run("dump hot:0000"))[0]).replace(/^\$\d+ /, "");
-    await each(hot, (key) => ["restore", key, "100000000", payload, "replace", "freq", "50"]);
-    await each([...cold, ...lasting], (key) => ["get", key]);
-    await shrinkTo(0.5);
-    expect(await existing(hot)).toBe(50);
-    expect(await existing(policy === "volatile-lfu" ? cold : [...cold, ...lasting])).toBeLessThan(260);
-  });
+  it.each(["allkeys-lfu", "volatile-lfu"])(
+    "%s keeps frequently read keys, although others were read more recently",
+    async (policy) => {
+      await fill(policy);
+      const payload = String((await run("dump hot:0000"))[0]).replace(/^\$\d+ /, "");
+      await each(hot, (key) => ["restore", key, "100000000", payload, "replace", "freq", "50"]);
+      await each([...cold, ...lasting], (key) => ["get", key]);
+      await shrinkTo(0.5);
+      expect(await existing(hot)).toBe(50);
+      expect(await existing(policy === "volatile-lfu" ? cold : [...cold, ...lasting])).toBeLessThan(260);
+    },
+  );
 
-  it("volatile-ttl takes those that expire first", async () => {
+  it("volatile-ttl evicts the keys that expire first", async () => {
     await fill("volatile-ttl");
     await shrinkTo(0.5);
     expect([await existing([...hot, ...lasting, ...cold.slice(0, 100)]), await existing(cold.slice(200))]).toEqual([
@@ -102,27 +108,30 @@ describe("a policy", () => {
     ]);
   });
 
-  it.each(["allkeys-random", "volatile-random"])("%s takes no more than it must", async (policy) => {
+  it.each(["allkeys-random", "volatile-random"])("%s evicts no more keys than needed", async (policy) => {
     await fill(policy);
     await shrinkTo(0.5);
     expect(await existing([...hot, ...cold, ...lasting])).toBeGreaterThan(290);
     expect((await existing(lasting)) === 100).toBe(policy === "volatile-random");
   });
 
-  it.each(["allkeys-lru", "volatile-ttl"])("%s evicts in all databases, and tells listeners", async (policy) => {
-    using listener = await Line.open(solo.server.port);
-    await listener.sendLine("psubscribe __keyevent@*__:*");
-    await run(`config set maxmemory 1gb maxmemory-policy ${policy}`);
-    await run("select 15", `set old ${VALUE.repeat(10)} ex 1000`, "select 0", "set new v ex 2000", "set gone v");
-    await run("config set notify-keyspace-events Eeg", "del gone");
-    await shrinkTo(0.5);
-    await run("config set notify-keyspace-events g");
-    const events = (await listener.sendLine("ping")).flatMap((line) => /__keyevent@\d.*/.exec(line) ?? []);
-    expect(events).toEqual(["__keyevent@0__:del, $4 gone]", "__keyevent@15__:evicted, $3 old]"]);
-  });
+  it.each(["allkeys-lru", "volatile-ttl"])(
+    "%s evicts in all databases, and publishes `evicted` notifications",
+    async (policy) => {
+      using listener = await Line.open(solo.server.port);
+      await listener.sendLine("psubscribe __keyevent@*__:*");
+      await run(`config set maxmemory 1gb maxmemory-policy ${policy}`);
+      await run("select 15", `set old ${VALUE.repeat(10)} ex 1000`, "select 0", "set new v ex 2000", "set gone v");
+      await run("config set notify-keyspace-events Eeg", "del gone");
+      await shrinkTo(0.5);
+      await run("config set notify-keyspace-events g");
+      const events = (await listener.sendLine("ping")).flatMap((line) => /__keyevent@\d.*/.exec(line) ?? []);
+      expect(events).toEqual(["__keyevent@0__:del, $4 gone]", "__keyevent@15__:evicted, $3 old]"]);
+    },
+  );
 });
 
-describe("a key counts as used", () => {
+describe("a key's idle time", () => {
   /** Makes `key` of database 0 long idle. Then runs the commands, and resolves with whether the key is still idle. */
   async function staysIdle(made: string, used: readonly string[], database = 0): Promise<boolean> {
     const payload = String((await run("config set maxmemory 1gb", made, "dump key"))[2]).replace(/^\$\d+ /, "");
@@ -141,18 +150,18 @@ describe("a key counts as used", () => {
     ["set key v", ["multi", "getex key", "exec"]],
     ["rpush key 1", [`eval "return redis.call('sort', 'key')" 0`]],
     ["zadd key 1 m", ["zunionstore other 1 key"]],
-  ])("after %s and %j", async (made, used) => {
+  ])("is reset after %s by %j", async (made, used) => {
     expect(await staysIdle(made, used)).toBe(false);
   });
 
-  it("neither by a transaction that is discarded, nor by SWAPDB", async () => {
+  it("is reset neither by a discarded transaction nor by SWAPDB", async () => {
     expect(await staysIdle("set key v", ["multi", "get key", "discard"])).toBe(true);
     expect(await staysIdle("set key v", ["select 1", "set key other", "swapdb 0 1"], 1)).toBe(true);
   });
 });
 
 describe("OBJECT", () => {
-  it("tells idle time and frequency, without changing them", async () => {
+  it("reports idle time and frequency, without changing them", async () => {
     await run("config set maxmemory 1gb", "set key v");
     const payload = String((await run("dump key"))[0]).replace(/^\$\d+ /, "");
     await send(solo.server.port, ["restore", "idle", "0", payload, "idletime", "1000000"]);
@@ -171,7 +180,7 @@ describe.each(["noeviction", "volatile-lru"])("a store that is full under %s", (
     run(`set big ${VALUE.repeat(100)}`, "rpush jobs 1 2 3", `config set maxmemory 5000 maxmemory-policy ${policy}`),
   );
 
-  it("refuses what needs room, and takes reads and removals", async () => {
+  it("replies OOM to writes that need memory, and accepts reads and deletes", async () => {
     expect(await run("set a 1", "lpush jobs 0", "blmove jobs other left left 1")).toEqual([OOM, OOM, OOM]);
     expect(await run("llen jobs", "blpop jobs 1", "rename jobs work", "del big")).toEqual([
       ...[":3", "*2 [$4 jobs, $1 1]", "+OK", ":1"],
@@ -179,18 +188,18 @@ describe.each(["noeviction", "volatile-lru"])("a store that is full under %s", (
     expect(await run("set a 1")).toEqual(["+OK"]);
   });
 
-  it("refuses an expiry for a field, as Redis does, and takes one for a key", async () => {
+  it("replies OOM to HEXPIRE, as Redis does, but accepts EXPIRE", async () => {
     const lines = ["hexpire", "hpexpire", "hexpireat", "hpexpireat"].map((name) => `${name} h 9 fields 1 a`);
     expect(await run(...lines, "hpersist h fields 1 a", "expire h 9")).toEqual([OOM, OOM, OOM, OOM, "*1 [:-2]", ":0"]);
   });
 
-  it("runs no part of a transaction that needs room", async () => {
+  it("aborts a whole transaction if one of its commands needs memory", async () => {
     expect(await run("multi", "lpop jobs", "set a 1", "exec", "llen jobs")).toEqual([
       ...["+OK", "+QUEUED", OOM, expect.stringMatching(/^-EXECABORT/), ":3"],
     ]);
   });
 
-  it("refuses a script's first write, but does not stop one halfway", async () => {
+  it("refuses a script's first write, but does not stop a script that has already written", async () => {
     const script = (text: string): Words => ["eval", text, "0"];
     const set = "return redis.call('set', 'a', 1)";
     expect(

@@ -7,7 +7,7 @@ import { Line } from "./support/line.ts";
 const portOf = ({ replica }: Member): number => replica.server.port;
 const LIBRARY = "#!lua name=lib\nredis.register_function('double', function(_, args) return args[1] * 2 end)";
 
-it("functions and users outlive the primary, and clients that track keys don't continue with old values", async () => {
+it("functions and ACL users survive a failover, and CLIENT TRACKING clients are disconnected", async () => {
   await using group = await Group.create();
   await Promise.all(["kvstore-0", "kvstore-1"].map((id) => group.start(id)));
   const primary = await group.settled();

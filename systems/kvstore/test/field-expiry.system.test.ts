@@ -51,7 +51,7 @@ beforeEach(() => run("flushall | config resetstat"));
 afterAll(() => solo[Symbol.asyncDispose]());
 
 describe.each(FORMS)("in a %s hash", (_, value) => {
-  it("a field is gone at its time forevery command, before it is removed", async () => {
+  it("an expired field is invisible to commands at once, before it is deleted", async () => {
     await run(`hset h a 1 b ${value} | hpexpire h 1500 fields 1 a | rpush keys h`);
     await pass(1499);
     expect(await run("httl h fields 3 a b c | hpttl h fields 1 a | hlen h")).toEqual([
@@ -69,7 +69,7 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
     ]);
   });
 
-  it("the key is gone with its last field, and its expiry with it", async () => {
+  it("the key and its TTL disappear when the last field expires", async () => {
     await run(`hset h a 1 b ${value} | pexpireat h ${now + 900} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
     await pass(20);
     expect(await run("exists h | type h | keys * | hset h c 1 | hgetall h | ttl h")).toEqual([
@@ -77,7 +77,7 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
     ]);
   });
 
-  it("listeners hear of removed fields, in whichever database the hash is by then", async () => {
+  it("expired fields cause notifications and invalidations, also after MOVE and SWAPDB", async () => {
     await run(`hset h a 1 b ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b | move h 3 | swapdb 3 5`);
     using line = await Line.open(solo.server.port);
     for (const text of ["hello 3", "select 5", "client tracking on", "hlen h", "psubscribe __keyevent@5*"])
@@ -110,7 +110,7 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
   });
 });
 
-it("a small hash has its fields in Redis' order: those that expire by their time, then the others as they were added", async () => {
+it("a small hash orders fields as Redis does: expiring ones by time, then the others by insertion", async () => {
   const answers = await run(`
     hset h z 1 b 1 y 1 a 1 | hset h b 2 | hkeys h | hexpire h 20 fields 1 a | hexpire h 10 fields 1 y | hkeys h
     object encoding h | hpersist h fields 1 y | hkeys h`);
@@ -118,7 +118,7 @@ it("a small hash has its fields in Redis' order: those that expire by their time
   expect([orders, answers[6]]).toEqual([["zbya", "yazb", "azby"], "$10 listpackex"]);
 });
 
-it("one entry removes no more fields than its limit, and nothing is left in the end", async () => {
+it("one log entry deletes a limited number of expired fields, and later ones delete the rest", async () => {
   await run(`hset h ${pairs(700)} stays 1 | hpexpire h 5 fields 700 ${names(700).join(" ")} | copy h other`);
   await run("hpexpire other 5 fields 1 stays");
   await pass(5);
@@ -134,7 +134,7 @@ interface Field {
   at?: number;
 }
 
-it("random commands answer as a model does, whenever expired fields are removed", async () => {
+it("random hash commands reply as a model does, regardless of when expired fields are deleted", async () => {
   const random = new Random(testSeed);
   const model = new Map<string, Map<string, Field>>();
   const keyOf = (): [string, string] => [random.pick(["0", "1"]), random.pick(["h", "i"])];
@@ -199,7 +199,7 @@ it("random commands answer as a model does, whenever expired fields are removed"
   }
 });
 
-describe("copies of the data", () => {
+describe("snapshots and backups", () => {
   const WRITTEN = `
     hset h a 1 b 1 | hpexpire h 900000 fields 1 a | select 2 | hset h a 1 b ${LONG} | hpexpire h 900000 fields 2 a b
     select 0 | hset soon a 1 b 1 | hpexpire soon 5 fields 1 a | hset timed a 1 | pexpireat timed 5000000000000
@@ -207,7 +207,7 @@ describe("copies of the data", () => {
   const ASKED = "hpttl h fields 2 a b | select 2 | hpttl h fields 2 a b | info keyspace";
   const shown = async (): Promise<string> => (await run(ASKED)).join().replace(/\$\d+|avg_ttl=\d+/g, "");
 
-  it("a backup has the expiries, and is verified though fields are about to expire", async () => {
+  it("a backup keeps field TTLs, and passes verification although fields are about to expire", async () => {
     const dir = await mkdtemp(join(tmpdir(), "kvstore-fields-"));
     onTestFinished(() => rm(dir, { recursive: true }));
     await run(WRITTEN);
@@ -220,7 +220,7 @@ describe("copies of the data", () => {
     expect([restored.verified, await shown()]).toEqual([3, before]);
   });
 
-  it("a member that is made from a snapshot removes the fields too", async () => {
+  it("a member restored from a snapshot also deletes expired fields", async () => {
     await run(WRITTEN);
     await using other = await startSolo();
     const { at, chunks } = await solo.store.snapshot();
@@ -229,7 +229,7 @@ describe("copies of the data", () => {
     expect(await run("info keyspace", other)).toEqual([expect.stringMatching(/db0:keys=2,\S+subexpiry=0\s*$/)]);
   });
 
-  it("older versions can read them until a field has an expiry, and again after FLUSHALL", async () => {
+  it("backups use the older format until a field has a TTL, and again after FLUSHALL", async () => {
     const marks: unknown[] = [];
     for (const text of ["hset h a 1 | hexpire h 9 fields 1 none", "hexpire h 9 fields 1 a", "flushall"]) {
       await run(text);
@@ -243,13 +243,16 @@ describe("copies of the data", () => {
 it.each([
   ["streaming", /^-ERR older version: other/],
   ["connecting", /^-TRYAGAIN other must be running/],
-] as const)("no expiry of a field is logged while a member may be older: it is %s", async (state, refusal) => {
-  await using own = await startSolo();
-  await run("select 1 | hset h a 1", own);
-  const lag = { durableIndex: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 };
-  own.log.become({ replicas: [{ id: "other", state, commandsVersion: KNOWS_DATABASES, ...lag }] });
-  const { entries } = own.log;
-  const answers = await run("select 1 | hexpire h 9 fields 1 a | hpersist h fields 1 a | httl h fields 1 a", own);
-  expect(answers.slice(1)).toEqual([expect.stringMatching(refusal), expect.stringMatching(refusal), "*1 [:-1]"]);
-  expect(own.log.entries).toBe(entries);
-});
+] as const)(
+  "HEXPIRE and HPERSIST are refused while a member may run an older version (it is %s)",
+  async (state, refusal) => {
+    await using own = await startSolo();
+    await run("select 1 | hset h a 1", own);
+    const lag = { durableIndex: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 };
+    own.log.become({ replicas: [{ id: "other", state, commandsVersion: KNOWS_DATABASES, ...lag }] });
+    const { entries } = own.log;
+    const answers = await run("select 1 | hexpire h 9 fields 1 a | hpersist h fields 1 a | httl h fields 1 a", own);
+    expect(answers.slice(1)).toEqual([expect.stringMatching(refusal), expect.stringMatching(refusal), "*1 [:-1]"]);
+    expect(own.log.entries).toBe(entries);
+  },
+);

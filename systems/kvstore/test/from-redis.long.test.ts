@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
-describe.skipIf(!redis74())("all types of a Redis", () => {
+describe.skipIf(!redis74())("Redis keys of all types", () => {
   let redis: RedisServer;
   let solo: SoloServer;
   beforeAll(async () => {
@@ -28,7 +28,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     await solo[Symbol.asyncDispose]();
   });
 
-  it("come over from a running one, and from the dump that is kept", async () => {
+  it("are imported from a running Redis, and again from the saved dump", async () => {
     const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
     await send(solo.server.port, ["set", "before", "1"]);
     const options = { target, path: dir, replace: true };
@@ -42,7 +42,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     }
   });
 
-  it("go back: Redis loads what kvstore dumps", async () => {
+  it("are exported as an RDB file that Redis loads", async () => {
     const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
     await restore({ target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` });
     const { file, keys } = await backup({ target, dir, keep: 2, format: "rdb" });
@@ -55,7 +55,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     expect(shown(after)).toEqual(shown(before));
   });
 
-  it("move one by one, by DUMP and RESTORE, either way", async () => {
+  it("are copied in both directions by DUMP and RESTORE", async () => {
     const keys = MADE.flatMap(([, key = ""]) => (["create", "group", "load"].includes(key) ? [] : [key]));
     for (const [from, to] of [
       [redis.port, solo.server.port],
@@ -78,7 +78,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     expect(await send(solo.server.port, ...busy)).toEqual(await send(redis.port, ...busy));
   });
 
-  it("are refused when the dump is damaged or cut short, and nothing changes", async () => {
+  it("are not imported from a corrupt or truncated dump, and nothing changes", async () => {
     const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
     const { file } = await restore({ target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` });
     const bytes = await readFile(file);

@@ -120,7 +120,7 @@ const CONVERSATIONS: Readonly<Record<string, readonly Words[]>> = {
   ],
 };
 
-describe.skipIf(!redis74())("beside a real Redis", () => {
+describe.skipIf(!redis74())("FUNCTION and FCALL, compared with a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
@@ -141,7 +141,7 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
     }
   });
 
-  it("takes libraries that the other one has dumped", async () => {
+  it("each server restores the other's FUNCTION DUMP", async () => {
     await here(["function", "flush"], load("lib", COUNT));
     await send(redis.port, ["function", "flush"]);
     const dumpOf = async (port: number) => (await send(port, ["function", "dump"]))[0]?.replace(/^\$\d+ /, "") ?? "";
@@ -167,14 +167,14 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
     ]);
   });
 
-  it("whose libraries share a function is refused", async () => {
+  it("FUNCTION RESTORE refuses a payload whose libraries define the same function", async () => {
     const both = payloadOfLibraries([library("one", COUNT), library("two", COUNT)].map((code) => Buffer.from(code)));
     expect(await here(["function", "restore", both, "flush"])).toEqual(["-ERR Function count already exists"]);
   });
 });
 
-describe("libraries", () => {
-  it("stay when all keys are removed", async () => {
+describe("function libraries", () => {
+  it("survive FLUSHALL", async () => {
     await here(load("lib", COUNT), ["set", "a", "1"]);
     expect(await here(["flushall"], ["dbsize"], ["keys", "*"], ["fcall", "count", "1", "n", "1"])).toEqual([
       "+OK",
@@ -184,7 +184,7 @@ describe("libraries", () => {
     ]);
   });
 
-  it("and users are in backups, beside strings alone too", async () => {
+  it("and ACL users are included in backups, also when all keys are strings", async () => {
     const dir = await mkdtemp(join(tmpdir(), "kvstore-functions-"));
     const targetOf = ({ server }: SoloServer) => ({ host: "127.0.0.1", port: server.port, timeoutMs: 10_000 });
     try {

@@ -24,9 +24,9 @@ it.each([
   ["a".repeat(40), "a".repeat(40), true],
   [`*${"a".repeat(40)}`, "a".repeat(39), false],
   [`*${"?".repeat(64)}b`, `${"a".repeat(70)}b`, true],
-])("%s on %s: %s", (pattern, text, expected) => expect(matches(pattern, text)).toBe(expected));
+])("the glob pattern %s matches %s: %s", (pattern, text, expected) => expect(matches(pattern, text)).toBe(expected));
 
-it("many stars, or a long part that nearly fits, take no longer than other patterns", () => {
+it("glob patterns with many stars or long near-matches finish without exponential backtracking", () => {
   const text = "a".repeat(1900);
   for (const pattern of [
     `${"a*".repeat(50)}b`,
@@ -44,8 +44,8 @@ it("a pattern longer than any key matches nothing and takes no memory", () => {
   expect(matches("*".repeat(15_000_000), "a")).toBe(true);
 });
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
-  it("random patterns find the same keys", async () => {
+describe.skipIf(!program("redis-server"))("compared with a real Redis", () => {
+  it("random glob patterns match the same keys", async () => {
     await using redis = await startRedis();
     await using client = await Client.open({ host: "127.0.0.1", port: redis.port, timeoutMs: 20_000 });
     const random = new Random(1);

@@ -5,8 +5,8 @@ import { decodeEntry } from "../src/store/entry.ts";
 import { NO_LIMITS } from "../src/store/meter.ts";
 import { operation } from "../src/store/operations.ts";
 
-describe("a round of writes", () => {
-  it("waits for the clients that were just answered, for half the last round's time", () => {
+describe("a group commit", () => {
+  it("waits for the clients that were just answered, for up to half of the last commit's duration", () => {
     const delay = new GroupCommitDelay();
     delay.ended(50, 1000, 1004);
     expect(delay.leftMs(1, 1004)).toBe(2);
@@ -15,7 +15,7 @@ describe("a round of writes", () => {
     expect(delay.leftMs(49, 1006)).toBe(0);
   });
 
-  it("does not wait for others when there is a single client, nor long after the last round", () => {
+  it("does not wait if there is a single client, or long after the last commit", () => {
     const delay = new GroupCommitDelay();
     delay.ended(1, 1000, 1004);
     expect(delay.leftMs(1, 1004)).toBe(0);
@@ -23,7 +23,7 @@ describe("a round of writes", () => {
     expect(delay.leftMs(1, 5000)).toBe(0);
   });
 
-  it("waits a few milliseconds at most after a round that a slow disk held up, and not at all after a quick one", () => {
+  it("waits at most 5 ms after a slow commit, and not at all after a fast one", () => {
     const delay = new GroupCommitDelay();
     delay.ended(50, 1000, 9000);
     expect(delay.leftMs(1, 9000)).toBe(5);
@@ -31,7 +31,7 @@ describe("a round of writes", () => {
     expect(delay.leftMs(1, 1001)).toBe(0);
   });
 
-  it("waits less often, the more often the clients stay away, and again once they come back", () => {
+  it("backs off from waiting while clients do not return in time, and waits again once they do", () => {
     const delay = new GroupCommitDelay();
     const waitsAfter = (rounds: number) =>
       Array.from({ length: rounds }, () => {
@@ -85,7 +85,7 @@ describe("the writes of several clients", () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ["performance", "setImmediate", "setTimeout", "clearTimeout"] }));
   afterEach(() => void vi.useRealTimers());
 
-  it("share a round, which begins even if some of them do not come back", async () => {
+  it("are held for a group commit, which starts even if some clients do not write again", async () => {
     const { rounds, send } = await afterRound();
     send(1);
     await vi.advanceTimersByTimeAsync(1);
@@ -94,7 +94,7 @@ describe("the writes of several clients", () => {
     expect(rounds).toEqual([3, 1]);
   });
 
-  it("do not wait for others once they fill a round", async () => {
+  it("do not wait for other clients once they fill a batch", async () => {
     const { rounds, send } = await afterRound();
     send(300_000);
     await vi.advanceTimersByTimeAsync(1);

@@ -47,7 +47,7 @@ async function expectAll(keys: readonly string[]): Promise<void> {
 }
 
 describe("a group of three", () => {
-  it("takes writes anywhere by redirection, and gives every member the same data", async () => {
+  it("redirects writes from a replica to the primary, and replicates them to every member", async () => {
     const primary = await group.settled();
     const replica = group.members.find(({ id }) => id !== primary.id) as Member;
     expect(show(await send(replica, "SET", "a", "1"))).toBe("OK");
@@ -57,7 +57,7 @@ describe("a group of three", () => {
       .toEqual(["\0" + "1", "\0" + "1", "\0" + "1"]);
   });
 
-  it("loses no acknowledged write when the primary is stopped, and takes it back", async () => {
+  it("loses no acknowledged write when the primary is stopped, and lets it rejoin", async () => {
     const first = await group.settled();
     const writing = keepWriting();
     await expect.poll(() => first.replica.log.status().commitIndex, SOON).toBeGreaterThan(20);
@@ -99,7 +99,7 @@ describe("a group of three", () => {
     await expect(send(await group.primary(), "EVALSHA", sha, "1", "n")).rejects.toThrow("NOSCRIPT");
   });
 
-  it("copies everything to a member that lost its disk, which never leads before", async () => {
+  it("copies all data to a member that lost its disk", async () => {
     const primary = await group.settled();
     for (let i = 0; i < 50; i++) await send(primary, "SET", `k${i}`, "v");
     const victim = group.members.find(({ id }) => id !== primary.id) as Member;
@@ -112,7 +112,7 @@ describe("a group of three", () => {
 });
 
 describe("a primary whose machine was suspended", () => {
-  it("reads nothing before its replicas have promised anew, however long its Lease lasts", async () => {
+  it("serves no reads until its replicas confirm it again, even if its Lease is still valid", async () => {
     await using other = await Group.create();
     other.leaseMs = 60_000;
     await Promise.all(IDS.map((id) => other.start(id)));
@@ -126,8 +126,8 @@ describe("a primary whose machine was suspended", () => {
   });
 });
 
-describe("an asynchronous group", () => {
-  it("replicates too", async () => {
+describe("a group in async mode", () => {
+  it("replicates a write to every member", async () => {
     await using other = await Group.create("--replication-mode", "async");
     await Promise.all(IDS.map((id) => other.start(id)));
     const primary = await other.settled();

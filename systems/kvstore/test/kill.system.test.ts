@@ -38,7 +38,7 @@ async function write(group: ProcessGroup, name: string, state: { isStopped: bool
   }
 }
 
-it("loses nothing that was acknowledged when primaries are killed under writers", { timeout: 120_000 }, async () => {
+it("no acknowledged write is lost when primaries are killed under write load", { timeout: 120_000 }, async () => {
   const dir = await mkdtemp(join(tmpdir(), "kvstore-kill-"));
   try {
     await using group = new ProcessGroup({ dir });

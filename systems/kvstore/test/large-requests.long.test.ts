@@ -27,7 +27,7 @@ it.each([
 });
 
 describe("writes", () => {
-  it("of a transaction or a script add up, and none of them is kept", async () => {
+  it("of a transaction or a script count together toward the memory limit, and none is kept beyond it", async () => {
     await using solo = await startSolo({ workLimits });
     const script = "for i = 1, 20 do redis.pcall('setbit', 'bits:' .. i, 4000000, 1) end";
     const replies = await send(
@@ -41,7 +41,7 @@ describe("writes", () => {
     expect([...replies.slice(-3), solo.log.entries]).toEqual([REFUSED, REFUSED, ":0", 0]);
   });
 
-  it("to the same value do not add up in memory, but in steps", async () => {
+  it("to the same key add up toward the work limit, but not toward the memory limit", async () => {
     await using solo = await startSolo({ workLimits });
     const flips = (count: number) => [
       ["multi"],
@@ -52,7 +52,7 @@ describe("writes", () => {
     expect((await send(solo.server.port, ...flips(200))).at(-1)).toMatch(/more than 100000 steps of work/);
   });
 
-  it("of a pipeline are spread over entries, and only the one that is too large is refused", async () => {
+  it("of a pipeline are split across log entries, and only the oversized one is refused", async () => {
     await using solo = await startSolo({ workLimits });
     const around = [
       ["incr", "n"],
@@ -66,7 +66,7 @@ describe("writes", () => {
     expect(solo.log.entries).toBeGreaterThanOrEqual(20);
   });
 
-  it("that take large items are spread over entries too", async () => {
+  it("that pop large items are split across log entries", async () => {
     await using solo = await startSolo({ workLimits });
     const items = many(20, (i) => String(i).padEnd(300_000, "x"));
     await send(solo.server.port, ["rpush", "jobs", ...items]);
@@ -76,7 +76,7 @@ describe("writes", () => {
     expect(solo.log.entries - before).toBe(20);
   });
 
-  it("remove and replace long strings without reading them, and keep the expiries right", async () => {
+  it("delete and overwrite long strings without reading them, and keep the count of TTLs correct", async () => {
     await using solo = await startSolo({ workLimits: { ...workLimits, maxSteps: 1000 } });
     const keys = many(10, (i) => `long:${i}`);
     await send(solo.server.port, ...keys.map((key) => ["set", key, "x".repeat(2 * MIB), "ex", "100000"]));
@@ -90,7 +90,7 @@ describe("writes", () => {
     expect([solo.store.written.size, solo.store.written.expiring]).toEqual([2, 1]);
   });
 
-  it("serve a waiting client even if the write behind them is refused", async () => {
+  it("serve a blocked client even if the next write is refused", async () => {
     await using solo = await startSolo({ workLimits });
     const { port } = solo.server;
     const worker = send(port, ["blpop", "jobs", "0"]);
@@ -99,7 +99,7 @@ describe("writes", () => {
     expect(String(await worker)).toMatch(/\$1 a/);
   });
 
-  it("that would throw in every member stay out of the log", async () => {
+  it("that would throw on every member are not logged", async () => {
     await using solo = await startSolo();
     const words = ["zunionstore", "new", "200000", ...many(200_000, () => "k"), "weights", ...many(200_000, () => "1")];
     const request = `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
@@ -107,14 +107,14 @@ describe("writes", () => {
     expect([solo.log.entries, await send(solo.server.port, ["set", "a", "b"])]).toEqual([0, ["+OK"]]);
   });
 
-  it("of RESTORE are refused before their payload is unpacked", async () => {
+  it("by RESTORE of an oversized payload are refused before it is decompressed", async () => {
     await using solo = await startSolo({ workLimits });
     // A compressed string of one byte, which claims to hold 256 MiB.
     const payload = sealedPayload(Buffer.from([0, 0xc3, 1, 0x80, 0x10, 0, 0, 0, 0]), 10);
     expect(await send(solo.server.port, ["restore", "k", "0", payload.toString("latin1")])).toEqual([REFUSED]);
   });
 
-  it("to a staged restore have the same limit", async () => {
+  it("inside a staged restore (REPLACEMENT DO) have the same memory limit", async () => {
     await using solo = await startSolo({ workLimits });
     await using client = await open(solo.server.port);
     const [id] = (await client.call("replacement", "begin")) as [Uint8Array];
@@ -131,7 +131,7 @@ it.each([
   ["replies", "redis.call('setrange', 'k', 1e6, 'x') local t = {} for i = 1, 1e4 do t[i] = redis.call('get', 'k') end"],
   ["JSON", "cjson.decode('[' .. string.rep('[],', 2e7) .. '1]')"],
 ])(
-  "a script that fills the memory with %s is ended",
+  "a script that fills the memory with %s is aborted",
   async (_, script) => {
     await using solo = await startSolo({ workLimits });
     const [reply, size] = await send(solo.server.port, ["eval", script, "0"], ["dbsize"]);
@@ -151,19 +151,22 @@ describe("a long read", () => {
   ];
   const READS = ["keys *", "hgetall hash", "zrange zset 0 -1 withscores", "sort zset alpha", "scan 0 count 400"];
 
-  it.each(["", "hello 3\r\n"])("has the reply of a short one, with the newest writes (%j)", async (hello) => {
-    await using slow = await startSolo({ workLimits: few });
-    await using quick = await startSolo();
-    const [fromThread, inPlace] = await Promise.all(
-      [slow, quick].map(async ({ server: { port } }) => {
-        for (const words of FILL) await send(port, words);
-        const text = await talk(port, `${hello}echo mark\r\n${READS.join("\r\n")}\r\nREADRANGE a z\r\nquit\r\n`);
-        return text.slice(text.indexOf("mark"));
-      }),
-    );
-    expect(inPlace).toMatch(/name:1499/);
-    expect(fromThread).toBe(inPlace);
-  });
+  it.each(["", "hello 3\r\n"])(
+    "on a worker thread replies as it does on the main thread, including the newest writes (%j)",
+    async (hello) => {
+      await using slow = await startSolo({ workLimits: few });
+      await using quick = await startSolo();
+      const [fromThread, inPlace] = await Promise.all(
+        [slow, quick].map(async ({ server: { port } }) => {
+          for (const words of FILL) await send(port, words);
+          const text = await talk(port, `${hello}echo mark\r\n${READS.join("\r\n")}\r\nREADRANGE a z\r\nquit\r\n`);
+          return text.slice(text.indexOf("mark"));
+        }),
+      );
+      expect(inPlace).toMatch(/name:1499/);
+      expect(fromThread).toBe(inPlace);
+    },
+  );
 
   it("lets other clients read and write meanwhile", async () => {
     await using solo = await startSolo({ workLimits: few });

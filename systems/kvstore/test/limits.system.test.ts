@@ -11,7 +11,7 @@ const password = "secret";
 const LOGIN = resp("AUTH", password);
 const QUIT = resp("QUIT");
 
-describe("before the log-in", () => {
+describe("before authentication", () => {
   it.each([
     ["more than 10 words", "*11\r\n", "-ERR Protocol error: unauthenticated multibulk length\r\n"],
     ["a million empty words", "*1048576\r\n$0\r\n\r\n", "-ERR Protocol error: unauthenticated multibulk length\r\n"],
@@ -58,7 +58,7 @@ describe("before the log-in", () => {
   });
 });
 
-describe("after the log-in", () => {
+describe("after authentication", () => {
   it("a command may have hundreds of thousands of keys", async () => {
     await using solo = await startSolo();
     const keys = Array(300_000).fill("$1\r\nk\r\n").join("");
@@ -66,7 +66,7 @@ describe("after the log-in", () => {
     expect(answer).toBe("+OK\r\n:1\r\n+OK\r\n");
   }, 60_000);
 
-  it("each word counts, an empty one too", () => {
+  it("every argument counts toward a client's memory, even an empty one", () => {
     const parser = new RequestParser(DEFAULT_REQUEST_LIMITS);
     parser.push(Buffer.from(`*1001\r\n$3\r\nDEL\r\n${"$0\r\n\r\n".repeat(999)}`));
     expect(parser.next()).toBeUndefined();
@@ -84,7 +84,7 @@ describe("after the log-in", () => {
     expect(await modest).toBe("+OK\r\n+OK\r\n");
   });
 
-  it("a transaction that grows too large is given up, and its memory with it", async () => {
+  it("a transaction that queues too many commands fails with EXECABORT", async () => {
     await using solo = await startSolo();
     const queued = Buffer.concat(Array(65_537).fill(resp("GET", "k")));
     const answer = await talk(solo.server.port, resp("MULTI"), queued, resp("EXEC"), QUIT);
@@ -92,7 +92,7 @@ describe("after the log-in", () => {
   });
 });
 
-describe("the input budget", () => {
+describe("the memory limit for all clients' input", () => {
   const holder = (heldBytes: number) => ({ heldBytes, destroy: vi.fn() });
 
   it("never disconnects the only client, and forgets clients that have left", () => {

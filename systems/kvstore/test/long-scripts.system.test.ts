@@ -34,7 +34,7 @@ const SLOW = "local start = os.clock() while os.clock() - start < 0.1 do end";
 const busy = (other: Redis) => expect.poll(() => other.ping().catch(failure)).toMatch(/^BUSY /);
 
 describe("an endless script", () => {
-  it("lets others read but not write, and leaves nothing when it is killed", async () => {
+  it("lets other clients read but not write, and SCRIPT KILL discards its writes", async () => {
     const [runner, other, transaction] = [client(), client(), client()];
     await other.set("a", "1");
     await transaction.multi({ pipeline: false });
@@ -54,7 +54,7 @@ describe("an endless script", () => {
     expect(await other.call("SCRIPT", "KILL").catch(failure)).toBe("NOTBUSY No scripts in execution right now.");
   });
 
-  it("of a library is named, and killed as a function", async () => {
+  it("called by FCALL shows in FUNCTION STATS, and needs FUNCTION KILL", async () => {
     const [runner, other] = [client(), client()];
     await other.call(
       "FUNCTION",
@@ -83,7 +83,7 @@ describe("an endless script", () => {
     expect(other.store.reader().size).toBe(0);
   });
 
-  it("is not begun again by a member that has lost its role meanwhile", async () => {
+  it("is not rerun on a worker thread if the member is no longer the primary", async () => {
     await using other = await startSolo();
     const runner = client(other.server.port);
     await runner.config("SET", "busy-reply-threshold", "1");
@@ -96,7 +96,7 @@ describe("an endless script", () => {
     expect(await runner.eval(ENDLESS, 0).catch(failure)).toBe("MOVED 0 kvstore-2.kv.example:5555");
   });
 
-  it("may write to the server's log all the time, and others continue", async () => {
+  it("that floods the server's log is rate-limited, and can still be killed", async () => {
     let lines = 0;
     const logger = { info: () => {}, error: () => {}, warn: () => void lines++ };
     await using other = await startSolo({ logger });
@@ -111,7 +111,7 @@ describe("an endless script", () => {
 });
 
 describe("a slow script", () => {
-  it("comes to its end, with its reply and its writes", async () => {
+  it("completes, with its reply and its writes", async () => {
     const [runner, waiter] = [client(), client()];
     const taken = waiter.blpop("list", 0);
     await expect.poll(() => runner.info("clients")).toContain("blocked_clients:1\r");
@@ -129,12 +129,12 @@ describe("a slow script", () => {
     );
   });
 
-  it("calls a thousand commands", async () => {
+  it("can call a thousand commands", async () => {
     const script = `${SLOW} for i = 1, 1000 do redis.call('incr', 'n') end return redis.call('get', 'n')`;
     expect(await client().eval(script, 0)).toBe("1000");
   });
 
-  it("is a part of a transaction", async () => {
+  it("can run inside a transaction", async () => {
     const replies = await client()
       .multi()
       .set("n", 1)
@@ -148,7 +148,7 @@ describe("a slow script", () => {
     ]);
   });
 
-  it("lets writes wait for its end, up to busy-reply-threshold", async () => {
+  it("and another client's write both succeed within busy-reply-threshold", async () => {
     const [runner, other] = [client(), client()];
     await runner.config("SET", "busy-reply-threshold", "100000");
     const ended = runner.eval(`${SLOW} return redis.call('set', 'a', 1)`, 0);

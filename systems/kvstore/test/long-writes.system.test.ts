@@ -37,7 +37,7 @@ function holdNext(): Promise<() => void> {
   });
 }
 
-it("answers reads meanwhile, from the state before the write", async () => {
+it("reads are answered during a long write, from the state before it", async () => {
   await run(["mset", "k0", "old", "k49", "old"]);
   const held = holdNext();
   const written = run(["mset", ...pairs("new")]);
@@ -49,7 +49,7 @@ it("answers reads meanwhile, from the state before the write", async () => {
   expect(await run(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);
 });
 
-it("does not let a key expire for readers while a write that renews it is prepared", async () => {
+it("a key does not expire for readers while a long write that extends its TTL is running", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const held = holdNext();
   const renewal = [["multi"], ["pexpire", "lock", "600000"], ["sunionstore", "union", "set"], ["exec"]];
@@ -65,7 +65,7 @@ it("does not let a key expire for readers while a write that renews it is prepar
   await until(async () => (await run(["exists", "brief"]))[0] === ":0", "time to go on");
 });
 
-it("gives a small write its turn between the long ones of a pipeline", async () => {
+it("a small write runs between the long writes of another client's pipeline", async () => {
   const propose = vi.spyOn(solo.log, "propose");
   const held = holdNext();
   const long = run(["mset", ...pairs("1")], ["del", ...keys(50)], ["mset", ...pairs("7")]);
@@ -78,7 +78,7 @@ it("gives a small write its turn between the long ones of a pipeline", async () 
   expect(propose.mock.calls.map(([command]) => isLongEntry(command))).toEqual([true, false, true, true]);
 });
 
-it("lets small writes go first while much is on its way to the tree", async () => {
+it("small writes overtake a long write that waits for a flush to disk", async () => {
   vi.spyOn(solo.store, "use", "get").mockReturnValue({ ...solo.store.use, pendingBytes: 20 << 20 });
   const flushing = new Promise<() => void>((isHeld) => {
     vi.spyOn(solo.store, "flush").mockImplementationOnce(() => new Promise<void>(isHeld));
@@ -90,7 +90,7 @@ it("lets small writes go first while much is on its way to the tree", async () =
   expect(await long).toEqual(["+OK", "$1 5"]);
 });
 
-it("moves a short command that turns out to be long, and keeps its place in a pipeline", async () => {
+it("a short command that turns out slow moves to the worker thread, and keeps its pipeline order", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const attempt = vi.spyOn(LongWrites.prototype, "attempt");
   const commands = [
@@ -102,7 +102,7 @@ it("moves a short command that turns out to be long, and keeps its place in a pi
   expect(attempt).toHaveBeenCalledTimes(1);
 });
 
-it("refuses one that exceeds a limit, and continues with the pipeline", async () => {
+it("a long write over the work limit is refused, and the pipeline continues", async () => {
   await run(["sadd", "set", ...keys(6000)]);
   expect(await run(["sunionstore", "union", "set"], ["incr", "n"], ["exists", "union"])).toEqual([
     expect.stringMatching(/^-ERR the command needs more than 10000 steps/),
@@ -111,7 +111,7 @@ it("refuses one that exceeds a limit, and continues with the pipeline", async ()
   ]);
 });
 
-it("does not call a long transaction off for its own changes, but the transactions of others", async () => {
+it("a long transaction's writes to a watched key abort other transactions, but not itself", async () => {
   await run(["sadd", "set", ...keys(600)]);
   using other = await Line.open(solo.server.port);
   const held = holdNext();
@@ -139,7 +139,7 @@ it.each<[string, Words]>([
       "0",
     ],
   ],
-])("serves a client that waits for the key of %s before the writes that came meanwhile", async (_, long) => {
+])("a client blocked on a key that %s pushes to is served before later writes", async (_, long) => {
   await run(["sadd", "b", ...keys(600)]);
   const waiting = run(["blpop", "list", "0"]);
   await until(async () => /blocked_clients:1/.test(String(await run(["info", "clients"]))), "the client to wait");
@@ -154,7 +154,7 @@ it.each<[string, Words]>([
   expect([await waiting, await later]).toEqual([["*2 [$4 list, $2 k0]"], ["$2 k1"]]);
 });
 
-it("runs the long commands of a script on that thread, in order with its short ones", async () => {
+it("a script's long commands run on the worker thread, in order with its short ones", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const runIn = vi.spyOn(LongWrites.prototype, "runIn");
   const held = holdNext();
@@ -170,7 +170,7 @@ it("runs the long commands of a script on that thread, in order with its short o
   expect(runIn).toHaveBeenCalledTimes(2);
 });
 
-it("keeps nothing of a script whose long commands exceed a limit together", async () => {
+it("a script whose long commands together exceed the work limit writes nothing", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const script = "for i = 1, 50 do redis.call('sunionstore', 'union' .. i, 'set') end";
   expect(await run(["eval", script, "0"], ["dbsize"])).toEqual([
@@ -183,7 +183,7 @@ it.each<[string, Words, () => unknown]>([
   ["only reads", ["ping"], () => vi.spyOn(LongReads.prototype, "run")],
   ["writes", ["incr", "n"], () => vi.spyOn(LongWrites.prototype, "attempt")],
   ["has a script", ["eval", "return 1", "0"], () => vi.spyOn(LongWrites.prototype, "runIn")],
-])("moves the long read of a transaction that %s", async (_, other, spy) => {
+])("a long read runs on a worker thread inside a transaction that %s", async (_, other, spy) => {
   await run(["rpush", "list", ...keys(1500)]);
   const reads = [
     ["lrange", "list", "0", "-1"],
@@ -197,7 +197,7 @@ it.each<[string, Words, () => unknown]>([
   expect(moved).toHaveBeenCalledOnce();
 });
 
-it("is prepared by every member of a group, and a primary whose thread hangs hands over", {
+it("every member precomputes a long write, and a primary whose worker thread hangs hands over", {
   timeout: 120_000,
 }, async () => {
   await using group = await Group.create();

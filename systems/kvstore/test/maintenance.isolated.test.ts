@@ -5,7 +5,7 @@ import { reapExpired } from "../src/node/maintenance.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it("expired keys are removed in steps without a pause, and nobody asks the store once it may be closed", async () => {
+it("expired keys are deleted in back-to-back batches, and the store is not accessed after stop", async () => {
   let [isClosed, removals] = [false, 0];
   let finish = () => {};
   const nextReap = () => (isClosed ? expect.fail("the store is closed") : 0);
@@ -34,7 +34,7 @@ it("expired keys are removed in steps without a pause, and nobody asks the store
   expect(removals).toBe(2);
 });
 
-it("nothing is removed while the store has no room for more changes", async () => {
+it("expired keys are not deleted while the store's write buffer is full", async () => {
   const store = { nextReap: () => 0, fill: 1, maxOperations: Number.POSITIVE_INFINITY };
   const propose = vi.fn(async () => {
     store.fill = 1;

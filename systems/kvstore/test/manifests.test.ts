@@ -27,7 +27,7 @@ const set = find("StatefulSet", "kvstore");
 const pod = set.spec.template.spec;
 const container = pod.containers[0];
 
-describe("the manifests", () => {
+describe("the Kubernetes manifests", () => {
   it("have the expected files", () => {
     const originals = [
       "namespace",
@@ -51,7 +51,7 @@ describe("the manifests", () => {
       if (kind !== "Namespace") expect([kind, metadata.namespace]).toEqual([kind, "kvstore"]);
   });
 
-  it("keep names, ports and keys", () => {
+  it("use the expected object names, ports and ConfigMap keys", () => {
     expect(Object.keys(find("ConfigMap", "kvstore-config").data)).toEqual(
       expect.arrayContaining(["MASTER_ORDINAL", "REPLICATION_MODE", "REPLICATION_ENABLED"]),
     );
@@ -76,7 +76,7 @@ describe("the manifests", () => {
     expect(claim.spec).not.toHaveProperty("storageClassName");
   });
 
-  it("refer only to what exists", () => {
+  it("refer only to ConfigMap keys, volumes, ports and accounts that exist", () => {
     const suggested = readFileSync(`${folder}configmap.yaml`, "utf8").match(/(?<=^ {2}# )[A-Z_]+(?=: ")/gm) ?? [];
     const keys = [...Object.keys(find("ConfigMap", "kvstore-config").data), ...suggested];
     for (const { valueFrom } of [...container.env, ...pod.initContainers[0].env])
@@ -102,7 +102,7 @@ describe("the manifests", () => {
     find("Secret", named[1]);
   });
 
-  it("bring no secret along: the first pod fills it in, and may touch no other", () => {
+  it("contain no secret data, and grant access to the Secret kvstore-members only", () => {
     for (const object of objects)
       if (object.kind === "Secret") expect(object.data ?? object.stringData).toBeUndefined();
     const rules = find("Role", "kvstore").rules.filter((rule: Manifest) => rule.resources.includes("secrets"));
@@ -111,7 +111,7 @@ describe("the manifests", () => {
     ]);
   });
 
-  it("set only what the server knows", () => {
+  it("set only environment variables that the server knows", () => {
     const known = new Set([
       ...Object.entries(SETTINGS).map(([key, { env }]) => env ?? key.replaceAll(/[A-Z]/g, "_$&").toUpperCase()),
       ...["POD_NAME", "POD_IP", "POD_UID", "POD_NAMESPACE", "LABEL_SELECTOR", "SERVICE_PORT_NAME"],
@@ -119,7 +119,7 @@ describe("the manifests", () => {
     for (const { name } of container.env) expect([...known]).toContain(name);
   });
 
-  it("run without privileges and within limits", () => {
+  it("run without privileges and with memory limits", () => {
     const backup = find("CronJob", "kvstore-backup").spec.jobTemplate.spec.template.spec;
     for (const spec of [pod, backup]) expect(spec.securityContext).toMatchObject({ runAsNonRoot: true });
     for (const each of [container, ...pod.initContainers, ...backup.containers]) {

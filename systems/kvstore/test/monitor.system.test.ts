@@ -47,7 +47,7 @@ async function shownBy(port: number): Promise<string[]> {
 }
 
 describe("MONITOR", () => {
-  it.skipIf(!redis74())("shows the same as Redis", async () => {
+  it.skipIf(!redis74())("prints the same lines as Redis", async () => {
     await using redis = await startRedis74();
     const shown = await shownBy(solo.server.port);
     expect(shown).toContain(' "auth" "(redacted)"');
@@ -55,7 +55,7 @@ describe("MONITOR", () => {
     expect(shown).toEqual(await shownBy(redis.port));
   });
 
-  it("shows the beginning of a long command", async () => {
+  it("truncates a long command", async () => {
     using monitor = await Line.open(solo.server.port);
     await monitor.sendLine("monitor");
     await send(solo.server.port, ["set", "long", "\x01".repeat(20_000)], ["get", "long"]);
@@ -64,13 +64,13 @@ describe("MONITOR", () => {
     expect(next).toMatch(/"get" "long"$/);
   });
 
-  it("hides passwords in settings", () => {
+  it("redacts passwords in CONFIG SET", () => {
     const words = ["CONFIG", "SET", "save", "1 1", "RequirePass", "secret"];
     const shown = withoutSecrets(words.map((word) => Buffer.from(word)));
     expect(shown.map(String)).toEqual([...words.slice(0, -1), "(redacted)"]);
   });
 
-  it("serves client libraries, until they are reset or gone", async () => {
+  it("works with ioredis, and shows in CLIENT LIST until the client disconnects", async () => {
     const client = new Redis({ port: solo.server.port });
     const monitor = await client.monitor();
     const seen: unknown[] = [];

@@ -42,7 +42,7 @@ const replica = {
   lagMs: 1500,
 };
 
-it("exports every metric that the dashboard and the alerts name", async () => {
+it("a member exports every metric that the dashboard and the alerts use", async () => {
   const { names } = await exported();
   const dashboard = JSON.parse(read("dashboard.json"));
   const expressions = dashboard.panels.flatMap(({ targets }: { targets: { expr: string }[] }) =>
@@ -57,7 +57,7 @@ it("exports every metric that the dashboard and the alerts name", async () => {
   expect(names).toEqual(expect.arrayContaining(metricsIn(read("alerts.yaml"))));
 });
 
-it("tells lag in entries, bytes and seconds, and how long commits took", async () => {
+it("metrics report replica lag in entries, bytes and seconds, and commit latency", async () => {
   const { text } = await exported();
   expect(text).toContain('kvstore_replica_lag_entries{replica="kvstore-1"} 5');
   expect(text).toContain('kvstore_replica_lag_bytes{replica="kvstore-1"} 640');
@@ -68,7 +68,7 @@ it("tells lag in entries, bytes and seconds, and how long commits took", async (
   expect(text).toMatch(/kvstore_promotions_total 1/);
 });
 
-it("reports slots, and labels all metrics with the shard, only if there are shards", async () => {
+it("metrics report slots, and have a shard label, only in a sharded store", async () => {
   expect((await exported()).text).not.toMatch(/^kvstore_slots|shard="/m);
   const { text } = await exported(2);
   expect(text).toContain('kvstore_slots_to_move{shard="0"} 7');

@@ -50,7 +50,7 @@ const STEPS: readonly (readonly [role: "source" | "target", isDue: (record: Shar
   ["source", ({ outgoing }) => outgoing?.stage === "released"],
 ];
 
-it("loses no write if a primary is replaced during the copy, or after the freeze, the seal or the release", async () => {
+it("a slot migration loses no write if a primary is replaced in any of its four phases", async () => {
   await using store = await Sharded.create({ shards: 2, members: 2, wanted: 1 });
   await store.balanced();
   await using client = await connectTo(await store.primary(0));
@@ -74,7 +74,7 @@ it("loses no write if a primary is replaced during the copy, or after the freeze
   await until(() => sizes().join() === [KEYS + 2, KEYS + 2, 0, 0].join(), "each replica to have its shard's keys");
 }, 240_000);
 
-it("moves no more keys to a shard than its maxmemory allows under noeviction", async () => {
+it("a slot migration moves no more keys to a shard than its maxmemory allows under noeviction", async () => {
   await using store = await Sharded.create({ shards: 2, wanted: 1 });
   await store.balanced();
   const [source, target] = [await store.primary(0), await store.primary(1)];
@@ -89,7 +89,7 @@ it("moves no more keys to a shard than its maxmemory allows under noeviction", a
 
 const storedKeys = ({ replica }: Member): number => replica.store.fence.keys.size;
 
-it("gives a move up when the target's disk fills, says so, and leaves nothing there", async () => {
+it("a slot migration is aborted, reported and cleaned up when the target's disk fills", async () => {
   await using store = await Sharded.create({ shards: 2, wanted: 1 });
   await store.balanced();
   const [source, target] = [await store.primary(0), await store.primary(1)];

@@ -15,7 +15,7 @@ const slotsOf = (member: Member): number[] =>
 const logsEventually = (member: Member, sentence: RegExp): Promise<void> =>
   until(() => sentence.test(shardsOf(member).progress().waitsFor.join("\n")), String(sentence));
 
-it("turns a running store into shard 0, and spreads its keys, users and functions, and gathers them again", async () => {
+it("a running store scales out to three shards and back, with its keys, ACL users and functions", async () => {
   await using store = await Sharded.create({ shards: 1 });
   const first = await store.primary(0);
   await using client = await connectTo(first);
@@ -51,7 +51,7 @@ it("turns a running store into shard 0, and spreads its keys, users and function
   expect(third.replica.store.fence.keys.size).toBe(0);
 });
 
-it("keeps a shard 0 that has lost its disks from taking any slot", async () => {
+it("a shard 0 that has lost its disks claims no slots", async () => {
   await using store = await Sharded.create({ shards: 2, wanted: 2 });
   await store.balanced();
   await (store.groups[0] as Group)[Symbol.asyncDispose]();
@@ -62,7 +62,7 @@ it("keeps a shard 0 that has lost its disks from taking any slot", async () => {
   expect([0, 16_383].map((slot) => shardsOf(emptied).route(slot, true).kind)).toEqual(["unknown", "moved"]);
 });
 
-it("moves no slots in async mode, and says so", async () => {
+it("no slots migrate in async mode, and the reason is reported", async () => {
   await using store = await Sharded.create({ shards: 2, wanted: 2, argv: ["--replication-mode", "async"] });
   const first = await store.primary(0);
   await logsEventually(first, /shard 1 moves no slots: REPLICATION_MODE is async/);
@@ -70,7 +70,7 @@ it("moves no slots in async mode, and says so", async () => {
   expect(shardsOf(first).progress()).toMatchObject({ isBalanced: false, slotsLeft: 8192, moves: [] });
 });
 
-it("stays without shards while another database has keys, and says so", async () => {
+it("a store stays unsharded while a database other than 0 has keys, and gives the reason", async () => {
   await using store = await Sharded.create({ shards: 1 });
   const first = await store.primary(0);
   await using client = await connectTo(first);
@@ -86,7 +86,7 @@ it("stays without shards while another database has keys, and says so", async ()
   await expect(client.call("SET", "key", "value")).rejects.toThrow(/database 0/);
 });
 
-it("moves no slots to a full disk, nor while they are held, and continues afterwards", async () => {
+it("no slots migrate to a full disk or during a backup, and migration resumes afterwards", async () => {
   await using store = await Sharded.create({ shards: 1, wanted: 1 });
   const first = await store.primary(0);
   const full = await store.addShard(1);

@@ -13,7 +13,7 @@ function behind(outflow: Outflow, outflowBytes: number) {
   return receiver;
 }
 
-it("reads wait until a client has taken its reply, and nobody is disconnected", async () => {
+it("over the output limit, reads wait until a slow client has read its reply, and nobody is dropped", async () => {
   const outflow = new Outflow(10 * MB, () => expect.fail("dropped"));
   const reader = behind(outflow, 15 * MB);
   const woken = vi.fn();
@@ -37,7 +37,7 @@ it("stalled clients are disconnected only while their memory is needed", async (
   expect(outflow.isFull).toBe(false);
 });
 
-it("at twice the limit, the clients that are behind longest go at once", () => {
+it("at twice the output limit, the clients that have been stalled longest are disconnected at once", () => {
   const outflow = new Outflow(10 * MB, () => {});
   const all = Array.from({ length: 5 }, () => behind(outflow, 6 * MB));
   expect(all.map(({ destroy }) => destroy.mock.calls.length)).toEqual([1, 1, 0, 0, 0]);

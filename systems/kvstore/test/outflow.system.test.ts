@@ -7,7 +7,7 @@ import { startSolo } from "./support/solo-server.ts";
 
 const VALUE = "x".repeat(10_000_000);
 
-it("a large read waits while another client has not taken its replies, and is answered once that one has left", async () => {
+it("a large read waits while another client has unread replies, and is answered once that one leaves", async () => {
   await using solo = await startSolo({ workLimits: { maxBytes: 8_000_000, maxSteps: 1_000_000 } });
   const { port, stats } = solo.server;
   await send(port, ["set", "large", VALUE], ["set", "small", "v"]);

@@ -23,13 +23,13 @@ it.each([
   ["HEXPIRE", ["hexpire", "h", "1000", "fields", "200", ...times(200, "a")], /^\*200 \[:1, /],
   ["HSET", ["hset", "h", ...times(100, "a", "2", "a", "3")], /^:0$/],
   ["HDEL", ["hdel", "h", ...times(1000, "b")], /^:0$/],
-])("%s of one field again and again leaves the serving thread", async (_, words, answer) => {
+])("%s that repeats one field many times runs on the worker thread", async (_, words, answer) => {
   const long = vi.spyOn(LongWrites.prototype, "attempt");
   expect(await run(words)).toEqual([expect.stringMatching(answer)]);
   expect(long).toHaveBeenCalledOnce();
 });
 
-it("the writes of an entry add up, and those to small collections need no trial", () => {
+it("the cost estimate adds up an entry's writes, and rates those to small collections as cheap", () => {
   const areCheap = (...writes: string[][]): boolean => {
     const estimate = new Estimate(solo.store.reader(), 2 ** 21);
     return writes.every((words) => estimate.add(operation("edit", ...words)));

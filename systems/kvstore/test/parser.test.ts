@@ -57,7 +57,7 @@ const stream = fc
   });
 
 describe("the request parser", () => {
-  it("gives the same requests however the stream is cut", () => {
+  it("gives the same requests however the stream is split into chunks", () => {
     fc.assert(
       fc.property(stream, fc.array(fc.nat(), { maxLength: 20 }), (bytes, points) => {
         expect(parse(cut(bytes, points))).toEqual(parse([bytes]));
@@ -84,13 +84,13 @@ describe("the request parser", () => {
     );
   });
 
-  it("survives any bytes", () => {
+  it("does not crash on random bytes", () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 5 }), (chunks) => void parse(chunks)),
     );
   });
 
-  it("bounds all arguments of a request together", () => {
+  it("limits the total size of a request's arguments", () => {
     expect(parse([resp(...Array.from({ length: 4 }, () => "x".repeat(900)))]).end).toBe(
       "Protocol error: too big request",
     );
@@ -101,7 +101,7 @@ describe("the request parser", () => {
   });
 });
 
-describe("inline lines", () => {
+describe("inline commands", () => {
   const words = (text: string) => parseInline(Buffer.from(text))?.args.map((arg) => arg.toString("latin1"));
 
   it.each([
@@ -115,15 +115,15 @@ describe("inline lines", () => {
     [`SET a"b c" x'y'`, ["SET", "ab c", "xy"]],
     ["SET à à", ["SET", "Ã\xa0", "Ã\xa0"]],
     ["put à b à", ["put", "Ã\xa0", "b Ã\xa0"]],
-  ])("%j is %j", (text, expected) => expect(words(text)).toEqual(expected));
+  ])("%j parses as %j", (text, expected) => expect(words(text)).toEqual(expected));
 
-  it.each(["   ", ""])("%j is nothing", (text) => expect(words(text)).toBeUndefined());
+  it.each(["   ", ""])("%j parses as no command", (text) => expect(words(text)).toBeUndefined());
 
   it.each(['SET "a', "SET 'a", 'SET "a"b', "GET 'a'b'", String.raw`GET 'a\'`])("%j has unbalanced quotes", (text) => {
     expect(() => words(text)).toThrow("unbalanced quotes");
   });
 
-  it("never take long over a line", () => {
+  it("of random quotes and backslashes either parse or fail with a KvStoreError", () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[a"' \\]{0,2000}$/), (text) => {
         try {

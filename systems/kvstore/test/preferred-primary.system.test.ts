@@ -7,7 +7,7 @@ import { createDiskGuard } from "../src/store/disk-guard.ts";
 
 const state = { wanted: 1, honoured: "0", id: "kvstore-0", set: "kvstore", inSync: ["kvstore-0", "kvstore-1"] };
 
-describe("the preferred primary", () => {
+describe("the preferred primary (MASTER_ORDINAL)", () => {
   it.each([
     ["is carried out when the wanted pod is in sync", {}, { kind: "switchover", to: "kvstore-1", value: "1" }],
     ["waits for a pod that is not", { inSync: ["kvstore-0"] }, { kind: "wait" }],
@@ -28,7 +28,7 @@ describe("the preferred primary", () => {
     expect(headStart({ ...state, ...change }, isHeld, uptimeMs) !== undefined).toBe(waits);
   });
 
-  it("is tried again only after a while when the switchover fails", async () => {
+  it("is retried only after a delay when the switchover fails", async () => {
     let now = 0;
     let tries = 0;
     const preferred = new PreferredPrimary({
@@ -72,19 +72,19 @@ describe("the disk guard", () => {
     return { writes: disk.refusal(false) === undefined, expiries: disk.refusal(true) === undefined };
   };
 
-  it("refuses writes below the reserve and expiries below half of it", async () => {
+  it("refuses writes below the free-space reserve, and expiry changes below half of it", async () => {
     expect(await guarded(64)).toEqual({ writes: true, expiries: true });
     expect(await guarded(63)).toEqual({ writes: false, expiries: true });
     expect(await guarded(31)).toEqual({ writes: false, expiries: false });
   });
 
-  it("counts what the data file can take again and what the log gives back, less what is still to be written", async () => {
+  it("counts reusable data pages and compactable log as free space, minus unflushed writes", async () => {
     expect(await guarded(20, { reusable: 44 })).toEqual({ writes: true, expiries: true });
     expect(await guarded(20, { log: 46 })).toEqual({ writes: true, expiries: true });
     expect(await guarded(100, { pending: 37 })).toEqual({ writes: false, expiries: true });
   });
 
-  it("refuses writes when the log itself has no room, whatever the data file could take", async () => {
+  it("refuses writes when the log has no room, however many free pages the data file has", async () => {
     expect(await guarded(7, { reusable: 900 })).toEqual({ writes: false, expiries: true });
   });
 
@@ -92,7 +92,7 @@ describe("the disk guard", () => {
     [1024, 64],
     [16, 1],
     [0, 0.25],
-  ])("with %i MiB free lets one transaction take %d MiB", async (freeMib, maxMib) => {
+  ])("with %i MiB free limits one LMDB transaction to %d MiB", async (freeMib, maxMib) => {
     const use = () => ({ reusableBytes: 0, pendingBytes: 0, logBytes: 0 });
     const space = async () => ({ freeBytes: freeMib * MIB, totalBytes: 1024 * MIB });
     const disk = createDiskGuard("/data", 64 * MIB, use, space);
@@ -103,7 +103,7 @@ describe("the disk guard", () => {
     expect(disk.fits((freeMib + 37) * MIB, 100 * MIB)).toBe(false);
   });
 
-  it("keeps no more than an eighth of a small disk, and nothing when told so", async () => {
+  it("reserves at most an eighth of a small disk, and nothing if the reserve is 0", async () => {
     const space = async () => ({ freeBytes: 8 * MIB, totalBytes: 64 * MIB });
     const use = () => ({ reusableBytes: 0, pendingBytes: 0, logBytes: 0 });
     const small = createDiskGuard("/data", 64 * MIB, use, space);

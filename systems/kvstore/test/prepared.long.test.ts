@@ -72,7 +72,9 @@ async function randomOperations(random: Random): Promise<Operation[]> {
   return propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
 }
 
-it("gives the same answers, events and rows for random commands", { timeout: 120_000 }, async () => {
+it("an entry precomputed on a worker thread gives the same replies, events and rows as a direct apply", {
+  timeout: 120_000,
+}, async () => {
   const random = new Random(testSeed);
   const operations = await randomOperations(random);
   const [plain, prepared] = [await open(), await open()];
@@ -93,7 +95,7 @@ it("gives the same answers, events and rows for random commands", { timeout: 120
   expect((await prepared.snapshot()).equals(await plain.snapshot())).toBe(true);
 });
 
-it("is not used for another entry, or after one", async () => {
+it("a precomputed result is not used for another entry, or after another entry was applied", async () => {
   const { longWrites, apply } = await open();
   const add = (by: number) => encodeEntry(1, [operation("increment", "n", String(by))]);
   await longWrites.attempt(add(1));
@@ -105,7 +107,7 @@ it("is not used for another entry, or after one", async () => {
   expect(apply(add(1))).toEqual([112n]);
 });
 
-it("is made again if the data changes during a trial", async () => {
+it("a precomputed result is computed again if the data changes during the dry run", async () => {
   const { longWrites, apply, ran } = await open();
   const add = encodeEntry(1, [operation("increment", "n", "1")]);
   const attempt = longWrites.attempt(add);

@@ -68,7 +68,7 @@ describe("kill -9 in the middle of writing", () => {
 });
 
 describe("a server", () => {
-  it("stops with code 0 when told to, and finds its data again", async () => {
+  it("exits with code 0 on SIGTERM, and has its data after a restart", async () => {
     const first = await start();
     await callOnce(target(first.port), "SET", "a", "1");
     expect(await first.kill("SIGTERM")).toBe(0);
@@ -76,7 +76,7 @@ describe("a server", () => {
     expect(await callOnce(target(second.port), "GET", "a")).toEqual(Buffer.from("1"));
   });
 
-  it("closes its folder and its backups to other users, also a folder that an earlier version left open", async () => {
+  it("makes its data and backup folders private, even one that was readable by other users", async () => {
     await mkdir(data, { mode: 0o755 });
     const { port } = await start();
     const backups = join(dir, "backups");
@@ -139,7 +139,7 @@ describe("the command line", () => {
     expect(run("status")[0]).toMatch(/role +primary/);
   });
 
-  it("reports what is wrong", () => {
+  it("reports connection and usage errors, with exit codes", () => {
     expect(kvstore("read", "a", "--port", "1")).toMatchObject({
       status: 3,
       stderr: expect.stringContaining("Can't reach a kvstore at 127.0.0.1:1"),
@@ -154,7 +154,7 @@ describe("the command line", () => {
     expect(kvstore("server", "--help")).toMatchObject({ status: 0, stdout: expect.stringContaining("--data-dir") });
   });
 
-  it("notes the initial role for the init container", async () => {
+  it("init-role writes the pod's initial role to a file", async () => {
     const env = { ...cleanEnv(), POD_NAME: "kvstore-1", MASTER_ORDINAL: "1" };
     const run = (extra: object) =>
       spawnSync(process.execPath, [PROGRAM, "init-role", "--dir", dir], {
@@ -170,7 +170,7 @@ describe("the command line", () => {
     });
   });
 
-  it("backs up, checks what it wrote, and keeps as many as it was told", async () => {
+  it("backup writes all keys, and retains only as many backups as --keep says", async () => {
     const { port } = await start();
     for (let i = 0; i < 10; i++) await callOnce(target(port), "SET", `k${i}`, "v");
     const folder = join(dir, "backups");

@@ -88,7 +88,7 @@ async function written(target: RdbTarget): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-describe("a dump", () => {
+describe("an RDB dump", () => {
   it("of an old version is read: ziplists, zipmaps, scores as text", async () => {
     expect(await linesOf(OLD)).toEqual([
       ...["key 0 l", "item a", "item 2"],
@@ -97,7 +97,7 @@ describe("a dump", () => {
     ]);
   });
 
-  it("is read on behind the data of modules", async () => {
+  it("is parsed past module data, which is reported as unsupported", async () => {
     expect(await linesOf(OF_MODULES)).toEqual([
       "unsupported dump has data of the module type ReJSON-RL",
       ...["key 0 doc", "unsupported key has a value of the module type ReJSON-RL"],
@@ -105,22 +105,25 @@ describe("a dump", () => {
     ]);
   });
 
-  it("has ordinary hashes where Redis used templates", async () => {
+  it("yields ordinary hashes where Redis used hash templates", async () => {
     expect(await linesOf(WITH_TEMPLATES)).toEqual([
       ...["key 0 packed", "field age 30", "field name Ann"],
       ...["key 0 plain", "field age 31", "field name Bob"],
     ]);
   });
 
-  it.each(["redis7.4", "valkey9"] as const)("for %s keeps expiries of fields, and all bits of ids", async (target) => {
-    expect(await linesOf(await written(target))).toEqual([
-      ...["key 1 hash 99", "field f0 v 9", "field f1 v", "field f2 v 7", "key 1 zset 99", "scored m 0.1"],
-      ...["key 1 stream 99", "entry 1 f,v", `entry ${LAST} f,v`, `stream false ${LAST} ${LAST - 1n} 3`],
-      ...[`group g ${LAST} 3`, "consumer g c 5 4", `pending g c ${LAST - 1n} 3 2`],
-    ]);
-  });
+  it.each(["redis7.4", "valkey9"] as const)(
+    "written for %s keeps field TTLs and full 128-bit stream ids",
+    async (target) => {
+      expect(await linesOf(await written(target))).toEqual([
+        ...["key 1 hash 99", "field f0 v 9", "field f1 v", "field f2 v 7", "key 1 zset 99", "scored m 0.1"],
+        ...["key 1 stream 99", "entry 1 f,v", `entry ${LAST} f,v`, `stream false ${LAST} ${LAST - 1n} 3`],
+        ...[`group g ${LAST} 3`, "consumer g c 5 4", `pending g c ${LAST - 1n} 3 2`],
+      ]);
+    },
+  );
 
-  it("yields the elements of a collection before its end has come", async () => {
+  it("is streamed: a collection's elements are yielded before its end is read", async () => {
     const endless = function* (): Generator<Buffer> {
       yield Buffer.concat([b("REDIS0009"), bytesOf(1, "list", 0x80, 0xff, 0xff, 0xff, 0xff)]);
       for (;;) yield bytesOf("item");
@@ -145,11 +148,11 @@ describe("a dump", () => {
     [dump("REDIS0009").subarray(0, -1), /checksum is missing/],
     [Buffer.concat([dump("REDIS0009"), b("*1\r\n$4\r\nPING\r\n")]), /append-only file/],
     [Buffer.concat([dump("REDIS0009"), dump("REDIS0009")]), /more bytes after its end/],
-  ])("that can't be read is refused by its reason (%#)", async (bytes, reason) => {
+  ])("that can't be parsed is refused with the reason (%#)", async (bytes, reason) => {
     await expect(read([bytes])).rejects.toThrow(reason);
   });
 
-  it("with any damage is read or refused, the same in chunks of any size", async () => {
+  it("with random corruption is parsed or refused, the same way however it is split into chunks", async () => {
     const made = await Promise.all((["redis5", "redis7.4", "valkey9"] as const).map(written));
     const sound = [OLD, OF_MODULES, WITH_TEMPLATES, PACKED, ...made.map((bytes) => bytes.fill(0, bytes.length - 8))];
     for (const bytes of sound) await read([bytes]);

@@ -39,7 +39,7 @@ afterEach(async () => {
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
-it("changes that are in order are not sorted again when many follow", () => {
+it("the in-memory overlay does not sort its ordered keys again when more are added", () => {
   const overlay = new Overlay();
   const gathered = vi.spyOn(RowLog.prototype, "idAt");
   const keys: string[] = [];
@@ -54,7 +54,7 @@ it("changes that are in order are not sorted again when many follow", () => {
 it.each([
   ["all of its fields", 600],
   ["all but one of its fields", 599],
-])("the rows of a large hash are passed once when %s expire", async (_, count) => {
+])("the rows of a large hash are scanned about once when %s expire", async (_, count) => {
   await expired(["h"], names(600), names(count));
   const stored = partsLeft().length;
   let passed = 0;
@@ -70,7 +70,7 @@ it.each([
   expect(partsLeft()).toHaveLength(600 - count);
 });
 
-it("no row stays behind when a half removed hash's id is used again after FLUSHALL", async () => {
+it("no row is left behind when a half-deleted hash's id is reused after FLUSHALL", async () => {
   await expired(["h"], names(600));
   await reap(1000);
   await run(["flushall"]);
@@ -79,7 +79,7 @@ it("no row stays behind when a half removed hash's id is used again after FLUSHA
   expect(partsLeft()).toEqual([]);
 });
 
-it("an entry reads one more packed hash than it has the budget for", async () => {
+it("one batch of field expiry reads at most one small hash beyond its budget", async () => {
   // Each counts as two fields: one that is due, and 1 KiB.
   await expired(names(40, "h"), names(20), ["f0"]);
   const read = vi.spyOn(TreeKeyspace.prototype, "outline");

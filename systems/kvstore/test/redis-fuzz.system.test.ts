@@ -17,7 +17,7 @@ const RUNS = Number(process.env.REDIS_FUZZ_RUNS ?? 40);
 const SEED = Number(process.env.REDIS_FUZZ_SEED ?? testSeed);
 const LENGTH = 60;
 
-describe.skipIf(!redis74())("beside a real Redis", () => {
+describe.skipIf(!redis74())("compared with a real Redis", () => {
   let redis: RedisServer;
   let solo: SoloServer;
 
@@ -41,7 +41,7 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
       .slice(prelude.length);
   };
 
-  it(`${RUNS} conversations are answered alike`, { timeout: 60_000 + RUNS * 1000 }, async () => {
+  it(`${RUNS} random command sequences get the same replies`, { timeout: 60_000 + RUNS * 1000 }, async () => {
     const found = new Map<string, string>();
     for (let run = 0; run < RUNS; run++) {
       const seed = SEED + run;

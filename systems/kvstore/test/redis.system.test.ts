@@ -66,7 +66,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
 };
 const hasRedis = redis74() !== undefined;
 
-describe.skipIf(!hasRedis)("beside a real Redis", () => {
+describe.skipIf(!hasRedis)("compared with a real Redis", () => {
   let redis: RedisServer;
   let solo: SoloServer;
 
@@ -80,7 +80,7 @@ describe.skipIf(!hasRedis)("beside a real Redis", () => {
     await solo[Symbol.asyncDispose]();
   });
 
-  it.each(Object.entries(CONVERSATIONS))("%s are answered alike", async (_, script) => {
+  it.each(Object.entries(CONVERSATIONS))("%s get the same replies", async (_, script) => {
     const commands = script
       .split(/[|\n]/)
       .map((line) => line.trim())
@@ -97,8 +97,8 @@ describe.skipIf(!hasRedis)("beside a real Redis", () => {
   });
 });
 
-describe("a popular client library", () => {
-  it("may lock for 28,000 years, and the lock lasts until the latest time that can be stored", async () => {
+describe("ioredis", () => {
+  it("may set a TTL of 28,000 years, which is clamped to the latest time that can be stored", async () => {
     await using solo = await startSolo();
     const client = new Redis({ port: solo.server.port, host: "127.0.0.1", lazyConnect: true });
     await client.connect();
@@ -107,7 +107,7 @@ describe("a popular client library", () => {
     await client.quit();
   });
 
-  it("works unmodified", async () => {
+  it("runs SET, MGET, MULTI and SCAN unmodified", async () => {
     await using solo = await startSolo();
     const client = new Redis({ port: solo.server.port, host: "127.0.0.1", lazyConnect: true });
     await client.connect();

@@ -53,7 +53,7 @@ async function content(target: ReturnType<typeof at>): Promise<string> {
 const replaceBy = (target: ReturnType<typeof at>, path: string, more: object = {}) =>
   restore({ target, path, from: "latest", replace: true, ...more });
 
-describe("on one server", () => {
+describe("restore --replace on one server", () => {
   it("changes nothing when it fails in the middle, leaves no copy, and can be run again", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
@@ -75,7 +75,7 @@ describe("on one server", () => {
     expect(await content(target)).toBe("now");
   });
 
-  it("changes nothing when the disk has no room for both", async () => {
+  it("changes nothing when the disk has no room for both the old and the new data", async () => {
     let [calls, isFull] = [0, false];
     const disk = { freeBytes: 1e12, refusal: () => (isFull ? "The data disk has room for 0 MiB." : undefined) };
     await using solo = await startSolo({}, { disk });
@@ -90,7 +90,7 @@ describe("on one server", () => {
     await expect.poll(() => solo.store.staged, SOON).toBeUndefined();
   });
 
-  it("reports that the outcome is not known when the answer to the last step is lost for good", async () => {
+  it("reports an unknown outcome if the reply to its final step never arrives", async () => {
     await using solo = await startSolo();
     const { file } = await backup({ target: at(solo.server.port), dir, keep: 3 });
     const answers = {
@@ -137,7 +137,7 @@ describe("on one server", () => {
     expect(await callOnce(target, "PEXPIRETIME", "long")).toBe(9_000_000_000_000);
   });
 
-  it("does not begin beside a member of an earlier version, and names it", async () => {
+  it("is refused while a connected member runs an earlier version, and names that member", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const file = await changedSince(target);
@@ -149,7 +149,7 @@ describe("on one server", () => {
     expect(await replaceBy(target, file)).toMatchObject({ verified: KEYS });
   });
 
-  it("keeps transactions, cursors and counts right", async () => {
+  it("keeps WATCH, SCAN cursors and DBSIZE correct", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     await callOnce(target, "MSET", "same", "1", "other", "1", ...names(50).flatMap((name) => [name, "1"]));
@@ -167,7 +167,7 @@ describe("on one server", () => {
     expect([String(end), new Set([...seen, ...rest].map(String)).size]).toEqual(["0", 52]);
   });
 
-  it("refuses invalid input, and forgets what a client has sent that goes away", async () => {
+  it("refuses invalid input, and discards the uploaded data when the client disconnects", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const client = await Client.open(target);
@@ -190,7 +190,7 @@ describe("on one server", () => {
   });
 });
 
-describe("on three members", () => {
+describe("restore --replace on three members", () => {
   const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
 
   it("changes nothing when its process is killed; a member that joins midway has the same data as the others", {
@@ -230,7 +230,7 @@ describe("on three members", () => {
     }
   });
 
-  it("changes nothing when the primary is killed before the last step, and everything or nothing at it", {
+  it("changes nothing if the primary is killed before the final step, and is atomic if killed during it", {
     timeout: 120_000,
   }, async () => {
     await using group = new ProcessGroup({ dir });

@@ -41,7 +41,7 @@ const again = (options: object = {}) =>
   restore({ target: targetOf(solo), path: dir, from: "latest", replace: true, ...options });
 
 describe("a restore", () => {
-  it("brings every key back as it was, expiry too, and removes what came since", async () => {
+  it("brings back every key with its TTL, and removes keys written since the backup", async () => {
     const file = await backedUp();
     await send("MSET", "key1", "changed", "since", "x");
     await send("DEL", "key2");
@@ -74,7 +74,7 @@ describe("a restore", () => {
     expect(await send("HLEN", "large")).toBe(1000);
   });
 
-  it("keeps what it replaced, which can be restored in turn", async () => {
+  it("saves the data that it replaces as a backup, which can be restored in turn", async () => {
     await backedUp();
     await send("SET", "since", "x");
     const { replaced = "" } = await again();
@@ -89,13 +89,13 @@ describe("a restore", () => {
     expect(await send("EXISTS", "later")).toBe(0);
   });
 
-  it("does not touch a kvstore that holds keys unless told to", async () => {
+  it("refuses a kvstore that has keys, unless --replace is given", async () => {
     await backedUp();
     await expect(again({ replace: false })).rejects.toThrow(`has ${KEYS + 2} keys. Nothing was changed`);
     expect(await send("DBSIZE")).toBe(KEYS + 2);
   });
 
-  it("names what there is when the backup asked for is not", async () => {
+  it("lists the available backups if the requested one does not exist", async () => {
     await backedUp();
     await expect(again({ from: "kvstore-other" })).rejects.toThrow(/no backup kvstore-other. It has: kvstore-2/);
     await expect(again({ path: join(dir, "nowhere") })).rejects.toThrow(/does not exist/);
@@ -134,7 +134,7 @@ describe("a damaged backup is refused, and nothing is changed", () => {
     expect(await send("DBSIZE")).toBe(KEYS + 3);
   });
 
-  it("whole, but another than the one that was written under this name", async () => {
+  it("valid, but not the one that its SHA-256 file describes", async () => {
     const file = await backedUp();
     await send("SET", "since", "x");
     const other = (await backup({ target: targetOf(solo), dir: join(dir, "other"), keep: 1 })).file;
@@ -143,7 +143,7 @@ describe("a damaged backup is refused, and nothing is changed", () => {
   });
 });
 
-it("notes a sum beside every backup, and removes both together", async () => {
+it("each backup gets a SHA-256 file, and retention deletes both together", async () => {
   const first = await backedUp();
   expect(await readFile(`${first}.sha256`, "utf8")).toContain((await checkBackup(first)).sha256);
   await backup({ target: targetOf(solo), dir, keep: 1, now: new Date("2100-01-01") });
@@ -153,7 +153,7 @@ it("notes a sum beside every backup, and removes both together", async () => {
   ]);
 });
 
-describe("without a server", () => {
+describe("an offline restore", () => {
   it("fills an empty folder that a server then serves", async () => {
     await backedUp();
     const dataDir = join(dir, "data");

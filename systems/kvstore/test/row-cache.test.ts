@@ -13,8 +13,8 @@ import { storedValue } from "../src/store/value.ts";
 
 const bytes = Buffer.from;
 
-describe("rows in memory", () => {
-  it("are read once, until they are dropped", () => {
+describe("the row cache", () => {
+  it("reads a row only once, until it is dropped or the cache is cleared", () => {
     const cache = new RowCache(100_000);
     let reads = 0;
     const read = () => bytes(`row ${++reads}`);
@@ -27,7 +27,7 @@ describe("rows in memory", () => {
     expect(cache.get(bytes("none"), () => undefined)).toBeUndefined();
   });
 
-  it("are bounded: those in use stay, others go, and a long one does not come in", () => {
+  it("keeps hot rows, evicts cold ones, and does not admit an oversized one", () => {
     const cache = new RowCache(40_000);
     const missed = new Map<string, number>();
     const get = (key: string, row = "x".repeat(50)) =>
@@ -47,7 +47,7 @@ describe("rows in memory", () => {
     expect(missed.get("long")).toBe(2);
   });
 
-  it("include all that was written lately, as far as there is room", () => {
+  it("holds recently written rows, up to its size limit", () => {
     const cache = new RowCache(8_000_000);
     const log = (name: string) => {
       const rows = new RowLog();
@@ -68,7 +68,7 @@ describe("rows in memory", () => {
   });
 });
 
-describe("rows that are changed often", () => {
+describe("frequently overwritten rows of a RowLog", () => {
   it("are read in their newest version, and older versions do not stay in memory", () => {
     const log = new RowLog();
     const newest = new Map<string, Buffer | undefined>();
@@ -114,8 +114,8 @@ describe("rows whose length changes in place", () => {
   });
 });
 
-describe("the tree behind them", () => {
-  it("is answered as it is after each kind of change, and after one that failed", async () => {
+describe("the LMDB table behind the row cache", () => {
+  it("returns the current value after each kind of change, and after a failed transaction", async () => {
     const dir = await mkdtemp(join(tmpdir(), "kvstore-rows-"));
     const tree = openTree(dir);
     try {

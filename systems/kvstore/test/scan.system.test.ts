@@ -38,20 +38,23 @@ describe.each([
   ["keys that differ in their last bytes of 1,900", many(100, (i) => String(i).padStart(1900, "\xff"))],
   ["keys that begin with each other", many(100, (i) => "\0".repeat(i))],
   ["keys with long ends", many(300, (i) => `${i % 20}:some:long:middle:${i}:and:an:end`)],
-])("a walk over %s", (_, all) => {
-  it.each([1, 7])("returns each once, if every page of %i comes from another server as a double", (count) => {
-    const seen: string[] = [];
-    let cursor = "0";
-    do {
-      const [next, keys] = page(spaceOf(all), new ScanCursors(), cursor, count);
-      seen.push(...keys);
-      expect(Number.isSafeInteger(Number(next)) && seen.length <= all.length).toBe(true);
-      cursor = String(Number(next));
-    } while (cursor !== "0");
-    expect(seen).toEqual(all);
-  });
+])("a SCAN over %s", (_, all) => {
+  it.each([1, 7])(
+    "returns each key once, if each page of %i comes from another server and the cursor is a double",
+    (count) => {
+      const seen: string[] = [];
+      let cursor = "0";
+      do {
+        const [next, keys] = page(spaceOf(all), new ScanCursors(), cursor, count);
+        seen.push(...keys);
+        expect(Number.isSafeInteger(Number(next)) && seen.length <= all.length).toBe(true);
+        cursor = String(Number(next));
+      } while (cursor !== "0");
+      expect(seen).toEqual(all);
+    },
+  );
 
-  it("skips none if the keys at its cursors are deleted, and ends", () => {
+  it("skips no key and terminates, even if the keys at its cursors are deleted", () => {
     const keys = [...all];
     const seen = new Set<string>();
     let [cursor, pages] = ["0", 0];
@@ -67,7 +70,7 @@ describe.each([
   });
 });
 
-it("another server finds a position without reading most keys", () => {
+it("another server resumes a SCAN cursor without reading most keys", () => {
   const keys = many(20_000, (i) => `user:${100_000 + i}`);
   const cursor = new ScanCursors().keep("user:119991");
   const space = spaceOf(keys);
@@ -75,6 +78,6 @@ it("another server finds a position without reading most keys", () => {
   expect(space.rowsRead).toBeLessThan(2000);
 });
 
-it("a cursor of an earlier version starts the walk again", () => {
+it("a SCAN cursor of an earlier version restarts the scan", () => {
   expect(page(spaceOf(["a", "b"]), new ScanCursors(), "17", 10)).toEqual(["0", ["a", "b"]]);
 });

@@ -195,7 +195,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-describe.skipIf(!redis74())("beside a real Redis", () => {
+describe.skipIf(!redis74())("Lua scripts reply as in a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
@@ -217,8 +217,8 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
   });
 });
 
-describe("a script", () => {
-  it("is known by its checksum once it has run or was loaded", async () => {
+describe("a Lua script", () => {
+  it("is known by its SHA-1 once it has run or was loaded", async () => {
     const source = "return ARGV[1]";
     const sha = createHash("sha1").update(source).digest("hex");
     const answers = await here(
@@ -239,7 +239,7 @@ describe("a script", () => {
     ]);
   });
 
-  it("is loaded in a transaction too, and stays when all keys are removed", async () => {
+  it("can be loaded inside a transaction, and survives FLUSHALL but not SCRIPT FLUSH", async () => {
     const source = "return 'loaded'";
     const sha = createHash("sha1").update(source).digest("hex");
     await using other = await startSolo();
@@ -257,7 +257,7 @@ describe("a script", () => {
     expect(readMetadata(other.store.reader().parts, "scripts", sha)).toBeUndefined();
   });
 
-  it("is forgotten once the newer ones take too much room", async () => {
+  it("is evicted once newer loaded scripts exceed the size limit", async () => {
     await using other = await startSolo();
     const padding = `--${"x".repeat(4 * 2 ** 20)}`;
     for (let i = 0; i < 5; i++) await send(other.server.port, ["script", "load", `return ${i} ${padding}`]);
@@ -265,7 +265,7 @@ describe("a script", () => {
     expect(kept.map((source) => source.toString("latin1", 0, 8)).sort()).toEqual(["return 3", "return 4"]);
   });
 
-  it("can be loaded and run while the disk is full, but is no data then", async () => {
+  it("can be loaded and run while the disk is full, but is not persisted then", async () => {
     await using other = await startSolo({}, { disk: { freeBytes: 0, refusal: () => "the disk is full" } });
     const source = "return redis.call('exists', KEYS[1])";
     const sha = createHash("sha1").update(source).digest("hex");
@@ -279,7 +279,7 @@ describe("a script", () => {
     expect(readMetadata(other.store.reader().parts, "scripts", sha)).toBeUndefined();
   });
 
-  it("that was loaded stays while it is used, however many others only run with EVAL", () => {
+  it("that was loaded is not evicted while in use, even by scripts that only run with EVAL", () => {
     const parts = new MemoryParts();
     const script = (digit: string, mib: number) => ({ sha: digit.repeat(40), source: Buffer.alloc(mib * 2 ** 20, 1) });
     const [used, unused, added, ran] = [script("a", 1), script("b", 15), script("c", 2), script("d", 9)];
@@ -297,14 +297,14 @@ describe("a script", () => {
     expect(answer).toContain("the reply would be larger");
   });
 
-  it("may not return more text than other commands", async () => {
+  it("is subject to the same reply size limit as other commands", async () => {
     const [answer] = await here(
       evaluate("local text, t = string.rep('x', 2^20), {} for i = 1, 64 do t[i] = text end return t"),
     );
     expect(answer).toContain("the reply would be larger");
   });
 
-  it("writes nothing if the disk has no room for a part of what it writes", async () => {
+  it("writes nothing if a full disk refuses one of its writes", async () => {
     let isFull = false;
     const disk = { freeBytes: 1, refusal: () => (isFull ? "The data disk is full." : undefined) };
     await using other = await startSolo({}, { disk });
@@ -340,7 +340,7 @@ describe("a script", () => {
     expect(seen.sort((a, b) => a - b)).toEqual(Array.from({ length: 60 }, (_, i) => i + 1));
   });
 
-  it("is a part of a transaction", async () => {
+  it("can run inside a transaction", async () => {
     const script = evaluate("redis.call('incr', 'n') return redis.call('get', 'n')");
     const answers = await here(
       ["set", "n", "1"],
@@ -357,7 +357,7 @@ describe("a script", () => {
     expect(watched.at(-1)).toBe("$1 4");
   });
 
-  it("can't reach anything of JavaScript", async () => {
+  it("can't reach JavaScript's prototypes or constructors", async () => {
     const tries = ["constructor", "__proto__", "prototype", "toString"].map((name) =>
       evaluate(`local t = {} return {t.${name} == nil, ('x').${name} == nil, redis.${name} == nil}`),
     );

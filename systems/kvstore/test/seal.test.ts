@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { expect, it } from "vitest";
 import { sealed, unsealed } from "../src/store/seal.ts";
 
-it("seals a row of any length with zlib's CRC-32, as earlier versions did", () => {
+it("a row of any length is stored with zlib's CRC-32 of its key and value, as in earlier versions", () => {
   const bytes = Buffer.from(Array.from({ length: 300 }, (_, i) => i * 151));
   for (let length = 7; length <= bytes.length; length++) {
     const [key, stored] = [bytes.subarray(0, length % 7), bytes.subarray(length % 7, length)];

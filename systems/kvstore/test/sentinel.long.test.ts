@@ -13,54 +13,67 @@ import { talk } from "./support/raw.ts";
 const HOST = "127.0.0.1";
 const redisCli = program("redis-cli") as string;
 
-it.runIf(redisCli && program("openssl"))("ioredis follows SENTINEL FAILOVER, and the end of a primary", async () => {
-  const dir = mkdtempSync(join(tmpdir(), "kvstore-sentinel-"));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
-  const { certFile: caFile } = makeCertificate(dir, "ca");
-  makeCertificate(dir, "tls", { by: "ca", altNames: `IP:${HOST}` });
-  const app = makeCertificate(dir, "app", { by: "ca" });
-  for (const name of ["store", "sentinel"]) writeFileSync(join(dir, name), `of the ${name}`);
-  await using group = await Group.create(
-    ...["--tls-dir", dir, "--tls-auth-clients", "yes", "--passwords-file", join(dir, "store")],
-    ...["--sentinel-port", "0", "--sentinel-passwords-file", join(dir, "sentinel")],
-  );
-  group.leaseMs = 5000;
-  await Promise.all(["kvstore-0", "kvstore-1", "kvstore-2"].map((id) => group.start(id)));
-  const first = await group.settled();
+it.runIf(redisCli && program("openssl"))(
+  "ioredis finds the new primary after SENTINEL FAILOVER, and after the primary stops",
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), "kvstore-sentinel-"));
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const { certFile: caFile } = makeCertificate(dir, "ca");
+    makeCertificate(dir, "tls", { by: "ca", altNames: `IP:${HOST}` });
+    const app = makeCertificate(dir, "app", { by: "ca" });
+    for (const name of ["store", "sentinel"]) writeFileSync(join(dir, name), `of the ${name}`);
+    await using group = await Group.create(
+      ...["--tls-dir", dir, "--tls-auth-clients", "yes", "--passwords-file", join(dir, "store")],
+      ...["--sentinel-port", "0", "--sentinel-passwords-file", join(dir, "sentinel")],
+    );
+    group.leaseMs = 5000;
+    await Promise.all(["kvstore-0", "kvstore-1", "kvstore-2"].map((id) => group.start(id)));
+    const first = await group.settled();
 
-  const tls = { ca: readFileSync(caFile), cert: readFileSync(app.certFile), key: readFileSync(app.keyFile) };
-  const client = new Redis({
-    name: "mymaster",
-    // It learns of the other members from this one.
-    sentinels: [{ host: HOST, port: first.replica.sentinel?.port }],
-    ...{ password: "of the store", sentinelPassword: "of the sentinel", failoverDetector: true },
-    ...{ tls, sentinelTLS: tls, enableTLSForSentinelMode: true, maxRetriesPerRequest: null },
-  }).on("error", () => undefined);
-  onTestFinished(() => client.disconnect());
-  const writeOnPrimary = async (value: string) => {
-    await client.sadd("written", value);
-    return JSON.parse(String(await client.call("STATUS"))).id;
-  };
-  expect(await writeOnPrimary("first")).toBe(first.id);
+    const tls = { ca: readFileSync(caFile), cert: readFileSync(app.certFile), key: readFileSync(app.keyFile) };
+    const client = new Redis({
+      name: "mymaster",
+      // It learns of the other members from this one.
+      sentinels: [{ host: HOST, port: first.replica.sentinel?.port }],
+      ...{ password: "of the store", sentinelPassword: "of the sentinel", failoverDetector: true },
+      ...{ tls, sentinelTLS: tls, enableTLSForSentinelMode: true, maxRetriesPerRequest: null },
+    }).on("error", () => undefined);
+    onTestFinished(() => client.disconnect());
+    const writeOnPrimary = async (value: string) => {
+      await client.sadd("written", value);
+      return JSON.parse(String(await client.call("STATUS"))).id;
+    };
+    expect(await writeOnPrimary("first")).toBe(first.id);
 
-  const commands = group.members.find(({ id }) => id !== first.id);
-  const failover = async () => {
-    const login = ["--tls", "--cacert", caFile, "--cert", app.certFile, "--key", app.keyFile, "-a", "of the sentinel"];
-    const words = ["-p", String(commands?.replica.sentinel?.port), "sentinel", "failover", "mymaster"];
-    return (await promisify(execFile)(redisCli, [...login, ...words])).stdout;
-  };
-  // On a busy machine, the successor may be too slow.
-  await eventually(failover, (answer) => answer === "OK\n");
-  const second = await group.settled();
-  expect(await writeOnPrimary("second")).toBe(second.id);
-  expect(second.id).not.toBe(first.id);
+    const commands = group.members.find(({ id }) => id !== first.id);
+    const failover = async () => {
+      const login = [
+        "--tls",
+        "--cacert",
+        caFile,
+        "--cert",
+        app.certFile,
+        "--key",
+        app.keyFile,
+        "-a",
+        "of the sentinel",
+      ];
+      const words = ["-p", String(commands?.replica.sentinel?.port), "sentinel", "failover", "mymaster"];
+      return (await promisify(execFile)(redisCli, [...login, ...words])).stdout;
+    };
+    // On a busy machine, the successor may be too slow.
+    await eventually(failover, (answer) => answer === "OK\n");
+    const second = await group.settled();
+    expect(await writeOnPrimary("second")).toBe(second.id);
+    expect(second.id).not.toBe(first.id);
 
-  await second.stop();
-  await first.stop();
-  expect(await writeOnPrimary("third")).toBe(group.members[0]?.id);
-  expect((await client.smembers("written")).sort()).toEqual(["first", "second", "third"]);
-  client.disconnect();
-});
+    await second.stop();
+    await first.stop();
+    expect(await writeOnPrimary("third")).toBe(group.members[0]?.id);
+    expect((await client.smembers("written")).sort()).toEqual(["first", "second", "third"]);
+    client.disconnect();
+  },
+);
 
 it("wrong passwords on Sentinel's port are in ACL LOG and INFO", async () => {
   const dir = mkdtempSync(join(tmpdir(), "kvstore-sentinel-"));

@@ -49,7 +49,7 @@ async function start(options: Partial<SentinelOptions> = {}, group: Partial<Grou
   return { sentinel, log, state, client, open, call: send, [Symbol.asyncDispose]: () => sentinel.stop() };
 }
 
-it("names the primary, the replicas and the other members, with Sentinel's first five fields in order", async () => {
+it("Sentinel lists the primary, replicas and sentinels, with the first five fields in Redis' order", async () => {
   await using member = await start();
   expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
   expect(await member.call("SENTINEL", "masters")).toMatch(
@@ -73,12 +73,12 @@ it("names the primary, the replicas and the other members, with Sentinel's first
   );
 });
 
-it("names no replicas that would refuse reads", async () => {
+it("Sentinel lists no replicas that would refuse reads", async () => {
   await using member = await start({}, { replicasAnswerReads: false });
   expect(await member.client.call("SENTINEL", "slaves", "mymaster")).toEqual([]);
 });
 
-it("refuses other names, what only a Sentinel can do, and data commands", async () => {
+it("Sentinel refuses unknown master names, SENTINEL MONITOR and data commands", async () => {
   await using member = await start();
   expect(await member.client.call("SENTINEL", "get-master-addr-by-name", "other")).toBeNull();
   await expect(member.call("SENTINEL", "master", "other")).rejects.toThrow("No such master");
@@ -89,13 +89,13 @@ it("refuses other names, what only a Sentinel can do, and data commands", async 
   await expect(member.call("GET", "x")).rejects.toThrow("unknown command 'GET' on Sentinel's port");
 });
 
-it("names no primary where no single one has all keys", async () => {
+it("Sentinel reports no primary for a sharded store", async () => {
   await using member = await start({}, { refusal: () => "this store has shards" });
   await expect(member.call(...ADDRESS)).rejects.toThrow("this store has shards");
   expect(await member.call("INFO")).toContain("sentinel_masters:0");
 });
 
-it("names the last primary during an election, and none once it has been without one for long", async () => {
+it("Sentinel reports the last primary during an election, and none after DOWN_AFTER_MS without one", async () => {
   await using member = await start();
   member.log.become({ primary: undefined });
   expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
@@ -111,7 +111,7 @@ it("names the last primary during an election, and none once it has been without
   expect(await member.call(...ADDRESS)).toBe("c.kv 5555");
 });
 
-it("a primary that can't confirm its role does not name itself", async () => {
+it("a primary that can't confirm its role does not report itself on the Sentinel port", async () => {
   await using member = await start();
   member.log.become({ role: "primary", primary: "a" });
   member.log.canRead = () => false;
@@ -120,7 +120,7 @@ it("a primary that can't confirm its role does not name itself", async () => {
   await expect(member.call(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
 });
 
-it("tells subscribers of a new primary, and of members that go", async () => {
+it("Sentinel publishes +switch-master for a new primary, and +sdown for members that leave", async () => {
   await using member = await start();
   await using byPattern = await member.open();
   await member.call("SUBSCRIBE", "+switch-master");
@@ -136,7 +136,7 @@ it("tells subscribers of a new primary, and of members that go", async () => {
   expect(await member.call("PING")).toBe("pong ");
 });
 
-it("answers unauthenticated clients if it has no password of its own, but fails over only with the store's password", async () => {
+it("Sentinel without a password answers anyone, but fails over only with the store's password", async () => {
   const switchover = vi.fn(async () => undefined);
   await using member = await start({ storePasswords: () => ["store"] }, { switchover });
   expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
@@ -149,7 +149,7 @@ it("answers unauthenticated clients if it has no password of its own, but fails 
   await expect(member.call("SENTINEL", "failover", "mymaster")).rejects.toThrow("NOGOODSLAVE nobody is in sync");
 });
 
-it("answers nothing before its own password is given, and evicts unauthenticated clients for those that have it", async () => {
+it("Sentinel with a password requires AUTH, and evicts unauthenticated clients to admit others", async () => {
   await using member = await start({ passwords: () => ["own"], maxClients: 2 });
   for (const words of [ADDRESS, ["SUBSCRIBE", "x"], ["INFO"], ["HELLO", "2"]])
     await expect(member.call(...words)).rejects.toThrow(/^NOAUTH/);
@@ -164,7 +164,7 @@ it("answers nothing before its own password is given, and evicts unauthenticated
   expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
 });
 
-it("ends connections of browsers and of oversized requests, and bounds subscriptions", async () => {
+it("Sentinel closes connections with HTTP or oversized requests, and limits subscriptions", async () => {
   const switchover = vi.fn(async () => undefined);
   await using member = await start({}, { switchover });
   await talk(member.sentinel.port, "POST / HTTP/1.1\r\nHost: x\r\n\r\nSENTINEL failover mymaster\r\n");
@@ -176,7 +176,7 @@ it("ends connections of browsers and of oversized requests, and bounds subscript
   );
 });
 
-it("answers every short mix of its words, without an internal error", async () => {
+it("Sentinel answers all short combinations of commands and arguments without an internal error", async () => {
   const error = vi.fn();
   await using member = await start({ logger: { error } });
   const names = [
@@ -198,7 +198,7 @@ it("answers every short mix of its words, without an internal error", async () =
   expect(error).not.toHaveBeenCalled();
 });
 
-it("gives stable names to all but a program beside the embedded cluster", () => {
+it("Sentinel gives out DNS names, but IP addresses to a local client of the embedded cluster", () => {
   const at = (host: string, address: string, annotations = {}) => {
     const locate = locateInCluster(
       (id) => `${id}.kv:5555`,
@@ -215,7 +215,7 @@ it("gives stable names to all but a program beside the embedded cluster", () => 
   expect(at("10.0.0.1", HOST)).toEqual(["a.kv:5555", "a.kv:26379"]);
 });
 
-it("makes room at the cost of clients that have not subscribed, and then of the newest subscriber", async () => {
+it("Sentinel at its client limit evicts non-subscribers first, then the newest subscriber", async () => {
   await using member = await start({ maxClients: 2 });
   await member.call("SUBSCRIBE", "+switch-master");
   await using idle = await member.open();

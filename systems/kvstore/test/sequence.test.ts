@@ -10,8 +10,8 @@ const text = (items: Iterable<Buffer>) => [...items].map(String);
 const item = (random: Random, number: number) =>
   Buffer.from(`${number}${"x".repeat(random.chance(0.02) ? 3000 : random.int(30))}`);
 
-describe("a sequence", () => {
-  it.each([1, 2])("behaves like an array, whatever is added and removed (seed %i)", (seed) => {
+describe("a Sequence (counted B+ tree)", () => {
+  it.each([1, 2])("behaves like an array under random insertions and removals (seed %i)", (seed) => {
     const random = new Random(seed);
     const parts = new MemoryParts();
     const sequence = new Sequence(newSpread(parts), undefined, 0, false);

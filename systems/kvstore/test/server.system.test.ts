@@ -35,12 +35,12 @@ describe("the legacy commands over telnet", () => {
     );
   });
 
-  it("carry line ends in values by escapes", async () => {
+  it("escape newlines, tabs and backslashes in values", async () => {
     expect(await lines("put k one\\ntwo\\\\n\\t", "read k")).toBe("OK\none\\ntwo\\\\n\\t\n+OK\r\n");
     expect(solo.store.reader().get(Buffer.from("k"))?.subarray(1).toString()).toBe("one\ntwo\\n\t");
   });
 
-  it("answer Redis' commands as Redis does", async () => {
+  it("coexist with inline Redis commands, which get RESP replies", async () => {
     expect(await lines('SET k "two words\\x21"', "GET k", "", "PING")).toBe(
       "+OK\r\n$10\r\ntwo words!\r\n+PONG\r\n+OK\r\n",
     );
@@ -82,7 +82,7 @@ describe("pipelines", () => {
     expect(solo.log.entries).toBeLessThan(20);
   });
 
-  it("do not gather scripts that write much in one entry, which the log might refuse", async () => {
+  it("give each write-heavy script its own log entry", async () => {
     const script = resp("EVAL", "return redis.call('SET', KEYS[1], string.rep('x', 300000))", "1", "a");
     expect(await send(Buffer.concat(Array(10).fill(script)))).toBe("+OK\r\n".repeat(11));
     expect(solo.log.entries).toBe(10);
@@ -91,7 +91,7 @@ describe("pipelines", () => {
     expect(solo.log.entries).toBe(14);
   });
 
-  it("still answer everything when the client ends its side first", async () => {
+  it("are answered in full when the client half-closes the connection", async () => {
     const { connect } = await import("node:net");
     const answer = await new Promise<string>((resolve) => {
       let text = "";
@@ -122,7 +122,7 @@ describe("broken input", () => {
     ["*".padEnd(70_000, "1"), "too big mbulk count string"],
     ["a".repeat(70_000), "too big inline request"],
     ['SET a "b\r\n', "unbalanced quotes in request"],
-  ])("%j ends the connection with the reason, after the answers before it", async (bytes, reason) => {
+  ])("%j closes the connection with a protocol error, after the earlier replies", async (bytes, reason) => {
     expect(await talk(solo.server.port, resp("PING"), bytes)).toBe(`+PONG\r\n-ERR Protocol error: ${reason}\r\n`);
   });
 
@@ -138,7 +138,7 @@ describe("broken input", () => {
     "PUT /cfg/x HTTP/1.1\r\n",
     "GET / HTTP/1.1\r\nHost: kvstore\r\n",
     "MULTI\r\npost\r\n",
-  ])("%j is a browser's: nothing behind it is done", async (request) => {
+  ])("%j is taken for HTTP, and no command after it is run", async (request) => {
     await talk(solo.server.port, `${request}Content-Length: 9\r\n\r\nSET a 1\r\n`);
     expect(solo.store.reader().get(Buffer.from("a"))).toBeUndefined();
   });
@@ -172,7 +172,7 @@ describe("a client", () => {
     await ended;
   });
 
-  it("is told of by CLIENT INFO, with every number that redis-py reads", async () => {
+  it("gets every numeric field that redis-py parses from CLIENT INFO", async () => {
     const line = await send(resp("CLIENT", "INFO"));
     const numbers = "id age idle db sub psub multi qbuf qbuf-free argv-mem obl oll omem tot-mem".split(" ");
     for (const name of numbers) expect(line).toMatch(new RegExp(`\\b${name}=-?\\d+ `));
@@ -186,17 +186,17 @@ describe("a client", () => {
 describe("a replica", () => {
   beforeEach(() => solo.log.become({ role: "replica", primary: "kvstore-2" }));
 
-  it("sends writes and reads to the primary by its stable name", async () => {
+  it("redirects writes and reads with MOVED to the primary's DNS name", async () => {
     expect(await send(resp("SET", "a", "1"), resp("GET", "a"), resp("PING"))).toBe(
       "-MOVED 0 kvstore-2.kv.example:5555\r\n-MOVED 0 kvstore-2.kv.example:5555\r\n+PONG\r\n+OK\r\n",
     );
   });
 
-  it("ends the connection after that, so that clients that know nothing of MOVED connect anew", async () => {
+  it("closes the connection after MOVED, so that clients without cluster support reconnect", async () => {
     expect(await talk(solo.server.port, resp("SET", "a", "1"))).toBe("-MOVED 0 kvstore-2.kv.example:5555\r\n");
   });
 
-  it("ends a library's connection without an answer, but only for a while after the primary has changed", async () => {
+  it("disconnects a client library instead of replying MOVED, but only shortly after a failover", async () => {
     const words = [resp("CLIENT", "SETINFO", "LIB-NAME", "some-library"), resp("SET", "a", "1"), resp("PING")];
     expect(await talk(solo.server.port, ...words)).toBe("+OK\r\n-MOVED 0 kvstore-2.kv.example:5555\r\n+PONG\r\n");
     await using settling = await startSolo({}, { isSettling: true });
@@ -205,7 +205,7 @@ describe("a replica", () => {
     expect(await talk(settling.server.port, ...words.slice(1))).toContain("-MOVED 0 ");
   });
 
-  it("says so when there is no primary", async () => {
+  it("replies CLUSTERDOWN when there is no primary", async () => {
     solo.log.become({ primary: undefined });
     expect(await send(resp("SET", "a", "1"))).toMatch(/^-CLUSTERDOWN there is no primary now/);
   });
@@ -228,12 +228,12 @@ describe("writes that fail", () => {
     ["blocked", "NOREPLICAS"],
     ["failed", "MISCONF"],
     ["closed", "CLUSTERDOWN"],
-  ] as const)("because of %s are told as %s", async (code, word) => {
+  ] as const)("with the log error %s get the reply %s", async (code, word) => {
     solo.log.failWith(new LeaseLogError(code, "why"));
     expect(await send(resp("SET", "a", "1"))).toMatch(new RegExp(`^-${word} `));
   });
 
-  it("for want of disk space leave reads and removals", async () => {
+  it("on a full disk get MISCONF, while reads and deletes still work", async () => {
     const disk = { freeBytes: 1, refusal: (frees: boolean) => (frees ? undefined : "The data disk is full.") };
     await using full = await startSolo({}, { disk });
     const answer = await talk(
@@ -253,14 +253,14 @@ describe("connections", () => {
     expect(await talk(small.server.port)).toBe("-ERR max number of clients reached\r\n");
   });
 
-  it("end when the server's role does", async () => {
+  it("are closed when the server's role changes", async () => {
     const ended = talk(solo.server.port, resp("PING"));
     await expect.poll(() => solo.server.stats.commands).toBe(1);
     solo.server.retireClients();
     expect(await ended).toBe("+PONG\r\n");
   });
 
-  it("to a deposed primary get no stale answers, though replicas may give some", async () => {
+  it("to a deposed primary get no stale reads, even if replicas are allowed to serve them", async () => {
     await using old = await startSolo({}, { reads: "stale" });
     const talked = talk(old.server.port, resp("SET", "a", "1"), resp("BLPOP", "list", "0"), resp("GET", "a"));
     await expect.poll(() => old.server.stats.commands).toBe(2);
@@ -292,7 +292,7 @@ describe("connections", () => {
 });
 
 describe("transactions", () => {
-  it("run as one, reads seeing the writes before them", async () => {
+  it("run their queued commands on EXEC, and reads see the earlier writes", async () => {
     expect(
       await send(
         resp("MULTI"),
@@ -317,14 +317,14 @@ describe("transactions", () => {
     expect(await send(...watch)).toBe("+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n2\r\n+OK\r\n");
   });
 
-  it("are dropped when a command in them is wrong", async () => {
+  it("fail with EXECABORT if a queued command is invalid", async () => {
     expect(await send(resp("MULTI"), resp("SET", "a"), resp("SET", "a", "1"), resp("EXEC"), resp("GET", "a"))).toMatch(
       /QUEUED\r\n-EXECABORT .*\r\n\$-1\r\n\+OK\r\n$/,
     );
   });
 });
 
-describe("large replies", () => {
+describe("replies over the size limit", () => {
   const LARGE = 15 * 1024 * 1024;
   const lengthOf = (reply: unknown) => (reply instanceof Uint8Array ? reply.length : String(reply));
   const TOO_LARGE = /ERR the reply would be larger than 64 MiB/;
@@ -341,7 +341,7 @@ describe("large replies", () => {
     expect(((await client.call("MGET", "large", "none")) as unknown[]).map(lengthOf)).toEqual([LARGE, "null"]);
   });
 
-  it("of a transaction end it with errors in place of the rest", async () => {
+  it("of a transaction are replaced by errors from the limit on, and its writes still run", async () => {
     const commands = [["MULTI"], ["SET", "a", "1"], ...Array(6).fill(["GET", "large"]), ["INCR", "a"], ["EXEC"]];
     const replies = (await client.callAll(commands)).at(-1) as unknown[];
     expect(replies.slice(1, 6).map(lengthOf)).toEqual(Array(5).fill(LARGE));
@@ -349,7 +349,7 @@ describe("large replies", () => {
     expect(replies[7]).toBe(2);
   });
 
-  it("of a pipeline come one after the other, in order", async () => {
+  it("in total are still sent for a pipeline, one by one and in order", async () => {
     const commands = Array.from({ length: 6 }, (_, i) => (i % 2 === 0 ? ["GET", "large"] : ["ECHO", `${i}`]));
     const replies = await client.callAll([...commands, ["GET", "large"], ["GET", "large"], ["GET", "none"]]);
     expect(replies.map(lengthOf)).toEqual([LARGE, 1, LARGE, 1, LARGE, 1, LARGE, LARGE, "null"]);

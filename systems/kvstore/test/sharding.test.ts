@@ -31,33 +31,33 @@ describe("a pod starts", () => {
   const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
   const unsharded = { layout: undefined, data: data(0, 1, 2) };
 
-  it("in the one group without shards, also while the API is unavailable", () => {
+  it("in shard 0 of an unsharded store, even while the Kubernetes API is unavailable", () => {
     for (const lease of [unsharded, undefined]) expect(placed({ lease })).toEqual({ kind: "start", shard: 0 });
   });
 
-  it("in its shard by the Lease, even if the settings have not reached it or are wrong", () => {
+  it("in the shard that the Lease's layout gives it, even if its own settings are missing or wrong", () => {
     for (const settings of [{}, { shards: 2, membersPerShard: 5 }])
       expect(placed({ settings })).toEqual({ kind: "start-empty", shard: 1, layout });
   });
 
-  it("only after shard 0 has a layout, if the setting has reached it first", () => {
+  it("only after shard 0 has published a layout, if it sees the SHARDS setting first", () => {
     expect(placed({ settings: { shards: 2 }, lease: unsharded })).toEqual(waits("has not begun"));
   });
 
-  it("in the shard that its disk names, without the Lease", () => {
+  it("in the shard recorded on its disk if the Lease is unavailable", () => {
     const membership = { shard: 1, ...layout };
     expect(placed({ membership, dataId: "own", lease: undefined })).toEqual({ kind: "start", shard: 1, layout });
     expect(placed({ membership, ordinal: 6 })).toEqual(waits("mount its own claim"));
   });
 
-  it("a new shard 0 with shards at once, since it may replace a lost one", () => {
+  it("a new shard 0 as sharded from the beginning, since it may replace a lost one", () => {
     const facts = { ordinal: 0, settings: { shards: 2 } };
     const none = { layout: undefined, data: undefined };
     expect(placed({ ...facts, lease: none })).toEqual({ kind: "start", shard: 0, layout });
     expect(placed({ ...facts, lease: undefined })).toEqual(waits("can't be read"));
   });
 
-  it("without its copy of shard 0 only if all members of shard 0 have the data", () => {
+  it("by deleting its copy of shard 0's data only if all members of shard 0 are in sync", () => {
     const withCopy = (...inSync: number[]) => placed({ dataId: "ours", lease: { layout, data: data(...inSync) } });
     expect(withCopy(0, 1, 2)).toMatchObject({ kind: "start-empty", shard: 1 });
     expect(withCopy(0, 1, 2, 3)).toEqual(waits("still counts"));
@@ -70,13 +70,13 @@ describe("a pod starts", () => {
     expect(placed({ isRenewed: false })).toMatchObject({ kind: "start-empty" });
   });
 
-  it("never over data that shard 0 does not have", () => {
+  it("only if its disk holds no data of another store", () => {
     expect(placed({ dataId: "other" })).toEqual(waits("another store"));
     expect(placed({ dataId: "ours", lease: { layout, data: undefined } })).toEqual(waits("another store"));
   });
 });
 
-describe("the settings become the layout", () => {
+describe("the shard layout follows the settings", () => {
   const log = { mode: "sync", inSync: pods(0, 1, 2), replicas: [] } as const;
   const next = (facts: Partial<LayoutFacts>) =>
     nextLayout({
@@ -109,15 +109,15 @@ describe("the settings become the layout", () => {
     ["database 3", { whyNotData: () => "database 3 has keys" }],
     ["MIN_IN_SYNC is 4", { minInSync: 4 }],
     ["REPLICATION_ENABLED", { isReplicated: false }],
-  ])("not while it says: %s", (reason, facts) => {
+  ])("except while it reports the obstacle: %s", (reason, facts) => {
     expect(next(facts)).toEqual({ layout: undefined, waitsFor: expect.stringContaining(reason) });
   });
 
-  it("without waiting for pods that wait for it", () => {
+  it("without waiting for pods of later shards, which themselves wait for the layout", () => {
     expect(next({ log: { ...log, replicas: [{ id: "kv-3", commandsVersion: 0 }] } }).layout).toBeDefined();
   });
 
-  it("not if SHARDS is removed or invalid, or MEMBERS_PER_SHARD changed", () => {
+  it("except if SHARDS is removed or invalid, or MEMBERS_PER_SHARD has changed", () => {
     const texts = [
       ["", ""],
       ["0", ""],
@@ -131,14 +131,14 @@ describe("the settings become the layout", () => {
   });
 });
 
-it("needs the pods of shards that are being drained until all is balanced", () => {
+it("the minimum replica count includes draining shards until the slots are balanced", () => {
   const progress = (facts: object) => ({ wanted: 2, isBalanced: false, shards: [], ...facts }) as unknown as Progress;
   expect(neededReplicas(layout, 12, progress({}))).toBe(12);
   expect(neededReplicas(layout, 12, progress({ isBalanced: true, wanted: 4 }))).toBe(12);
   expect(neededReplicas(layout, 12, progress({ isBalanced: true }))).toBe(6);
 });
 
-it("gives a Lease that was made anew no number of pods until all slots are accounted for", () => {
+it("a recreated Lease gets no minimum replica count until all slots are accounted for", () => {
   const needed = (...slots: number[]) => {
     const shards = slots.map((count, shard) => ({ shard, slots: count }));
     return neededReplicas(layout, undefined, { wanted: 2, isBalanced: false, shards } as unknown as Progress);
@@ -147,7 +147,7 @@ it("gives a Lease that was made anew no number of pods until all slots are accou
   expect(annotationsOf(layout)).not.toHaveProperty(["coracle.dev/min-replicas"]);
 });
 
-it("reports pods that were scaled down, and settings that are ignored", () => {
+it("the shard report lists missing pods and ignored settings", () => {
   const facts = { set: "kv", layout, isCoordinator: true, minReplicas: 6, groups: [] };
   const problemsOf = (shards: string, members: string) =>
     reportOf({ ...facts, settings: parseShardSettings(shards, members), waitsFor: undefined, progress: undefined })
@@ -187,7 +187,7 @@ describe("the topology", () => {
     return { topology, show, seeLease, peerIds: () => topology.peers.peers().map(({ id }) => id) };
   }
 
-  it("keeps a replica of a larger store until it has left the in-sync set", () => {
+  it("keeps a pod that now belongs to another shard as a peer until it has left the in-sync set", () => {
     const { topology, seeLease, peerIds } = topologyOf([{}, {}, {}, {}]);
     expect([topology.wanted(), peerIds()]).toEqual([undefined, pods(0, 1, 2, 3)]);
     seeLease(0, 1, 2);
@@ -199,12 +199,12 @@ describe("the topology", () => {
     expect(topology.wanted()).toBe(2);
   });
 
-  it("does not take a user's own label `shard` for that of a member", () => {
+  it("does not mistake a user's label `shard` for `coracle.dev/shard`", () => {
     const seen = (labels) => topologyOf([{ labels }]).topology.seesOtherShards;
     expect([seen({ shard: "1" }), seen({ "coracle.dev/shard": "1" })]).toEqual([false, true]);
   });
 
-  it("takes the pod that was labelled last for another shard's primary, at its announced address", () => {
+  it("takes the pod last labelled master as another shard's primary, at its announced address", () => {
     const [master, replica] = ["master", "replica"].map((role) => ({ labels: { "coracle.dev/shard": "1", role } }));
     const { topology, show, seeLease } = topologyOf([{}, {}, master, replica]);
     seeLease(0, 1);
@@ -220,7 +220,7 @@ describe("the topology", () => {
   });
 });
 
-it("tells the coracle command the limits that the members have", () => {
+it("the sharding limits in package.json, which the coracle CLI reads, equal those in the code", () => {
   const { coracle } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
   expect(coracle.shards).toEqual(drilled.rule);
 });

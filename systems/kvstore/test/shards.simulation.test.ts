@@ -24,13 +24,13 @@ function run(seed: number, flaw?: Flaw): World {
   return world;
 }
 
-it("has one owner for each slot, loses no write, is linearizable, and ends with the fewest moves", () => {
+it("simulated resharding keeps one owner per slot, loses no write, is linearizable, with fewest moves", () => {
   const runs = [...FAILED_SEEDS, ...seeds(seedCount(50))].map((seed) => run(seed).seen);
   expect(runs.some(({ abortedMoves }) => abortedMoves > 0)).toBe(true);
   expect(runs.some(({ failoversInHandover }) => failoversInHandover > 0)).toBe(true);
 });
 
-it.skipIf(isQuickRun)("does so with a hundred shards", () => {
+it.skipIf(isQuickRun)("simulated resharding keeps its invariants with a hundred shards", () => {
   const world = new World(1);
   world.resize(1, 500);
   world.resize(100, 10_000);
@@ -39,7 +39,7 @@ it.skipIf(isQuickRun)("does so with a hundred shards", () => {
   expect(world.seen.movedSlots).toBeGreaterThan(20_000);
 });
 
-describe.skipIf(isQuickRun)("finds the fault if", () => {
+describe.skipIf(isQuickRun)("the simulation detects the injected bug:", () => {
   it.each<[Flaw, RegExp]>([
     ["the copy misses writes", /was lost/],
     ["frozen slots take writes", /was lost/],

@@ -5,7 +5,7 @@ import { onSharedBuffer } from "../src/server/shared-buffer.ts";
 import { resp, talk } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
-it("keeps what many clients send at once apart", async () => {
+it("concurrent clients' requests do not mix in the shared read buffer", async () => {
   await using solo = await startSolo();
   const answers = await Promise.all(
     Array.from({ length: 12 }, async (_, i) => {
@@ -20,7 +20,7 @@ it("keeps what many clients send at once apart", async () => {
   expect(answers).toEqual(answers.map(() => true));
 });
 
-it("reads from the server's own socket where there is no connection to take", () => {
+it("onSharedBuffer falls back to the original socket if it has no native handle", () => {
   const socket = new Socket();
   expect(onSharedBuffer(socket)).toBe(socket);
   expect(socket.isPaused()).toBe(false);

@@ -131,7 +131,7 @@ function randomWrite(random: Random): string[] {
   return random.pick(writes)();
 }
 
-it("gives the target the source's rows, whatever is written between the batches", async () => {
+it("a slot migration copies the source's rows exactly, despite random writes between its batches", async () => {
   await using source = await startShard(0, 9000);
   await using target = await startShard(1);
   const random = new Random(testSeed);
@@ -165,7 +165,7 @@ it("gives the target the source's rows, whatever is written between the batches"
   expect(await source.client.call("DBSIZE")).toBe(size - rows.size);
 }, 240_000);
 
-it("does not freeze the slots while a large collection that came behind the walk is still to be sent", async () => {
+it("a slot migration is not caught up while a large collection renamed mid-copy is still unsent", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   await source.client.call("SADD", `${LEAVING}set`, ...count(10_000, "item-"));
@@ -189,7 +189,7 @@ async function backupOf({ store }: Shard) {
   return { ...found, owners: found.owners.size };
 }
 
-it("shows a key only in the shard that owns its slot", async () => {
+it("a migrating key is visible only in the shard that owns its slot", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   await source.client.call("XADD", LEAVING, "*", "f", "v");
@@ -228,7 +228,7 @@ it("shows a key only in the shard that owns its slot", async () => {
   expect([changed, source.fence.keys.size]).toEqual([[], 1]);
 });
 
-it("does not reap a key on its way, which the source may have renewed", async () => {
+it("the target does not expire a migrating key, whose TTL the source may have removed", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   await source.client.call("XADD", LEAVING, "*", "f", "v");
@@ -243,7 +243,7 @@ it("does not reap a key on its way, which the source may have renewed", async ()
   expect(await target.client.call("XLEN", LEAVING)).toBe(1);
 });
 
-it("gives a move up if a write reaches a frozen slot", async () => {
+it("a slot migration is aborted if a write reaches a frozen slot", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   const move = await begin(source, target);
@@ -255,7 +255,7 @@ it("gives a move up if a write reaches a frozen slot", async () => {
   expect(String(await source.client.call("GET", LEAVING))).toBe("kept");
 });
 
-it("gives a frozen move up if a user changes, so that the new shard does not keep the old one", async () => {
+it("a frozen slot migration is aborted if an ACL user changes, so the target keeps no outdated user", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   await source.client.call("ACL", "SETUSER", "ann", "on");
@@ -265,7 +265,7 @@ it("gives a frozen move up if a user changes, so that the new shard does not kee
   expect(await move.release()).toBe(0);
 });
 
-it("evicts nothing for keys that are coming in, and finds its own expiring keys behind thousands of them", async () => {
+it("incoming keys of a migration cause no eviction, and do not hide the target's own volatile keys", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   await target.client.call("CONFIG", "SET", "maxmemory", "60000", "maxmemory-policy", "volatile-lru");
@@ -294,7 +294,7 @@ async function restore({ client }: Shard, ...keys: string[]): Promise<void> {
 it.each([
   ["FLUSHALL", (shard: Shard) => shard.client.call("FLUSHALL")],
   ["a restore", (shard: Shard) => restore(shard, STAYING)],
-])("keeps the slots through %s, which ends a copy and is refused once the target has sealed", async (_, wipe) => {
+])("%s keeps slot ownership, aborts a migration, and is refused once the target has all batches", async (_, wipe) => {
   await using source = await startShard(0);
   await using target = await startShard(1);
   await source.client.call("SET", LEAVING, "v");

@@ -11,7 +11,7 @@ import { type Status, Statuses } from "../src/shards/status.ts";
 
 const slot = (key: string): number => slotOf(Buffer.from(key));
 
-it("has the check value of CRC-16/XMODEM", () => {
+it("the slot hash has the check value of CRC-16/XMODEM", () => {
   expect(slot("123456789")).toBe(0x31c3);
 });
 
@@ -19,15 +19,15 @@ it.each([
   ["{user1000}.following", "user1000"],
   ["foo{{bar}}zap", "{bar"],
   ["foo{bar}{zap}", "bar"],
-])("hashes %s by its tag", (key, tag) => {
+])("the slot of %s is that of its hash tag", (key, tag) => {
   expect(slot(key)).toBe(slot(tag));
 });
 
-it("hashes the whole key if its first braces are empty or not closed", () => {
+it("the whole key is hashed if its first braces are empty or not closed", () => {
   expect(new Set(["foo{}{bar}", "foo{bar", "bar", ""].map(slot)).size).toBe(4);
 });
 
-it("takes slots from ranges", () => {
+it("slot ranges can be subtracted, and their highest slots selected", () => {
   expect(
     without(
       [
@@ -58,7 +58,7 @@ it("takes slots from ranges", () => {
   ]);
 });
 
-it.each([1, 3, 100])("shares all slots among %i shards", (wanted) => {
+it.each([1, 3, 100])("the quotas of %i shards add up to all slots", (wanted) => {
   const quotas = Array.from({ length: wanted + 1 }, (_, shard) => quotaOf(shard, wanted));
   expect([quotas.reduce((sum, quota) => sum + quota), quotas.at(-1)]).toEqual([SLOTS, 0]);
 });
@@ -71,7 +71,7 @@ const statusOf = (shard: number, record: ShardRecord | undefined): Status => ({
 const joined = (shard: number): ShardRecord =>
   applyChange(undefined, { type: "join", storeId: "store", shard, incarnation: `${shard}` }) as ShardRecord;
 
-it("ends a freeze in time, however promptly each of its endless batches is stored", () => {
+it("a slot freeze times out after MAX_FROZEN_MS, even if the target keeps storing batches", () => {
   const begun = applyChange(joined(0), { type: "begin", id: "m", version: 1, count: 10, to: 1, target: "1" });
   const endless = { isCaughtUp: true, isDrained: false, isBehind: false, isTooLarge: false, keys: 0 };
   let target = joined(1);
@@ -99,7 +99,7 @@ function startMove() {
   return { source: source as ShardRecord, move: source?.outgoing?.move as Move, copy: Object.assign(copy, { next }) };
 }
 
-it("keeps two batches under way, sends both again, and freezes only once all are stored", () => {
+it("the sender keeps two batches in flight, resends both, and freezes slots only once all are stored", () => {
   const { move, copy } = startMove();
   const sent: number[] = [];
   const sender = new Sender(move, copy, (message) => message.type === "stage" && sent.push(message.batch));
@@ -117,7 +117,7 @@ it("keeps two batches under way, sends both again, and freezes only once all are
   ]);
 });
 
-it("lets batches wait while the target's data file is behind, until the source has frozen its slots", () => {
+it("a backlogged target defers incoming batches until the source has frozen its slots", () => {
   const { source, move } = startMove();
   const statuses = new Statuses(() => 0);
   const record = applyChange(joined(1), { type: "stage", move, batch: 0, isLast: false });
@@ -135,7 +135,7 @@ it("lets batches wait while the target's data file is behind, until the source h
   expect(committed).toEqual(["stage"]);
 });
 
-it("reports that shard 0 has lost its data only if another shard has a record", () => {
+it("shard 0 is reported to have lost its data only if another shard has already joined", () => {
   const statuses = new Statuses(() => 0);
   statuses.hear(statusOf(0, undefined));
   expect(progressOf("store", statuses, 1, [0]).waitsFor).toEqual([]);
@@ -143,7 +143,7 @@ it("reports that shard 0 has lost its data only if another shard has a record", 
   expect(progressOf("store", statuses, 1, [0]).waitsFor.join()).toMatch(/shard 0 has lost its data/);
 });
 
-it("believes the latest claim to each slot, and leaves out slots without one", () => {
+it("the claim with the highest epoch decides each slot's owner, and unclaimed slots are left out", () => {
   const claim = (first: number, last: number, shard: number, epoch: number) => ({ first, last, shard, epoch });
   const heard = [claim(5, 6, 2, 3), claim(0, 9, 0, 1), claim(4, 9, 1, 2), claim(8, 9, 1, 2), claim(20, 29, 1, 2)];
   const latest = [claim(0, 3, 0, 1), claim(4, 4, 1, 2), claim(5, 6, 2, 3), claim(7, 9, 1, 2), claim(20, 29, 1, 2)];

@@ -70,7 +70,7 @@ async function spilled() {
   return { store, crashes, replies };
 }
 
-it("has the result of an entry that is applied in one piece, whenever it is interrupted", async () => {
+it("an entry written to disk in parts has the same result as a whole one, after a crash at any part", async () => {
   const whole = await openStore({ dir: join(dir, "whole") });
   const wanted = { replies: whole.apply([FIRST, LARGE])[1], content: await contentOf(whole) };
   const { store, crashes, replies } = await spilled();
@@ -85,7 +85,7 @@ it("has the result of an entry that is applied in one piece, whenever it is inte
   }
 }, 120_000);
 
-it("is never continued by another entry: the store is emptied instead", async () => {
+it("a store with a half-applied entry is emptied if a different entry arrives at that index", async () => {
   const { store, crashes } = await spilled();
   await store.close();
   const again = await openStore({ dir: crashes[0] as string });

@@ -134,55 +134,58 @@ function toOperation(what, id, parts, step) {
   return what.finish ? finish(id, parts) : what;
 }
 
-it.each([1, 3])("reads like a plain map, whatever happens in between (seed %i)", async (seed) => {
-  const pick = numbers(seed);
-  const [twin, log, ids] = [new Twin(), [], ["none"]];
-  let [store, name, epoch, swaps] = [await open("0"), "0", 1, 0];
-  const ways = {
-    restart: async () => {
-      await close(store);
-      return open(name);
-    },
-    crash: async (next) => {
-      await cp(join(dir, name), join(dir, next), { recursive: true });
-      await close(store);
-      const found = await open(next);
-      found.apply(log.slice(found.applied().index));
-      return found;
-    },
-    join: async (next) => {
-      const { at, chunks } = await store.snapshot();
-      const copy = await open(next);
-      await copy.restore(at, chunks);
-      await close(store);
-      return copy;
-    },
-  };
-  for (let step = 1; step <= 160; step++) {
-    if (pick(40) === 0) epoch++;
-    twin.enter(epoch);
-    const { change, toOperation } = anyStep(pick, epoch, ids, step);
-    const next = entry(epoch, step, toOperation(twin));
-    const before = twin.live;
-    const expected = change(twin);
-    log.push(next);
-    const [[reply]] = store.apply([next]);
-    if (expected === "gone") expect(reply.message).toMatch(/^GONE/);
-    else if (expected !== undefined) expect(reply).toEqual(expected);
-    if (twin.live !== before) swaps++;
-    if (pick(10) === 0) await store.flush();
-    if (pick(16) === 0) {
-      const path = Object.keys(ways)[pick(3)];
-      store = await ways[path](`${step}`);
-      name = path === "restart" ? name : `${step}`;
+it.each([1, 3])(
+  "a store with staged restores matches a model across restarts, crashes and snapshots (seed %i)",
+  async (seed) => {
+    const pick = numbers(seed);
+    const [twin, log, ids] = [new Twin(), [], ["none"]];
+    let [store, name, epoch, swaps] = [await open("0"), "0", 1, 0];
+    const ways = {
+      restart: async () => {
+        await close(store);
+        return open(name);
+      },
+      crash: async (next) => {
+        await cp(join(dir, name), join(dir, next), { recursive: true });
+        await close(store);
+        const found = await open(next);
+        found.apply(log.slice(found.applied().index));
+        return found;
+      },
+      join: async (next) => {
+        const { at, chunks } = await store.snapshot();
+        const copy = await open(next);
+        await copy.restore(at, chunks);
+        await close(store);
+        return copy;
+      },
+    };
+    for (let step = 1; step <= 160; step++) {
+      if (pick(40) === 0) epoch++;
+      twin.enter(epoch);
+      const { change, toOperation } = anyStep(pick, epoch, ids, step);
+      const next = entry(epoch, step, toOperation(twin));
+      const before = twin.live;
+      const expected = change(twin);
+      log.push(next);
+      const [[reply]] = store.apply([next]);
+      if (expected === "gone") expect(reply.message).toMatch(/^GONE/);
+      else if (expected !== undefined) expect(reply).toEqual(expected);
+      if (twin.live !== before) swaps++;
+      if (pick(10) === 0) await store.flush();
+      if (pick(16) === 0) {
+        const path = Object.keys(ways)[pick(3)];
+        store = await ways[path](`${step}`);
+        name = path === "restart" ? name : `${step}`;
+      }
+      expect(rows(store)).toEqual(Object.fromEntries([...twin.live].sort()));
+      expect(store.reader().size).toBe(twin.live.size);
     }
-    expect(rows(store)).toEqual(Object.fromEntries([...twin.live].sort()));
-    expect(store.reader().size).toBe(twin.live.size);
-  }
-  expect(swaps).toBeGreaterThan(1);
-});
+    expect(swaps).toBeGreaterThan(1);
+  },
+);
 
-it("shows nothing before the last step, and then everything: values of any bytes, with their expiry", async () => {
+it("a staged restore is invisible until its final step, then shows all values with their TTLs", async () => {
   const store = await open("one");
   const [binary, long] = [Buffer.from([0, 255, 13, 10]), Buffer.alloc(3_000_000, "x")];
   feed(store, put("old", "1"), operation("put", "gone", stored("1", clock + 5)), begin("r"));
@@ -205,7 +208,7 @@ it("shows nothing before the last step, and then everything: values of any bytes
   expect(feed(store, operation("reap", "10"))).toEqual([1]);
 });
 
-it("removes the replaced data incrementally, and reuses its space", async () => {
+it("a staged restore deletes the replaced data incrementally, and reuses its space", async () => {
   const store = await open("swept", 1);
   const many = (text) =>
     Array.from({ length: 30_000 }, (_, n) => [

@@ -47,7 +47,7 @@ async function* chunked(bytes: Buffer, size: number) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
-describe("keys and values", () => {
+describe("the store", () => {
   it("keeps any bytes, the empty key and the empty value included, in byte order", () => {
     const binary = Buffer.from([0, 255, 13, 10, 0]);
     apply(operation("put", binary, storedValue(binary)), set("", "empty key"), set("b", ""), set("a", "1"));
@@ -63,7 +63,7 @@ describe("keys and values", () => {
     expect(store.reader().size).toBe(4);
   });
 
-  it("takes the longest key and answers an error to a longer one, without failing", () => {
+  it("accepts a key of the maximum length, and replies with an error to a longer one", () => {
     const maxLength = Buffer.alloc(MAX_KEY_BYTES, "k");
     expect(apply(operation("put", maxLength, storedValue(Buffer.from("x"), now + 10)))).toHaveLength(1);
     expect(store.reader().get(maxLength)).toBeDefined();
@@ -83,7 +83,7 @@ describe("keys and values", () => {
     expect(range({ start: c, end: b })).toBe("");
   });
 
-  it("does not let a failed transaction change anything", () => {
+  it("skips a transaction whose watched key has changed", () => {
     const guarded = transactionOf([[Buffer.from("a"), digestOf(undefined)]], [set("a", "1"), set("b", "1")]);
     expect(apply(guarded)).toEqual([[{ text: "OK" }, { text: "OK" }]]);
     expect(apply(guarded)).toEqual([null]);
@@ -91,7 +91,7 @@ describe("keys and values", () => {
   });
 });
 
-describe("what only a newer program understands", () => {
+describe("a log entry from a newer version", () => {
   const unknown = encodeOperation({ code: 250, args: [Buffer.from("x")] });
   const newer: Record<string, Buffer> = {
     "an operation": encodeEntry(1_000_000, [{ code: 250, args: [] }]),
@@ -102,7 +102,7 @@ describe("what only a newer program understands", () => {
     "an entry": Buffer.concat([Buffer.from([2]), encodeEntry(1_000_000, [set("a", "changed")]).subarray(1)]),
   };
 
-  it.each(Object.keys(newer))("%s stops the member before it holds other data than the rest", async (name) => {
+  it.each(Object.keys(newer))("%s stops the member before its data can diverge", async (name) => {
     apply(set("a", "1"));
     await store.flush();
     const entries = [{ epoch: 1, index: 2, command: newer[name] as Buffer }];
@@ -115,7 +115,7 @@ describe("what only a newer program understands", () => {
 });
 
 describe("expiry", () => {
-  it("hides a key from its time on, and reaps it", () => {
+  it("hides a key as soon as it expires, and deletes it later", () => {
     apply(set("a", "1", now + 100), set("b", "2"), set("c", "3", now + 50));
     expect(store.nextExpiry()).toBe(now + 50);
     now += 100;
@@ -134,7 +134,7 @@ describe("expiry", () => {
     expect(keys()).toEqual(["a", "b"]);
   });
 
-  it("does not go back in time when a new primary's clock is behind", () => {
+  it("does not revive an expired key when a new primary's clock is behind", () => {
     apply(set("a", "1", now + 100));
     now += 100;
     apply(set("b", "1"));
@@ -144,8 +144,8 @@ describe("expiry", () => {
   });
 });
 
-describe("reopening", () => {
-  it("finds data and position again", async () => {
+describe("a reopened store", () => {
+  it("has its data and its applied log position", async () => {
     apply(set("a", "1"), set("x", "1", now + 5));
     await store.close();
     store = await openStore({ dir, now: () => now });
@@ -154,7 +154,7 @@ describe("reopening", () => {
     expect(store.expiring).toBe(1);
   });
 
-  it("walks the same rows with reused buffers, whatever their lengths and whatever is read in between", async () => {
+  it("iterates the same rows with and without buffer reuse, for any lengths and interleaved reads", async () => {
     const lengths = [0, 1, 250, 251, 252, 255, 256, 257, 5000, 70_000, 3, 300_000, 7];
     apply(...lengths.map((length, i) => set(`${i}-`.padEnd(Math.min(length, 300), "k"), "".padEnd(length, `${i}v`))));
     await store.flush();
@@ -172,7 +172,7 @@ describe("reopening", () => {
     await expect(openStore({ dir })).rejects.toMatchObject({ code: "locked", message: expect.stringContaining(dir) });
   });
 
-  it("notices a changed bit in a value wherever the value is read, and never answers it", async () => {
+  it("detects a flipped bit in a value on every read path, and never returns that value", async () => {
     apply(...Array.from({ length: 300 }, (_, i) => set(`key${i}`, `value-${i}-`.repeat(8))));
     await store.close();
     const path = join(dir, "data.mdb");
@@ -229,7 +229,7 @@ describe("snapshots", () => {
     expect(store.nextExpiry()).toBe(now + 100);
   });
 
-  it("hold nothing open when dropped before or while they are read", async () => {
+  it("leave nothing open when abandoned before or during reading", async () => {
     fill(5000);
     const unread = await store.snapshot();
     await unread.chunks[Symbol.asyncIterator]().return?.();
@@ -245,7 +245,7 @@ describe("snapshots", () => {
     ["foreign", () => Buffer.from("not a snapshot at all")],
     ["empty", () => Buffer.alloc(0)],
     ["continued", (bytes: Buffer) => Buffer.concat([bytes, bytes])],
-  ])("are refused when %s, and leave an empty store that works on", async (_, damage) => {
+  ])("are refused when %s, and leave an empty, usable store", async (_, damage) => {
     fill(1000);
     const { at, chunks } = await store.snapshot();
     const bytes = await drain(chunks);

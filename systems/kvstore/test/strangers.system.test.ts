@@ -49,7 +49,7 @@ async function members(secret?: typeof proof) {
   return { group, replica, epoch: replica.log.status().epoch };
 }
 
-it("without a secret an outsider can depose the primary, which is why there is one", async () => {
+it("without a shared secret, an outsider on the replication port can depose the primary", async () => {
   const { replica, epoch } = await members();
   const { wire } = await stranger(replica.replicationPort);
   await expect.poll(() => wire.send("kvstore-0", DEPOSE), { timeout: 10_000 }).toBe(true);
@@ -76,7 +76,7 @@ async function listening(pid: number): Promise<number[]> {
     .map(([, local = ""]) => Number.parseInt(local.split(":")[1] ?? "", 16));
 }
 
-it.runIf(process.platform === "linux")("a server that is alone listens for clients and probes only", async () => {
+it.runIf(process.platform === "linux")("a standalone server listens only on its client and health ports", async () => {
   const dir = await mkdtemp(join(tmpdir(), "kvstore-alone-"));
   closers.push(() => rm(dir, { recursive: true, force: true }));
   const server = await startProcess(dir, "--replication-port", "5556");

@@ -193,7 +193,7 @@ const ALIKE: Readonly<Record<string, string>> = {
     xgroup BAD s g`,
 };
 
-it("counts of any size are taken, and leave the server running", async () => {
+it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", async () => {
   const largest = "9223372036854775807";
   const commands = [
     "flushall",
@@ -214,7 +214,7 @@ it("counts of any size are taken, and leave the server running", async () => {
   expect(answers.at(-1)).toBe(":3");
 });
 
-describe.skipIf(!redis74())("beside a real Redis", () => {
+describe.skipIf(!redis74())("stream commands reply as in a real Redis", () => {
   let redis: RedisServer;
   beforeAll(async () => {
     redis = await startRedis74();

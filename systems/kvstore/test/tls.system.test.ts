@@ -66,7 +66,7 @@ async function subjectAt(port: number): Promise<string> {
   return String(CN);
 }
 
-describe("the settings", () => {
+describe("the TLS settings", () => {
   it.each([
     [{ TLS_REQUIRED: "true" }, /needs a certificate/],
     [{ TLS_CERT_FILE: "a" }, /needs a certificate and its key/],
@@ -77,7 +77,7 @@ describe("the settings", () => {
     expect(() => policyOf(env)).toThrow(message);
   });
 
-  it("refuse plain clients if a certificate is named, or clients need one", () => {
+  it("require TLS if a certificate file is set, or client certificates are required", () => {
     expect(policyOf({})).toBeUndefined();
     expect(policyOf({ KVSTORE_TLS_DIR: "d" })?.isRequired).toBe(false);
     expect(policyOf({ KVSTORE_TLS_DIR: "d", TLS_AUTH_CLIENTS: "yes" })?.isRequired).toBe(true);
@@ -85,7 +85,7 @@ describe("the settings", () => {
   });
 });
 
-describe.runIf(program("openssl"))("with certificates", () => {
+describe.runIf(program("openssl"))("a server with TLS certificates", () => {
   let trusting: TlsTarget;
 
   beforeAll(() => {
@@ -100,7 +100,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
   });
   afterAll(() => rmSync(dir, { recursive: true }));
 
-  it("serves plain and TLS clients on one port, and tells which is which", async () => {
+  it("serves plaintext and TLS clients on one port, and reports which is which", async () => {
     await using running = await serve(secret("first").path);
     const [plain, secure] = [new Redis(running.port, HOST), new Redis({ ...running.target(), tls: trusting })];
     try {
@@ -118,7 +118,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     await until(() => running.server.clients === 0);
   });
 
-  it.runIf(redisCli)("tells a plain redis-cli what to do if TLS is required", async () => {
+  it.runIf(redisCli)("tells a plaintext redis-cli what to do if TLS is required", async () => {
     await using running = await serve(secret("first").path, { TLS_REQUIRED: "true" });
     const cli = async (...words: string[]) => {
       const { stdout, stderr } = await promisify(execFile)(redisCli as string, ["-p", String(running.port), ...words]);
@@ -129,7 +129,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     expect(running.gate.refusals).toBe(1);
   });
 
-  it("takes up TLS once the Secret appears, without dropping a client", async () => {
+  it("enables TLS once the Secret appears, without dropping a client", async () => {
     const files = secret();
     await using running = await serve(files.path);
     await using early = await Client.open(running.target());
@@ -142,7 +142,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     expect(running.logger.warn).not.toHaveBeenCalled();
   });
 
-  it("keeps the former files while the new ones are broken, and says why", async () => {
+  it("keeps the previous certificate while the new files are invalid, and logs why", async () => {
     const files = secret("first");
     await using running = await serve(files.path, { TLS_AUTH_CLIENTS: "optional" });
     await using early = await Client.open(running.target(trusting));
@@ -169,7 +169,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     expect(show(await early.call("PING"))).toBe("PONG");
   });
 
-  it("does not start with files that are broken, or missing where they are needed", async () => {
+  it("does not start if the files are invalid, or missing where they are required", async () => {
     const broken = secret("first");
     broken.write({ "tls.key": pem("second.key") });
     await expect(serve(broken.path)).rejects.toThrow(/^Not started.*is not that of the certificate/);
@@ -177,7 +177,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     await expect(serve(join(dir, "mistyped"))).rejects.toThrow(/^Not started/);
   });
 
-  it("lets in only clients with a certificate of the present CA", async () => {
+  it("admits only clients with a certificate of the current CA", async () => {
     const files = secret("first");
     await using running = await serve(files.path, { TLS_AUTH_CLIENTS: "yes" });
     const as = (name: string) => running.ping({ ...trusting, ...pair(name) });
@@ -209,7 +209,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     }
   });
 
-  it("our client verifies the server: by its name, or as the holder of the members' certificate", async () => {
+  it("is verified by kvstore's client: by its host name, or as the holder of the members' certificate", async () => {
     const files = secret("first");
     await using running = await serve(files.path, { TLS_AUTH_CLIENTS: "yes" });
     const app = { ...trusting, ...pair("app") };
@@ -223,7 +223,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     await expect(running.ping({ name, members: app })).rejects.toThrow(/^No TLS.*altnames/);
   });
 
-  it("answers a TLS client that ends its side first", async () => {
+  it("answers a TLS client that half-closes the connection", async () => {
     await using running = await serve(secret("first").path);
     const socket = connectTls({ host: HOST, port: running.port, ca: trusting.ca });
     await once(socket, "secureConnect");
@@ -231,7 +231,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     expect(await text(socket)).toBe("+OK\r\n$1\r\n1\r\n");
   });
 
-  it("counts each broken handshake once, and names its client", async () => {
+  it("counts each failed handshake once, and logs the client's address", async () => {
     await using running = await serve(secret("first").path);
     await talk(running.port, Buffer.of(0x16, 3, 1, 0, 4, 9, 0, 0, 0));
     expect(running.logger.warn.mock.calls[0]?.[1]).toEqual({
@@ -243,7 +243,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     expect(running.gate.refusals).toBe(1);
   });
 
-  it("ends handshakes that take too long, and takes a silent client for a plain one", async () => {
+  it("times out slow handshakes, and treats a silent client as plaintext", async () => {
     await using running = await serve(secret("first").path, {}, { timeoutMs: 20 });
     expect(await talk(running.port, Buffer.of(0x16, 3, 1))).toBe("");
     const before = running.server.stats.connections;
@@ -255,7 +255,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     expect(running.gate.refusals).toBe(1);
   });
 
-  it("drops the oldest handshake if there are too many, and the others when it stops", async () => {
+  it("drops the oldest pending handshake if there are too many, and the rest when it stops", async () => {
     const running = await serve(secret("first").path, { TLS_REQUIRED: "true" }, { maxPending: 2, timeoutMs: 600_000 });
     const closed: Promise<unknown>[] = [];
     for (const _ of [1, 2]) {

@@ -50,7 +50,7 @@ async function run(port: number, script: string): Promise<string[]> {
   return heard;
 }
 
-describe.skipIf(!redis74())("beside a real Redis", () => {
+describe.skipIf(!redis74())("CLIENT commands, compared with a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
@@ -63,7 +63,7 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
     expect(await run(solo.server.port, script)).toEqual(await run(redis.port, script));
   });
 
-  it("answers are left out", async () => {
+  it("CLIENT REPLY OFF and SKIP suppress the same replies", async () => {
     const lines = [
       "client reply skip",
       "get a",
@@ -122,7 +122,7 @@ it("a client that said QUIT is gone, even if it keeps its side of the connection
   listener.destroy();
 });
 
-describe("keys that are remembered for clients", () => {
+describe("the keys that CLIENT TRACKING remembers", () => {
   it("are limited by the setting; clients that read the dropped ones get an invalidation", async () => {
     using reader = await Line.open(solo.server.port);
     await reader.sendLine("config set tracking-table-max-keys 2");
@@ -137,8 +137,8 @@ describe("keys that are remembered for clients", () => {
   });
 });
 
-describe("a pause", () => {
-  it("holds writes until it is over, and reads not", async () => {
+describe("CLIENT PAUSE", () => {
+  it("WRITE holds writes until UNPAUSE, but not reads", async () => {
     using client = await Line.open(solo.server.port);
     using other = await Line.open(solo.server.port);
     await client.sendLine("set x old");
@@ -154,7 +154,7 @@ describe("a pause", () => {
     expect(await loader.sendLine("ping")).toEqual([expect.stringMatching(/^\$40 /), "+PONG"]);
   });
 
-  it("of writes leaves alone what says that it only reads", async () => {
+  it("WRITE lets read-only scripts and functions run", async () => {
     using client = await Line.open(solo.server.port);
     using other = await Line.open(solo.server.port);
     await client.sendLine(
@@ -172,13 +172,13 @@ describe("a pause", () => {
     expect(await other.sendLine("get none")).toEqual([":1", "$-1"]);
   });
 
-  it("of everything ends by itself", async () => {
+  it("ALL ends after its timeout", async () => {
     using client = await Line.open(solo.server.port);
     expect(await client.sendLine("client pause 20")).toEqual(["+OK"]);
     expect(await client.sendLine("client unpause")).toEqual(["+OK"]);
   });
 
-  it("ends when clients must go to another primary", async () => {
+  it("does not keep a client connected when the primary changes", async () => {
     await using server = await startSolo();
     using client = await Line.open(server.server.port);
     await client.sendLine("client pause 100000 write");

@@ -118,13 +118,13 @@ const items = (text: string | undefined) =>
 describe.each(TYPES)("a $name", (type) => {
   const { name, add, remove, all, count } = type;
 
-  it("is gone with its last member, and then the key may have any type", async () => {
+  it("is deleted with its last member, and then the key may have any type", async () => {
     expect(await send(["del", "k"], add("k", "a"), remove("k", "a"), ["exists", "k"], ["set", "k", 1])).toEqual([
       ...[expect.any(String), ":1", ":1", ":0", "+OK"],
     ]);
   });
 
-  it("refuses commands of other types, and is refused by them", async () => {
+  it("makes commands of other types fail with WRONGTYPE", async () => {
     const others = TYPES.filter((other) => other !== type);
     const commands = others.flatMap((other) => [other.add("k", "b"), other.all("k"), [other.count, "k"]]);
     const replies = await send(
@@ -143,7 +143,7 @@ describe.each(TYPES)("a $name", (type) => {
     expect(replies.at(-1)).toBe(":1");
   });
 
-  it("keeps its expiry when it changes, and goes with RENAME, COPY and SCAN TYPE", async () => {
+  it("keeps its TTL when it changes, and works with RENAME, COPY and SCAN TYPE", async () => {
     const replies = await send(
       ...[["flushall"], add("k", "a"), ["expireat", "k", 4000000000], add("k", "b"), remove("k", "a")],
       ...[["expiretime", "k"], ["rename", "k", "l"], ["copy", "l", "m"], add("m", "c"), [count, "l"], [count, "m"]],
@@ -159,7 +159,7 @@ describe.each(TYPES)("a $name", (type) => {
     ]);
   });
 
-  it("is noticed by WATCH, however large it is", async () => {
+  it("aborts a WATCH when it changes, even if it is large", async () => {
     await send(["del", "k"], add("k", ...members));
     const talkOver = (...between: Words[]) =>
       send(["watch", "k"], ...between, ["multi"], ["set", "seen", 1], ["exec"]).then((replies) => replies.at(-1));
@@ -168,7 +168,7 @@ describe.each(TYPES)("a $name", (type) => {
     expect(await talkOver(remove("k", "pad7"))).toBe("*-1");
   });
 
-  it.each([1])("answers identically packed and in parts", async (seed) => {
+  it.each([1])("gives the same replies in its small (packed) and large (multi-row) encodings", async (seed) => {
     const random = new Random(seed);
     const pick = () => String(random.int(30));
     const commands: Words[] = [];
@@ -197,8 +197,8 @@ describe.each(TYPES)("a $name", (type) => {
   });
 });
 
-describe("members taken at random", () => {
-  it("leave, and come as often as others", async () => {
+describe("sets", () => {
+  it("SPOP removes distinct members, and SRANDMEMBER draws them about uniformly", async () => {
     const replies = await send(["sadd", "r", ...members], ["spop", "r", 200], ["scard", "r"], ["spop", "r"]);
     expect(replies.slice(2)).toEqual([":500", expect.stringMatching(/^\$\d+ pad\d+$/)]);
     expect(new Set(items(replies[1])).size).toBe(200);
@@ -211,7 +211,7 @@ describe("members taken at random", () => {
     expect(Math.max(...counts.values())).toBeLessThan(90);
   });
 
-  it("stand in the order of numbers in a set of numbers", async () => {
+  it("a set of integers is listed in numeric order, with the encoding intset", async () => {
     const replies = await send(["sadd", "n", 10, 9, -3, 100, 0, -20], ["smembers", "n"], ["object", "encoding", "n"]);
     expect(replies.slice(1)).toEqual(["*6 [$3 -20, $2 -3, $1 0, $1 9, $2 10, $3 100]", "$6 intset"]);
   });

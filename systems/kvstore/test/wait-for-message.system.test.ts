@@ -22,7 +22,7 @@ function channel() {
   return { port1, port2, sent: new Int32Array(new SharedArrayBuffer(4)) };
 }
 
-it("does not take the late count of a delivered message for a new message", async () => {
+it("waitForMessage keeps waiting after a late wake-up whose message was already delivered", async () => {
   const { port1, port2, sent } = channel();
   const worker = new Worker(LATE_COUNTER, { eval: true, workerData: { port: port2, sent }, transferList: [port2] });
   onTestFinished(async () => void (await worker.terminate()));
@@ -30,7 +30,7 @@ it("does not take the late count of a delivered message for a new message", asyn
   expect(waitForMessage(port1, sent, 20_000)).toBe("second");
 });
 
-it("returns nothing if the sender stays silent", () => {
+it("waitForMessage returns undefined on timeout", () => {
   const { port1, sent } = channel();
   expect(waitForMessage(port1, sent, 1)).toBeUndefined();
 });

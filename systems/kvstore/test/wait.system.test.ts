@@ -19,14 +19,14 @@ function withReplicasAt(...indexes: number[]): void {
   solo.log.become({ role: "primary", commitIndex: 7, last: { epoch: 1, index: 8 }, replicas });
 }
 
-it("answer how many there are when the time is over, and at once in transactions and scripts", async () => {
+it("WAIT and WAITAOF return the replica count on timeout, and at once in transactions and scripts", async () => {
   withReplicasAt(7, 6);
   const script = `eval "return redis.call('waitaof', 1, 2, 0)" 0`;
   const answers = await run("wait 1 0", "waitaof 0 0 0", "waitaof 1 2 1", script, "multi", "wait 2 0", "exec");
   expect(answers).toEqual([":1", "*2 [:1, :1]", "*2 [:1, :1]", "*2 [:1, :1]", "+OK", "+QUEUED", "*1 [:1]"]);
 });
 
-it("wait until enough replicas have caught up", async () => {
+it("WAITAOF blocks until enough replicas have caught up", async () => {
   withReplicasAt(7, 6);
   using line = await Line.open(solo.server.port);
   const { commands } = solo.server.stats;
@@ -36,7 +36,7 @@ it("wait until enough replicas have caught up", async () => {
   expect(await answer).toEqual(["*2 [:1, :2]"]);
 });
 
-it("are refused by a replica", async () => {
+it("WAITAOF is refused by a replica", async () => {
   solo.log.become({ role: "replica", primary: "other-0" });
   expect(await run("waitaof 1 0 0")).toEqual([expect.stringMatching(/^-ERR WAITAOF cannot be used with replica/)]);
 });

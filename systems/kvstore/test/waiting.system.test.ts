@@ -35,8 +35,8 @@ function client(): Redis {
 const waiting = (count: number) =>
   expect.poll(async () => /blocked_clients:(\d+)/.exec(await client().info("clients"))?.[1]).toBe(String(count));
 
-describe("channels", () => {
-  it("bring messages to those who listen, by name and by pattern", async () => {
+describe("Pub/Sub channels", () => {
+  it("deliver messages to subscribers, by name and by pattern", async () => {
     const [listener, sender] = [client(), client()];
     const got: string[] = [];
     listener.on("message", (channel, message) => got.push(`${channel}=${message}`));
@@ -56,7 +56,7 @@ describe("channels", () => {
     await expect.poll(() => sender.pubsub("NUMPAT")).toBe(0);
   });
 
-  it("hear of a transaction's and a script's messages once their writes are there", async () => {
+  it("deliver a transaction's or script's messages only once its writes are visible", async () => {
     const [listener, sender, reader] = [client(), client(), client()];
     const seen: (string | null)[] = [];
     listener.on("message", async (_, key) => seen.push(await reader.get(key)));
@@ -66,7 +66,7 @@ describe("channels", () => {
     await expect.poll(() => seen).toEqual(["1", "2"]);
   });
 
-  it("report changes to keys once that is asked for", async () => {
+  it("deliver keyspace notifications once notify-keyspace-events is set", async () => {
     const [listener, writer] = [client(), client()];
     const got: string[] = [];
     listener.on("pmessage", (_, channel, message) => got.push(`${channel.slice(channel.indexOf(":") + 1)} ${message}`));
@@ -87,7 +87,7 @@ describe("channels", () => {
 });
 
 describe("a blocked client", () => {
-  it("is served first come, first served, each item once", async () => {
+  it("is served in arrival order, and each item goes to one client", async () => {
     const waiters = Array.from({ length: 5 }, client);
     const got: string[] = [];
     const done = [];
@@ -104,7 +104,7 @@ describe("a blocked client", () => {
     expect(await sender.lrange("list", 0, -1)).toEqual(["f"]);
   });
 
-  it("gets nothing when its time is over, and takes nothing after it has gone", async () => {
+  it("gets null on timeout, and pops nothing after it has disconnected", async () => {
     const [brief, gone, sender] = [client(), client(), client()];
     expect(await brief.blpop("list", 0.05)).toBeNull();
     const lost = gone.blpop("list", 0).catch(() => "gone");
@@ -116,7 +116,7 @@ describe("a blocked client", () => {
     expect(await sender.llen("list")).toBe(1);
   });
 
-  it("waits on several keys, of several kinds", async () => {
+  it("can wait on several keys, with BRPOP, BZPOPMIN or XREAD", async () => {
     const [list, scores, stream, sender] = [client(), client(), client(), client()];
     const answers = Promise.all([
       list.brpop("x", "y", 0),
@@ -160,7 +160,7 @@ describe("a blocked client", () => {
       "WRONGTYPE Operation against a key holding the wrong kind of value",
     ],
     ["its group is gone", ["xgroup", "destroy", "s", "g"], NO_GROUP],
-  ])("for a group is told when %s", async (_, [command, ...args], reason) => {
+  ])("of XREADGROUP gets an error when %s", async (_, [command, ...args], reason) => {
     const [waiter, sender] = [client(), client()];
     await sender.xgroup("CREATE", "s", "g", "$", "MKSTREAM");
     const answer = waiter
@@ -171,7 +171,7 @@ describe("a blocked client", () => {
     expect(await answer).toMatchObject({ message: reason });
   });
 
-  it("has its item by the time the writer gets its reply, also along a chain", async () => {
+  it("is served before the writer gets its reply, also through a chain of BLMOVEs", async () => {
     const [first, second, third, sender] = [client(), client(), client(), client()];
     const moved = [first.blmove("a", "b", "RIGHT", "LEFT", 0)];
     await waiting(1);

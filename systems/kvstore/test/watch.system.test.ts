@@ -12,7 +12,7 @@ describe.each([
   ["writes", ["set", "k", "old"]],
   ["has a script", ["eval", "redis.call('set', 'k', 'old')", "0"]],
 ])("a transaction that %s", (_, command) => {
-  it("is called off by a change that was undone, and the next one runs", async () => {
+  it("is aborted by a change to a watched key that was undone, and the next transaction runs", async () => {
     await using solo = await startSolo();
     await using reader = await open(solo.server.port);
     await reader.call("watch", "k");
@@ -21,7 +21,7 @@ describe.each([
     expect((await reader.callAll([["watch", "k"], ["multi"], command, ["exec"], ["exists", "k"]])).at(-1)).toBe(1);
   });
 
-  it("is called off by such a change in its own log entry", async () => {
+  it("is aborted by an undone change to a watched key in the same log entry", async () => {
     await using solo = await startSolo();
     const { port } = solo.server;
     await using reader = await open(port);

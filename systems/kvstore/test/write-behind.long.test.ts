@@ -89,8 +89,8 @@ function view(store: Store, pick: (below: number) => number) {
   };
 }
 
-describe("changes in memory", () => {
-  it.each([1, 2, 3, 4])("read as if they were in the tree (seed %i)", async (seed) => {
+describe("changes in the write-behind buffer", () => {
+  it.each([1, 2, 3, 4])("read the same as changes flushed to disk (seed %i)", async (seed) => {
     const [lazy, eager] = [await open("lazy"), await open("eager")];
     const pick = numbers(seed);
     for (let index = 1; index <= 200; index++) {
@@ -104,7 +104,7 @@ describe("changes in memory", () => {
     }
   });
 
-  it("are written together with their position when a bound is reached", async () => {
+  it("are flushed together with their log position when the buffer's threshold is reached", async () => {
     const store = await open("bounded");
     const puts = (index: number) =>
       Array.from({ length: 1000 }, (_, i) => operation("put", `key${index}.${i}`, storedValue(Buffer.from("v"))));
@@ -116,7 +116,7 @@ describe("changes in memory", () => {
     expect(keys).toBe(1000 * at);
   });
 
-  it("are read while they are being written, and what comes meanwhile is over them", async () => {
+  it("stay readable during a flush, and newer changes take precedence", async () => {
     const store = await open("meanwhile");
     const put = (index: number, key: string, value: string, expiresAt?: number) =>
       store.apply([entry(index, operation("put", key, storedValue(Buffer.from(value), expiresAt)))]);
@@ -149,7 +149,7 @@ describe("changes in memory", () => {
     expect(store.reader().size).toBe(1);
   });
 
-  it("never exceed their limit: applying waits if the tree falls behind", async () => {
+  it("are bounded: applying entries waits if flushing falls behind", async () => {
     const store = await open("fast");
     const big = storedValue(Buffer.alloc(1024 * 1024, "x"));
     // All in one turn of the event loop, so the store hears from the writing thread only if it waits for it.
@@ -158,7 +158,7 @@ describe("changes in memory", () => {
     expect(store.reader().size).toBe(200);
   });
 
-  it("are whole in the tree at every moment of being written", async () => {
+  it("reach the data file atomically, even if it is copied during a flush", async () => {
     const store = await open("torn");
     for (let round = 0; round < 8; round++) {
       const first = store.applied().index + 1;
@@ -174,7 +174,7 @@ describe("changes in memory", () => {
     }
   });
 
-  it("are in snapshots", async () => {
+  it("are included in snapshots", async () => {
     const store = await open("source");
     store.apply([entry(1, operation("put", "a", storedValue(Buffer.from("1"))))]);
     const { at, chunks } = await store.snapshot();
@@ -183,7 +183,7 @@ describe("changes in memory", () => {
     expect(copy.reader().get(Buffer.from("a"))).toEqual(storedValue(Buffer.from("1")));
   });
 
-  it("give way to a snapshot", async () => {
+  it("are discarded when a snapshot is installed", async () => {
     const [source, target] = [await open("source"), await open("target")];
     source.apply([entry(1, operation("put", "new", storedValue(Buffer.from("1"))))]);
     target.apply([entry(1, operation("put", "old", storedValue(Buffer.from("1"))))]);
@@ -192,7 +192,7 @@ describe("changes in memory", () => {
     expect([...target.reader().range({})].map(({ key }) => key.toString())).toEqual(["new"]);
   });
 
-  it("are there after a stop", async () => {
+  it("are flushed when the store closes", async () => {
     const store = await open("stopped");
     store.apply([entry(1, operation("put", "a", storedValue(Buffer.from("1"))))]);
     await close(store);

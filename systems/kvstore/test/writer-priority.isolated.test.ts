@@ -19,18 +19,21 @@ function isLow(thread: string): boolean {
 
 const hasLowThread = (): boolean => readdirSync("/proc/self/task").some(isLow);
 
-it.skipIf(process.platform !== "linux" || getPriority() >= 10)("has normal priority for a while then", async () => {
-  await using solo = await startSolo();
-  const write = async (...words: string[]): Promise<void> => {
-    await send(solo.server.port, words);
-    await solo.store.flush();
-  };
-  await write("set", "a", "1");
-  expect(hasLowThread()).toBe(true);
-  const now = vi.spyOn(performance, "now").mockReturnValue(performance.now());
-  await write("mset", ...Array.from({ length: 17_000 }, (_, n) => [`k${n}`, "v"]).flat());
-  await until(() => !hasLowThread(), "the first thread to end");
-  now.mockReturnValue(performance.now() + 31_000);
-  await write("set", "b", "1");
-  expect([hasLowThread(), solo.store.written.size]).toEqual([true, 17_002]);
-});
+it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
+  "the low-priority disk writer thread has normal priority for a while after a long write",
+  async () => {
+    await using solo = await startSolo();
+    const write = async (...words: string[]): Promise<void> => {
+      await send(solo.server.port, words);
+      await solo.store.flush();
+    };
+    await write("set", "a", "1");
+    expect(hasLowThread()).toBe(true);
+    const now = vi.spyOn(performance, "now").mockReturnValue(performance.now());
+    await write("mset", ...Array.from({ length: 17_000 }, (_, n) => [`k${n}`, "v"]).flat());
+    await until(() => !hasLowThread(), "the first thread to end");
+    now.mockReturnValue(performance.now() + 31_000);
+    await write("set", "b", "1");
+    expect([hasLowThread(), solo.store.written.size]).toEqual([true, 17_002]);
+  },
+);
