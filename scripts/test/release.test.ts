@@ -19,7 +19,7 @@ function planOf(manifests: Record<string, object>, rootName?: string) {
 
 it("this checkout can be released", () => expect(releasePlan(root, url).problems).toEqual([]));
 
-it("publishes dependencies first and nothing private, each with its repository", () => {
+it("a release publishes dependencies first and nothing private, each package with its repository", () => {
   const version = "1.0.0-rc.1";
   const { packages, problems } = planOf({
     "": { name: "whole", version },
@@ -36,7 +36,7 @@ it("publishes dependencies first and nothing private, each with its repository",
   ]);
 });
 
-it("refuses a package with another version, or one that could not be installed", () => {
+it("a release refuses a package with another version, or one that could not be installed", () => {
   const { problems } = planOf({
     "": { name: "whole", version: "1.1.0" },
     "packages/a": { name: "a", version: "1.0.0", dependencies: { c: "*" } },
@@ -48,7 +48,7 @@ it("refuses a package with another version, or one that could not be installed",
   ]);
 });
 
-it("can publish the root's package under another name", () => {
+it("a release can publish the root package under another name", () => {
   const { packages } = planOf(
     { "": { name: "whole", version: "1.0.0" }, "packages/a": { name: "a", version: "1.0.0" } },
     "@me/whole",

@@ -19,12 +19,12 @@ export interface ReplaceOptions {
 }
 
 const OWNER_ONLY = 0o600;
-/** For each draft in use, the call that the next one has to wait for. */
+/** For each temporary file in use, the call that the next one has to wait for. */
 const lastCalls = new Map<string, Promise<void>>();
 
 /**
  * Resolves once the content and its name are on the disk. `content` may be a function that writes it. Rejects with the
- * system's error or the content's, and leaves no draft, which might take a full disk's last space.
+ * system's error or the content's, and leaves no temporary file, which might fill the disk.
  */
 export function replaceFile(path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
   const { mode = OWNER_ONLY, draft = `${path}.new`, overwrite = true } = options;
@@ -41,7 +41,7 @@ async function replace(
   content: Content,
   { mode, draft, overwrite }: Required<ReplaceOptions>,
 ): Promise<void> {
-  // An old draft would keep its permissions, or might be a symbolic link.
+  // An old temporary file would keep its permissions, or might be a symbolic link.
   await rm(draft, { force: true });
   const file = await open(draft, "wx", mode);
   try {

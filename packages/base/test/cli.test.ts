@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { columns, nearest } from "../src/cli.ts";
 
-it("aligns columns, without spaces at the end of a line", () =>
+it("columns aligns cells, without spaces at the end of a line", () =>
   expect(columns(["a long", "bbb c", "d"].map((row) => row.split(" ")))).toBe("a    long\nbbb  c\nd"));
 
 it("suggests the nearest word for a typo, and nothing if no word is similar", () =>

@@ -44,7 +44,7 @@ it.each([
   await expect(jsonRpc(`http://${host}`).call("m")).rejects.toMatchObject({ status, ...error });
 });
 
-it("limits the response's size after decompression", async () => {
+it("the client limits a response's size after decompression", async () => {
   const body = JSON.stringify({ result: "x".repeat(10_000) });
   const host = await serve((response) => response.setHeader("content-encoding", "gzip").end(gzipSync(body)));
   const call = (maxResponseBytes: number) => jsonRpc(`http://${host}`, { maxResponseBytes }).call("m");

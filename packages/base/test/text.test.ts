@@ -8,20 +8,22 @@ it.each([
   ["UTF-8 with a mark", Buffer.from(`\ufeff${text}`)],
   ["UTF-16", Buffer.from(`\ufeff${text}`, "utf16le")],
   ["UTF-16, the other way round", Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
-])("reads a file in %s", (_, bytes) => expect(decodeText(bytes)).toBe(text));
+])("a text file is read in %s", (_, bytes) => expect(decodeText(bytes)).toBe(text));
 
 it.each([
   '{"a": ["x,]", "http://x/*"],}',
   '{"a": ["x,]", "http://x/*",], // why\n}',
   '{/* "a": 1, */ "a": ["x,]", "http://x/*"], /* , */ }',
-])("takes JSON as people write it: %s", (json) => expect(parseJson(json)).toEqual({ a: ["x,]", "http://x/*"] }));
+])("the JSON parser accepts what people write by hand: %s", (json) =>
+  expect(parseJson(json)).toEqual({ a: ["x,]", "http://x/*"] }),
+);
 
 it.each([
   ['{\n  "a": 1\n  "b": 2\n}', "no valid JSON at line 3, column 3"],
   ['{"key": "secret"', "no valid JSON"],
   ["", "no valid JSON: it ends too early"],
   ["[1,,2]", "no valid JSON"],
-])("reports the position of the error in %j, without quoting the content", (json, message) => {
+])("the JSON parser reports the position of the error in %j, without quoting the content", (json, message) => {
   expect(() => parseJson(json)).toThrow(message);
   expect(() => parseJson(json)).not.toThrow("secret");
 });

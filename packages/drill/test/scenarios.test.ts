@@ -94,7 +94,7 @@ describe("drill scenarios", () => {
   });
 });
 
-it("counts pods of a Deployment as replaced only when there are as many new ones", async () => {
+it("a Deployment's pods count as replaced only when there are as many new ones", async () => {
   const pod = (uid: string) => ({
     metadata: { name: uid, uid, ownerReferences: [{ kind: "ReplicaSet", uid: "set" }] },
   });

@@ -80,7 +80,7 @@ it.each([
   expect(longestGap(times, from, to)).toBe(gap);
 });
 
-it("takes percentiles by the nearest rank", () => {
+it("percentiles use the nearest-rank method", () => {
   const values = Array.from({ length: 20 }, (_, n) => n + 1);
   expect([percentile(values, 0.5), percentile(values, 0.99), percentile([], 0.5)]).toEqual([10, 20, 0]);
 });

@@ -52,7 +52,7 @@ test.each([
   [["--data-dir", "x=y"], { dataDir: "x=y" }],
 ])("parses the setting in %j", (argv, expected) => expect(load(argv)).toMatchObject(expected));
 
-test("refuses a delay that a timer can't wait for", () => {
+test("a duration too long for a timer is refused", () => {
   const timed = { timeout: setting.durationMs({ help: "timeout", default: 1000, isTimer: true }) };
   expect(loadConfig(timed, { argv: ["--timeout=596h"], env: {} }).timeout).toBe(596 * 3_600_000);
   expect(() => loadConfig(timed, { argv: ["--timeout=597h"], env: {} })).toThrow(/of at most 596h, got "597h"/);

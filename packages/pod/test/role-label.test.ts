@@ -51,7 +51,7 @@ test("a failed label update is retried with only the latest value", async () => 
   expect(labels()).toEqual(["master", null]);
 });
 
-test("removes the label from a former leader, and leaves it on a new one", async () => {
+test("the role label is removed from a former leader's pod, and left on a new leader's", async () => {
   const written: [string, unknown][] = [];
   const patch = async (_: unknown, name: string, body: unknown) => {
     if (name === "pod-2") throw new KubeError("conflict", "it has changed");
@@ -79,7 +79,7 @@ test("removes the label from a former leader, and leaves it on a new one", async
   await keeper.stop();
 });
 
-test("uses another label value while the leader is idle, and leaves the leaders of other groups alone", async () => {
+test("an idle leader gets another label value, and the leaders of other groups keep theirs", async () => {
   const written: [string, unknown][] = [];
   const patch = async (_: unknown, name: string, body: { metadata: { labels: { role: unknown } } }) =>
     void written.push([name, body.metadata.labels.role]);

@@ -36,7 +36,7 @@ const get = async (group: ProcessGroup, key: string) =>
 const idOf = async (group: ProcessGroup, name: string): Promise<string> =>
   JSON.parse(await readFile(join(group.dirOf(name), "membership.json"), "utf8")).disk;
 
-it("forms one cluster whatever the order, keeps it over a restart of all, and replaces a lost disk", async () => {
+it("pods form one cluster in any start order, keep it across a full restart, and replace a lost disk", async () => {
   const group = groupIn("a");
   // Start the two higher ones first. Nothing may happen without w-0.
   await group.start("w-2");
@@ -86,7 +86,7 @@ it("a leader that is told to stop transfers leadership, and the cluster continue
   expect((await group.status()).leader?.name).not.toBe(leader?.name);
 }, 60_000);
 
-it("adds a pod of a higher ordinal as learner, then lets it vote", async () => {
+it("a pod with a higher ordinal joins as a learner, and is then promoted to voter", async () => {
   const group = groupIn("a");
   await group.startAll(3);
   await group.start("w-3");
@@ -96,7 +96,7 @@ it("adds a pod of a higher ordinal as learner, then lets it vote", async () => {
   expect(members.map(({ name }) => name).sort()).toEqual(["w-0", "w-1", "w-2", "w-3"]);
 }, 60_000);
 
-it("refuses to start with a disk of another cluster, and changes nothing", async () => {
+it("a member refuses to start with a disk of another cluster, and changes nothing", async () => {
   const [a, b] = [groupIn("a"), groupIn("b", { size: 1 })];
   await Promise.all([a.startAll(), b.startAll(1)]);
   await b.members[0]?.kill("SIGTERM");
@@ -110,7 +110,7 @@ it("refuses to start with a disk of another cluster, and changes nothing", async
   expect(foreign.output()).toMatch(/belongs to cluster \w+, but the peers form cluster \w+\. Nothing was changed\./);
 }, 60_000);
 
-it("refuses a log with a flipped bit, naming the place; without its disk the pod comes back as a new member", async () => {
+it("a member reports where its log is corrupt; with an empty disk the pod rejoins as a new member", async () => {
   const group = groupIn("a");
   await group.startAll();
   for (let n = 0; n < 20; n++) await put(group, `key-${n}`, "x".repeat(200));
@@ -140,7 +140,7 @@ it("refuses a log with a flipped bit, naming the place; without its disk the pod
 }, 60_000);
 
 it.runIf(etcdctl)(
-  "restores what etcdctl saved, and etcdctl reads it",
+  "a snapshot saved by etcdctl can be restored, and etcdctl reads the data back",
   async () => {
     const group = groupIn("a", { size: 1 });
     await group.startAll(1);

@@ -11,7 +11,7 @@ const read = (name: string): string => readFileSync(new URL(`../monitoring/${nam
 const metricsIn = (text: string): string[] =>
   [...new Set(text.match(/\bwhitewater_\w+/g) ?? [])].map((name) => name.replace(/_(bucket|sum|count)$/, ""));
 
-it("exports every metric that the dashboard and the alerts name", async () => {
+it("a member exports every metric that the dashboard and the alerts name", async () => {
   const health = await createHealth({ defaultMetrics: false });
   const metrics = registerMetrics(health.metrics);
   const status = { members: [], progress: [], role: "leader", leader: "a", term: 7 };

@@ -6,6 +6,6 @@ it.each([
   [0, 600_000],
   [1, 100],
   [5000, 5000],
-])("turns a configured interval of %i ms into %i ms", (configured, used) => {
+])("a configured watch progress interval of %i ms becomes %i ms", (configured, used) => {
   expect(progressInterval(configured)).toBe(used);
 });

@@ -33,7 +33,7 @@ beforeEach(async () => {
   await sendRequest(target(), { method: "DELETE", path: "/v1/kv/?prefix" });
 }, 60_000);
 
-it("brings back values of 1.2 MB and of the longest length", async () => {
+it("a restore brings back values of 1.2 MB and of the maximum length", async () => {
   const file = join(dir, "large");
   await put("a", "x".repeat(1_200_000));
   await put("b", "x".repeat(longest));
@@ -43,22 +43,25 @@ it("brings back values of 1.2 MB and of the longest length", async () => {
   expect(await sizes()).toEqual({ a: 1_200_000, b: longest });
 }, 60_000);
 
-it.each(["etcd", "whitewater"])("brings back keys with their revisions, from a file of %s's format", async (format) => {
-  const file = join(dir, format);
-  await put("a", "first");
-  await put("a", "copied");
-  const { modRevision, version } = await requestJson(target(), { path: "/v1/kv/a" });
-  await save(target(), file, format);
-  await put("a", "later");
-  expect(await restore(target(), file, true)).toEqual({ keys: 1, revision: modRevision });
-  expect(await requestJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "copied", modRevision, version });
-  await put("b", "new");
-  // Revisions that were used after the copy are not used again.
-  const { modRevision: next } = await requestJson(target(), { path: "/v1/kv/b" });
-  expect(next).toBe(modRevision + 4);
-});
+it.each(["etcd", "whitewater"])(
+  "a restore brings back keys with their revisions, from a file in %s's format",
+  async (format) => {
+    const file = join(dir, format);
+    await put("a", "first");
+    await put("a", "copied");
+    const { modRevision, version } = await requestJson(target(), { path: "/v1/kv/a" });
+    await save(target(), file, format);
+    await put("a", "later");
+    expect(await restore(target(), file, true)).toEqual({ keys: 1, revision: modRevision });
+    expect(await requestJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "copied", modRevision, version });
+    await put("b", "new");
+    // Revisions that were used after the copy are not used again.
+    const { modRevision: next } = await requestJson(target(), { path: "/v1/kv/b" });
+    expect(next).toBe(modRevision + 4);
+  },
+);
 
-it("restores an empty backup too", async () => {
+it("an empty backup can be restored", async () => {
   const file = join(dir, "empty");
   await save(target(), file);
   await put("a", "later");
@@ -66,7 +69,7 @@ it("restores an empty backup too", async () => {
   expect(await sizes()).toEqual({});
 });
 
-it("changes nothing when a member refuses a part, and says so", async () => {
+it("a restore changes nothing if a member refuses a part, and reports that", async () => {
   const file = join(dir, "refused");
   await put("a", "x".repeat(longest));
   await save(target(), file);
@@ -86,7 +89,7 @@ it("changes nothing when a member refuses a part, and says so", async () => {
   }
 }, 60_000);
 
-it("continues when the leader is killed in the middle", async () => {
+it("a restore continues when the leader is killed in the middle", async () => {
   const file = join(dir, "killed");
   for (let n = 0; n < 8; n++) await put(`key-${n}`, "x".repeat(900_000));
   await save(target(), file);
@@ -108,7 +111,7 @@ it("continues when the leader is killed in the middle", async () => {
   expect(Object.keys(await sizes())).toEqual(Array.from({ length: 8 }, (_, n) => `key-${n}`));
 }, 60_000);
 
-it("leaves all as it was when its client dies in the middle, and can be run again", async () => {
+it("a restore changes nothing if its client dies in the middle, and can be run again", async () => {
   const file = join(dir, "dead");
   await put("a", "copied");
   await save(target(), file);
@@ -122,7 +125,7 @@ it("leaves all as it was when its client dies in the middle, and can be run agai
   await expect(sendRequest(target(), finish)).rejects.toMatchObject({ code: "replacement-gone" });
 });
 
-it("reports that the outcome is not known when the answer to the last step is lost for good", async () => {
+it("a restore reports an unknown outcome if the response to its last step is lost for good", async () => {
   const file = join(dir, "unknown");
   await save(target(), file);
   const answers = { "POST /v1/restore?copy": { id: "0123456789abcdef", partBytes: 1000, isCopy: true } };

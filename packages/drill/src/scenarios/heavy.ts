@@ -6,7 +6,7 @@ import type { ScenarioVerdict } from "./types.ts";
 /** Time for the kubelet to report a process that the last request has ended. */
 const REPORT_MS = 2000;
 
-/** The act of a scenario: every request must be answered, and no pod may restart. */
+/** Sends the requests, and judges the result: every request must be answered, and no pod may restart. */
 export async function heavyVerdict(
   context: ScenarioContext,
   requests: readonly HeavyRequest[],

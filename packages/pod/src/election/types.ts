@@ -80,7 +80,7 @@ export interface Election {
   yieldFor(ms: number): void;
   /**
    * Looks at the Lease now, and from then on takes it from its holder before it ends if `rules` allow that. `candidacy`
-   * is still asked, too. Terms then overlap, so use this only with another fence, such as a replicated log has.
+   * is still asked, too. Terms then overlap, so use this only with other fencing, such as a replicated log has.
    */
   takeEarly(rules: EarlyRules): void;
   /**

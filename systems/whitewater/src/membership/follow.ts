@@ -17,7 +17,7 @@ export interface FollowView {
   /** What the leader knows of other members. It counts itself as active and caught up. */
   readonly isActive: (id: string) => boolean;
   readonly isCaughtUp: (id: string) => boolean;
-  /** Pods that recently asked for a seat or for another address. */
+  /** Pods that recently asked to join or for another address. */
   readonly seatRequests: readonly Seat[];
   /** Number of replicas that the StatefulSet wants, if known. */
   readonly wanted: number | undefined;
@@ -39,7 +39,7 @@ export function nextAction(view: FollowView): Action | undefined {
   return replaceLostDisk(view) ?? removeScaledDown(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
 }
 
-/** Whether all members are there, and nobody waits for a seat or a vote. */
+/** Whether all members are there, and nobody waits to join or to become a voter. */
 export const isWhole = (view: FollowView): boolean =>
   view.seatRequests.length === 0 &&
   view.members.every(
@@ -61,7 +61,7 @@ const remove = (view: FollowView, { id, isLearner }: Member, reason: string): Ac
   isLearner || keepsQuorum(view, id) ? { kind: "change", change: { kind: "remove", id }, reason } : undefined;
 
 /**
- * A pod that asks for a seat with a new disk has lost the old one. While the old member still answers, there are two
+ * A pod that asks to join with a new disk has lost the old one. While the old member still answers, there are two
  * pods with the same name, and nothing is done.
  */
 function replaceLostDisk(view: FollowView): Action | undefined {

@@ -123,7 +123,7 @@ const isSame = (a: Vote, b: Vote): boolean => compareBallots(a.ballot, b.ballot)
 
 /**
  * Returns the newest roster that any of them accepted, because that cluster may have been formed already. If one of its
- * disks was lost, that disk keeps its seat until the cluster replaces it. But if a majority of its disks is gone, that
+ * disks was lost, that disk stays a member until the cluster replaces it. But if a majority of its disks is gone, that
  * cluster could never work, and no remaining disk belongs to it. Then returns a new roster.
  */
 function rosterOf(founders: readonly Report[], clusterIdOf: FormationView["clusterIdOf"]): Roster {

@@ -21,7 +21,7 @@ import {
 export interface ClusterView {
   hasLeader(): boolean;
   verdictOn(id: string): Promise<Verdict>;
-  /** A pod asks for a seat or for another address. Resolves soon; if possible, once the request is granted. */
+  /** A pod asks to join or for another address. Resolves soon; if possible, once the request is granted. */
   requestSeat(seat: Seat): Promise<void>;
 }
 

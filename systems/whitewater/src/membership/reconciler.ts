@@ -30,7 +30,7 @@ export interface ReconcilerOptions {
 }
 
 const TICK_MS = 200;
-/** How long a request for a seat counts. Pods repeat it as long as they need it. */
+/** How long a join request counts. Pods repeat it as long as they need it. */
 const SEAT_REQUEST_MS = 5000;
 const MAX_SEAT_REQUESTS = 64;
 /** Ignore absences once discovery has been silent this long. */
@@ -59,7 +59,7 @@ export class Reconciler {
   }
 
   /**
-   * Notes that a pod asks for a seat or for another address; only the leader does this. Resolves after the next step.
+   * Notes that a pod asks to join or for another address; only the leader does this. Resolves after the next step.
    */
   requestSeat(seat: Seat): Promise<void> {
     this.#seatRequests.delete(seat.id);

@@ -3,7 +3,7 @@ import type { Report, Roster } from "./types.ts";
 
 export type Return =
   | { readonly kind: "start" }
-  /** The cluster has removed this member. Its disk must be emptied, and then asks for a seat as a new one. */
+  /** The cluster has removed this member. Its disk must be emptied, and then asks to join as a new one. */
   | { readonly kind: "rejoin" }
   | { readonly kind: "refuse"; readonly reason: string };
 

@@ -232,7 +232,7 @@ async function askIfWhole(raft: Raft, reconciler: Reconciler): Promise<boolean |
   );
 }
 
-/** Passes a request for a seat to the leader, which decides. If it gets lost, the pod repeats it. */
+/** Passes a join request to the leader, which decides. If it gets lost, the pod repeats it. */
 async function forwardSeatRequest(raft: Raft, reconciler: Reconciler, seat: Seat, logger: Logger): Promise<void> {
   const { role, leader } = raft.status();
   if (role === "leader") return granted(reconciler, seat);

@@ -187,7 +187,7 @@ class Server {
     });
   }
 
-  /** Gets this member's seat in the cluster, and runs it until the cluster removes it. */
+  /** Forms or joins the cluster, and runs this member until the cluster removes it. */
   async #takePart(parts: Parts, pod: PodRuntime, signal: AbortSignal): Promise<void> {
     const { memberRecord, metrics, disk, health, guard } = parts;
     const around = this.#around(parts);

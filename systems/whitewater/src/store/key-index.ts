@@ -61,7 +61,7 @@ export class KeyIndex {
     return slot;
   }
 
-  /** Removes a key that exists. Later keys of its probe sequence move up, so that no marker stays behind. */
+  /** Removes a key that exists. Later keys of its probe sequence move up, so that no tombstone stays behind. */
   remove(key: string): void {
     const hash = this.#hash(key);
     const buckets = this.#tables[tableOf(hash)]!;

@@ -22,7 +22,7 @@ it("the connection gate admits waiting connections once the member is ready, exc
   expect(entered).toEqual([patient, late]);
 });
 
-it("disconnects waiting clients when the member stops", () => {
+it("the connection gate disconnects waiting clients when the member stops", () => {
   const gate = new ConnectionGate(new Promise(() => {}), () => {});
   const socket = newSocket();
   gate.arrive(socket);

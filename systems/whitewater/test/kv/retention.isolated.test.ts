@@ -22,7 +22,7 @@ it("time-based retention returns each revision once, when it is old enough to co
   ]);
 });
 
-it("compacts what is older than the history to keep, and nothing newer; only the leader does", async () => {
+it("auto-compaction runs only on the leader, and keeps the history within the retention period", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   let now = 0;
   const { raft, store, status } = localRaft();

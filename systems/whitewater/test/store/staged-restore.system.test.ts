@@ -144,7 +144,7 @@ describe("a staged restore", () => {
   });
 });
 
-it("reads back a snapshot of values that are as long as they may be, each in a frame of its own", async () => {
+it("a snapshot with values of the maximum length reads back, each value in its own frame", async () => {
   const store = createStore();
   const apply = applying(store);
   for (const key of ["a", "b", "c"]) await apply("put", { key, value: Buffer.alloc(3 * 1024 * 1024, key) });
