@@ -1,5 +1,5 @@
 /** Decides what the next transaction of the bridge is. Pure. */
-import type { Bytes } from "@coracle/evm";
+import { type Bytes, toHex } from "@coracle/evm";
 import type { BitcoinOutput } from "../bitcoin/block.ts";
 import { type Coin, type CoinOrder, sumOf } from "./coins.ts";
 import { fingerprintOf, type Marker } from "./marker.ts";
@@ -63,6 +63,8 @@ export function plan(request: PlanRequest): Plan {
   const obstacles = new Map<Claim, Obstacle>();
   let merge: Planned | undefined;
   let batch: Batch | undefined;
+  // A payment is read as that of the first withdrawal which it fits. So none may pass another to the same script.
+  const passedOver = new Set<string>();
   for (const claim of request.claims) {
     const alone = claim.script.length > 0 ? prices.of([claim]) : undefined;
     if (!alone) obstacles.set(claim, claim.script.length > 0 ? "coins" : "address");
@@ -71,7 +73,11 @@ export function plan(request: PlanRequest): Plan {
       if (!own) obstacles.set(claim, "fee");
       merge ??= own;
     } else if (alone.share > worthOf(claim) - DUST) obstacles.set(claim, "fee");
-    else batch = joined(batch, claim, alone, prices) ?? batch;
+    else if (!passedOver.has(toHex(claim.script))) {
+      const larger = joined(batch, claim, alone, prices);
+      if (larger) batch = larger;
+      else passedOver.add(toHex(claim.script));
+    }
   }
   return { payout: batch && prices.payout(batch), merge, obstacles };
 }

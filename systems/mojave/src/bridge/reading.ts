@@ -43,7 +43,9 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes,
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
-    const move = spent.some((coin) => isAt(coin, own, first)) ? moveIn(transaction) : undefined;
+    // Who has the keys of an earlier vault can take what is left there, but has no say.
+    const isOwn = spent.some((coin) => isAt(coin, own, first));
+    const move = isOwn ? moveIn(transaction) : undefined;
     const isHandover = move !== undefined && !areEqual(move.script, own);
     if (isHandover) {
       if (earlier.length === 0) draft.set(recordNames.firstForSigners, Buffer.from(String(move.firstWithdrawal)));
@@ -63,8 +65,9 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes,
         ...(earlier.length > 0 && { script: own }),
       });
     if (spent.length === 0 && earlier.length > 0) takeLate(draft, transaction, earlier, height);
-    if (spent.length > 0) takeSpending(draft, { transaction, spent, height, own });
-    else if (received.length > 0) takeDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
+    if (isOwn) takeSpending(draft, { transaction, spent, height, own });
+    else if (spent.length === 0 && received.length > 0)
+      takeDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
   });
 }
 

@@ -107,8 +107,8 @@ function unexplainedCredits(sources: BookSources, returnable: readonly Claim[]):
   };
   for (const { to, satoshis } of state.deposits) if (to) add(origins.bitcoin, to, satoshis * GWEI_PER_SATOSHI, 1);
   for (const { from, satoshis } of returnable) add(origins.returned, from, satoshis * GWEI_PER_SATOSHI, 1);
-  return transfers.credits.filter(({ number, origin, to, gwei }) => {
-    const isTestCoins = allowsUnbacked && number === 0n && origin === origins.beginning;
+  return transfers.credits.filter(({ origin, to, gwei }, position) => {
+    const isTestCoins = allowsUnbacked && position === 0 && origin === origins.beginning;
     return gwei > 0n && !isGift(to) && !isTestCoins && add(origin, to, gwei, -1) < 0;
   });
 }
