@@ -285,7 +285,7 @@ export class Checker {
   }
 
   /** Why the books may lack blocks of Bitcoin. Undefined if they had all at the last update, or the checks are off. */
-  get kind(): string | undefined {
+  get failure(): string | undefined {
     return this.#checks && this.#failure;
   }
 

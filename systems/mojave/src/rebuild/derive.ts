@@ -61,9 +61,9 @@ export async function derive(options: DeriveOptions, commitments: readonly Commi
 
 async function requireChecked(checker: Checker): Promise<void> {
   await checker.update();
-  const { objection, kind } = checker;
+  const { objection, failure } = checker;
   if (objection) throw objection;
-  if (kind !== undefined) throw new BlockHeld("missing", `The blocks are not checked yet: ${kind}`);
+  if (failure !== undefined) throw new BlockHeld("missing", `The blocks are not checked yet: ${failure}`);
 }
 
 /** The claims of forced transactions in commitments that are still to be executed. They are read only when needed. */

@@ -45,6 +45,16 @@ it("reading a block touches as many records, however many coins the bridge has",
   expect(await reads(500)).toBe(await reads(1));
 });
 
+it("a withdrawal does not pass one to the same address that its payout leaves out", () => {
+  const paidWith = (script) => {
+    const claims = [claimOf(60_000n, 0), claimOf(60_000n, 1), { ...claimOf(10_000n, 2), script }];
+    const request = { claims, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
+    return plan(request).payout.claims.map(({ number }) => number);
+  };
+  expect(paidWith(own)).toEqual([0n]);
+  expect(paidWith(Buffer.from([0, 20, ...Buffer.alloc(20, 1)]))).toEqual([0n, 2n]);
+});
+
 it("a coin is forgotten once its spending is final", () => {
   const [old, recent, unspent] = coinsOf(3, 1_000n);
   const draft = new Draft(recordsWith([{ ...old, spentAt: 9 }, { ...recent, spentAt: 10 }, unspent]));
