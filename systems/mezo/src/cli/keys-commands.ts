@@ -78,7 +78,9 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
         const name = named ?? settings["keyring-default-keyname"];
         if (name === "")
           throw new MezoError("usage", "Which key? Name it, or set keyring-default-keyname in client.toml.");
-        const { address } = await withPrompter(async (prompter) => (await unlocked(home().keyring, prompter)).get(name));
+        const { address } = await withPrompter(async (prompter) =>
+          (await unlocked(home().keyring, prompter)).get(name),
+        );
         if (options.bech === "val") print(operatorName(address));
         else if (options.address) print(accountName(address));
         else show(name, address, options);

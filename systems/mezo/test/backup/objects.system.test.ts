@@ -1,8 +1,8 @@
 /** Restores the same backup twice into a small API that only stores ConfigMaps. */
 import { KubeError } from "@coracle/kube";
 import { expect, it } from "vitest";
-import { beginRevision, putObjects } from "../../src/backup/objects.ts";
 import { GENESIS, SETTINGS } from "../../src/backup/context.ts";
+import { beginRevision, putObjects } from "../../src/backup/objects.ts";
 import { genesisOf } from "../node/network.ts";
 
 function storing() {
