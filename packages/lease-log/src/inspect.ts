@@ -1,4 +1,4 @@
-/** What a program may need to know before it opens a log, or about a group to which it does not belong. */
+/** Reads a data folder's cluster id, or a Lease's in-sync set, without opening a replicated log. */
 import { join } from "node:path";
 import { readRecord } from "./core/record.ts";
 import { readMeta } from "./driver/meta-file.ts";
@@ -8,7 +8,7 @@ import { DEFAULT_ANNOTATION } from "./driver/settings.ts";
 export const dataIdIn = async (dir: string): Promise<string | undefined> =>
   (await readMeta(join(dir, "meta.json")))?.dataId;
 
-/** The id of a group's data and its in-sync set, from its Lease's annotations; undefined if they have no record. */
+/** The id of a group's data and its in-sync set, from its Lease's annotations; undefined if they have none. */
 export const inSyncOf = (
   annotations: Readonly<Record<string, string>> = {},
   annotation = DEFAULT_ANNOTATION,

@@ -1,3 +1,4 @@
+/** The options of `openReplicatedLog`: timing, limits, logging and metrics. */
 import type { WireLimits, WireProof, WireTls } from "@coracle/wire";
 import { LeaseLogError } from "./errors.ts";
 import type { Arbiter, LongEntries, PeerDirectory, Position, ReplicationMode, StateMachine } from "./types.ts";
@@ -11,8 +12,8 @@ export interface LogSink {
 }
 
 /**
- * Monotonic milliseconds and timers. The default is the arbiter's clock if it has one, or else the process's own. It
- * may start at any time, since each log adds an offset of its own.
+ * Monotonic milliseconds and timers. The default is the leader election's clock if it has one, or else the process's
+ * own. It may start at any time, since each log adds an offset of its own.
  */
 export interface LogClock {
   now(): number;

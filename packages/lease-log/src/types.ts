@@ -112,7 +112,7 @@ export interface Arbiter {
     change: (annotations: Readonly<Record<string, string>>) => Readonly<Record<string, string | null>>,
   ): Promise<ArbiterRecord>;
   /**
-   * Looks at the Lease now, and follows these rules from then on. An arbiter without this method has no fast failover.
+   * Looks at the Lease now, and follows these rules from then on. An election without this method has no fast failover.
    */
   takeEarly?(rules: EarlyRules): void;
   subscribe(

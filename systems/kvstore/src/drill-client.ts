@@ -1,4 +1,4 @@
-/** A drill's client. It has a connection to each shard's primary, and follows MOVED. */
+/** The client for fault-injection runs (`coracle drill`). It connects to each shard's primary, and follows MOVED. */
 import type { Access, Outcome } from "@coracle/drill";
 import type { Client } from "./client/client.ts";
 import { movedTo, openPrimary } from "./drill-connect.ts";

@@ -1,4 +1,4 @@
-/** How a drill connects to members. */
+/** Finds and connects to the primary for fault-injection runs (`coracle drill`). */
 import type { Access, Member } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
 import { Client, show, type Target } from "./client/client.ts";

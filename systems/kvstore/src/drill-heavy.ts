@@ -1,4 +1,4 @@
-/** The requests of `coracle drill kvstore --fault heavy`. They are within the limits of the default settings. */
+/** Expensive requests for `coracle drill kvstore --fault heavy`. They are within the limits of the default settings. */
 import type { HeavyWork } from "@coracle/drill";
 import type { Client } from "./client/client.ts";
 

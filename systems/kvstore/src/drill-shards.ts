@@ -1,4 +1,4 @@
-/** The keys and counters of `coracle drill kvstore --fault reshard`. */
+/** The workload that checks keys and counters while slots migrate, for `coracle drill kvstore --fault reshard`. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Access, DrillError, type Increment, type Member, type ShardsPlugin } from "@coracle/drill";
 import { show } from "./client/client.ts";

@@ -1,4 +1,7 @@
-/** The kvstore part of `coracle drill kvstore`: a client, its operations, and the model of a key as a register. */
+/**
+ * kvstore's workload for fault-injection runs (`coracle drill kvstore`): a client, its operations, and the model of a
+ * key as a register, for the linearizability check.
+ */
 import {
   type Access,
   type DrillClient,

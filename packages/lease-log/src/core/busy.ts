@@ -1,9 +1,10 @@
 /**
- * Members that are busy, not dead.
+ * Failure detection that tells a busy member from a dead one.
  *
  * While long work blocks a member's event loop, a thread of its own says so to the others (the input `busy`). They then
- * wait longer before they replace it or remove it from the record, but no longer than `maxBusyMs` after they last heard
- * from its event loop. A member that is killed, paused or cut off is silent on both threads, and is not waited for.
+ * wait longer before they replace it or remove it from the in-sync set, but no longer than `maxBusyMs` after they last
+ * heard from its event loop. A member that is killed, paused or cut off is silent on both threads, and is not waited
+ * for.
  *
  * Safety does not rest on any of this. The signal gives no promise, extends no term and acknowledges no entry: it only
  * puts off steps that are safe at any time. So a signal that is lost, late or false costs time, never data.

@@ -1,6 +1,6 @@
 /**
- * Decides who may take the Lease. The election asks right before its versioned PUT of the same object, so the answer
- * and the record can't drift apart.
+ * Decides whether this member may take the Lease and become primary, by the in-sync set in the Lease's annotation (the
+ * "record"). The election asks right before its compare-and-swap of that same Lease, so the answer can't be stale.
  */
 import type { ArbiterRecord, Candidacy } from "../types.ts";
 import { isHeldByBusy } from "./busy.ts";

@@ -1,5 +1,5 @@
 /**
- * The decisions of a replicated log, as a function of state, input and time.
+ * The primary-replica replication protocol as a pure state machine: a function of state, input and time.
  *
  * `step` takes one input and returns everything to be done about it as one Batch. There is no clock, socket, disk,
  * timer or randomness in here. The driver (`../driver`) and the simulator (`../../test`) each perform batches in their
@@ -367,7 +367,7 @@ function onTick(step: Step): void {
   if (isAlone) askOthers(step, quietMs);
 }
 
-/** Takes up a term only once the observed Lease shows it, because the record is read from the same object. */
+/** Takes up a term only once the observed Lease shows it, because the in-sync set is read from the same object. */
 function onArbiter(step: Step, observed: ArbiterRecord | undefined, termEpoch: number | undefined): void {
   const { node } = step;
   node.observed = observed;

@@ -1,8 +1,8 @@
 /**
- * How long a primary may be silent before a replica acts on it. On a busy machine, a healthy primary is sometimes
- * silent for a while. A silence that it recently came back from may happen again, and last somewhat longer. A primary
- * that was replaced counts only if it speaks again soon, as it does after a stall: after a longer silence, replacing it
- * was right.
+ * The adaptive failover timeout: how long a primary may be silent before a replica tries to replace it. On a busy
+ * machine, a healthy primary is sometimes silent for a while. A silence that it recently came back from may happen
+ * again, and last somewhat longer. A primary that was replaced counts only if it speaks again soon, as it does after a
+ * stall: after a longer silence, replacing it was right.
  */
 import type { Node } from "./node.ts";
 

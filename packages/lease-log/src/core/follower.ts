@@ -1,4 +1,6 @@
-/** The replica's side: follows a primary's epoch, takes its entries, and acknowledges what is durable. */
+/**
+ * The replica's side of replication: adopts a primary's epoch, appends its entries, and acknowledges what is durable.
+ */
 import { assert } from "../errors.ts";
 import { aliveAt } from "./busy.ts";
 import { noteReturn, noteSilence } from "./failover-timeout.ts";
@@ -196,7 +198,7 @@ export function onHeartbeat(step: Step, from: string, heartbeat: Heartbeat): voi
 }
 
 /**
- * A disk that was behind is complete once it holds what was committed when a primary said so. While the record names
+ * A disk that was behind is complete once it holds what was committed when a primary said so. While the in-sync set has
  * this replica, later commits wait for it; while it does not, this disk can't lead. The commit index of a primary that
  * has not opened its epoch may be behind what was acknowledged before. So the opening entry counts, too: the primary's
  * log up to there holds all of that. What the primary said to an earlier process does not count, since this disk may

@@ -1,5 +1,6 @@
 /**
- * Changes of the in-sync set. Each change is a compare-and-swap on the Lease before it takes effect.
+ * Adds and removes members of the in-sync set. The set is stored in an annotation of the Lease (the "record"), and each
+ * change takes effect only after a compare-and-swap there.
  *
  * A member is added only after it holds every commit, and commits wait for it from before that write on. A member is
  * removed by a write, and commits stop waiting for it only once the write is acknowledged. While a write is under way,

@@ -1,7 +1,7 @@
 /**
- * Counts promises that lapse again and again because the machines are too busy to renew them in time. Reads would then
- * rarely be answered, and replicas could not join. So the primary withdraws "all have promised" from the record, and
- * the group relies on the Lease until promises hold again.
+ * For fast failover: counts how often a replica's promise not to take the Lease (promises.ts) expires before it is
+ * renewed. On overloaded machines that happens so often that reads would rarely be answered, and replicas could not
+ * join. So the primary then turns fast failover off, and the group relies on the Lease until promises hold again.
  */
 import type { Replica } from "./node.ts";
 

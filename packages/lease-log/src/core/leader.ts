@@ -1,4 +1,4 @@
-/** The primary's side: opens its epoch, commits entries, and keeps or loses its authority. */
+/** The primary's side of replication: starts its epoch, commits entries, and steps down when it loses leadership. */
 import { isOwnStart } from "./candidacy.ts";
 import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
 import type { InSyncSet } from "./messages.ts";
@@ -8,7 +8,7 @@ import { readRecord } from "./record.ts";
 import { feed, newReplica, probe, tend } from "./replicas.ts";
 
 /**
- * Begins to lead in a term that was won. The record is inherited from the same Lease object, and changes only by
+ * Begins to lead in a term that was won. The in-sync set is inherited from the same Lease object, and changes only by
  * writes.
  */
 export function becomeLeader(step: Step, epoch: number): void {

@@ -1,4 +1,4 @@
-/** The log as the core sees it: the epoch of each index, kept as runs. The driver keeps the commands. */
+/** An in-memory index of the log: the epoch of each entry, run-length encoded. It holds no commands. */
 import { assert } from "../errors.ts";
 import type { Position } from "../types.ts";
 import type { EpochCount, LogShape } from "./messages.ts";

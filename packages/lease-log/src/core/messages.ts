@@ -1,8 +1,10 @@
-/** What replicas tell each other. Positions and counts only: the driver adds the entries' bytes to an append. */
+/**
+ * The messages of the replication protocol. They hold only positions and counts: the driver adds the entries' bytes.
+ */
 import type { Position } from "../types.ts";
 import type { LeaseMark } from "./record.ts";
 
-/** The members that hold every acknowledged write, as of one change of the record. Ordered by (epoch, version). */
+/** The members that hold every acknowledged write, as of one change in the Lease. Ordered by (epoch, version). */
 export interface InSyncSet {
   readonly epoch: number;
   readonly version: number;

@@ -1,6 +1,6 @@
 /**
- * The state of one node's core, and the batch that a step fills. This is plain data: the modules beside this one hold
- * the rules.
+ * The state of one member in the replication protocol, and the batch of effects that a step produces. This is plain
+ * data: the modules beside this one hold the rules.
  */
 import type { Arbiter, Position } from "../types.ts";
 import type { LogIndex } from "./log-shape.ts";
@@ -69,7 +69,7 @@ export interface Leading {
   readonly since: number;
   readonly dataId: string;
   readonly replicas: Map<string, Replica>;
-  /** The record as last written successfully. */
+  /** The in-sync set as last written to the Lease successfully. */
   recorded: InSyncSet;
   /** A write of the record that is under way. */
   pending: InSyncSet | undefined;

@@ -1,5 +1,6 @@
 /**
- * Promises not to take the Lease, and what they allow.
+ * Leader leases granted by replicas ("promises"), for linearizable reads and fast failover. The "record" is the in-sync
+ * set in the Kubernetes Lease's annotation.
  *
  * A replica promises the primary not to take the Lease for a while. It counts that time on its own clock, from when it
  * is asked. The primary counts on the promise for less time, from when it asked. So while every member that the record

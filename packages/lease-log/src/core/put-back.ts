@@ -1,7 +1,7 @@
 /**
- * Detects an old copy in the Lease's place, for example after etcd was restored from a snapshot or a saved object was
- * applied. Its record may name a member that has been left behind since. So the record is believed only if no member
- * that can be heard has ever seen a newer Lease. Disks remember what their members saw.
+ * Detects a Lease that was rolled back, for example after etcd was restored from a snapshot or a saved object was
+ * applied. Its in-sync set may name a member that has fallen behind since. So the set is trusted only if no reachable
+ * member has ever seen a newer Lease. Members persist the newest one that they saw.
  *
  * One case is not detected: the copy was made after a member last noted the Lease but before that member was removed,
  * and it is put back while nobody else can be asked.
@@ -16,7 +16,7 @@ import type { Meta } from "./types.ts";
 /** The newest Lease that this disk knows of. A seen epoch counts even if no Lease was noted in it. */
 export const markOnDisk = ({ lease, epochSeen }: Meta): LeaseMark => newerMark({ epoch: epochSeen, renewal: 0 }, lease);
 
-/** Notes how far the Lease has come, and since when its record can't be believed. */
+/** Notes the newest Lease seen, and since when its in-sync set can't be trusted. */
 export function observeLease(node: Node, observed: ArbiterRecord | undefined, now: number): void {
   const record = readRecord(observed, node.config.annotation);
   const isOwn = record?.dataId === node.meta.dataId;

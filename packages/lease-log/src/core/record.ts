@@ -1,4 +1,4 @@
-/** The record: what the Lease's annotation says about the data. */
+/** Formats and parses the "record": the Lease annotation that holds the in-sync set and the cluster's id, as JSON. */
 import type { ArbiterRecord, ReplicationMode } from "../types.ts";
 import type { InSyncSet } from "./messages.ts";
 

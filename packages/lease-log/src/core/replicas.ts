@@ -1,4 +1,7 @@
-/** The primary's view of each replica: sessions, sending, acknowledgements. */
+/**
+ * The primary's replication state for each replica: finds the common log prefix, sends entries or a snapshot, and
+ * tracks acknowledgements.
+ */
 import { NO_LAPSES, noteLapse } from "./lapses.ts";
 import type { Ack, StateMessage } from "./messages.ts";
 import { type Leading, type Node, positionAt, type Replica, type Step } from "./node.ts";

@@ -1,4 +1,4 @@
-/** What members tell each other besides the primary's messages: how far each has got, and whom it hears. */
+/** Status reports that members exchange for elections: each one's log position, and when it last heard the primary. */
 import { aliveAt } from "./busy.ts";
 import type { Message } from "./messages.ts";
 import type { Step } from "./node.ts";

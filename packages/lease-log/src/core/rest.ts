@@ -1,7 +1,6 @@
 /**
- * When ticks may come less often. Each one wakes the process, and most processes idle for most of their lives. A node
- * is at rest if no tick would change anything but to send the next heartbeat, or to notice the first one that is
- * missing.
+ * Lowers the tick rate of an idle member, since each tick wakes the process. A member is "at rest" if no tick would do
+ * anything but send the next heartbeat, or notice the first missing one.
  */
 import type { Leading, Node } from "./node.ts";
 import type { CoreConfig, Instant } from "./types.ts";

@@ -1,3 +1,4 @@
+/** Derives a member's public status (role, epoch, commit index, replica lag) from the protocol's state. */
 import type { LogStatus } from "../types.ts";
 import type { Leading, Node, Replica } from "./node.ts";
 import { isConnected } from "./replicas.ts";

@@ -1,4 +1,4 @@
-/** The core's inputs and effects. See `core.ts` for how they fit together. */
+/** The inputs, effects and configuration of the protocol's state machine (core.ts). */
 import type { Arbiter, Position, ReplicationMode } from "../types.ts";
 import type { InSyncSet, Message } from "./messages.ts";
 import type { LeaseMark } from "./record.ts";
@@ -9,8 +9,8 @@ export interface Meta {
   readonly dataId: string | undefined;
   /**
    * The data id that this node gives a new cluster if it is the one to start it. It must be durable before it can be in
-   * the record: a node that crashes between the acquisition and its first write then finds its own id in the record,
-   * and knows that there is no data yet.
+   * the Lease: a node that crashes between the acquisition and its first write then finds its own id there, and knows
+   * that there is no data yet.
    */
   readonly freshDataId: string;
   /** The highest epoch acknowledged; never goes down. */

@@ -1,4 +1,4 @@
-/** Turns what the core appends into blocks, writes them, and reports when they are durable. */
+/** Encodes new log entries in blocks (entries.ts), writes them to disk, and reports when they are durable. */
 import type { Core } from "../core/core.ts";
 import type { Batch, Input } from "../core/types.ts";
 import { LeaseLogError } from "../errors.ts";

@@ -1,7 +1,8 @@
 /**
- * Gives committed entries to the state machine. It does so at once, except that a replica waits while a long entry is
- * prepared (`LongEntries`). The core counts such an entry as applied, so it is never truncated, and the state is behind
- * only as it is after a crash. It catches up without waiting before the member leads or takes a snapshot.
+ * Applies committed entries to the state machine. It does so at once, except that a replica waits while the effect of a
+ * slow entry is precomputed on another thread ("prepared", see `LongEntries`). The core counts such an entry as
+ * applied, so it is never truncated, and the state is behind only as it is after a crash. It catches up without waiting
+ * before the member leads or takes a snapshot.
  *
  * Bounds: a replica that is slower than its primary would fall ever further behind. So an entry is applied unprepared
  * once `cacheBytes` of the log have come behind it, or once it has waited for `maxBusyMs` and a later long one waits too.

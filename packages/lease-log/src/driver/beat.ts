@@ -1,4 +1,4 @@
-/** Ticks every `tickMs`, or less often while nothing is under way. */
+/** The timer that drives the protocol: ticks every `tickMs`, or less often while the member is idle. */
 import type { Input } from "../core/types.ts";
 import type { LogClock, LogTiming } from "../options.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The newest entries, in memory. Invariant: the cache covers everything after `applied`, so that applying never waits
- * for the disk. Beyond that it keeps up to `maxBytes` for replicas that are a little behind.
+ * An in-memory cache of the newest log entries. Invariant: the cache covers everything after `applied`, so that
+ * applying never waits for the disk. Beyond that it keeps up to `maxBytes` for replicas that are a little behind.
  */
 import type { Entry } from "../types.ts";
 import { type Block, collectEntries, headOf, sliceBlock } from "./entries.ts";

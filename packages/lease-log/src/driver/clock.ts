@@ -1,3 +1,4 @@
+/** The default clock, whose timers don't keep the process alive, and the default logger, which discards everything. */
 import { performance } from "node:perf_hooks";
 import type { LogClock, LogSink } from "../options.ts";
 

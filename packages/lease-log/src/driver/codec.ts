@@ -1,4 +1,4 @@
-/** Messages as bytes. The two that every write causes are binary; the others are JSON. */
+/** The wire encoding of replication messages. Appends and acknowledgements are binary; the others are JSON. */
 import { WireError } from "@coracle/wire";
 import type { Ack, Append, EpochCount, Message } from "../core/messages.ts";
 

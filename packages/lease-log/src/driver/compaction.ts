@@ -1,6 +1,6 @@
 /**
- * Drops log entries that are in the flushed state. A tail is kept for replicas that were away or are catching up,
- * except on a disk that is short of room.
+ * Log compaction: drops entries that the state machine has flushed to disk. A tail is kept for lagging replicas, unless
+ * disk space is low.
  */
 import type { Core } from "../core/core.ts";
 import type { LogLimits } from "../options.ts";

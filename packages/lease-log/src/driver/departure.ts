@@ -1,6 +1,6 @@
 /**
- * How a node leaves: if it leads, it hands over; then it waits until nobody counts on it. It waits only briefly for
- * each: all members may be stopping at once, and then there is no successor.
+ * Graceful shutdown of a member: a primary hands over, and then the member waits to be removed from the in-sync set.
+ * Both waits are short, because all members may be stopping at once, and then there is no successor.
  */
 import type { LogClock } from "../options.ts";
 import type { LogStatus } from "../types.ts";

@@ -1,6 +1,7 @@
 /**
- * Entries as bytes. A block is a run of `length u32 | record`, and a record is `kind u8 | epoch u48 | command`. A block
- * is built once per batch, and the same bytes are written to the log, sent to replicas and kept in the cache.
+ * The binary encoding of log entries. A block is a sequence of `length u32 | record`, and a record is
+ * `kind u8 | epoch u48 | command`. A block is built once per batch, and the same bytes are written to the log, sent to
+ * replicas and kept in the cache.
  */
 import { WireError } from "@coracle/wire";
 import type { Entry, Position } from "../types.ts";

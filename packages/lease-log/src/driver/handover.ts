@@ -1,4 +1,4 @@
-/** A switchover as its caller sees it: started, given up, or completed by the successor. */
+/** The promise of a switchover: resolves when the successor leads, and rejects on timeout or if another member does. */
 import { LeaseLogError } from "../errors.ts";
 import type { LogClock } from "../options.ts";
 import type { Roles } from "./roles.ts";

@@ -1,7 +1,6 @@
 /**
- * Tells the core of every renewal of the Lease that the election sees. Only by knowing the newest one can it recognize
- * an older copy in the Lease's place. The disk remembers it only now and then, since a write of the meta file holds up
- * what follows it.
+ * Reports each observed renewal of the Lease to the protocol, which needs the newest one to detect a rolled-back Lease.
+ * It is persisted only now and then, since a write of the meta file delays the effects after it.
  */
 import type { Input } from "../core/types.ts";
 import type { LogClock } from "../options.ts";

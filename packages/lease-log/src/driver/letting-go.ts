@@ -1,4 +1,4 @@
-/** How a primary ends its term early. */
+/** Steps down as primary by releasing the Lease before it expires. */
 import type { Core } from "../core/core.ts";
 import type { Input } from "../core/types.ts";
 import type { Settings } from "./settings.ts";

@@ -1,8 +1,9 @@
 /**
- * The meta file. It is replaced as a whole, and is durable together with its folder when `write` resolves.
+ * Reads and writes the meta file: a member's cluster id, highest epoch and last known in-sync set. It is replaced as a
+ * whole, and is durable together with its folder when `write` resolves.
  *
- * A replica with a full disk must still be able to say that it has no room, and to mark its disk before it takes a
- * copy. So the file is written in a way that needs no extra room.
+ * A replica with a full disk must still be able to say that it is full, and to mark its data incomplete before it
+ * installs a snapshot. So the file is written in a way that needs no extra space.
  */
 import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";

@@ -1,4 +1,4 @@
-/** The first half of a batch: what must be durable before the rest is performed. */
+/** Writes the meta file and truncates the log: the effects of a step that must be durable before its others run. */
 import type { Batch } from "../core/types.ts";
 import type { LeaseLogError } from "../errors.ts";
 import type { LogSink } from "../options.ts";

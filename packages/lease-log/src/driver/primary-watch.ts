@@ -1,4 +1,6 @@
-/** For fast failover: gives the election its rules, and wakes it while the primary is silent. */
+/**
+ * For fast failover: tells the leader election when it may take the Lease early, and wakes it if the primary is silent.
+ */
 import type { Core } from "../core/core.ts";
 import type { LogClock } from "../options.ts";
 import type { Arbiter, EarlyRules } from "../types.ts";

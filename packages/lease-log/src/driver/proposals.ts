@@ -1,6 +1,6 @@
 /**
- * Keeps proposals from their acceptance to their answer. They are limited in number and bytes, and every one is settled
- * exactly once.
+ * Tracks pending proposals (writes) until they are answered. They are limited in number and bytes, and every one is
+ * settled exactly once.
  */
 import { LeaseLogError } from "../errors.ts";
 import type { LogLimits } from "../options.ts";

@@ -1,4 +1,4 @@
-/** The driver: connects the core to disk, network, Lease and state machine. */
+/** Implements `ReplicatedLog`: connects the pure protocol (../core) to disk, network, Lease and state machine. */
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { Batch, Input, Instant, Meta } from "../core/types.ts";

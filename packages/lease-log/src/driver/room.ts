@@ -1,6 +1,4 @@
-/**
- * Keeps track of whether the disk has room. While it is full, writes wait, new proposals are refused, and reads go on.
- */
+/** Tracks whether the disk is full (ENOSPC). While it is, writes wait, new proposals are refused, and reads go on. */
 import { fullDiskMs } from "../core/in-sync.ts";
 import { LeaseLogError } from "../errors.ts";
 import type { LogClock, LogSink, LogTiming } from "../options.ts";

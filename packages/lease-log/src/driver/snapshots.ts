@@ -1,4 +1,4 @@
-/** Snapshots between replicas, as streams beside the messages. */
+/** Sends and installs snapshots between members, on streams separate from the protocol's messages. */
 import type { WireEndpoint } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import type { Position } from "../types.ts";

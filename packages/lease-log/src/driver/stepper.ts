@@ -1,7 +1,8 @@
 /**
- * Steps the core and performs its batches, one at a time and in order. A batch whose `meta` or `truncateAfter` must
- * reach the disk first holds up everything after it. All other batches are performed without waiting. Inputs that
- * arrive meanwhile are queued; the limits on proposals and connections bound the queue.
+ * Feeds inputs to the protocol's state machine (../core) and performs the resulting batches of effects, in order. A
+ * batch whose `meta` or `truncateAfter` must reach the disk first holds up everything after it. All other batches are
+ * performed without waiting. Inputs that arrive meanwhile are queued; the limits on proposals and connections bound the
+ * queue.
  */
 import type { Core } from "../core/core.ts";
 import type { Batch, Input, Instant } from "../core/types.ts";

@@ -1,4 +1,4 @@
-/** What a backup is asked for, and what it is made of. */
+/** The options of `kvstore backup`, and the snapshot that it writes to a file. */
 
 import type { Target } from "../client/client.ts";
 import type { RdbTarget } from "../rdb/writer.ts";

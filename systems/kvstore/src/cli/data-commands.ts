@@ -1,4 +1,4 @@
-/** The commands put, read, readrange, batchput and delete, as a table. An older kvstore's client had them too. */
+/** The CLI's data commands: put, read, readrange, batchput and delete. */
 
 import { show, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";

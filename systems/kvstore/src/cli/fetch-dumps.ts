@@ -1,4 +1,4 @@
-/** Fetches the dump of a running Redis or Valkey, which sends it as it would to a replica. */
+/** Fetches an RDB dump from a running Redis or Valkey, which sends it as it would to a replica. */
 import { mkdir } from "node:fs/promises";
 import { connect, isIP, type Socket } from "node:net";
 import { join } from "node:path";

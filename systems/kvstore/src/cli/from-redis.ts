@@ -1,6 +1,6 @@
 /**
- * `kvstore restore` with data of Redis or Valkey. The dumps are read twice: once to find all that can't be kept, before
- * anything is sent, and once to send them.
+ * `kvstore restore` from RDB dumps of Redis or Valkey. The dumps are read twice: first to find unsupported data before
+ * anything is sent, then to send them.
  */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Finds the member to ask when a host name may stand for several. */
+/** Finds the member to back up when a host name resolves to several members. */
 import { lookup } from "node:dns/promises";
 import type { Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";

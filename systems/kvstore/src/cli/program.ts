@@ -1,4 +1,4 @@
-/** The client commands of the command line, defined with commander. */
+/** Defines the client subcommands of the `kvstore` CLI, with the library commander. */
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";

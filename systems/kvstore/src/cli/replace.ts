@@ -1,7 +1,7 @@
 /**
- * `kvstore restore --replace`: sends the backup to the primary in parts that nobody sees. The last step replaces all
- * keys at once; until then, nothing has changed. That step may be repeated until a member tells the outcome. So the
- * user can always be told what was done.
+ * `kvstore restore --replace`: uploads the backup to a staging area on the primary that clients can't see. A final step
+ * replaces all keys atomically; until then, nothing has changed. That step can be retried until a member reports its
+ * outcome.
  */
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";

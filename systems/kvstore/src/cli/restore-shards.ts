@@ -1,7 +1,7 @@
 /**
- * Restores into all shards. Their slots are held still, and each shard is sent its keys as a staged restore that nobody sees
- * (replace.ts). Only when all have everything are they told to switch. That last step is atomic in each shard, but not
- * among them.
+ * Restores a backup into a sharded store. Slot migration is paused, and each shard gets its keys in a staging area
+ * (replace.ts). Only when all have everything are they told to switch. That is atomic in each shard, but not across
+ * them.
  */
 import { createReadStream } from "node:fs";
 import { Client, callOnce, type Target } from "../client/client.ts";

@@ -1,4 +1,4 @@
-/** A snapshot as clients see it: the keys of each database, without what only waits for its removal. */
+/** Reads the keys of each database from a snapshot, skipping flushed or deleted data that awaits cleanup. */
 
 import type { Found } from "../rdb/content.ts";
 import { spreadIdIn } from "../store/collections/head.ts";

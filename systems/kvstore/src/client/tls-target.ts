@@ -1,4 +1,4 @@
-/** How the command line speaks TLS, by its options and its environment. */
+/** Derives the CLI's TLS configuration from its flags and environment variables. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvStoreError, messageOf } from "../errors.ts";

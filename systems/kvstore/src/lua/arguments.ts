@@ -1,4 +1,4 @@
-/** The arguments of library functions. Wrong ones cause Lua's error messages. */
+/** Checks and converts the arguments of Lua library functions, with Lua's own error messages. */
 import type { Machine } from "./machine.ts";
 import { LuaTable } from "./table.ts";
 import { type LuaFunction, toNumber, toText, typeOf, type Value } from "./values.ts";

@@ -1,4 +1,4 @@
-/** `string.format`: C's conversions, except for those that are useless in Lua. */
+/** Lua's `string.format`: the conversions of C's printf, except for those that are useless in Lua. */
 import type { Arguments } from "./arguments.ts";
 import { shortText } from "./values.ts";
 

@@ -1,4 +1,4 @@
-/** The state of one function call, and how compiled code accesses its variables. */
+/** The stack frame of a Lua function call, and how compiled code accesses its variables. */
 import type { Expression, Identifier } from "./ast.ts";
 import type { Reference, Variable } from "./scopes.ts";
 import type { Value } from "./values.ts";

@@ -1,3 +1,5 @@
+/** The settings of Lua's `cjson` library, and their defaults. */
+
 export interface JsonSettings {
   readonly encodeDepth: number;
   readonly decodeDepth: number;

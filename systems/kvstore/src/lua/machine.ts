@@ -1,4 +1,4 @@
-/** The state that all functions of a run share: the present line, and the time and memory that are left. */
+/** The Lua interpreter's state during one script run: the current line, and the remaining time and memory. */
 import { getHeapStatistics } from "node:v8";
 import { JSON_DEFAULTS, type JsonSettings } from "./json-defaults.ts";
 import { LuaError, type Value } from "./values.ts";

@@ -1,4 +1,4 @@
-/** Finds the variable that each name means: a local one, one of an enclosing function, or a global. */
+/** Resolves each name in a Lua script to a local variable, an upvalue or a global. */
 import type { Clause, Expression, FunctionNode, Identifier, Statement } from "./ast.ts";
 
 export interface Variable {

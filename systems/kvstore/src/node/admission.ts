@@ -1,5 +1,5 @@
 /**
- * Decides who may connect as a member. Members prove to each other that they share a secret. Older versions know no
+ * Authentication between members: they prove to each other that they know a shared secret. Older versions know no
  * secret and cannot do this. So while a kvstore is upgraded from such a version, members without proof are admitted
  * too, until each member has proven itself to the primary.
  *

@@ -1,4 +1,4 @@
-/** Whether this member is ready to serve, and whether a restart would help it. */
+/** A member's readiness and liveness probes. */
 import { statfs } from "node:fs/promises";
 import type { HealthCheck } from "@coracle/pod";
 import type { Replica } from "./running-replica.ts";

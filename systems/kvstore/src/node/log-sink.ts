@@ -1,4 +1,4 @@
-/** Adapts the logger: the log package passes the fields first, while the pod's logger takes the message first. */
+/** Adapts the pod's logger (message first) to the one that `@coracle/lease-log` expects (fields first). */
 import type { LogSink } from "@coracle/lease-log";
 import type { LogFields, Logger } from "@coracle/pod";
 

@@ -73,7 +73,9 @@ export function reapExpired(
     const hasMore = hasReaped && due !== undefined && due <= startedAt;
     timer = setTimeout(reapOrWait, hasMore ? 0 : due === undefined ? IDLE_REAP_MS : REAP_MS).unref();
   };
-  /** Removals are changes too. If they accumulated faster than the tree takes them, the serving thread would have to wait. */
+  /**
+   * Removals are changes too. If they accumulated faster than LMDB takes them, the serving thread would have to wait.
+   */
   const reapOrWait = (): void => {
     if (store.fill >= 1) timer = setTimeout(reapOrWait, FULL_MS).unref();
     else void reap().then(later);

@@ -1,6 +1,6 @@
 /**
- * Follows MASTER_ORDINAL while this member is the primary (see preferred.ts). Reads it every second, and waits for a
- * while after a failure.
+ * Switches over to the pod that MASTER_ORDINAL names, while this member is the primary (preferred.ts has the rules). It
+ * reads the setting every second, and backs off after a failure.
  */
 import { readFileSync } from "node:fs";
 import type { ReplicatedLog } from "@coracle/lease-log";

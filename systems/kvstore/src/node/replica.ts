@@ -1,6 +1,6 @@
 /**
- * One member of a kvstore: the store, the replicated log and the Redis server. How the primary is chosen is up to the
- * arbiter.
+ * Starts one member of a kvstore: the store, the replicated log and the Redis server. The caller supplies the leader
+ * election (an `Arbiter`).
  */
 import { join } from "node:path";
 import {

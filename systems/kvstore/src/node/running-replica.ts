@@ -1,3 +1,4 @@
+/** The components of a running member, as `startReplica` returns them. */
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Sentinel } from "../sentinel/sentinel.ts";
 import type { KvServer } from "../server/server.ts";

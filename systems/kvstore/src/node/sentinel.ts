@@ -1,4 +1,4 @@
-/** Opens Sentinel's port of a member, as its settings say. */
+/** Starts a member's Redis Sentinel port from its settings. */
 import type { PeerDirectory, ReplicatedLog } from "@coracle/lease-log";
 import { callOnce } from "../client/client.ts";
 import { tlsTargetOf } from "../client/tls-target.ts";

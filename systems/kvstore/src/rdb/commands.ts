@@ -1,4 +1,4 @@
-/** Converts the pieces of a dump into commands that create its keys. */
+/** Converts the parsed elements of an RDB dump into the commands that create its keys. */
 import { textOfId } from "../store/collections/streams/ids.ts";
 import type { KeyName, Piece } from "./types.ts";
 

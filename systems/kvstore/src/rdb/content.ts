@@ -1,6 +1,6 @@
 /**
- * Reads the keys of a snapshot as values: first strings and small collections, as they arrive, then the large
- * collections, whose parts come last.
+ * Reads the keys of a kvstore snapshot as values, for export to RDB: first strings and small collections, as they
+ * arrive, then the large collections, whose rows come last.
  */
 import { readHash } from "../store/collections/hash-reader.ts";
 import { spreadIdIn, typeOf } from "../store/collections/head.ts";

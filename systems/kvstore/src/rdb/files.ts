@@ -1,4 +1,4 @@
-/** The files that people have of a Redis: dumps, dumps packed by gzip, and others that are taken for dumps. */
+/** Opens RDB files, plain or gzipped, and names other files that are mistaken for them, such as append-only files. */
 import { createReadStream } from "node:fs";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";

@@ -1,6 +1,6 @@
 /**
- * The versions and opcodes of dumps. Redis and Valkey share the format up to version 11. After that, each gave the
- * same numbers its own meanings.
+ * The versions and opcodes of the RDB file format. Redis and Valkey share the format up to version 11. After that, each
+ * gave the same numbers its own meanings.
  */
 import { KvStoreError } from "../errors.ts";
 

@@ -1,4 +1,4 @@
-/** What a dump may hold, but kvstore can't keep. */
+/** Finds data in an RDB dump that exceeds kvstore's limits, such as a key that is too long. */
 import { MAX_NAME_BYTES } from "../store/collections/streams/groups.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { bytesOf } from "./commands.ts";

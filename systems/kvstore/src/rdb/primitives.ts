@@ -1,5 +1,5 @@
 /**
- * The lengths, strings and times of which dumps consist.
+ * Parses the primitives of the RDB format: lengths, strings and times.
  *
  * A parser is a generator. It yields how many bytes it needs, and continues when it receives them; and it yields each
  * piece that it has read. So it is written as if all data were there, but holds only one element in memory.

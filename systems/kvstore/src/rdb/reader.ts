@@ -1,4 +1,4 @@
-/** Reads a dump of Redis or Valkey, piece by piece. */
+/** A streaming parser for the RDB dumps of Redis and Valkey. */
 import { KvStoreError } from "../errors.ts";
 import { Crc64 } from "./crc64.ts";
 import {

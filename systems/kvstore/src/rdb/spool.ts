@@ -1,6 +1,6 @@
 /**
- * The parts of one collection, as a snapshot delivers them. A dump needs them in another order, such as a list's. So
- * they are kept until the collection is complete: in memory, and in a temporary file once they are many.
+ * Buffers the rows of one large collection during export to RDB, which needs them in another order than a snapshot has,
+ * such as a list's. They are held in memory, and in a temporary file once there are many.
  */
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { KvStoreError } from "../errors.ts";

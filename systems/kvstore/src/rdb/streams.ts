@@ -1,4 +1,4 @@
-/** Reads a stream in a dump: its entries, its counters, then its groups. */
+/** Parses a Redis stream in an RDB dump: its entries, its counters, then its consumer groups. */
 import { firstIndex } from "../store/collections/runs.ts";
 import { ID_BYTES, type Id, idIn, idOf, msOf, numberOf } from "../store/collections/streams/ids.ts";
 import { countAt } from "../store/collections/streams/progress.ts";

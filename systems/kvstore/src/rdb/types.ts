@@ -1,4 +1,4 @@
-/** The content of Redis dumps, independent of how it is encoded. */
+/** The elements ("pieces") that the RDB parser yields, independent of how the dump encodes them. */
 import type { Consumer, PendingEntry } from "../store/collections/streams/groups.ts";
 import type { Id } from "../store/collections/streams/ids.ts";
 import type { StreamEntry, StreamFacts } from "../store/collections/streams/stream.ts";

@@ -1,4 +1,4 @@
-/** Reads the values in a dump, by the number of their encoding. */
+/** Parses the values in an RDB dump, by their type byte. */
 import { MAX_TIME_MS } from "../store/value.ts";
 import { badDump, type Dialect, damaged } from "./format.ts";
 import { intsetItems, listpackItems, ziplistItems, zipmapItems } from "./packed.ts";

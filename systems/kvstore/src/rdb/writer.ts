@@ -1,4 +1,7 @@
-/** Writes dumps for Redis and Valkey. Collections are written unpacked; the server packs them itself when it loads them. */
+/**
+ * Writes RDB dumps for Redis and Valkey. Collections are written unpacked; the server packs them itself when it loads
+ * them.
+ */
 import { type Id, idBytes, msOf, numberOf } from "../store/collections/streams/ids.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
 import { bytesOf } from "./commands.ts";

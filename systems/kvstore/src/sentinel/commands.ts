@@ -1,4 +1,6 @@
-/** The commands of Sentinel's port: SENTINEL, and what clients send to a Sentinel before and beside it. */
+/**
+ * Dispatches commands on the Redis Sentinel port: SENTINEL, and others that clients send there, such as AUTH and PING.
+ */
 import { OK, Push, type Reply, ReplyError, ReplyMap, Report, Several, Status, wrongArity } from "../reply.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
 import { compileGlob } from "../server/glob.ts";

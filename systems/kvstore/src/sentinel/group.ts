@@ -1,4 +1,4 @@
-/** What Sentinel's port needs from the member in which it runs. */
+/** The interface through which the Redis Sentinel port learns about the members of its replication group. */
 import type { PeerDirectory, ReplicatedLog } from "@coracle/lease-log";
 
 export interface Address {

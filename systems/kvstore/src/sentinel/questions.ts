@@ -1,4 +1,4 @@
-/** SENTINEL and its subcommands. */
+/** The command SENTINEL and its subcommands, by which Redis clients discover the primary. */
 import { messageOf } from "../errors.ts";
 import { NO_LIST, OK, type Reply, ReplyError, Status, wrongArity } from "../reply.ts";
 import { type Args, hasArity, keyword } from "../server/command.ts";

@@ -1,5 +1,5 @@
 /**
- * A view in Sentinel's formats (sentinel.c of Redis 7.4). Pure.
+ * Formats the primary, replicas and sentinels as Redis Sentinel's replies do (sentinel.c of Redis 7.4). Pure.
  *
  * The first five fields of an instance are in Sentinel's order, because Predis reads them by position. Fields about
  * what only a Sentinel has, such as its pings and votes, are left out.

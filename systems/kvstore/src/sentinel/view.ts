@@ -1,5 +1,6 @@
 /**
- * What a member tells as a Sentinel: how it sees its group, and the events between two such views. Pure.
+ * A member's view of its replication group for the Redis Sentinel port, and the events to publish when it changes.
+ * Pure.
  *
  * Members don't watch each other as Sentinels do: the Lease decides who is the primary, and a member only tells what it
  * knows of that. Like a Sentinel, it goes on naming the last primary while the next one is being chosen.

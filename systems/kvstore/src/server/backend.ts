@@ -1,4 +1,4 @@
-/** What the Redis server needs from the replica in which it runs. */
+/** The interface through which the Redis server reaches its member's store, replicated log and disk. */
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";

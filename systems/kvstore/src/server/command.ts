@@ -1,4 +1,4 @@
-/** The rows of the command table. */
+/** The types of the command table's entries: each Redis command's name, arity, key positions and implementation. */
 import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
@@ -70,7 +70,7 @@ export type Frees = "later" | "now" | "all";
 
 /** The data and the time that a command sees while it runs. */
 export interface ExecutionContext {
-  /** A scratch copy of the selected database. Changes to it are not kept. */
+  /** A throwaway overlay of the selected database. Changes to it are not kept. */
   readonly space: Keyspace;
   readonly now: number;
   /** In the time of `performance.now`. */

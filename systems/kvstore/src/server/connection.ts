@@ -1,7 +1,7 @@
 /**
- * A client's socket. Requests that have arrived are executed in rows of one kind (reads or writes), and each row waits
- * only once. So pipelined writes share a log entry and pipelined reads share a barrier, while every command still sees
- * the effects of those before it.
+ * A client's connection. Pipelined requests are executed in "rows": runs of consecutive reads, or of consecutive
+ * writes. Each row waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
+ * while every command still sees the effects of those before it.
  *
  * Bounds: while a row is being executed, only a little more is read from the socket. While the client does not accept
  * its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself and takes

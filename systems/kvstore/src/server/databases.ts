@@ -1,4 +1,4 @@
-/** The numbers of databases in the arguments of commands. */
+/** Parses and checks database numbers in commands such as SELECT. */
 import { NO_SUCH_DB, NOT_AN_INTEGER, ReplyError } from "../reply.ts";
 import { DATABASES } from "../store/databases/directory.ts";
 import { parseInteger } from "../store/numbers.ts";

@@ -1,5 +1,5 @@
 /**
- * Decides whether a round of writes waits for more of them.
+ * Decides how long a group commit (a "round" of writes) waits for more writes.
  *
  * Many clients send their next write as soon as the last one is answered, which is just after a round has ended. If the
  * next round did not wait for them, they would write in every other round only, and each would wait for two rounds. A

@@ -1,4 +1,4 @@
-/** The thread in which a read may take long (see long-reads.ts). */
+/** The worker thread that runs slow reads, such as KEYS (see reads/long-reads.ts). */
 import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";

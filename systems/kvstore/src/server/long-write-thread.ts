@@ -1,4 +1,4 @@
-/** The thread in which a long entry is prepared (see long-writes.ts). */
+/** The worker thread that precomputes the effects of slow writes (see writes/long-writes.ts). */
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { Encoded, replyBytes } from "../reply.ts";

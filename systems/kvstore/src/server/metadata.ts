@@ -31,7 +31,7 @@ export class Metadata {
     return refuseWrite(this.#backend, undefined) ?? refuseForOlder(this.#backend, KNOWS_METADATA);
   }
 
-  /** Like `change`, but also makes the changes in the context's scratch data. */
+  /** Like `change`, but also makes the changes in the context's throwaway overlay. */
   changeNow(kind: MetadataKind, changes: readonly MetadataChange[], { space }: ExecutionContext): readonly Operation[] {
     if (changes.length === 0) return [];
     const operation = this.change(kind, changes);

@@ -1,6 +1,6 @@
 /**
- * Limits the memory that all clients together take for replies and messages that they have not read. Each client has a
- * limit of its own, but twenty that ask for the largest reply would use up all memory.
+ * Limits the total size of all clients' output buffers: the replies and messages that they have not read. Each client
+ * has a limit of its own, but twenty that ask for the largest reply would use up all memory.
  *
  * Beyond the limit, reads with large replies wait, and clients that have been behind for some seconds are disconnected.
  * Messages and the replies to writes can't wait. So at twice the limit, the client that has been behind longest is

@@ -1,7 +1,8 @@
 /**
- * Runs a round on scratch data before it becomes an entry. There each plan sees the changes before it, waiting clients
- * are served, and commands that cost too much are refused. Since no other round is under way, nothing can change the data
- * in between.
+ * Dry-runs a batch of writes (a "round") on a throwaway overlay of the data ("scratch") before it becomes a log entry.
+ * There each command that reads before it writes (a "plan", such as a script) sees the changes before it, blocked
+ * clients are served, and commands that cost too much are refused. Since no other round is in flight, nothing can
+ * change the data in between.
  */
 import { ReplyError } from "../reply.ts";
 import { type Operation, operationSize } from "../store/entry.ts";

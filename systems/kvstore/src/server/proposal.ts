@@ -1,4 +1,4 @@
-/** What clients hand to the proposer (proposer.ts). */
+/** The types of the writes that clients submit for batching into log entries (proposer.ts). */
 import type { Reply } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import type { Operation } from "../store/entry.ts";
@@ -19,8 +19,8 @@ export interface Proposal {
   /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
   readonly isCalledOff?: (() => boolean) | undefined;
   /**
-   * Asked just before the operations join a round. If it returns a promise, they stay out: they queue again when it
-   * resolves, and fail with its error.
+   * Asked just before the operations join a batch (a "round"). If it returns a promise, they stay out: they queue again
+   * when it resolves, and fail with its error.
    */
   readonly obstacle?: Obstacle | undefined;
   /** Whether later proposals must wait for the next round, so that their `obstacle` sees what this one changes. */

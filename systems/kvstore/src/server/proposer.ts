@@ -1,7 +1,8 @@
 /**
- * Batches the writes of all clients into log entries, so that many writes share one checksum, one disk write and one
- * message per replica. A round contains the writes that arrive in one turn of the event loop, or while the previous
- * entry is under way. So the busier the log is, the larger its entries are and the less each write costs.
+ * Group commit: batches the writes of all clients into log entries, so that many writes share one checksum, one disk
+ * write and one message per replica. A batch (a "round") contains the writes that arrive in one turn of the event loop,
+ * or while the previous entry is under way. So the busier the log is, the larger its entries are and the less each
+ * write costs.
  */
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
@@ -32,7 +33,7 @@ const MAX_ENTRY_OPERATIONS = 4096;
 /** Up to this fill of the store's buffer, rounds follow each other without a pause. */
 export const EASY_FILL = 0.5;
 const MAX_PAUSE_MS = 10;
-/** With more changes than this on their way to the tree, a write of very many words waits for them. */
+/** With more changes than this waiting to be flushed to LMDB, a write of very many words waits for them. */
 const EASY_PENDING_BYTES = 16 * 1024 * 1024;
 /** The most entries under way at once. */
 const MAX_ROUNDS = 1;
@@ -296,8 +297,8 @@ export class Proposer {
   }
 
   /**
-   * Whether the proposal must run on scratch data first: it is a plan, it depends on the writes before it, or somebody
-   * waits for what it writes.
+   * Whether the proposal must be dry-run first: it reads before it writes, like a script (a "plan"), it depends on the
+   * writes before it, or somebody waits for what it writes.
    */
   readonly #isPlanned = ({ operations, proposal }: Waiting): boolean =>
     typeof operations === "function" ||

@@ -88,7 +88,7 @@ export interface KvServer {
   /** Those of the clients that speak TLS. */
   readonly tlsClients: number;
   readonly users: Pick<Users, "deniedLogInElsewhere">;
-  /** For the member's own writes, which must not come between the planning and the entry of a round. */
+  /** For the member's own writes, which must not come between a batch's dry run and its log entry. */
   readonly proposer: Pick<Proposer, "propose">;
   /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
   readonly isHolding: boolean;

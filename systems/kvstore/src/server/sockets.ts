@@ -1,4 +1,4 @@
-/** What the listeners for clients have in common. */
+/** Shared by the TCP listeners for clients: listening, rejecting a connection, and detecting TLS. */
 import type { Server, Socket } from "node:net";
 
 const LINGER_MS = 1000;

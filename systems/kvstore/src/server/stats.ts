@@ -1,3 +1,5 @@
+/** The server's counters of connections, commands, bytes, expiries and evictions. */
+
 export interface ServerStats {
   connections: number;
   rejectedConnections: number;

@@ -1,6 +1,6 @@
 /**
- * Stands between a listener and its clients. One port takes both plain and TLS clients, told apart by their first byte.
- * So clients can move to TLS one by one, and every address that a member announces is right for both kinds.
+ * Terminates TLS in front of a listener. One port accepts both plaintext and TLS clients, told apart by their first
+ * byte. So clients can move to TLS one by one, and every address that a member announces is right for both kinds.
  *
  * A plain client is passed on with the socket that it came with, so its commands cost what they do without a gate.
  *

@@ -1,4 +1,4 @@
-/** What a row of the command table says about its command besides how it runs. The words are Redis' where it has them. */
+/** A command's metadata in the command table, such as its group and flags. The terms are Redis' where it has them. */
 
 /** The chapters of Redis' documentation. */
 export type Group =

@@ -1,6 +1,6 @@
 /**
- * Who watches which keys (WATCH). Comparing values at EXEC is not enough: a change that was undone must call the
- * transaction off too, since programs use such changes as signals.
+ * Who watches which keys (WATCH). Comparing values at EXEC is not enough: a change that was undone must abort the
+ * transaction too, since programs use such changes as signals.
  */
 import { idOf } from "./key-id.ts";
 

@@ -1,4 +1,4 @@
-/** What one command may cost. The other limits on memory are shares of this one. */
+/** The limits on one command's memory and work. The server's other memory limits are derived from the former. */
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import type { WorkLimits } from "../store/meter.ts";

@@ -1,4 +1,7 @@
-/** The connections between the members of all shards. A message is its topic's length (8 bit), the topic, and the body. */
+/**
+ * The cluster bus: connects the members of all shards, over `@coracle/wire`. A message is its topic's length (8 bit),
+ * the topic, and the body.
+ */
 import type { Logger } from "@coracle/pod";
 import { createEndpoint, type WireEndpoint, type WireOptions } from "@coracle/wire";
 import { KvStoreError, messageOf } from "../errors.ts";

@@ -1,11 +1,11 @@
 /**
- * The steps that one shard takes because of another's record. Each rests on a fact that stays true once it is committed,
- * so it does not matter how old the record is.
+ * Decides a shard's next step in a slot migration from the other shard's state (its "record", see record.ts). Each step
+ * rests on a fact that stays true once it is committed, so it does not matter how old that state is.
  */
 import { type Change, hasAccepted, hasReleased, type Incoming, type Outgoing, type ShardRecord } from "./record.ts";
 import type { Statuses } from "./status.ts";
 
-/** What the source does once the target has sealed or accepted. */
+/** What the source does once the target has stored all rows ("sealed") or accepted the slots. */
 export function sourceStep({ move, stage }: Outgoing, target: ShardRecord | undefined): Change | undefined {
   if (!target) return undefined;
   if (stage === "released") return hasAccepted(target, move) ? { type: "finish", id: move.id } : undefined;

@@ -1,4 +1,6 @@
-/** The best-known owner of each slot: of all claims that a member has heard of, the latest. */
+/**
+ * Maps each hash slot to its owner: of all ownership claims that a member has heard, the one with the highest epoch.
+ */
 import type { Claim } from "./types.ts";
 
 /** In order of the slots. Slots that nobody claims are left out. */

@@ -1,7 +1,7 @@
 /**
- * What a shard's primary does about slots, for as long as it leads. It has no clock, socket or disk of its own, so the
- * simulator runs it as it is. All that it must not forget is in the record; what is here is lost in a failover, and the
- * next primary gives up a copy that it has not begun.
+ * Runs slot migrations ("moves") on a shard's primary. It has no clock, socket or disk of its own, so the simulator
+ * runs it as it is. Its durable state is the shard's record (record.ts); what is here is lost in a failover, and the
+ * next primary aborts a copy that it has not begun.
  */
 import { isFirst, sourceStep, targetStep } from "./decide.ts";
 import { planMoves } from "./plan.ts";
@@ -18,7 +18,7 @@ import { type Copy, MAX_PENDING_BATCHES, Sender } from "./sender.ts";
 import { countSlots, SLOTS, type SlotRanges } from "./slot.ts";
 import { type Message, type Obstacles, type Order, STATUS_EVERY_MS, type Status, type Statuses } from "./status.ts";
 
-/** Finds the leftovers, a slice at a time. */
+/** Finds the keys of slots that the shard does not own, a slice at a time. */
 export type Sweep = () => { readonly keys: Uint8Array; readonly isLast: boolean };
 
 export interface MoverPorts {

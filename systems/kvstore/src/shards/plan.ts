@@ -1,4 +1,4 @@
-/** The coordinator's decisions: which shard gives how many slots to which. */
+/** Plans the rebalancing of hash slots: which shard gives how many slots to which. */
 import { hasAccepted, isBusy, ownSlots, type ShardRecord } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
 import type { Order, Status, Statuses } from "./status.ts";

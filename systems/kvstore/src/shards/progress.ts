@@ -1,4 +1,6 @@
-/** How far the store is from the wanted number of shards, for operators. */
+/**
+ * Reports the progress of resharding to operators: each shard's slots, the running migrations, and what blocks them.
+ */
 import { type Joined, joinedTo, quotaOf, slotsAfterMoves } from "./plan.ts";
 import { isBusy, ownSlots } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
@@ -51,7 +53,7 @@ export function progressOf(
 
 function rowOf(shard: number, joined: readonly Joined[], statuses: Statuses): ShardProgress {
   const status = joined.find((other) => other.shard === shard);
-  // A target that has sealed needs its source's word.
+  // A target that has stored all rows must wait for its source's decision.
   const isNeeded = joined.some(({ record }) => record.incoming?.move.from === shard);
   return {
     shard,

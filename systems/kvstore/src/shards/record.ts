@@ -1,6 +1,8 @@
 /**
- * What a shard has written in its log about slots, and the only ways in which that changes. Every member applies the same
- * changes, so a change that no longer fits, because it was delayed or is repeated, must do nothing.
+ * A shard's replicated state of slot ownership and migration (its "record"), and the transitions of that state. A
+ * migration ("move") goes: the source copies the keys and freezes the slots, the target confirms the last batch
+ * ("seals"), the source releases the slots, and the target accepts them. Every member applies the same changes, so a
+ * change that no longer fits, because it was delayed or is repeated, must do nothing.
  *
  * Invariants, which `applyChange` keeps:
  * 1. A shard's claims are only of moves that it took part in, and a slot's epoch never falls.

@@ -1,4 +1,4 @@
-/** What a member does with a command for each slot, by its own record and the claims of the others. */
+/** Decides for each hash slot whether this member serves a command, makes it wait, or redirects it to another shard. */
 import { latestClaims } from "./map.ts";
 import { ownSlots, type ShardRecord } from "./record.ts";
 import { SLOTS, type SlotRanges } from "./slot.ts";
@@ -43,7 +43,7 @@ export class Router {
   }
 }
 
-/** Differs whenever a record's claims do, since each change raises the epoch of some slots. */
+/** Differs whenever a shard's slot claims do, since each change raises the epoch of some slots. */
 const stampOf = ({ incarnation, claims }: ShardRecord): string =>
   incarnation + claims.reduce((sum, { first, last, epoch }) => sum + (last - first + 1) * epoch, 0);
 

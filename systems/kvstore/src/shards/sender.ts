@@ -1,4 +1,7 @@
-/** The source's side of one move until the target has sealed it: sends batch after batch, and says when to freeze. */
+/**
+ * The source's side of a slot migration, until the target has stored everything ("sealed"): sends the batches of rows,
+ * and decides when to stop writes to the slots ("freeze").
+ */
 import { isBusy, type Move, type Outgoing } from "./record.ts";
 import type { Message, Status } from "./status.ts";
 

@@ -1,4 +1,4 @@
-/** What the primaries of shards tell each other, and what a member remembers of it. */
+/** The status messages that the shards' primaries exchange, and a member's table of the latest ones. */
 import type { Change, ShardRecord } from "./record.ts";
 
 /** Why a shard takes no part in moves now, as ends of sentences for the operator. */

@@ -1,11 +1,11 @@
 /**
- * Runs the operations of an entry in bounded memory. The primary keeps its entries small (trial.ts), but the log may have
- * larger ones, from an earlier version or from a primary with more memory. Such an entry must not end the member, which
- * would meet it again at every start.
+ * Applies the operations of a log entry in bounded memory. The primary keeps its entries small (trial.ts), but the log
+ * may have larger ones, from an earlier version or from a primary with more memory. Such an entry must not end the
+ * member, which would meet it again at every start.
  *
- * So once the changes in memory grow too large, they are spilled to the tree in the middle of the entry, together with
- * how far it has got. After a crash, the entry is resumed from there. It stays atomic for clients: nothing else runs
- * while it is applied, and a store that opens with a part of an entry answers no reads until it has the rest.
+ * So once the changes in memory grow too large, they are spilled to LMDB in the middle of the entry, together with how
+ * far it has got. After a crash, the entry is resumed from there. It stays atomic for clients: nothing else runs while
+ * it is applied, and a store that opens with a part of an entry answers no reads until it has the rest.
  */
 import type { Position } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";

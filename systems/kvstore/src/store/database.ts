@@ -1,4 +1,4 @@
-/** A database other than 0 as a keyspace. It keeps no state, so it stays valid through SWAPDB and FLUSHDB. */
+/** The `Keyspace` of a Redis database other than 0. It keeps no state, so it stays valid through SWAPDB and FLUSHDB. */
 
 import type { Fence } from "./fence.ts";
 import type { CurrentOperation, Keyspace, Parts, RangeQuery, Row, Runner } from "./keyspace.ts";

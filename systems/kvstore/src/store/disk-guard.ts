@@ -1,5 +1,5 @@
 /**
- * Stops writes before the disk is full, and keeps enough room to delete keys.
+ * Stops writes before the disk is full, and keeps enough free space to delete keys.
  *
  * Three things take room:
  * - The data file never shrinks. Removals free pages in it, which later writes reuse.

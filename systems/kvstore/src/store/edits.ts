@@ -1,7 +1,7 @@
 /**
- * The commands that change collections. The log holds their names and arguments, so the behaviour of a row must never
- * change: answer and effect depend on the arguments and the keyspace alone. Whatever depends on chance or the clock is
- * decided earlier and passed as an argument.
+ * The implementations ("edits") of the commands that change collections, by name. The log holds their names and
+ * arguments, so their behaviour must never change: answer and effect depend on the arguments and the keyspace alone.
+ * Whatever depends on chance or the clock is decided earlier and passed as an argument.
  */
 import { BIT_EDITS } from "./bit-edits.ts";
 import { FIELD_EXPIRY_EDITS } from "./collections/fields/edits.ts";

@@ -1,5 +1,5 @@
 /**
- * A log entry of kvstore: the leader's time, and the operations that clients sent in one round, in order.
+ * The encoding of kvstore's log entries: the primary's time, and one batch of clients' operations, in order.
  *
  *     version (1) | time in ms (48 bit) | operation*
  *     operation = [20 | 1 | 1 | database (8 bit)] | code (8 bit) | argument count (varint) | (length (varint) | bytes)*

@@ -1,6 +1,7 @@
 /**
- * Tells without running them that operations are cheap. Most are, and a trial of each (trial.ts) would double their cost
- * on the primary. An operation that has no row here gets a trial, so a new one is bounded from the start.
+ * Estimates the cost of write operations without running them. Most are cheap, and a dry run (a "trial", see trial.ts)
+ * of each would double their cost on the primary. An operation that is not listed here gets a dry run, so a new one is
+ * bounded from the start.
  */
 import { KvStoreError } from "../errors.ts";
 import { readList } from "./collections/list.ts";

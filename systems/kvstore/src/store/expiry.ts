@@ -1,4 +1,4 @@
-/** What the operation `reap` does with the keys that the index of expiries lists as due. */
+/** Deletes the keys and hash fields that the expiry index lists as due, for the background operation `reap`. */
 import { reapFields } from "./collections/fields/edits.ts";
 import { headIn } from "./collections/head.ts";
 import { membersIn } from "./collections/members.ts";

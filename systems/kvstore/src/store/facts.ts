@@ -1,6 +1,6 @@
 /**
- * What the store records about itself beside the data: the last applied entry and its time, which of the two banks is
- * live, and whether a snapshot is being copied in.
+ * The store's own metadata in LMDB: the last applied entry and its time, which of the two sets of tables ("banks", see
+ * tree.ts) is live, and whether a snapshot is being installed.
  */
 import type { Position } from "@coracle/lease-log";
 import type { Progress } from "./applier.ts";

@@ -1,7 +1,7 @@
 /**
- * Keeps a shard's keyspace to the slots that its record gives it (shards/record.ts). The record is a row among the parts,
- * so it is of the same moment as the keys: in a round's scratch data, on another thread, and on a replica that lags.
- * Without a record there is nothing to check.
+ * Restricts a shard's keyspace to the hash slots that it owns. The ownership (the "record", see shards/record.ts) is
+ * stored as a row of the data, so it is always consistent with the keys: in a dry run, on another thread, and on a
+ * lagging replica. An unsharded store has no record, and nothing is checked.
  *
  *     0 (48 bit) | 16                      the record, as JSON
  *     0 (48 bit) | 17 | batch (48 bit)     a piece of a long value that is coming in (import.ts)
@@ -80,7 +80,7 @@ export class Fence implements KeyspaceFence {
     this.#known = undefined;
   }
 
-  /** For scratch data over the other's, which saves reading the record again. */
+  /** For a throwaway overlay over the other's data, which saves reading the record again. */
   inherit(other: Fence): void {
     this.#known = other.#ownership;
   }

@@ -1,7 +1,7 @@
 /**
- * A row that says that the data may have what came with `KNOWS_SHARDS` (versions.ts). While it exists, the data has
- * format 10 or 11 (facts.ts) and its snapshots have version 3, so older programs refuse both. It lies among the parts of
- * collections, so the log, snapshots and restores carry it. FLUSHALL removes it.
+ * A row that flags data which may use the features of version `KNOWS_SHARDS` (versions.ts). While it exists, the data
+ * has format 10 or 11 (facts.ts) and its snapshots have version 3, so older programs refuse both. It is stored with the
+ * rows of large collections, so the log, snapshots and restores carry it. FLUSHALL removes it.
  */
 
 import type { Parts } from "./keyspace.ts";

@@ -1,6 +1,6 @@
 /**
- * The watched keys of a transaction. Those of each database are encoded as one operation, whose arguments alternate key
- * and digest. Those of database 0 come first, even if there are none.
+ * Encodes and checks a transaction's WATCHed keys ("guards") in a log entry. Those of each database are one operation,
+ * whose arguments alternate key and digest. Those of database 0 come first, even if there are none.
  */
 import { digestAt } from "./digest.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, inDatabase } from "./entry.ts";

@@ -1,4 +1,4 @@
-/** Bounds the answers that one call of `Store.apply` returns. */
+/** Limits the memory for the replies that one call of `Store.apply` returns, by dropping those of earlier entries. */
 import type { Entry } from "@coracle/lease-log";
 import { type Reply, replyBytes } from "../reply.ts";
 

@@ -1,4 +1,4 @@
-/** The data as operations and read commands see it at one moment: ordered keys and their stored values. */
+/** The interfaces through which commands read and change the data: ordered keys and their stored values. */
 
 import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";

@@ -1,6 +1,7 @@
 /**
- * A layer of changes in memory over the tree or another layer. Expired keys are still visible here; the keyspace on top
- * hides them. Here, as in the overlay and the tree, a hash's expiry is that of its first field if that is earlier (`dueIn`).
+ * An in-memory layer of changes over LMDB (the "tree") or over another layer. Expired keys are still visible here; the
+ * keyspace on top hides them. Here, as in the overlay and the tree, a hash's expiry is that of its first field if that
+ * is earlier (`dueIn`).
  */
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";

@@ -1,6 +1,6 @@
 /**
- * The keyspace that operations and reads use: the newest layer of changes and everything beneath it, without expired
- * keys. It is database 0, and does the work of the others too, which pass their index (database.ts).
+ * The keyspace that commands use: in-memory layers of changes merged over the data in LMDB, without expired keys. It is
+ * database 0, and does the work of the others too, which pass their index (database.ts).
  */
 import { KvStoreError, newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
@@ -44,7 +44,7 @@ export type ChangeListener = (
   database?: number,
 ) => void;
 
-/** What has changed on scratch data. */
+/** What has changed in a throwaway overlay (see `scratch`). */
 export interface KeyspaceChanges {
   readonly rows: OverlayImage;
   readonly parts: OverlayImage;
@@ -252,7 +252,7 @@ export class LayeredKeyspace implements Keyspace {
     this.onChange?.(undefined, undefined, this.doing, false);
   }
 
-  /** The same data, for trial changes that nobody else sees. */
+  /** A throwaway overlay of the data, for a dry run that nobody else sees. */
   scratch(): LayeredKeyspace {
     const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
     scratch.#knownDirectory = this.#directory;
@@ -277,7 +277,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#lastReaped = undefined;
   }
 
-  /** Call this after something else has written to the tree. */
+  /** Call this after something else has written to LMDB. */
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
     this.#mayHaveDisposed = true;
@@ -333,7 +333,7 @@ export class LayeredKeyspace implements Keyspace {
     return due;
   }
 
-  /** The time at which there is something to reap; undefined if there never will be. */
+  /** The time at which there is expired or deleted data to clean up; undefined if there never will be. */
   nextReap(): number | undefined {
     const directory = this.#directory;
     return (directory && hasLeftovers(directory)) || this.#hasDisposed() ? 0 : this.nextExpiry();
@@ -358,7 +358,8 @@ export class LayeredKeyspace implements Keyspace {
 
   /**
    * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no collection has
-   * parts, the table of keys need not read the old value. The other areas count their keys by it, so they always read it.
+   * parts, the table of keys need not read the old value. The other databases count their keys by it, so they always
+   * read it.
    */
   #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);

@@ -1,4 +1,4 @@
-/** The rows of one table: the newest layer of changes and everything beneath it. */
+/** A merged view of one table: the newest in-memory layer of changes over the older layers and LMDB. */
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { Parts, RangeQuery, Row } from "./keyspace.ts";
@@ -185,7 +185,7 @@ export class LayeredRows implements Parts, KeyRows {
     this.tally?.restart(true);
   }
 
-  /** Takes over the changes that were made on a scratch copy. */
+  /** Takes over the changes that were made in an overlay from `scratch`. */
   absorb(changes: OverlayImage): void {
     if (this.onWrite) for (const key of keysIn(changes)) this.onWrite(key);
     if (changes.hidesBeneath) this.clear();
@@ -195,13 +195,13 @@ export class LayeredRows implements Parts, KeyRows {
     this.tally?.add(keysIn(changes), 1);
   }
 
-  /** The same rows, for trial changes that nobody else sees. */
+  /** A throwaway overlay of the rows, for a dry run that nobody else sees. */
   scratch(): LayeredRows {
     const tree = { forgetAll: () => {}, size: this.#isUnused ? 0 : 1 };
     return new LayeredRows(new Layer(new Overlay(), this.#layer), tree);
   }
 
-  /** Call this after something else has written to the tree. */
+  /** Call this after something else has written to LMDB. */
   renew(): void {
     this.#isUnused = this.#tree.size === 0 && this.#layer.overlay.isEmpty;
     this.tally?.restart(false);

@@ -1,7 +1,7 @@
 /**
- * Metadata: texts that belong to the store and not to a key, namely function libraries, users, and loaded scripts. They are stored among
- * the parts of collections, under the id 0, which no collection has (collections/spread.ts). So the log, snapshots and
- * backups include them like any other data. FLUSHALL leaves them.
+ * Metadata: texts that belong to the store and not to a key, namely function libraries, users, and loaded scripts. They
+ * are stored with the rows of large collections, under the id 0, which no collection has (collections/spread.ts). So
+ * the log, snapshots and backups include them like any other data. FLUSHALL leaves them.
  *
  *     0 (48 bit) | kind (8 bit) | name        text
  *     0 (48 bit) | kind (8 bit)               a mark that differs after each change

@@ -2,8 +2,8 @@
  * Measures the memory and the work of a command, and stops it at a limit. Every row that is read or written is charged
  * where it passes, so a new command is bounded without doing anything.
  *
- * The figures are estimates, and differ between members: a row costs more if it is not cached. So they must never decide
- * what an entry of the log does. They stop reads, and the primary's trial of a write (trial.ts).
+ * The figures are estimates, and differ between members: a row costs more if it is not cached. So they must never
+ * decide what an entry of the log does. They stop reads, and the primary's dry run of a write (trial.ts).
  *
  * Commands run one at a time and without an await, so the meter in use is a variable of this module. Passing it along
  * would change every function that touches data.
@@ -103,8 +103,8 @@ function interrupt(): never {
 }
 
 /**
- * Gives up after half of `longSteps`, since an attempt that succeeds may be repeated for real. It stops wherever `run` is
- * then, so that must change nothing but scratch data.
+ * Gives up after half of `longSteps`, since an attempt that succeeds may be repeated for real. It stops wherever `run`
+ * is then, so that must change nothing but a throwaway overlay.
  */
 export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimits, run: () => T): T | typeof LONG {
   try {

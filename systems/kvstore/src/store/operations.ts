@@ -1,6 +1,6 @@
 /**
- * The operations that log entries consist of. A row's code is stored in every log and must never be reused for another
- * operation. An operation must return an answer for any arguments. The answer and the effect must depend on the
+ * The operations that log entries consist of. An operation's code is stored in every log and must never be reused for
+ * another operation. An operation must return an answer for any arguments. The answer and the effect must depend on the
  * arguments and the keyspace alone.
  */
 import { KvStoreError, newerVersion } from "../errors.ts";

@@ -1,5 +1,5 @@
 /**
- * Changes that are applied but not yet in the tree, held in memory. A later change of a key replaces the earlier one.
+ * The memtable: changes that are applied but not yet written to LMDB. A later change of a key replaces the earlier one.
  */
 import type { Span } from "./bytes.ts";
 import { Due, type HeapEntry } from "./due.ts";
@@ -12,7 +12,7 @@ import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
 import { dueIn } from "./value.ts";
 
-/** The approximate cost of a change beyond its bytes, in memory and in the tree. */
+/** The approximate cost of a change beyond its bytes, in memory and in LMDB. */
 const CHANGE_BYTES = 120;
 /** New keys are inserted one by one while they are fewer than one in this many. */
 const FEW = 8;

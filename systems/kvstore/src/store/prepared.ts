@@ -1,6 +1,7 @@
 /**
- * A long entry is prepared on another thread (server/writes/): it runs there on scratch data, and applying it only takes
- * over the changed rows. Until then the store is untouched, so reads go on and see the state before the entry.
+ * The precomputed ("prepared") result of a slow log entry. The entry runs on a worker thread (server/writes/), on a
+ * throwaway overlay of the data, and applying it then only adopts the changed rows. Until then the store is untouched,
+ * so reads go on and see the state before the entry.
  *
  * Nothing depends on it. The same code makes the same rows from the same data, so a member that applies the entry
  * unprepared, or is of an earlier version, has the same result.
@@ -21,7 +22,7 @@ const MARK_BYTES = encodeOperation(LONG_MARK);
 
 export const isLongEntry = (command: Uint8Array): boolean => startsWith(command, MARK_BYTES);
 
-/** What another thread needs beside the tree to see the data of one moment. */
+/** What another thread needs beside the LMDB file to see the data of one moment. */
 export interface Base {
   /** The store's `version` at that moment. */
   readonly version: number;

@@ -1,4 +1,4 @@
-/** What a member remembers of staged restores. */
+/** The state of a restore that is being uploaded, and the outcome of a finished one (staged-restore.ts). */
 import type { Bank } from "./tree.ts";
 
 /** A staged restore whose content is still being staged. */
@@ -18,7 +18,7 @@ export interface FinishedRestore {
 
 /** Everything beside the rows on which all members agree. */
 export interface StagedRestoreState {
-  /** The bank that clients read. */
+  /** The set of LMDB tables (tree.ts) that clients read. */
   readonly live: Bank;
   readonly staged?: Staged | undefined;
   /** The most recent ones, the newest last. */

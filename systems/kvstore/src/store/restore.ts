@@ -1,6 +1,6 @@
 /**
- * Replaces the tree's content by another member's snapshot. A mark stays in the tree from the first change to the last,
- * so that an interrupted restore leaves an empty store and not half of one.
+ * Installs another member's snapshot in place of the data in LMDB. A flag stays set from the first change to the last,
+ * so that an interrupted installation leaves an empty store and not half of one.
  */
 import type { Position } from "@coracle/lease-log";
 import { diskFull } from "./disk.ts";
@@ -22,7 +22,8 @@ import { renew, type Spaces } from "./tree-keyspace.ts";
 
 /**
  * Resolves with the time of the last entry in the snapshot. Rejects with `bad-snapshot` or `disk-full`, and then leaves
- * the store empty. The facts say which bank is live afterwards. Nothing else may write to the tree meanwhile.
+ * the store empty. The store's metadata (facts.ts) says which tables are live afterwards. Nothing else may write to
+ * LMDB meanwhile.
  */
 export async function restoreTree(
   tree: Tree,

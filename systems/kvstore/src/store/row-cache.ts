@@ -1,11 +1,11 @@
 /**
- * Rows that were recently read from the tree or written to it. Reading a row from LMDB costs a call into native code, a
- * copy and a checksum.
+ * A cache of the rows that were recently read from LMDB (the "tree") or written to it. Reading a row from LMDB costs a
+ * call into native code, a copy and a checksum.
  *
- * The cache is a list of logs, the newest first. A full log, or one that the tree's writer hands over, moves the others
- * back, and the last ones are forgotten when there is no more room. A row that is used in the older half of the logs is
- * copied into the newest one. This keeps the rows in use about as well as an LRU list would, but a hit in the newer half
- * changes nothing.
+ * The cache is a list of append-only logs (row-log.ts), the newest first. A full log, or one that the tree's writer
+ * hands over, moves the others back, and the last ones are forgotten when there is no more room. A row that is used in
+ * the older half of the logs is copied into the newest one. This keeps the rows in use about as well as an LRU list
+ * would, but a hit in the newer half changes nothing.
  */
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";

@@ -1,5 +1,6 @@
 /**
- * The rows of a RowLog (row-log.ts), and the forms in which they go to other threads.
+ * The binary format of the in-memory rows of a RowLog (row-log.ts), also for transfer to other threads. A log is stored
+ * in buffers ("parts") of `PART_BYTES`.
  *
  *     (length of the key (varint) | 0 for removed, or 1 + length of the stored value (varint) | key | stored value)*
  *
@@ -43,7 +44,7 @@ export function writeElasticMark(bytes: Buffer, mark: number, at: number): void 
 export const isElasticAt = (bytes: Buffer, markAt: number): boolean =>
   (bytes[markAt] as number) >= 0x80 && (bytes[markAt + 1] as number) >= 0x80 && bytes[markAt + 2] === 0;
 
-/** The copy for the thread that writes to the tree. */
+/** The copy for the thread that writes to LMDB. */
 export interface RowCopy {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
   readonly positions: Int32Array<ArrayBuffer>;

@@ -1,6 +1,6 @@
 /**
- * Rows as bytes, in the order in which they were set, with a hash table that finds the newest row of each key. Neither
- * a row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
+ * An append-only log of key-value rows in memory, with a hash table that finds the newest row of each key. Neither a
+ * row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
  * lookup creates no string. row-format.ts describes the bytes.
  */
 import { behindVarint, type Span, varintAt, varintSize, writeVarint } from "./bytes.ts";
@@ -261,7 +261,7 @@ export class RowLog {
 
   /**
    * Drops a part once all of its rows were replaced. Otherwise each change of a bit in a long string would take the
-   * string's length in memory until the next write to the tree.
+   * string's length in memory until the next write to LMDB.
    */
   #noteReplaced(position: number): void {
     const number = position >>> PART_BITS;

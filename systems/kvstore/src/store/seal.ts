@@ -1,7 +1,7 @@
 /**
- * The format of rows in the tree's file: the stored value, and a checksum of key and value. LMDB does not check what it
- * reads. Without the checksum, corrupt bytes from a damaged disk would be sent to clients, and copied to other members,
- * as if they were real data.
+ * Checksums ("seals") the rows in LMDB's file: each is the stored value and a CRC-32 of key and value. LMDB does not
+ * check what it reads. Without the checksum, corrupt bytes from a damaged disk would be sent to clients, and copied to
+ * other members, as if they were real data.
  */
 import { crc32 } from "node:zlib";
 import { setUint32 } from "./bytes.ts";

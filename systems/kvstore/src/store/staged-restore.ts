@@ -1,7 +1,8 @@
 /**
- * Replaces the whole content of the store in one step. The new content is first staged, part by part, in the bank
- * that nobody reads; then that bank becomes the live one. Every step is an entry of the log. So all members switch at
- * the same entry, even if some crash meanwhile. The old content is removed later, bit by bit.
+ * Replaces the whole content of the store atomically, for a restore. LMDB holds two sets of tables ("banks"). The new
+ * content is first staged, part by part, in the bank that nobody reads; then that bank becomes the live one. Every step
+ * is an entry of the log. So all members switch at the same entry, even if some crash meanwhile. The old content is
+ * removed later, bit by bit.
  *
  * A staged restore belongs to one client of one primary. It is abandoned without a trace when that client disconnects (the
  * primary records this in the log), when another staged restore begins, and at the first entry of the next primary.
@@ -192,7 +193,7 @@ export class StagedRestore {
     return OK;
   }
 
-  /** Drops the staged content from memory; write-behind.ts removes what is already in the tree. */
+  /** Drops the staged content from memory; write-behind.ts removes what is already on disk. */
   #forget(): void {
     this.#next.abandon();
     this.#state = { ...this.#state, staged: undefined };

@@ -18,13 +18,13 @@ import type { Staged } from "./restore-state.ts";
 import { openTree } from "./tree.ts";
 import { TreeStore } from "./tree-store.ts";
 
-/** The data, for trying changes on it. */
+/** A throwaway overlay of the data, for dry runs. */
 export type Scratch = Omit<Keyspace, "runner"> &
   Pick<LayeredKeyspace, "onChange" | "runner" | "changedBytes" | "changes" | "absorb" | "scratch">;
 
 /**
- * Applied entries are first held in memory. They are written to the tree soon after, or by `flush`. `applied()`
- * includes what is in memory. After a crash it is what the tree holds, and the log replays the rest.
+ * Applied entries are first held in memory. They are written to LMDB soon after, or by `flush`. `applied()` includes
+ * what is in memory. After a crash it is what LMDB holds, and the log replays the rest.
  */
 export interface Store extends StateMachine {
   /** The folder of the data. */
@@ -47,7 +47,7 @@ export interface Store extends StateMachine {
   keep(prepared: Prepared): void;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
-  /** Which slots the data is of. Don't use it while `isRestoring`. */
+  /** Which hash slots this shard owns. Don't use it while `isRestoring`. */
   readonly fence: Fence;
   /** Called at once after entries or a snapshot have changed `fence.record`. */
   onRecord: (() => void) | undefined;
@@ -65,7 +65,7 @@ export interface Store extends StateMachine {
   nextExpiry(): number | undefined;
   /** The times at which the next keys of a database expire, the earliest first. It may find fewer than there are. */
   expiries(limit: number, database?: number): readonly number[];
-  /** The time at which the operation `reap` has something to do; undefined if it never will. */
+  /** The time at which the background cleanup (`reap`) has something to do; undefined if it never will. */
   nextReap(): number | undefined;
   /**
    * The keys of a database, or of all, for reports. It never takes long: while very many changes are in memory, it leaves

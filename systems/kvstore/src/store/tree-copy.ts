@@ -1,4 +1,4 @@
-/** Reads the tree as a snapshot, while writes go on. */
+/** Reads a consistent snapshot from LMDB, while writes go on. */
 import type { Position } from "@coracle/lease-log";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { readPosition, readRestoreState, readTime } from "./facts.ts";

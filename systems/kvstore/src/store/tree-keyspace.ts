@@ -1,4 +1,4 @@
-/** One table of the tree, with its index of expiries kept up to date. Change it only inside a transaction. */
+/** One LMDB table of rows, with its expiry index and a row cache. Change it only inside a transaction. */
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
@@ -20,7 +20,7 @@ export class TreeKeyspace implements Beneath {
   readonly #tree: Tree;
   readonly #content: Content;
   /**
-   * Invariant: every cached row is in the tree, or hidden by a layer above. `get` fills the cache only outside of
+   * Invariant: every cached row is in LMDB, or hidden by a layer above. `get` fills the cache only outside of
    * transactions, so a failed transaction leaves no wrong rows in it. Rows that another thread has written are added
    * too.
    */

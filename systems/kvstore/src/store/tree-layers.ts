@@ -1,4 +1,4 @@
-/** Stacks the changes in memory on the tables of the tree. */
+/** Stacks the in-memory layers of changes on LMDB's tables. */
 import { Layer } from "./layer.ts";
 import { LayeredRows } from "./layered-rows.ts";
 import { Overlay } from "./overlay.ts";

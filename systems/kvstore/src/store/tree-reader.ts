@@ -1,4 +1,4 @@
-/** The data as the tree holds it, for a thread that only reads. It stays the same while others write. */
+/** A read-only view of the data in LMDB, for a worker thread. It stays the same while others write. */
 import { isRestoring, readPosition, readProgress, readRestoreState, readTime } from "./facts.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
@@ -10,8 +10,8 @@ import { type Bank, partsOf, type Slot, type Tree } from "./tree.ts";
 import { TreeKeyspace } from "./tree-keyspace.ts";
 
 /**
- * Calls `read` with the newest data, as of the time `now`. Returns undefined instead if the tree is not the state after
- * a whole entry, or is older than the entry `index`.
+ * Calls `read` with the newest data, as of the time `now`. Returns undefined instead if LMDB's file is not the state
+ * after a whole entry, or is older than the entry `index`.
  */
 export function readTree<T>(
   tree: Tree,
@@ -30,7 +30,7 @@ export function readTree<T>(
   }
 }
 
-/** The data in this bank of the tree's present view, beneath the given changes. */
+/** The data in this set of tables ("bank") of LMDB's current view, beneath the given changes. */
 export function keyspaceIn(tree: Tree, bank: Bank, generations: Base["generations"] = []): LayeredKeyspace {
   const rowsOf = (slot: Slot, changes: readonly OverlayImage[]): LayeredRows => {
     const table = new TreeKeyspace(tree, slot);

@@ -1,3 +1,4 @@
+/** Implements `Store` on LMDB (the "tree"): applies log entries in memory, and writes the changes to disk later. */
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
@@ -36,8 +37,7 @@ import { type Layers, type State, WriteBehind } from "./write-behind.ts";
 
 const ORIGIN: Position = { epoch: 0, index: 0 };
 
-/** How long an applied change may stay in memory before it is written to the tree. */
-const WRITE_DELAY_MS = 500;
+const WRITE_DELAY_MS = 500; // How long an applied change may stay in memory before it is written to the tree.
 
 /** More than write-behind.ts lets accumulate between entries, so that only a large entry is written in parts. */
 const SPILL_BYTES = 96 * 1024 * 1024;

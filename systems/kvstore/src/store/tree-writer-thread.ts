@@ -1,5 +1,5 @@
 /**
- * The thread that writes to the tree (see tree-writer.ts). Two threads of one process share LMDB's file: one writes
+ * The worker thread that writes to LMDB (see tree-writer.ts). Two threads of one process share LMDB's file: one writes
  * while the other keeps reading.
  */
 import { setPriority } from "node:os";

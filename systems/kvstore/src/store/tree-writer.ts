@@ -1,7 +1,7 @@
 /**
- * Writes to the tree in a thread of its own. A transaction of many changes takes tenths of a second, most of it spent
- * waiting for the disk. On the main thread, no client would be answered meanwhile. The thread is started when it is
- * first needed.
+ * Writes to LMDB (the "tree") on a worker thread. A transaction of many changes takes tenths of a second, most of it
+ * spent waiting for the disk. On the main thread, no client would be answered meanwhile. The thread is started when it
+ * is first needed.
  *
  * It has a low priority, so that it takes no time from the thread that serves clients. But long writes make changes
  * faster than it writes them, and then all writers wait for it: on a busy machine ten times as long as its work takes. A
@@ -40,7 +40,7 @@ export interface Commit {
   readonly progress?: Progress | undefined;
 }
 
-/** Removes some rows of the bank that is not live. */
+/** Removes some rows of the set of tables ("bank") that is not live. */
 export interface Sweep {
   readonly sweeps: Bank;
 }

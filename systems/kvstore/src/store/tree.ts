@@ -1,7 +1,8 @@
 /**
- * The ordered map on disk: LMDB, in one file. The data consists of a table of rows, the parts of large collections,
- * and an index of expiries (time, key) for each. There are two banks for it, so that a restore can fill one while the other is
- * read. One more table holds a few facts, such as which of the two banks is live.
+ * The ordered map on disk (the "tree"): LMDB, in one file. The data consists of a table of keys, a table for the rows
+ * ("parts") of large collections, and an expiry index (time, key) for each. There are two such sets ("banks"), so that
+ * a restore can fill one while the other is read. One more table holds the store's metadata ("facts"), such as which of
+ * the two banks is live.
  *
  * Durability: a transaction returns once it is on disk. If the process is killed or the power fails, the file holds the
  * state after a whole transaction. (LMDB's overlapping sync keeps the pages of the newest transaction on disk until a

@@ -1,9 +1,10 @@
 /**
- * Writes applied changes from memory to the tree, in generations: a separate thread writes one generation while the
- * next one accumulates. Writing a page costs the same for one change as for many. The more changes a generation holds, the
- * more of them share a page, which decides what a change to a random key costs. A generation's position, time and
- * changes go in one transaction, so the tree holds the state at exactly one entry, or says how far it has the next one
- * (applier.ts). After a crash the log replays the rest, since every entry was durable before it was applied.
+ * A write-behind buffer: writes applied changes from memory to LMDB (the "tree") in batches ("generations"): a separate
+ * thread writes one generation while the next one accumulates. Writing a page costs the same for one change as for
+ * many. The more changes a generation holds, the more of them share a page, which decides what a change to a random key
+ * costs. A generation's position, time and changes go in one transaction, so the tree holds the state at exactly one
+ * entry, or says how far it has the next one (applier.ts). After a crash the log replays the rest, since every entry
+ * was durable before it was applied.
  *
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `WRITE_COUNT` or `WRITE_BYTES`,

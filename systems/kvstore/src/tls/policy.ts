@@ -1,4 +1,4 @@
-/** What the settings say about TLS for clients. */
+/** Derives the TLS policy for clients from the settings, and refuses contradictory ones. */
 import { join } from "node:path";
 import type { TlsFiles } from "@coracle/pod/tls-files";
 import { KvStoreError } from "../errors.ts";

@@ -1,6 +1,6 @@
 /**
- * Copies all shards at about the same moment. Each snapshot tells which slots it has, and they are only taken if each slot
- * is in exactly one. So slots may move meanwhile.
+ * Takes a snapshot of every shard at about the same moment, for a backup. The snapshots are accepted only if each hash
+ * slot is in exactly one of them, so slots may migrate meanwhile.
  */
 import { randomUUID } from "node:crypto";
 import { open, rm } from "node:fs/promises";

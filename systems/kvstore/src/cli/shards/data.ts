@@ -1,4 +1,4 @@
-/** The data commands whose keys may be in several shards. */
+/** The CLI's `readrange` and `batchput` for a sharded store, where their keys may be in several shards. */
 
 import { callOnce, following, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";

@@ -3,7 +3,7 @@
  * and goes into any number of shards.
  *
  * Each shard numbers its large collections from 1 (store/collections/spread.ts). They get new ids without gaps, in the
- * order of the shards and the old ids, so that the parts stay sorted.
+ * order of the shards and the old ids, so that their rows stay sorted.
  */
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";

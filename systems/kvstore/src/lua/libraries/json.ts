@@ -1,4 +1,4 @@
-/** `cjson`, as in Redis. */
+/** The Lua library `cjson`, as in Redis: encodes and decodes JSON. */
 import type { Arguments, Library } from "../arguments.ts";
 import { LuaTable, Token } from "../table.ts";
 import { shortText, typeOf, type Value } from "../values.ts";

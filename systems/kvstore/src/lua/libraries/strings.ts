@@ -1,4 +1,4 @@
-/** Lua's `string`. */
+/** Lua's standard library `string`. */
 import type { Arguments, Library } from "../arguments.ts";
 import { format } from "../format.ts";
 import { call, index } from "../operators.ts";

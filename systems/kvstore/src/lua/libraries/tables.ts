@@ -1,4 +1,4 @@
-/** Lua's `table`. */
+/** Lua's standard library `table`. */
 import type { Arguments, Library } from "../arguments.ts";
 import { call, isLess } from "../operators.ts";
 import { isTrue, toText, typeOf, type Value } from "../values.ts";

@@ -1,4 +1,6 @@
-/** Decides, on shard 0's primary, whether the settings become the layout. Pure. */
+/**
+ * Decides, on shard 0's primary, whether the settings SHARDS and MEMBERS_PER_SHARD can take effect (layout.ts). Pure.
+ */
 import type { LogStatus } from "@coracle/lease-log";
 import { SLOTS } from "../../shards/slot.ts";
 import type { Progress } from "../../shards/types.ts";

@@ -1,4 +1,4 @@
-/** Why a primary takes no part in moves now. */
+/** The reasons why a shard can't send or receive hash slots now, such as async mode, a backup or a full disk. */
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Backend } from "../../server/backend.ts";
 import type { Obstacles } from "../../shards/status.ts";
@@ -24,7 +24,7 @@ export function obstaclesOf(
 const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";
 const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a handover; set it to sync";
 
-/** What keeps the shard from having a record. */
+/** Why this group can't become a shard yet. */
 export function whyNotSharded({ store, log }: ShardBackend, shard: number): string | undefined {
   const { fence } = store;
   const isNew = fence.record === undefined;

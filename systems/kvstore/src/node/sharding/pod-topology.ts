@@ -1,6 +1,6 @@
 /**
- * The shards as pods and Leases show them. The primaries of other shards are known from their pods' labels: a watch on
- * every Lease would send every renewal to every member.
+ * Discovers each shard's members and primary from Kubernetes pods and Leases. The primaries of other shards are known
+ * from their pods' labels: a watch on every Lease would send every renewal to every member.
  */
 import { inSyncOf, type PeerDirectory } from "@coracle/lease-log";
 import type { Discovery, LeaseRecord, Peer } from "@coracle/pod";

@@ -1,4 +1,4 @@
-/** What `/shards` on the health port tells `coracle status`, `coracle scale` and drills. Pure. */
+/** Builds the report that `/shards` on the health port serves to `coracle status`, `scale` and `drill`. Pure. */
 import type { ShardGroup } from "../../shards/topology.ts";
 import type { Progress } from "../../shards/types.ts";
 import type { Layout } from "./layout.ts";

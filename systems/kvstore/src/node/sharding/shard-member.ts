@@ -1,4 +1,7 @@
-/** A member's part in a sharded store: it hears the primaries of all shards, and runs the mover while it is one itself. */
+/**
+ * A member's part in a sharded store: it tracks the status of all shards' primaries, and runs slot migrations
+ * (shards/mover.ts) while it is a primary itself.
+ */
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";

@@ -1,6 +1,6 @@
 /**
- * Keeps a running member in step with the layout. On shard 0's primary it also writes the layout (next-layout.ts). It
- * looks once a second, and at once when the pods or the Lease change.
+ * Reconciles a running member with the assignment of pods to shards (the layout, see layout.ts). On shard 0's primary
+ * it also writes the layout (next-layout.ts). It looks once a second, and at once when the pods or the Lease change.
  */
 import { inSyncOf, type ReplicatedLog } from "@coracle/lease-log";
 import type { Election, Logger } from "@coracle/pod";

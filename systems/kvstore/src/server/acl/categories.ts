@@ -1,4 +1,4 @@
-/** Redis' command categories, by which users are given rights. They follow from a row's kind, group and flags. */
+/** Redis' ACL categories, such as `@read`. They are derived from each command's kind, group and flags. */
 
 import type { CommandSpec } from "../command.ts";
 import type { Flag, Group } from "../traits.ts";

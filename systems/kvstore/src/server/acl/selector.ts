@@ -1,6 +1,6 @@
 /**
- * A set of rights: which commands a user may run, and on which keys and channels. A user has one such set and may have
- * more. A command is allowed if any one of them allows it.
+ * An ACL selector, a set of permissions: which commands a user may run, and on which keys and channels. A user has one
+ * such set and may have more. A command is allowed if any one of them allows it.
  */
 import { KvStoreError } from "../../errors.ts";
 import { type Args, type CommandSpec, fullNameOf, hasFlag } from "../command.ts";

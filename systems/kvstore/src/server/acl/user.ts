@@ -1,6 +1,6 @@
 /**
- * A user: whether it may log in, with which passwords, and what it may do. A user is stored as the rules that create
- * it.
+ * An ACL user: whether it may log in, with which passwords, and what it may do. A user is stored as the rules that
+ * create it.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Args, CommandSpec } from "../command.ts";

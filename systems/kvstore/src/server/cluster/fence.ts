@@ -1,6 +1,6 @@
 /**
- * The store refuses a key whose slot has left while its command waited for its turn (store/fence.ts). Such a command
- * has changed nothing, so the router can still redirect it.
+ * Recognizes the TRYAGAIN error with which the store refuses a key whose hash slot migrated while its command was
+ * queued (store/fence.ts). Such a command has changed nothing, so it can still be redirected.
  */
 import { KvStoreError } from "../../errors.ts";
 import { type Reply, ReplyError } from "../../reply.ts";

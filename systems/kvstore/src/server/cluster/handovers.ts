@@ -1,4 +1,4 @@
-/** Lets commands wait for the end of a handover of slots. */
+/** Holds commands for a migrating hash slot during the brief handover, in which it changes its owner. */
 import type { Shards } from "../../shards/types.ts";
 
 /** A handover takes some hundredths of a second, or as long as a failover if a primary is lost in the middle. */

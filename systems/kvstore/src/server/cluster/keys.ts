@@ -1,4 +1,4 @@
-/** What a command's arguments alone decide in cluster mode: its slot, and whether it is allowed at all. */
+/** Finds a command's hash slot from its arguments in cluster mode, and refuses keys of different slots (CROSSSLOT). */
 import { ReplyError } from "../../reply.ts";
 import { slotOf } from "../../shards/slot.ts";
 import { type Args, at, type CommandSpec, keyword } from "../command.ts";

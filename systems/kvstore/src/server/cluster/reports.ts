@@ -1,4 +1,4 @@
-/** The layout in the forms of Redis Cluster: the replies to CLUSTER SLOTS, SHARDS, NODES and INFO. */
+/** Formats the replies to CLUSTER SLOTS, SHARDS, NODES and INFO, as Redis Cluster does. */
 import { hash } from "node:crypto";
 import { type Reply, ReplyMap } from "../../reply.ts";
 import { countSlots, SLOTS } from "../../shards/slot.ts";

@@ -1,4 +1,4 @@
-/** Every command, by name. */
+/** The command table: every Redis command that kvstore implements, by name. */
 import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";

@@ -1,4 +1,4 @@
-/** Creates the rows of commands that change collections (store/edits.ts). */
+/** Builds command table entries for writes to collections. The store implements them by name (store/edits.ts). */
 import type { ReplyError } from "../../reply.ts";
 import { operationOn } from "../../store/operations.ts";
 import { KNOWS_COLLECTIONS } from "../../store/versions.ts";

@@ -1,4 +1,4 @@
-/** Commands for positions on the earth. */
+/** Redis' geospatial commands, such as GEOADD and GEOSEARCH. */
 import { NO_LIST, type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
 import { distanceOf, geohashOf, type Point, pointOf } from "../../store/collections/geo.ts";

@@ -1,4 +1,4 @@
-/** Commands on hashes. */
+/** Redis' hash commands, such as HSET and HGETALL. */
 import { ReplyMap, wrongArity } from "../../reply.ts";
 import { collectBounded } from "../../store/collections/bounds.ts";
 import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/edits.ts";

@@ -1,4 +1,4 @@
-/** Commands on lists. */
+/** Redis' list commands, such as LPUSH and LRANGE. */
 import { type Reply, wrongArity } from "../../reply.ts";
 import {
   indexRangeWithin,

@@ -1,7 +1,7 @@
 /**
- * Builds the commands that run Lua (EVAL, FCALL and their variants). A script runs on a scratch copy of the data and
- * yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the script exceeds its time
- * slice, `planLong` runs it again in a worker thread.
+ * Builds the commands that run Lua (EVAL, FCALL and their variants). A script runs on a throwaway overlay of the data
+ * ("scratch") and yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the
+ * script exceeds its time slice, `planLong` runs it again in a worker thread.
  */
 import { OutOfTime } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";

@@ -1,6 +1,6 @@
 /**
- * Runs the commands that a script calls. Each runs on the context's scratch data; the writes are collected and later
- * applied by every member.
+ * Runs the commands that a Lua script calls with `redis.call`. They run on a throwaway overlay of the data ("scratch");
+ * their writes are collected, and later applied by every member.
  */
 import { KvStoreError } from "../../errors.ts";
 import { OutOfTime } from "../../lua/machine.ts";

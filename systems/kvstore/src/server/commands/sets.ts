@@ -1,4 +1,4 @@
-/** Commands on sets. */
+/** Redis' set commands, such as SADD and SMEMBERS. */
 import { type Reply, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
 import { countedKeys, integerFrom, readOptions } from "../../store/collections/arguments.ts";
 import { collectBounded } from "../../store/collections/bounds.ts";

@@ -1,4 +1,4 @@
-/** Commands on sorted sets. */
+/** Redis' sorted set commands, such as ZADD and ZRANGE. */
 import { NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import { collectBounded } from "../../store/collections/bounds.ts";
 import { readMembers } from "../../store/collections/members.ts";

@@ -1,6 +1,7 @@
 /**
- * REPLACEMENT: a client sends new content for the whole store in parts. Nobody sees it until the last step replaces the
- * old content (store/staged-restore.ts). If the client disconnects before, the parts are dropped.
+ * REPLACEMENT, kvstore's own command for restoring a backup: a client uploads new content for the whole store in parts.
+ * Nobody sees it until the last step replaces the old content (store/staged-restore.ts). If the client disconnects
+ * before, the parts are dropped.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,4 +1,4 @@
-/** Commands on streams. */
+/** Redis' stream commands, such as XADD and XRANGE. */
 import { NO_LIST, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";

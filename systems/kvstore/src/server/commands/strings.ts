@@ -1,4 +1,4 @@
-/** Commands for strings. */
+/** Redis' string commands, such as GET and SET. */
 import {
   MAX_REPLY_BYTES,
   NOT_AN_INTEGER,

@@ -133,7 +133,7 @@ type Watched = Session["transaction"]["watched"];
 
 const isPlanned = (command: Command): boolean => command.kind === "session" && command.plan !== undefined;
 
-/** For transactions that contain scripts. They run on scratch data first, and the log receives their writes. */
+/** For transactions that contain scripts. They run on a throwaway overlay first, and the log receives their writes. */
 const planAll =
   (queued: readonly Placed[], watched: Watched): PlanCommand =>
   (session, _, context) => {

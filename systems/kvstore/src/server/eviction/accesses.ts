@@ -1,6 +1,6 @@
 /**
- * When and how often keys were used. Redis has this in each key; here that would make a write of every read. So it is in
- * memory, in a table of bounded size that holds no keys, only their hashes.
+ * Tracks when and how often keys were used, for LRU and LFU eviction. Redis has this in each key; here that would make
+ * a write of every read. So it is in memory, in a table of bounded size that holds no keys, only their hashes.
  *
  * A hash belongs to one bucket of a few slots. If the bucket is full and the table can't grow, the key that would be
  * evicted first is forgotten. A key that is not known counts as used before all others, which is then nearly true.
@@ -30,7 +30,7 @@ export interface Access {
   readonly frequency: number;
 }
 
-/** By the database's area, which stays with the keys through SWAPDB. */
+/** By the database's key range ("area"), which stays with the keys through SWAPDB. */
 export const idOf = (space: Pick<LayeredKeyspace, "areaOf">, database: number, key: Uint8Array): number =>
   hashOf(key) ^ Math.imul(space.areaOf(database), 0x9e3779b1);
 

@@ -1,4 +1,4 @@
-/** What commands mean for eviction: which need room, and which count as a use of their keys. */
+/** Classifies commands for eviction: which get OOM when memory is full, and which count as an access to their keys. */
 import { ReplyError } from "../../reply.ts";
 import { type Args, type CommandSpec, hasFlag } from "../command.ts";
 

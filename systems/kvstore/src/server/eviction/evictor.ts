@@ -1,9 +1,9 @@
 /**
- * Keeps the data within `maxmemory`. It exists only while there is a bound.
+ * Evicts keys to keep the data within `maxmemory`. It exists only while that is set.
  *
- * Every member counts the bytes and records the accesses that it sees. The primary alone decides: it opens each round of
- * writes with plain removals, chosen from the data as it is then. So nothing comes between the choice and the removal,
- * and the replicas need to know nothing of eviction.
+ * Every member counts the bytes and records the accesses that it sees. The primary alone decides: it starts each batch
+ * of writes (a "round") with plain deletes, chosen from the data as it is then. So nothing comes between the choice and
+ * the removal, and the replicas need to know nothing of eviction.
  *
  * Clients' writes join a round only if its removals bring the data within the bound, or at least below where it was at
  * their last turn. So no writer can outrun eviction, and lowering the bound does not stop writes.

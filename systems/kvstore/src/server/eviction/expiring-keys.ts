@@ -24,7 +24,7 @@ export class ExpiringKeys {
   readonly #fence: Store["fence"];
   readonly #mayGo: (found: FoundKey) => boolean;
   readonly #cursors = new Map<LayeredRows, Expiring>();
-  /** The record of slots for which the cursors hold. */
+  /** The slot ownership for which the cursors hold. */
   #record: Store["fence"]["record"];
   #isEmpty = false;
 

@@ -1,7 +1,7 @@
 /**
- * Draws keys from all over the data. A B-tree can't give a random key: random bytes mostly lead to the few keys behind
- * large gaps. One walk through all keys won't do either, since neighbours are alike: it would pass long stretches that are
- * all in use, and have to evict some of them.
+ * Samples keys from the whole keyspace as candidates for eviction. A B-tree can't give a random key: random bytes
+ * mostly lead to the few keys behind large gaps. One walk through all keys won't do either, since neighbours are alike:
+ * it would pass long stretches that are all in use, and have to evict some of them.
  *
  * So the keys are divided into segments of about equal size, each with a walk of its own, and a draw takes the next few
  * keys of a random segment. The first borders come from a survey of all keys, and later ones from random new keys. A

@@ -1,4 +1,4 @@
-/** The settings of eviction, in Redis' notation. */
+/** The eviction settings (`maxmemory`, its policy and its sample size), in Redis' notation. */
 import { KvStoreError } from "../../errors.ts";
 
 export interface Policy {

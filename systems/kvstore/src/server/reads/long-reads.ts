@@ -2,8 +2,8 @@
  * Reads that take long, such as KEYS or all of a large hash. Each has first run on the serving thread for a moment
  * (reads.ts). Then it runs again in a thread of its own, while other clients read and write.
  *
- * That thread sees only the tree. So the changes in memory are written first, and the read has the data of one moment
- * between its request and its reply. One read runs at a time, which bounds their memory.
+ * That thread sees only the LMDB file. So the changes in memory are written first, and the read has the data of one
+ * moment between its request and its reply. One read runs at a time, which bounds their memory.
  */
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
@@ -45,7 +45,9 @@ export interface Job extends ReadOptions {
 }
 
 export interface Answer {
-  /** The length of each reply in `bytes`, or the message of an error reply. Undefined if the tree was not ready. */
+  /**
+   * The length of each reply in `bytes`, or the message of an error reply. Undefined if the LMDB file was not ready.
+   */
   readonly replies?: readonly (number | string)[] | undefined;
   readonly bytes?: Uint8Array<ArrayBuffer>;
   readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };

@@ -1,9 +1,9 @@
 /**
- * The script that takes long, if there is one. It has run on this thread first, without an end. Then what it did was
- * dropped, and it runs again in a thread of its own (thread.ts).
+ * Tracks the long-running Lua script, if there is one. It first exceeded its time slice on the main thread. Its changes
+ * were then dropped, and it runs again on a worker thread (thread.ts).
  *
  * Until it is done, no data changes. Reads go on. Writes wait, and from `busy-reply-threshold` on they are refused, as
- * in Redis. Since a script works on scratch data, it can be ended at any time without a trace.
+ * in Redis. Since a script works on a throwaway overlay of the data, it can be killed at any time without a trace.
  */
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";

@@ -1,4 +1,4 @@
-/** One script, compiled once and run as often as it is called. */
+/** A Lua script for EVAL, compiled once and run as often as it is called. */
 import { hash } from "node:crypto";
 import { compile } from "../../lua/compile.ts";
 import { globalsFor } from "../../lua/globals.ts";

@@ -1,4 +1,4 @@
-/** The thread in which a Lua program may take long (see thread.ts). */
+/** The worker thread that runs long Lua scripts and functions (see thread.ts). */
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
 import { allowMemory } from "../../lua/machine.ts";
 import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";

@@ -1,3 +1,4 @@
+/** A parsed request: a command with its arguments, or the reply if there is nothing to run. */
 import type { Reply } from "../../reply.ts";
 import type { Args, ReadCommand, WriteCommand } from "../command.ts";
 import type { Command, SessionCommand } from "./command.ts";

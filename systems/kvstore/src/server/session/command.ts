@@ -1,4 +1,4 @@
-/** The rows of the command table that work on a session. */
+/** The types of command table entries that need the client's session, such as CLIENT and EVAL. */
 import type { Reply } from "../../reply.ts";
 import type { Args, ExecutionContext, Outcome, ReadCommand, SessionCommandSpec, WriteCommand } from "../command.ts";
 import type { Session } from "./session.ts";
@@ -20,7 +20,8 @@ export interface SessionCommand extends SessionCommandSpec {
 }
 
 /**
- * Runs the command on the context's scratch data, and returns operations that make the same changes to the real data.
+ * Runs the command on the context's throwaway overlay, and returns operations that make the same changes to the real
+ * data.
  */
 export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => Outcome;
 

@@ -1,4 +1,4 @@
-/** What all sessions of a server share. */
+/** The server state that all client sessions share. */
 import type { Logger } from "@coracle/pod";
 import type { Reply } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";

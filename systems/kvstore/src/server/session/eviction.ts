@@ -1,4 +1,4 @@
-/** Eviction as the rest of the server sees it. Without a bound there is no evictor, and all this does nothing. */
+/** The server's interface to key eviction. It does nothing while `maxmemory` is unset. */
 import { KvStoreError } from "../../errors.ts";
 import type { ReplyError } from "../../reply.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";

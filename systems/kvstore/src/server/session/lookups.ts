@@ -1,4 +1,4 @@
-/** The data as commands read it, counting how many lookups found a key and how many did not. */
+/** Wraps the keyspace to count lookups for INFO's `keyspace_hits` and `keyspace_misses`. */
 import type { RangeQuery, ReadableKeyspace, ReadableParts, Row } from "../../store/keyspace.ts";
 import type { Store } from "../../store/store.ts";
 import type { Access } from "../eviction/accesses.ts";

@@ -1,4 +1,7 @@
-/** Commands that read and write at one moment: scripts, and transactions that contain scripts. */
+/**
+ * Runs commands that read and write atomically, such as scripts and transactions that contain them. Each is a "plan":
+ * it runs on a throwaway overlay of the data, and yields a reply and the operations to log.
+ */
 import type { LeaseLogError } from "@coracle/lease-log";
 import { OutOfTime } from "../../lua/machine.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
@@ -80,7 +83,7 @@ export const proposalOf = (session: Session, outcome: () => Outcome, answer: (re
   failed: (error) => answer(failureReply(session.server.backend, error)),
 });
 
-/** Runs a write on the context's scratch data, as a part of a script or transaction. */
+/** Runs a write on the context's overlay, as a part of a script or transaction. */
 export function writeNow(session: Session, command: WriteCommand, args: Args, context: ExecutionContext): Outcome {
   return write(session, command, args, context, undefined) as Outcome;
 }

@@ -1,6 +1,7 @@
 /**
- * Answers a row of reads without holding up other clients. The row gets a slice of work on this thread. The reads behind
- * the slice are executed again later, and one that does not fit into a slice goes to another thread (long-reads.ts).
+ * Answers a run of pipelined reads (a "row") without holding up other clients. The row gets a time slice on the main
+ * thread. The reads beyond it are executed later, and one that fits into no slice goes to a worker thread
+ * (long-reads.ts).
  */
 import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import { isTooLarge, Meter, metered } from "../../store/meter.ts";

@@ -1,5 +1,5 @@
 /**
- * Decides for each call whether it runs here, waits for a handover, or is sent to another member.
+ * Routes commands in cluster mode: each runs here, waits while its hash slot changes owner, or is redirected.
  *
  * Safety does not depend on this: the store refuses a key of a slot that it does not have (fence.ts), and only a primary
  * can write. Both refusals are turned into the redirection that cluster clients expect.

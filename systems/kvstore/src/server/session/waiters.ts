@@ -1,7 +1,7 @@
 /**
- * Clients that wait for a key to have something (BLPOP and related commands). They are served in the same round in
- * which it is written, in the order in which they came. So they have it as soon as the writer has its reply. After a
- * long write, they come first in the next round. A client whose time is over, or that has left, never takes anything.
+ * Clients that are blocked on a key (BLPOP and related commands). They are served in arrival order, in the same batch
+ * of writes (a "round") that fills the key. So they have their item as soon as the writer has its reply. After a long
+ * write, they come first in the next round. A client that has timed out or disconnected never pops anything.
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";

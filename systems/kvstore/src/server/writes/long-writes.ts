@@ -1,7 +1,7 @@
 /**
- * Writes that take long, such as a DEL of 100,000 keys or a large union. Each member prepares them in a thread of its own
- * (store/prepared.ts), while its event loop answers reads and renews the Lease. On the primary that is also the write's
- * trial, before it is logged. A replica does it once the entry is committed.
+ * Runs slow writes, such as a DEL of 100,000 keys or a large union, off the event loop. Each member precomputes
+ * ("prepares") their effects on a worker thread (store/prepared.ts), while it answers reads and renews the Lease. On
+ * the primary that is also the write's dry run, before it is logged. A replica does it once the entry is committed.
  */
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
@@ -20,7 +20,7 @@ import type { Store } from "../../store/store.ts";
 import type { Trial } from "../../store/trial.ts";
 import { type PackedReply, unpacked } from "./packed-reply.ts";
 
-/** More changes than this are written to the tree first, rather than copied for the thread. */
+/** More changes than this are written to LMDB first, rather than copied for the thread. */
 const MAX_COPIED_BYTES = 48 * 1024 * 1024;
 
 /** The thread ends after a write that took this much memory, which frees all of it. A new one takes some tenths of a second. */
@@ -34,7 +34,7 @@ const MAX_ATTEMPTS = 3;
 const MAX_STALL_MS = 10_000;
 
 /**
- * Node keeps some of it for itself, which leaves less than the main thread has. With the usual 4 MiB, the trial would
+ * Node keeps some of it for itself, which leaves less than the main thread has. With the usual 4 MiB, the dry run would
  * admit a write that overflows the stack of every member that applies it unprepared.
  */
 const STACK_MIB = 1;

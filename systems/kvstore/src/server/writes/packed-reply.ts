@@ -1,4 +1,4 @@
-/** Replies on their way between threads, where objects lose their classes and symbols can't go. */
+/** Serializes replies for worker threads, since structured cloning drops classes and can't copy symbols. */
 import {
   Decimal,
   Encoded,

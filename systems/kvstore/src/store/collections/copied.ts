@@ -1,4 +1,4 @@
-/** What COPY stores under the new key: the same value, with its own copy of any parts. */
+/** Copies a value for COPY, including the separate rows of a large collection. */
 import type { Keyspace } from "../keyspace.ts";
 import { expiryIn } from "../value.ts";
 import { decode, encode, isPacked, typeOf } from "./head.ts";

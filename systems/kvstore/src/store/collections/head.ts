@@ -1,6 +1,7 @@
 /**
- * The row of a key that holds a collection. A small collection is packed into the row entirely. For a large one, the
- * row has only the head, and the parts have rows of their own (spread.ts), so that a change costs the same at any size.
+ * The storage format of a collection's key. A small collection is "packed" entirely into the key's row. A large one is
+ * "spread": that row has only a header, and the elements ("parts") have rows of their own (spread.ts), so that a change
+ * costs the same at any size. "Facts" are metadata specific to the type.
  *
  *     kind (8 bit) | 0 | (length (varint) | bytes)*                                          packed
  *     kind (8 bit) | 1 | id (48 bit) | size (48 bit) | changes (48 bit) | facts              spread

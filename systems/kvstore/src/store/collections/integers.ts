@@ -1,4 +1,4 @@
-/** Names that are 64-bit integers in their shortest form, compared as text. */
+/** Recognizes and compares set members that are canonical 64-bit integers, as text. */
 import { parseInteger } from "../numbers.ts";
 
 const MINUS = 0x2d;

@@ -1,6 +1,6 @@
 /**
- * Selects the parts of collections that a copy of the data needs. It leaves out those of removed collections, and the
- * marks that say which were removed.
+ * Filters the rows of large collections (spread.ts) for a copy of the data. It leaves out those of deleted collections,
+ * and their tombstones.
  */
 import type { Row } from "../keyspace.ts";
 import { hasNoOwner, isDisposedMark, ownerOf } from "./spread.ts";

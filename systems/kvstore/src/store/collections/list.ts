@@ -1,4 +1,7 @@
-/** The items of a list. A few short items are packed into the key's row; longer lists are stored as a sequence. */
+/**
+ * The storage of a Redis list. A few short items are packed into the key's row; a longer list is a B+ tree
+ * (sequence.ts).
+ */
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { headAt, headIn, isPacked, putHead, type SpreadHead } from "./head.ts";
 import { countIn, endOf, itemAt, itemsIn, spliced, startOf } from "./runs.ts";

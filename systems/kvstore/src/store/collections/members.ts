@@ -1,8 +1,8 @@
 /**
- * Members by name, each with a value: the fields of a hash, the members of a set, the scores of a sorted set. A few
+ * A stored map from names to values: the fields of a hash, the members of a set, the scores of a sorted set. A few
  * short ones are packed into the key's row in the order in which they were added, as in Redis. Otherwise each member
- * has a part of its own, ordered by a checksum of its name. So a scan needs no state besides its cursor, and a random
- * checksum leads to a random member.
+ * has a row of its own (a "part", see spread.ts), ordered by a checksum of its name. So a scan needs no state besides
+ * its cursor, and a random checksum leads to a random member.
  *
  *     checksum (32 bit) | 0 | member              value
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a long member

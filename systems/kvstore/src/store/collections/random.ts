@@ -1,6 +1,6 @@
 /**
- * Random members. An edit carries a seed in its arguments, so that every member of the cluster picks the same ones. The
- * members that follow from a seed must therefore never change.
+ * Picks random members for commands such as SPOP. The logged command carries a seed, so that every replica picks the
+ * same ones. The members that follow from a seed must therefore never change.
  */
 import type { Member, ReadableMembers } from "./members.ts";
 

@@ -1,4 +1,4 @@
-/** What restoring a dump of Redis needs beyond the commands of clients. */
+/** Internal write operations for importing an RDB dump, such as restoring a stream's consumers and pending entries. */
 import { OK, ReplyError } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";

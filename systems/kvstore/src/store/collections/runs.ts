@@ -1,6 +1,6 @@
 /**
- * Runs: items one after another, each preceded by its length. Packed collections (head.ts) and the leaves of a sequence
- * (sequence.ts) consist of them.
+ * Reads and edits "runs": byte strings of length-prefixed items. Small collections (head.ts) and the leaves of a B+
+ * tree (sequence.ts) consist of them.
  */
 import { behindVarint, sizedLength, varintAt, writeSized } from "../bytes.ts";
 import { hold, OBJECT_BYTES, spend } from "../meter.ts";

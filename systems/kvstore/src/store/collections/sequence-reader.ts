@@ -1,7 +1,8 @@
 /**
- * Items by their index, in a B+ tree. Inner nodes count the items below each child, so that the millionth item is
- * found, added and removed in a few steps. Nodes are parts of a collection. The counts change with every item, while
- * the list of children seldom does. So counts are stored apart from the children, and changed in place.
+ * Reads a "sequence": a counted B+ tree that holds the items of a large list or sorted set by their index. Inner nodes
+ * count the items below each child, so that the millionth item is found, added and removed in a few steps. Each node is
+ * a row (spread.ts). The counts change with every item, while the list of children seldom does. So counts are stored
+ * apart from the children, and changed in place.
  *
  *     NODES   id (48 bit)    a leaf: a run of items (runs.ts)
  *                            an inner node: children (16 bit) | (id (48 bit) | end of its bound (32 bit))* | bounds

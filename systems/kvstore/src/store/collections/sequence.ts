@@ -1,6 +1,6 @@
 /**
- * Changes to a sequence (sequence-reader.ts). Nearly all of them affect a single leaf. The others split nodes, add a
- * root above them, or remove nodes.
+ * Inserts into and removes from the counted B+ tree of a large list or sorted set (sequence-reader.ts). Nearly all
+ * changes affect a single leaf. The others split nodes, add a root above them, or remove nodes.
  */
 import { type Span, setUint48, sizedLength, spanOf, viewOf, writeSized } from "../bytes.ts";
 import { compareAt, endOf, fits, itemsIn, pieces, runOf, type Side, spliced, startOf, startsIn } from "./runs.ts";

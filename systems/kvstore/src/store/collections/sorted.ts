@@ -1,7 +1,7 @@
 /**
  * Sorted sets. Each member's score is stored by the member's name (members.ts). Once there are many members, each also
- * has an item in a sequence: the bytes of the score, then the name. So the byte order of the items is the order of the
- * set.
+ * has an item in a B+ tree (sequence.ts): the bytes of the score, then the name. So the byte order of the items is the
+ * order of the set.
  */
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { comparing, spend } from "../meter.ts";

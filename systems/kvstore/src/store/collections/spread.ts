@@ -1,6 +1,6 @@
 /**
- * The parts of large collections. Each part belongs to a table of its collection, such as members by name or members by
- * score.
+ * Stores a large collection in many rows ("parts"), apart from the table of keys. Each part belongs to a table of its
+ * collection, such as members by name or members by score.
  *
  *     id of the collection (48 bit) | table (8 bit) | key
  *
@@ -173,8 +173,8 @@ export function hasDisposed(parts: ReadableParts): boolean {
 }
 
 /**
- * Removes up to `limit` parts of removed collections. If it stops within one, it returns the last key. Pass that as `after`
- * next time: it changes no result, but a walk from the start would pass all removals that are not in the tree yet.
+ * Removes up to `limit` parts of removed collections. If it stops within one, it returns the last key. Pass that as
+ * `after` next time: it changes no result, but a walk from the start would pass all removals that are not in LMDB yet.
  */
 export function reapDisposed(parts: Parts, limit: number, after?: Buffer): Buffer | undefined {
   let left = limit;

@@ -1,4 +1,7 @@
-/** The keys of an area other than the first, which lie among the parts (directory.ts). */
+/**
+ * Stores the keys of further Redis databases. Each has a key prefix (its "area") in the table that also holds the rows
+ * of large collections (directory.ts).
+ */
 import { setUint48, uint48At } from "../bytes.ts";
 import { spreadIdIn } from "../collections/head.ts";
 import { hasNoOwner, Spread } from "../collections/spread.ts";
@@ -61,7 +64,7 @@ export class AreaRows implements KeyRows {
   }
 
   *rows({ start, end, includeEnd = true, ...query }: RangeQuery): Generator<Row> {
-    // A longer bound selects the same keys, and the tree could not take it.
+    // A longer bound selects the same keys, and LMDB could not take it.
     const bound = (key: Uint8Array): Buffer => rowKeyOf(this.#area, key.subarray(0, MAX_KEY_BYTES + 1));
     const rows = this.#parts.rows({
       ...query,

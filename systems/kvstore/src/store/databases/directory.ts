@@ -1,10 +1,10 @@
 /**
- * Where the keys of the sixteen databases are. The keys of one database lie in an area, and the directory says in which.
- * So SWAPDB and FLUSHDB cost the same for any number of keys.
+ * Maps each of the sixteen Redis databases to the key range (an "area") that stores its keys. So SWAPDB and FLUSHDB
+ * cost the same for any number of keys.
  *
- * Area 0 is the table of keys. The other areas are among the parts of collections, under the id 0, which no collection
- * has (collections/spread.ts). So the log, snapshots and restores carry them like any other data, and all databases share
- * the parts of their collections, which makes MOVE as cheap as RENAME.
+ * Area 0 is the table of keys. The other areas are in the table for the rows ("parts") of large collections, under the
+ * id 0, which no collection has (collections/spread.ts). So the log, snapshots and restores carry them like any other
+ * data, and all databases share the parts of their collections, which makes MOVE as cheap as RENAME.
  *
  *     0 (48 bit) | 5                          the directory, as JSON
  *     0 (48 bit) | 6 | area (48 bit)          how many keys it has, and how many of them expire (48 bit each)

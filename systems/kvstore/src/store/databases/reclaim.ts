@@ -1,5 +1,6 @@
 /**
- * Frees the room of flushed databases, step by step, as a part of the operation `reap`.
+ * Deletes the rows of flushed databases incrementally, in the background operation `reap`. An "area" is the key range
+ * of one database (directory.ts).
  *
  * Another area than the first is only dropped from the directory. Its rows are removed here, and tell which collections
  * go with them. The table of keys is emptied at once, so nothing tells which of the collections were its own. Therefore

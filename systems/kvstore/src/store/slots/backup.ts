@@ -1,4 +1,7 @@
-/** A backup of a shard has the keys of its own slots, and says which these are. It has no record, so it fits any store. */
+/**
+ * Filters a shard's snapshot for a backup: it keeps the keys of the shard's own slots, and says which these are. It
+ * leaves out the shard's migration state (shards/record.ts), so the backup fits any store.
+ */
 import { ownClaims, ownSlots, type ShardRecord } from "../../shards/record.ts";
 import { slotOf, slotTable } from "../../shards/slot.ts";
 import type { SnapshotSlots } from "../../shards/types.ts";

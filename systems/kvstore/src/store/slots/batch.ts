@@ -1,5 +1,5 @@
 /**
- * The rows of a move, as they go to the target and into its log.
+ * Encodes the batches of rows that a slot migration sends to the target shard, which logs them in this form.
  *
  *     batch = (kind (8 bit) | length (varint) | key | length (varint) | value)*
  *

@@ -1,4 +1,7 @@
-/** The operation by which a shard's record changes. No client can send it. */
+/**
+ * The log operation that changes a shard's slot ownership and migration state (shards/record.ts). No client can send
+ * it.
+ */
 import { applyChange, type Change } from "../../shards/record.ts";
 import type { Fence } from "../fence.ts";
 import { Import } from "./import.ts";

@@ -1,7 +1,7 @@
 /**
- * Copies the rows of some slots while clients go on writing. It walks the live keys in slices, and records which rows change
- * behind the walk; those are sent again, as they are by then. So no view of the tree stays open, a hot key costs one note,
- * and the target has the source's rows whenever no note is left.
+ * Copies the rows of migrating hash slots while clients go on writing. It scans the live keys in slices, and notes
+ * which scanned rows change; those are sent again, as they are by then. So no LMDB read transaction stays open, a hot
+ * key costs one note, and the target has the source's rows whenever no note is left.
  */
 import type { Copy } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";

@@ -1,4 +1,7 @@
-/** Stores a batch (batch.ts) among the hidden keys. Nobody is told of the changes. */
+/**
+ * Stores a batch of a slot migration (batch.ts) on the target shard. Its keys stay hidden from clients until the shard
+ * owns their slots, and cause no notifications.
+ */
 import { KvStoreError, newerVersion } from "../../errors.ts";
 import { decode, encode, spreadIdIn, typeOf } from "../collections/head.ts";
 import { idBytes, newSpread, Spread } from "../collections/spread.ts";
@@ -26,7 +29,7 @@ export class Import {
   /** The start of the keys of the parts that come next. */
   #prefix: Buffer | undefined;
 
-  /** `version` is that of the record, which differs for each batch. */
+  /** `version` is that of the shard's migration state (shards/record.ts), which differs for each batch. */
   constructor(fence: Fence, version: number) {
     this.#fence = fence;
     this.#version = version;

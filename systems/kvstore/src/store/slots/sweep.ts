@@ -1,4 +1,7 @@
-/** Finds the keys of other shards' slots that a shard still has. Only the primary walks; the log has just their names. */
+/**
+ * Finds leftover keys of slots that this shard does not own, to delete them after a migration. Only the primary scans;
+ * the log gets just their names.
+ */
 import type { Sweep } from "../../shards/mover.ts";
 import type { Fence } from "../fence.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";

@@ -1,6 +1,7 @@
 /**
- * How many hashes of an area (databases/directory.ts) have fields that expire, and how many of those keys have no expiry
- * of their own. The index of expiries lists the latter too, and they must not count as keys that expire.
+ * Counts how many hashes of a database (its "area", see databases/directory.ts) have fields that expire, and how many
+ * of those keys have no expiry of their own. The index of expiries lists the latter too, and they must not count as
+ * keys that expire.
  *
  *     0 (48 bit) | 10 | area (48 bit)        both numbers (48 bit each)
  */

@@ -1,9 +1,9 @@
 /**
- * Where the expiries of a hash's fields are stored. The fields themselves are stored as in any hash (members.ts), so the
+ * The storage format of hash field TTLs (HEXPIRE). The fields themselves are stored as in any hash (members.ts), so the
  * first expiry in a hash of a million fields costs no more than the next.
  *
- * In a packed hash, the fields that expire come first, ordered by their time as in Redis. The facts in its head are
- * those times (48 bit each). A hash with parts has two more tables:
+ * In a small hash, which is packed into one row (head.ts), the fields that expire come first, ordered by their time as
+ * in Redis. The metadata ("facts") in its head is those times (48 bit each). A large hash has two more tables:
  *
  *     1 | member's id                    time (48 bit)
  *     2 | time (48 bit) | member's id    nothing

@@ -1,6 +1,7 @@
 /**
- * A hash, for changes. An expired field is absent for every command from its time on, and stays in the rows until `reap`
- * removes it or a command writes it again. So no command has to clean up, and no answer depends on how far `reap` is.
+ * A writable hash whose fields may expire. An expired field is invisible to every command at once, but stays stored
+ * until the background operation `reap` deletes it or a command overwrites it. So no command has to clean up, and no
+ * reply depends on how far `reap` is.
  */
 import type { Keyspace } from "../../keyspace.ts";
 import { MAX_TIME_MS } from "../../value.ts";

@@ -1,5 +1,5 @@
 /**
- * The consumer groups of a stream, stored among its parts:
+ * The consumer groups of a stream, stored in rows beside its entries (spread.ts):
  *
  *     group                                   last id that was delivered, entries read
  *     (length | group) | id                   a pending entry: delivered when, how often, to whom

@@ -1,6 +1,6 @@
 /**
- * How far a group has read. A group counts the entries it has read. The count says how many are left only while no
- * entry ahead of the group was deleted from the middle of the stream.
+ * Computes a consumer group's `entries-read` and `lag`. A group counts the entries it has read. The count says how many
+ * are left only while no entry ahead of the group was deleted from the middle of the stream.
  */
 import type { Id } from "./ids.ts";
 import type { StreamFacts } from "./stream.ts";

@@ -1,6 +1,6 @@
 /**
- * A stream: entries in order of their ids, each with fields and values. Everything is stored in parts, and the head
- * holds the last id.
+ * The storage of a Redis stream: entries in order of their ids, each with fields and values. They are in rows of their
+ * own (spread.ts), and the key's row holds the last id.
  */
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
