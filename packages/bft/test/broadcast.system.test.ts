@@ -8,7 +8,7 @@ const texts = async (bundle: Uint8Array): Promise<string[]> => {
 };
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-it("broadcasts of one turn are sent as one batch, in order", async () => {
+it("broadcasts of one event loop turn are sent as one batch, in order", async () => {
   const bundles: Uint8Array[] = [];
   const telling = new BroadcastBatcher((bundle) => bundles.push(bundle));
   const all = Array.from({ length: 100 }, (_, index) => `item ${index}`);

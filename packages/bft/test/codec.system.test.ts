@@ -40,7 +40,7 @@ const messages: readonly Message[] = [
   { type: "ask-decided", height: 4 },
 ];
 
-describe("messages", () => {
+describe("consensus messages", () => {
   it.each(messages)("survive a round trip: $type", (message) => {
     expect(decodeMessage(encodeMessage(message))).toEqual(message);
   });

@@ -117,7 +117,7 @@ const votesIn = ({ sends }: Batch): readonly Vote[] =>
   sends.flatMap(({ message }) => (message.type === "vote" ? [message.vote] : []));
 
 describe("a vote", () => {
-  it("is emitted with the sign state that must be durable before it is sent", () => {
+  it("is emitted with the last-signed state, which must be durable before the vote is sent", () => {
     const batch = new Trial().listen().lock();
     const [vote] = votesIn(batch);
     expect(vote).toMatchObject({ type: "precommit", round: 0, validator: own });
@@ -147,7 +147,7 @@ describe("a vote", () => {
   });
 });
 
-describe("a lock", () => {
+describe("a validator's lock on a block", () => {
   const nextRound = (trial: Trial) => {
     trial.step({ type: "timeout", timer: { height: 1, round: 0, step: "precommit" } });
     const rival = blockOf(1, 2);
@@ -168,7 +168,7 @@ describe("a lock", () => {
     ]);
   });
 
-  it("would not hold in a core that is broken on purpose, and this test would show it", async () => {
+  it("does not hold in a mutant core that ignores locks, so these tests can detect that bug", async () => {
     const { Core: forgetful } = await loadBroken<typeof import("../src/core/core.ts")>(
       new URL("../src/core/core.ts", import.meta.url),
       [
@@ -193,7 +193,7 @@ describe("a lock", () => {
   });
 });
 
-describe("the pause after a block", () => {
+describe("the pause after a commit", () => {
   const pausesWith = (options: Partial<CoreConfig>, votersBefore: number) => {
     const trial = new Trial({}, options).listen();
     const { hash } = blockOf(0, 1);
@@ -210,7 +210,7 @@ describe("the pause after a block", () => {
     expect(pausesWith({}, 3)).toEqual([10]);
   });
 
-  it("ends with the last vote where that is configured", () => {
+  it("ends as soon as all validators have voted, if skipsPause is set", () => {
     expect(pausesWith({ skipsPause: true }, 3)).toEqual([0]);
     expect(pausesWith({ skipsPause: true }, 2)).toEqual([10, 0]);
   });
@@ -246,8 +246,8 @@ describe("an invalid vote extension", () => {
   });
 });
 
-describe("an outdated sign state", () => {
-  it("keeps a validator whose key the chain has seen from signing, until a person allows it", () => {
+describe("a validator whose last-signed state may be outdated", () => {
+  it("does not sign if the chain has seen its key before, until the operator allows it", () => {
     const trial = new Trial({ lastSeenSigning: 0 });
     const refused = trial.step({ type: "timeout", timer: { height: 1, round: 0, step: "propose" } });
     expect(refused.refusal).toMatch(/make sure that no other process has this key/);
@@ -255,7 +255,7 @@ describe("an outdated sign state", () => {
     expect(votesIn(trial.step({ type: "allow-signing" }))).toMatchObject([{ type: "prevote", hash: undefined }]);
   });
 
-  it("of a chain whose data is gone keeps its validator from signing up to there, and says so once", () => {
+  it("does not sign at heights that it signed before the chain's data was lost, and reports that once", () => {
     const signed = { height: 9, round: 0, step: 3, text: "", signature: "" };
     const trial = new Trial({ durable: { signed, votes: [], locked: undefined, valid: undefined } }).listen();
     const propose = trial.step({ type: "timeout", timer: { height: 1, round: 0, step: "propose" } });
@@ -264,7 +264,7 @@ describe("an outdated sign state", () => {
     expect([votesIn(prevote), prevote.refusal]).toEqual([[], undefined]);
   });
 
-  it("is assumed after each start if the operator configures that", () => {
+  it("does not sign after a start if the chain saw its key within the last watchedHeights blocks", () => {
     const signed = { height: 9, round: 0, step: 3, text: "", signature: "" };
     const durable = { signed, votes: [], locked: undefined, valid: undefined };
     const chain = { ...genesis, height: 9 };
@@ -273,7 +273,7 @@ describe("an outdated sign state", () => {
     expect([maySign(9), maySign(7), maySign(6)]).toEqual([false, false, true]);
   });
 
-  it("is detected when a vote by this key arrives from elsewhere", () => {
+  it("stops signing when a vote by its own key arrives from a peer", () => {
     const trial = new Trial().listen();
     expect(trial.core.maySign).toBe(true);
     trial.hear({ type: "vote", vote: voteOf(own, "precommit", 0, undefined) });
@@ -287,7 +287,7 @@ describe("an outdated sign state", () => {
   });
 });
 
-it("commits a block once, even if it begins to take part while the application executes the block", () => {
+it("a block is committed once, even if the validator starts signing while the application executes it", () => {
   const trial = new Trial();
   const proposed = blockOf(0, 1);
   trial.hear(proposalOf(0, proposed));
@@ -300,7 +300,7 @@ it("commits a block once, even if it begins to take part while the application e
   expect([trial.core.chain.height, trial.core.round]).toEqual([1, 0]);
 });
 
-it("shows two votes that contradict each other as evidence", () => {
+it("two conflicting votes of one validator are reported as evidence", () => {
   const trial = new Trial().listen();
   const [liar] = others as [string];
   const votes = [undefined, "ab"].map((hash) => voteOf(liar, "prevote", 0, hash));

@@ -29,7 +29,7 @@ it("the blocks after a snapshot survive its transfer, and are dropped once the n
   expect(store.firstHeight).toBeGreaterThan(20);
 });
 
-it("nothing is kept for a node that is too far behind, has gone silent, or did not take its snapshot", async () => {
+it("blocks are not retained for a joining node that is too far behind, idle, or whose snapshot failed", async () => {
   let nowMs = 0;
   const joiners = new Joiners(() => nowMs);
   await joiners.sending("peer", 5, async () => {});

@@ -173,7 +173,7 @@ describe("a node that joins late", () => {
   const join1 = (address: string, application: Archive, stateSync: BftOptions["stateSync"]) =>
     start(1, [address], { ...alone, validatorKey: undefined, application, stateSync });
 
-  it("begins with a snapshot that the validators vouch for", async () => {
+  it("state-syncs from a snapshot that the validators' signatures confirm", async () => {
     const source = await start(0, [], { ...alone, application: new Archive() });
     await reach(source.node, 5);
     const anchor = await source.node.block(3);
@@ -186,7 +186,7 @@ describe("a node that joins late", () => {
     expect(await joined.node.block(2)).toBeUndefined();
   });
 
-  it("refuses a snapshot that they do not vouch for, and does not run on a partial state", async () => {
+  it("refuses a snapshot with a wrong trusted hash or forged state, and does not run on partial state", async () => {
     const source = await start(0, [], { ...alone, application: new Archive() });
     await reach(source.node, 3);
     // `patienceMs` is the deprecated name of `timeoutMs`.
@@ -209,7 +209,7 @@ describe("a single validator", () => {
     genesis: { chainId: "alone", validators: [{ publicKey: validatorKeys[0]?.publicKey as string, power: 1 }] },
   };
 
-  it("continues after a restart, and tells the application the last block again", async () => {
+  it("continues after a restart, and replays the last block to the application", async () => {
     const before = await start(0, [], alone);
     await reach(before.node, 3);
     await before.node.stop();
@@ -219,7 +219,7 @@ describe("a single validator", () => {
     expect(after.application.heights.slice(0, 2)).toEqual([BigInt(height), BigInt(height) + 1n]);
   });
 
-  it("does not sign over a lost or an old sign state before a person allows it", async () => {
+  it("does not sign with a lost or outdated last-signed state until the operator allows it", async () => {
     const file = join(dir, "0", "priv_validator_state.json");
     await mkdir(join(dir, "0"));
     await writeFile(file, '{"height":"0","round":0,"step":0}');
@@ -253,7 +253,7 @@ describe("a single validator", () => {
   });
 });
 
-it("refuses a folder in use, an invalid peer address, and an unknown option", async () => {
+it("openBft refuses a folder in use, an invalid peer address, and an unknown option", async () => {
   await start(0, []);
   await expect(start(0, [])).rejects.toMatchObject({ code: "locked" });
   await expect(start(1, ["somewhere:26656"])).rejects.toMatchObject({ code: "invalid" });

@@ -46,8 +46,8 @@ async function start(name, options = {}) {
 
 const addressOf = (name, node) => `${nodeIdOf(keyOf(name.length + 10).publicKey)}@127.0.0.1:${node.port}`;
 
-describe("a node that is told to halt", () => {
-  it("stops after that block, hands it to others, and continues when it is started without", async () => {
+describe("a node with a halt height", () => {
+  it("stops after that block, still serves it to peers, and continues when restarted without the option", async () => {
     const first = await start("first", { halt: { height: 3 } });
     await expect.poll(() => first.status().isHalted).toBe(true);
     const follower = await start("follower", { validatorKey: undefined, peers: [addressOf("first", first)] });
@@ -73,7 +73,7 @@ describe("a node that is told to halt", () => {
   });
 });
 
-it("distinguishes peers that are down from a network outage", async () => {
+it("a node distinguishes peers that are down from a network outage", async () => {
   const other = await start("second", { validatorKey: undefined });
   const node = await start("first", { peers: [addressOf("first", other), addressOf("second", other)] });
   await expect.poll(() => node.status().peers).toHaveLength(1);
@@ -83,7 +83,7 @@ it("distinguishes peers that are down from a network outage", async () => {
   await expect.poll(() => node.status().arePeersDown).toBe(true);
 });
 
-it("waits with the next block while the application has nothing to decide", async () => {
+it("a node delays the next block while the application is idle, until it is woken", async () => {
   const asked = [];
   const node = await start("first", {
     timing: { pauseMs: 1, tickMs: 10, idleMs: 2 ** 31 - 1 },

@@ -24,7 +24,7 @@ function storedAt(height: number) {
   return { block: createBlock(crypto, before, parts), commit: { height, round: 0, hash: "", signatures: [] }, before };
 }
 
-it("a peer that is far behind is sent no more blocks at once than it keeps", async () => {
+it("a peer that is far behind is sent at most MAX_FETCHED blocks per request", async () => {
   const dir = await mkdtemp(join(tmpdir(), "bft-serving-"));
   const store = await BlockStore.open(dir, 1, HEIGHT);
   await Promise.all(Array.from({ length: HEIGHT }, (_, index) => store.append(storedAt(index + 1))));

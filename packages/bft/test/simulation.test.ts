@@ -29,8 +29,8 @@ function expectKept(seed: number, { problems, faults }: RunResult): void {
   expect(problems, `replay: ${replay}\n${faults.join("\n")}`).toEqual([]);
 }
 
-describe("the promises hold under faults and lies", () => {
-  it("forevery seed", { timeout: 3_600_000 }, () => {
+describe("simulated consensus keeps its promises under faults and Byzantine validators", () => {
+  it("for every seed", { timeout: 3_600_000 }, () => {
     let halted = 0;
     const sum = { heights: 0, rounds: 0, evidence: 0, dishonest: 0 };
     for (const seed of seeds) {
@@ -53,7 +53,7 @@ describe("the promises hold under faults and lies", () => {
   });
 });
 
-describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus core", () => {
   // Each fault has a seed to begin at, because some only show in rare courses of events, which take long to find.
   it.each<[string, number, Change[]]>([
     ["votes against its lock", 1900, [FORGETS_LOCK]],

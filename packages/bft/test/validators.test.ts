@@ -4,8 +4,8 @@ import { keyOf } from "./sim/crypto.ts";
 
 const [a, b, c] = [keyOf(1), keyOf(2), keyOf(3)];
 
-describe("the rotation", () => {
-  it("gives each validator turns by its power, and spreads them", () => {
+describe("proposer rotation", () => {
+  it("picks each validator in proportion to its voting power, and interleaves the turns", () => {
     let set = createValidators([
       { publicKey: a, power: 1 },
       { publicKey: b, power: 2 },
@@ -28,10 +28,10 @@ describe("the rotation", () => {
   });
 });
 
-describe("changes of the set", () => {
+describe("a validator set update", () => {
   const set = createValidators([a, b].map((publicKey) => ({ publicKey, power: 10 })));
 
-  it("add, change and remove", () => {
+  it("adds validators, changes their power and removes them", () => {
     const changed = withUpdates(set, [
       { publicKey: a, power: 0 },
       { publicKey: b, power: 5 },

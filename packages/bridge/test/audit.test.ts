@@ -15,7 +15,7 @@ const BOOKS = {
   unbacked: 0n,
 };
 
-it("pending transfers count as owed, not as a discrepancy", () => {
+it("the audit counts pending transfers as owed, not as a discrepancy", () => {
   expect(audit(BOOKS)).toMatchObject({ isClean: true, waiting: 2, owed: "12", shortfall: "0", differences: [] });
   expect(auditText(audit(BOOKS))).toMatch(/^Both chains agree/);
 });
@@ -28,19 +28,19 @@ it.each([
   ["a withdrawal both paid and returned", { returns: [entry("1", 30n)] }, /^withdrawal 1 has ended more/m],
   ["a number used twice", { deposits: [entry("1", 100n), entry("1", 100n)] }, /^deposit 1 has begun more/m],
   ["missing coins", { held: 74n }, /shortfall +0\.000000000000000001 BTC/],
-])("finds %s", (_, change, line) => {
+])("the audit finds %s", (_, change, line) => {
   const report = audit({ ...BOOKS, ...change });
   expect(report.isClean).toBe(false);
   expect(auditText(report)).toMatch(line);
 });
 
-it("coins that were made openly are named, and are no shortfall", () => {
+it("the audit reports coins declared as minted without a deposit, and does not count a shortfall", () => {
   const report = audit({ ...BOOKS, circulating: 63n + 10n ** 18n, unbacked: 10n ** 18n });
   expect(report.isClean).toBe(true);
   expect(auditText(report)).toContain("1 BTC were made without a deposit");
 });
 
-it("amounts are exact", () => {
+it("amounts are formatted without rounding", () => {
   expect([0n, 10n ** 19n, 123_456_789_000_000_000_001n].map(btc)).toEqual([
     "0 BTC",
     "10 BTC",
@@ -53,18 +53,18 @@ it("a recipient can't inject terminal escape codes", () => {
   expect(text).toContain("\\u{1b}[2J\\u{a}x");
 });
 
-it("coins that nobody has checked are not reported as whole", () => {
+it("an unchecked bridge balance is reported as unchecked, not as a shortfall of zero", () => {
   const health = { waiting: 0, problems: [] };
   expect(healthLines(health)).toEqual(["no transfer waits", "its coins have not been checked"]);
   expect(bridgeGauges.bridge_shortfall_btc[1](health, 0)).toBeNaN();
 });
 
-it("stuck transfers are named before those that wait", () => {
+it("the health report lists stuck transfers before pending ones", () => {
   const health = { waiting: 0, stuck: "1 deposit is stuck", shortfall: "0", problems: [] };
   expect(healthLines(health)).toEqual(["1 deposit is stuck", "no other transfer waits"]);
 });
 
-it("a transfer says that it has no recipient, and why it was returned", () => {
+it("a transfer's text shows a missing recipient, and why the transfer was returned", () => {
   const text = transferText({ id: "1", direction: "withdrawal", state: "returned", amount: "1", to: "", reason: "x" });
   expect(text).toMatch(/to +\(none\)\n +reason +x$/);
 });

@@ -30,7 +30,7 @@ function toy(defect?: string) {
 
 const runs = (defect?: string) => Promise.all(Array.from({ length: 20 }, (_, seed) => simulate(toy(defect), { seed })));
 
-it("a good bridge passes, and a seed gives the same run each time", async () => {
+it("a correct bridge passes the simulation, and a seed gives the same run each time", async () => {
   const results = await runs();
   expect(results.flatMap(({ problems }) => problems)).toEqual([]);
   expect(results.every(({ credited }) => credited > 0)).toBe(true);
@@ -43,6 +43,6 @@ it.each([
   ["mints", /lacks .* by its own fault/],
   ["lies", /is credited, not waiting/],
   ["blind", /reports a shortfall of undefined/],
-])("finds a bridge that has the defect: %s", async (defect, problem) => {
+])("the simulation finds a bridge with this defect: %s", async (defect, problem) => {
   expect((await runs(defect)).flatMap(({ problems }) => problems).join("\n")).toMatch(problem);
 });

@@ -8,7 +8,7 @@ import { coracleHome } from "../src/home.ts";
 it.each([
   ["mezo", "No cluster runs here", 3],
   ["kvstore", "has no bridge", 2],
-])("an audit of %s that can't be made does not end like one that finds a difference", async (name, why, exitCode) => {
+])("an audit of %s that cannot run does not exit like a discrepancy", async (name, why, exitCode) => {
   const dir = mkdtempSync(join(tmpdir(), "coracle-audit-"));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const call = { home: coracleHome({ CORACLE_HOME: dir }), output: undefined as never };

@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(join(path, ".."), { recursive: true }));
 
-it("is what the file says; nothing where there is none, or an empty one", async () => {
+it("the cluster's settings come from config.yaml, and are empty if it is missing or empty", async () => {
   expect(await readClusterConfig(path)).toEqual({});
   await writeFile(path, "# nodes: 3\n");
   expect(await readClusterConfig(path)).toEqual({});
@@ -22,7 +22,7 @@ it.each([
   ["nodez: 3", /config\.yaml has unknown settings: nodez\. Known: nodes/],
   ["- nodes", /config\.yaml must hold settings/],
   ["nodes: [", /config\.yaml is not YAML: .*line 1/s],
-])("is refused when it is %j", async (text, why) => {
+])("config.yaml is refused if it contains %j", async (text, why) => {
   await writeFile(path, text);
   await expect(readClusterConfig(path)).rejects.toMatchObject({
     name: "CliError",
@@ -30,7 +30,7 @@ it.each([
   });
 });
 
-it("is not ignored when it can't be read", async () => {
+it("an unreadable config.yaml is an error, and is not ignored", async () => {
   await mkdir(path);
   await expect(readClusterConfig(path)).rejects.toMatchObject({
     name: "CliError",

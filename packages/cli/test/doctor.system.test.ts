@@ -59,7 +59,7 @@ const good: ClusterFacts = {
   apiPorts: [6444],
 };
 
-it("reports nothing for a healthy cluster, nor for what it may not read", () => {
+it("doctor reports nothing for a healthy cluster, nor for what it may not read", () => {
   expect(judge(clusterRules, good)).toEqual([]);
   const unread = { storageClasses: undefined, nodes: undefined, controllers: undefined, hasLoadBalancer: undefined };
   expect(judge(clusterRules, { ...good, ...unread, ingressClasses: undefined, dnsEndpoints: undefined })).toEqual([]);
@@ -71,7 +71,7 @@ const running = (image: string, imagePullPolicy?: string) => {
 };
 
 it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/mojave-sequencer:latest"])(
-  "reports that %s would come from Docker Hub",
+  "doctor reports that %s would be pulled from Docker Hub",
   (image) => {
     const systems = running(image);
     const warning = { level: "warning", means: expect.stringContaining("Docker Hub") };
@@ -90,7 +90,7 @@ it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/
 );
 
 it.each(["whitewater:1", "coracle/kvstore:0.1.0", "registry.example/coracle/mezo:0.1.0", "redis:7-alpine"])(
-  "says nothing of %s, which the nodes have or which comes from its owner",
+  "doctor accepts the image %s, which the nodes have or which comes from its owner",
   (image) => expect(judge(clusterRules, { ...good, systems: running(image) })).toEqual([]),
 );
 
@@ -136,7 +136,7 @@ it.each<[string, Partial<ClusterFacts>, RegExp, RegExp]>([
     /db-0 is not ready/,
     /events/,
   ],
-])("%s: %j", (level, change, what, fix) => {
+])("doctor reports a %s for a cluster with %j", (level, change, what, fix) => {
   expect(judge(clusterRules, { ...good, ...change })).toEqual([
     { level, what: expect.stringMatching(what), means: expect.any(String), fix: expect.stringMatching(fix) },
   ]);
@@ -167,7 +167,7 @@ it.each<[Partial<MachineFacts>, RegExp]>([
   [{ hasProc: false }, /no \/proc/],
   [{ hasNamespaces: false }, /namespaces/],
   [{ takenPorts: [5555] }, /127\.0\.0\.1:5555/],
-])("a machine with %j", (change, what) => {
+])("doctor reports one finding for a machine with %j", (change, what) => {
   expect(judge(machineRules, machine)).toEqual([]);
   expect(judge(machineRules, { ...machine, ...change })).toMatchObject([{ what: expect.stringMatching(what) }]);
 });
@@ -179,7 +179,7 @@ it.each([
   ["12e6", 12e6],
   [undefined, 0],
   ["many", 0],
-])("reads the quantity %s", (text, value) => expect(quantity(text)).toBe(value));
+])("parses the Kubernetes quantity %s", (text, value) => expect(quantity(text)).toBe(value));
 
 it.each(await systemNames())("the guide gives the CPU and memory that %s requests", async (name) => {
   const objects = await readManifests((await findSystem(name)).manifests);

@@ -3,7 +3,7 @@ import { drillLine } from "../src/drill-line.ts";
 
 const slice = (atMs, writes) => ({ atMs, reads: 1, writes, failures: 0 });
 
-it("reports how fast a drill is, who leads, and how long no write has succeeded", () => {
+it("a drill's progress line shows the throughput, the leader, and how long no write has succeeded", () => {
   const line = drillLine();
   const first = { atMs: 210, slices: [slice(0, 9), slice(100, 9), slice(200, 1)], faults: [], leader: "a-0" };
   expect(line(first)).toBe("100 operations/s, a-0 leads");

@@ -14,10 +14,10 @@ const put = (name: string): void => {
   chmodSync(join(dir, "bin", name), 0o755);
 };
 
-it("is the release that the embedded cluster follows", () =>
+it("the recommended kubectl release is the embedded cluster's Kubernetes version", () =>
   expect(serverVersion.gitVersion).toBe(`${KUBECTL_RELEASE}+coracle`));
 
-it("reports how to get kubectl on this system, in lines that a shell skips, until it is there", () => {
+it("coracle env says how to install a missing kubectl, in lines that a shell ignores", () => {
   const linux = { path: "/none", platform: "linux", arch: "x64" };
   const lines = kubectlAdvice(dir, linux)?.split("\n") ?? [];
   expect(lines.every((line) => line.startsWith("#"))).toBe(true);

@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 
 const coracle = fileURLToPath(new URL("../../../coracle", import.meta.url));
 
-it("puts the systems' commands on the PATH, and no development tool", () => {
+it("coracle env puts the systems' commands on the PATH, and no development tool", () => {
   const env = { ...process.env, CORACLE_HOME: join(tmpdir(), "coracle-no-home") };
   const printed = execFileSync(coracle, ["env", "--json"], { env, encoding: "utf8", stdio: "pipe" });
   const names = (JSON.parse(printed).pathPrefix as string[]).flatMap((folder) => readdirSync(folder));

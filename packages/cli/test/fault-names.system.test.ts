@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { drillName, kindOf } from "../src/fault-names.ts";
 
-it("coracle fault knows the names of drills, and drills those of coracle fault", () => {
+it("coracle fault and coracle drill accept each other's names for faults", () => {
   expect(kindOf("disk-slow")).toEqual({ kind: "fsync-delay", settings: { delayMs: 300 } });
   expect(kindOf("api-hang")).toEqual({ kind: "api-hang", settings: {} });
   expect(kindOf("flood")).toEqual({ kind: "flood", settings: {} });

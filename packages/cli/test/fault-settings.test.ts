@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { readSettings } from "../src/fault-settings.ts";
 
-it("gives every setting the type that the table says", () => {
+it("a fault's settings are parsed into the types that the fault table declares", () => {
   expect(
     readSettings("api-error", ["pods=a,b", "code=409", "probability=0.5", "selector=app=web", "verbs=get"]),
   ).toEqual({ pods: ["a", "b"], code: 409, probability: 0.5, selector: "app=web", verbs: ["get"] });
@@ -19,6 +19,6 @@ it.each([
   ["clock-skew", ["offsetMs=soon"], "offsetMs takes a whole number from"],
   ["api-error", ["code=418"], "code takes one of 409, 410, 429, 500, 503, 504, not 418."],
   ["node-stop", ["outOfService=yes"], "outOfService takes true or false, not yes."],
-])("refuses %s %j", (kind, words, message) => {
+])("invalid fault settings are refused: %s %j", (kind, words, message) => {
   expect(() => readSettings(kind, words)).toThrow(message);
 });

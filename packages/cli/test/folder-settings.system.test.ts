@@ -27,7 +27,7 @@ async function pluginOf(coracle: unknown, items = [web, store], module = "") {
 
 const leader = { lease: "leader" };
 
-it("finds the members by the protocol's port, or by the name of their workload", async () => {
+it("a user's drill finds its container by the protocol's port, or by the name of its workload", async () => {
   expect(await pluginOf({ drill: "redis" })).toMatchObject({ port: 6379, container: "store" });
   expect(await pluginOf({ drill: "http", leader, workload: "web" })).toMatchObject({
     port: 8080,
@@ -36,7 +36,7 @@ it("finds the members by the protocol's port, or by the name of their workload",
   });
 });
 
-it("takes a module of two functions, or one with a whole drill as the five systems have", async () => {
+it("a user's drill module may export read and add functions, or a whole drill", async () => {
   const settings = { drill: "drill.mjs", leader };
   expect(await pluginOf(settings, [web], "export const read = () => 0, add = read;")).toMatchObject({ port: 8080 });
   expect(await pluginOf(settings, [web], "export const drill = { port: 7 };")).toEqual({ port: 7 });
@@ -52,7 +52,7 @@ it.each([
   [{ drill: "redis", password: "hunter2" }, /"key": KEY }, which names a Secret.$/],
   [{ drill: "http", leader }, '"workload": NAME. There are: web, store'],
   [{ drill: "http", port: 8080 }, "Say who leads"],
-])("names the remedy for %j", async (settings, remedy) => {
+])("the error for the drill settings %j says how to fix them", async (settings, remedy) => {
   const refused = pluginOf(settings);
   await expect(refused).rejects.toThrow(remedy);
   await expect(refused).rejects.toMatchObject({ exitCode: 2 });

@@ -3,7 +3,7 @@ import { folderOf } from "../src/generated-manifests.ts";
 import type { Home } from "../src/home.ts";
 import type { System } from "../src/systems.ts";
 
-it("keys of one cluster are never another's", () => {
+it("generated keys are stored in a separate folder for each kubeconfig context", () => {
   const home = { dir: "/home" } as Home;
   const folders = [undefined, "staging", "arn:aws:eks:eu-1:7:cluster/staging", "../mezo"].map((context) =>
     folderOf({ name: "mezo" } as System, { home, context }),

@@ -9,16 +9,18 @@ import { isWanted } from "../src/shell-rule.ts";
 const own = coracleHome({});
 const other = coracleHome({ CORACLE_HOME: "/my data/c" });
 
-describe("coracle, as the user can call it", () => {
+describe("the coracle command in hints", () => {
   it.each([
     [own, {}, workspaceRoot, "./coracle"],
     [own, {}, "/", join(workspaceRoot, "coracle")],
     [own, { PATH: `/bin:${workspaceRoot}` }, "/", "coracle"],
     [other, { CORACLE_HOME: "/my data/c" }, workspaceRoot, "CORACLE_HOME='/my data/c' ./coracle"],
-  ])("%#", (home, env, cwd, expected) => expect(coracleCommand(home, env, cwd)).toBe(expected));
+  ])("is right for the shell (%#)", (home, env, cwd, expected) =>
+    expect(coracleCommand(home, env, cwd)).toBe(expected),
+  );
 });
 
-describe("kubectl for the cluster that was meant", () => {
+describe("the kubectl command in hints", () => {
   const users = join(homedir(), ".kube/config");
   it.each([
     [undefined, {}, `kubectl --kubeconfig ${own.kubeconfig}`],
@@ -33,12 +35,12 @@ describe("kubectl for the cluster that was meant", () => {
     ],
     ["staging", { KUBECONFIG: `/k:${own.kubeconfig}` }, `KUBECONFIG=/k:${own.kubeconfig} kubectl --context staging`],
     ["coracle", { KUBECONFIG: own.kubeconfig }, `KUBECONFIG=${own.kubeconfig} kubectl --context coracle`],
-  ])("context %s with %o", (context, env, expected) =>
+  ])("selects the context %s with the environment %o", (context, env, expected) =>
     expect(kubectlCommand({ home: own, context }, env)).toBe(expected),
   );
 });
 
-it("puts comments below each other", () => {
+it("trailing comments in hints are aligned", () => {
   expect(aligned(["ab  # one", "a # two", "abcdef", "echo '#'"])).toEqual([
     "ab   # one",
     "a    # two",
@@ -55,7 +57,7 @@ it.each([
   ["127.10.240.1", 80, false],
   // This is a connection, not a listener.
   ["127.10.240.1", 8080, false],
-])("sees whether %s:%i has a listener of its own", (host, port, expected) => {
+])("the socket table shows whether a listener is bound to exactly %s:%i", (host, port, expected) => {
   const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
    0: 01F00A7F:15B3 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0 100 0 0 10 0
    1: 00000000:0050 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 2 1 0 100 0 0 10 0
@@ -63,7 +65,7 @@ it.each([
   expect(listens(table, host, port)).toBe(expected);
 });
 
-describe("a system's command in a prepared shell", () => {
+describe("a system's command after coracle env", () => {
   const rule = { namespace: "n", unless: ["server", "--host"], service: "s", variables: { X_HOST: "{host}" } };
   it.each([
     ["put a b", {}, true],

@@ -13,21 +13,21 @@ afterAll(() => rm(base, { recursive: true }));
 
 const homeIn = (dir: string) => ({ dir, daemonLog: join(dir, "cluster.log") });
 
-describe("the folder of Coracle's files", () => {
-  it("is made for its user alone, ancestors too", async () => {
+describe("Coracle's home folder", () => {
+  it("is created with its ancestors, accessible to its owner only", async () => {
     const dir = join(base, "a", "b");
     closeSync(openHome(homeIn(dir)));
     expect((await stat(dir)).mode & 0o777).toBe(0o700);
   });
 
-  it("below a file is refused in a sentence", async () => {
+  it("is refused with a clear message if its path leads through a file", async () => {
     await writeFile(join(base, "file"), "");
     expect(() => openHome(homeIn(join(base, "file", "x")))).toThrow(
       /^Coracle can't keep its files in .*file\/x \(.*\)\. Nothing was started\. Set CORACLE_HOME to a folder that you may write to\.$/,
     );
   });
 
-  it.skipIf(process.platform !== "linux")("where no folder can be made is refused too, not tried forever", () => {
+  it.skipIf(process.platform !== "linux")("is refused, not retried forever, where no folder can be created", () => {
     expect(() => openHome(homeIn("/proc/no/such"))).toThrow("Set CORACLE_HOME");
   });
 });

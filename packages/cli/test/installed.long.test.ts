@@ -79,10 +79,11 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
     return [...page.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code = ""]) => ({ name, code }));
   });
 
-  it("has an example for each", () => expect(new Set(examples.map(({ name }) => name))).toEqual(new Set(names)));
+  it("has an example for each package", () =>
+    expect(new Set(examples.map(({ name }) => name))).toEqual(new Set(names)));
 
   it.each(["nodenext", "bundler"])(
-    "compiles them all, with every declaration checked: %s",
+    "compiles all examples, with every declaration checked: %s",
     async (resolution) => {
       for (const { name, code } of examples) writeFileSync(join(project, `${name}.ts`), code);
       const compilerOptions = {
@@ -106,7 +107,7 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
     ["sim", /^\[.*\]\nfalse\n$/],
     ["cluster", ""],
   ])(
-    "runs that of %s",
+    "runs the example of %s",
     async (name, expected) => {
       const { stdout } = await run(process.execPath, [`${name}.js`], { cwd: project, env });
       expect(stdout).toMatch(expected);
@@ -115,7 +116,7 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
   );
 
   it(
-    "runs coracle, which brings its systems",
+    "runs coracle, which can start kvstore and put its command on the PATH",
     async () => {
       const { stdout } = await run("npx", ["--offline", "coracle", "--version"], { cwd: project, env });
       expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/);

@@ -28,7 +28,7 @@ describe("readManifests", () => {
     expect(await names(join(dir, "b.yml"))).toEqual(["third"]);
   });
 
-  it("reads merge keys and the words for true and false as kubectl does", async () => {
+  it("reads YAML merge keys and booleans as kubectl does", async () => {
     const rest = `base: &base {a: no, b: On, c: "no", d: 2024-01-02, e: nothing}\nspec: {<<: *base, b: off, f: Y}\n`;
     await writeFile(join(dir, "a.yaml"), object("Pod", "first") + rest);
     expect(await readManifests(dir)).toMatchObject([
@@ -86,7 +86,7 @@ describe("readManifests", () => {
 });
 
 describe("inApplyOrder", () => {
-  it("puts what others refer to first and keeps the order within a kind", () => {
+  it("puts referenced kinds first and keeps the order within a kind", () => {
     const objects = ["CronJob", "Widget", "StatefulSet", "Service", "ConfigMap", "Namespace", "Service"].map(
       (kind, n) => ({ kind, n }),
     );

@@ -8,7 +8,7 @@ const pod = (name, probe) => ({
   status: { conditions: [{ type: "Ready", status: "True" }] },
 });
 
-it("speaks TLS with a port whose probe does", async () => {
+it("metrics are fetched over HTTPS if a probe of the same port uses HTTPS", async () => {
   const pods = [
     pod("plain", { readinessProbe: { httpGet: { port: 8090 } } }),
     pod("by-number", { readinessProbe: { httpGet: { port: 8090, scheme: "HTTPS" } } }),

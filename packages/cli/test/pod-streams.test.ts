@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { resultOf } from "../src/pod-streams.ts";
 
-it("tells a command that failed from one that did not start", () => {
+it("exec distinguishes a command that failed from one that did not start", () => {
   const failure = { status: "Failure", message: "not found" };
   const details = { causes: [{ reason: "ExitCode", message: "1" }] };
   expect(resultOf({ status: "Success" }, "yes")).toEqual({ code: 0, output: "yes" });

@@ -32,20 +32,20 @@ describe("servicePending", () => {
   const slice = (ready?: boolean) =>
     ({ endpoints: [{ addresses: ["127.0.0.9"], conditions: { ready } }] }) as unknown as EndpointSlice;
 
-  it("waits for a ready endpoint; one that does not say counts as ready", () => {
+  it("waits for a ready endpoint; one without a ready condition counts as ready", () => {
     expect(servicePending(service, [])).toBe("service/db to have an endpoint (role=master)");
     expect(servicePending(service, [slice(false)])).toBeDefined();
     expect(servicePending(service, [slice(false), slice(true)])).toBeUndefined();
     expect(servicePending(service, [slice(undefined)])).toBeUndefined();
   });
 
-  it("asks nothing of a Service without a selector", () => {
+  it("does not wait for a Service without a selector", () => {
     expect(servicePending({ ...service, spec: {} } as Service, [])).toBeUndefined();
   });
 });
 
 describe("optionalNote", () => {
-  it("is there only where the manifest says what its absence means", () => {
+  it("returns the coracle.dev/optional annotation, or undefined without it", () => {
     expect(optionalNote(set({}))).toBeUndefined();
     const annotations = { "coracle.dev/optional": "limits are local" };
     expect(optionalNote({ metadata: { annotations } })).toBe("limits are local");
@@ -59,7 +59,7 @@ describe("podHopeless", () => {
       status: { containerStatuses: [{ name: "c", restartCount, state: { waiting: { reason, message: "why" } } }] },
     }) as Pod;
 
-  it("gives up on images and configuration at once, on crashes after a few", () => {
+  it("gives up at once on an image that can't be pulled, and on a crash loop after three restarts", () => {
     expect(podHopeless(pod("ErrImagePull"))).toBe("container c of pod p: ErrImagePull: why");
     expect(podHopeless(pod("CrashLoopBackOff", 1))).toBeUndefined();
     expect(podHopeless(pod("CrashLoopBackOff", 3))).toContain("CrashLoopBackOff");
@@ -77,7 +77,7 @@ describe("unprobed", () => {
       },
     }) as unknown as Pod;
 
-  it("names a container only where no readiness probe vouches for it, and anew with each start and end", () => {
+  it("lists containers without a readiness probe, under a key that changes with each start and exit", () => {
     expect(unprobed(pod("running"))).toEqual(["u/main/0/running"]);
     expect(unprobed(pod("terminated"))).toEqual(["u/main/0/terminated"]);
     expect(unprobed(pod("running", 1))).toEqual(["u/main/1/running"]);

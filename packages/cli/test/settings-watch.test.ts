@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { watchSettings } from "../src/settings-watch.ts";
 
-it("applies changed images at once, and says what has to wait or is wrong", async () => {
+it("changed images in config.yaml apply at once; other changes and errors are reported", async () => {
   const folder = await mkdtemp(join(tmpdir(), "coracle-settings-"));
   const path = join(folder, "config.yaml");
   const mapped: unknown[] = [];
@@ -26,7 +26,7 @@ it("applies changed images at once, and says what has to wait or is wrong", asyn
   expect(mapped.at(-1)).toEqual({});
 });
 
-it("polls if the folder can't be watched", async () => {
+it("config.yaml is polled if its folder can't be watched", async () => {
   const parent = await mkdtemp(join(tmpdir(), "coracle-settings-"));
   const path = join(parent, "later", "config.yaml");
   const mapped: unknown[] = [];

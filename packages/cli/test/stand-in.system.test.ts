@@ -25,7 +25,7 @@ function run(line: string) {
   return runStandIn(program, standIns[program]!, args, home, (text) => void notes.push(text));
 }
 
-it("reports which options have no effect, with and without a value of their own", async () => {
+it("a shim reports the options that it ignores, with or without a value", async () => {
   await run("minikube addons enable ingress --memory 4g --force");
   expect(notes).toEqual(["no effect here: --memory, --force"]);
 });
@@ -39,11 +39,11 @@ it.each([
   ["docker build -t acme/notes .", 1, /acme\/notes: \{ command:/],
   ["gcloud container clusters create c --num-nodes many", 2, /whole number/],
   ["docker build .", 1, /needs a name/],
-])("%s fails as the program itself does", async (line, exitCode, message) => {
+])("the shim for %s fails with the real tool's exit code", async (line, exitCode, message) => {
   await expect(run(line)).rejects.toMatchObject({ exitCode, message: expect.stringMatching(message) });
 });
 
-it("deletes the cluster only if it has just the name that was given", async () => {
+it("minikube delete removes the cluster only if it has no other context name", async () => {
   const state = join(dir, "cluster");
   mkdirSync(state);
   expect(await run("minikube delete")).toMatch(/nothing was deleted/);
@@ -63,7 +63,7 @@ it("deletes the cluster only if it has just the name that was given", async () =
   expect(existsSync(state)).toBe(true);
 });
 
-it("minikube kubectl is kubectl, with all its options", () => {
+it("minikube kubectl passes all its options to kubectl", () => {
   writeFileSync(join(dir, "kubectl"), '#!/bin/sh\necho "kubectl" "$@"', { mode: 0o755 });
   const env = { PATH: `${dir}:${process.env.PATH}` };
   const call = (...args) => execFileSync(join(standInFolder("minikube"), "minikube"), args, { env, encoding: "utf8" });
@@ -71,21 +71,21 @@ it("minikube kubectl is kubectl, with all its options", () => {
   expect(call("kubectl", "version", "--client")).toBe("kubectl version --client\n");
 });
 
-describe("an image", () => {
-  it("needs no building if a program stands for it", async () => {
+describe("docker build", () => {
+  it("does nothing for an image that is mapped to a local program", async () => {
     writeFileSync(join(dir, "config.yaml"), "images: { acme/notes: { command: [/opt/notes, serve] } }");
     expect(await run("docker build -t acme/notes:1 --tag nginx:1.27 .")).toBe(
       "acme/notes:1: nothing to do. Pods run this machine's notes.\nnginx:1.27: nothing to do. Pods run this machine's nginx.",
     );
   });
 
-  it("may only have files for volumes", async () => {
+  it("does nothing for an image that is mapped to files for volumes", async () => {
     writeFileSync(join(dir, "config.yaml"), "images: { acme/model: { files: /opt/model } }");
     expect(await run("docker build -t acme/model:1 .")).toBe("acme/model:1: nothing to do. Volumes show /opt/model.");
   });
 });
 
-it("minikube docker-env adds docker to the PATH and takes it away, without quotes, too", async () => {
+it("minikube docker-env adds docker to the PATH and -u removes it, even with an unquoted eval", async () => {
   const [add, remove] = await Promise.all([run("minikube docker-env"), run("minikube docker-env -u")]);
   const script = `before=$PATH; eval $ADD; echo "$MINIKUBE_ACTIVE_DOCKERD"; echo "$PATH" | grep -c /as/docker:
     eval $REMOVE; echo "$MINIKUBE_ACTIVE_DOCKERD"; [ "$PATH" = "$before" ] && echo same`;

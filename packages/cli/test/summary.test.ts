@@ -3,7 +3,7 @@ import { summaryText, worstBridge } from "../src/summary.ts";
 
 const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
 
-it("warns if no pod leads, and only then", () => {
+it("the status summary warns if no pod leads, and only then", () => {
   expect(summaryText({ ...EMPTY, hasLeader: false })).toContain("No pod leads");
   const silent = {
     name: "a-0",
@@ -20,7 +20,7 @@ it("warns if no pod leads, and only then", () => {
   expect(summaryText(EMPTY)).not.toContain("No pod leads");
 });
 
-it("shows the worst that any pod knows of the bridge", () => {
+it("the status summary shows the worst bridge health that any pod reports", () => {
   const views = [
     { waiting: 0, shortfall: "9", problems: [] },
     { waiting: 2, problems: ["the sidecar can't pay"] },

@@ -42,7 +42,7 @@ describe("RLP", () => {
     expect(() => decodeRlp(fromHex(encoded))).toThrow(expect.objectContaining({ code: "malformed" }));
   });
 
-  it("bounds depth and number", () => {
+  it("limits the nesting depth and the number of items when decoding", () => {
     const nested = (depth) => (depth === 0 ? [] : [nested(depth - 1)]);
     expect(decodeRlp(encodeRlp(nested(15)))).toEqual(nested(15));
     expect(() => decodeRlp(encodeRlp(nested(16)))).toThrow(expect.objectContaining({ code: "too-large" }));
@@ -72,7 +72,7 @@ describe("RLP", () => {
     expect(accepted).toBeGreaterThan(500);
   });
 
-  it("writes numbers of any size, and what is larger than all before it", () => {
+  it("encodes integers of any size and large strings, and refuses negative numbers", () => {
     for (const bits of [1, 7, 8, 52, 53, 54, 63, 64, 65, 128, 200, 255, 256, 300])
       for (const value of [2n ** BigInt(bits) - 1n, 2n ** BigInt(bits)]) {
         const digits = value.toString(16);

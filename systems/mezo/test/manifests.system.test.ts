@@ -19,7 +19,7 @@ const objects = listed.flatMap((name) => objectsOf(textOf(name)));
 const find = (all, kind, name) => all.find((object) => object.kind === kind && object.metadata.name === name);
 const kubectl = program("kubectl");
 
-it("lists every manifest but those that each chain has of its own", () => {
+it("the kustomization lists every manifest except those generated for each chain", () => {
   const made = ["mezo-genesis-config.yaml", "mezo-node-config.yaml"];
   const files = readdirSync(at("k8s")).filter((name) => name.endsWith(".yaml") && !made.includes(name));
   expect([...listed].sort()).toEqual(files.sort());
@@ -33,7 +33,7 @@ it.each([1, 2, 3, 4])("validator %i differs from validator 0 in its number only"
   expect(textOf(`mezo-node-${number}.yaml`)).toBe(renamed);
 });
 
-it("has the objects that mezod's deployment names", () => {
+it("the manifests have the objects that mezod's deployment names", () => {
   const names = objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
   const nodes = [0, 1, 2, 3, 4].flatMap((number) => [`StatefulSet mezo-node-${number}`, `Service mezo-node-${number}`]);
   const others = ["Deployment ethereum-sidecar", "Service ethereum-sidecar", "Service mezo-rpc"];
@@ -46,7 +46,7 @@ it("has the objects that mezod's deployment names", () => {
   expect(ports).toMatchObject({ p2p: 26656, rpc: 26657, "json-rpc": 8545, "json-rpc-ws": 8546 });
 });
 
-it("needs no more than the strictest standard for pods allows", () => {
+it("all pods run as non-root, without capabilities or a token, on a read-only root file system", () => {
   const pods = objects.flatMap(({ spec }) => spec.template?.spec ?? []);
   expect(pods).toHaveLength(7);
   for (const { securityContext, automountServiceAccountToken, initContainers = [], containers } of pods) {
@@ -63,7 +63,7 @@ it("needs no more than the strictest standard for pods allows", () => {
   }
 });
 
-it("writes ConfigMaps that hold the files byte for byte", () => {
+it("generated ConfigMaps hold the files byte for byte", () => {
   const data = {
     "app.toml": '# A comment\n\n[json-rpc]\napi = "eth"  # more: than this\n',
     "x.json": '{\n  "a": 1\n}\n',

@@ -23,7 +23,7 @@ const metricsIn = (text) =>
     name.replace(/_(bucket|sum|count)$/, ""),
   );
 
-it("exports every metric that the dashboard and the alerts name", () => {
+it("a node exports every metric that the dashboard and the alerts name", () => {
   const registry = new Registry();
   const node = { registry, namespace: "cometbft", node: () => undefined, isCatchingUp: () => false, publicKey: "00" };
   registerMetrics(node);

@@ -15,7 +15,7 @@ function stopClock() {
   onTestFinished(() => void vi.useRealTimers());
 }
 
-it("reports every line of a log once, also if several have the same time", async () => {
+it("the dashboard reports every log line once, even if several have the same timestamp", async () => {
   const line = (second, text) => `2026-01-01T00:00:0${second}.000000000Z ${text}\n`;
   const before = line(1, "one") + line(1, "two");
   const answers = [before, before + line(2, "three")];
@@ -30,7 +30,7 @@ it("reports every line of a log once, also if several have the same time", async
   expect(told).toEqual(["one", "two", "three"]);
 });
 
-it("reads a later drill's record from its beginning, even if the file has the same inode", async () => {
+it("the dashboard reads a later drill's record from its start, even if the file has the same inode", async () => {
   const folder = await mkdtemp(join(tmpdir(), "coracle-drills-"));
   const file = join(folder, "store.jsonl");
   const rows = {};
@@ -48,7 +48,7 @@ it("reads a later drill's record from its beginning, even if the file has the sa
   await expect.poll(() => rows).toEqual({ drill: { title: "kill" }, "mark/0": null });
 });
 
-it("sends one request at a time while the API is down, none after stopping, and clears a problem that has passed", async () => {
+it("a watch sends one request at a time while the API is down, none once stopped, and clears its error", async () => {
   stopClock();
   let interrupt: (error: Error) => void;
   const silent = { stop: () => undefined, [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) };
@@ -72,7 +72,7 @@ it("sends one request at a time while the API is down, none after stopping, and 
   expect(raw).toHaveBeenCalledTimes(3);
 });
 
-it("writes nothing to a page after the end", async () => {
+it("the dashboard writes nothing to a page's stream after it has stopped", async () => {
   stopClock();
   const page = new PassThrough();
   const failed = vi.fn();

@@ -33,8 +33,8 @@ async function open(rows) {
 }
 const rowsOf = (...pods) => Object.fromEntries(pods.map((pod) => [`pod/shop/${pod.name}`, pod]));
 
-describe.skipIf(!executablePath)("the page", () => {
-  it("moves the crown with the lead, and keeps the key out of the address", async () => {
+describe.skipIf(!executablePath)("the dashboard page", () => {
+  it("moves the crown icon to the new leader, and keeps the access token out of the URL", async () => {
     const { channel } = await open(rowsOf(podRow("store-0", { leads: true }), podRow("store-1")));
     const crowned = page.locator(".slot", { has: page.getByRole("img", { name: "leads" }) }).locator(".name");
     await expect.poll(() => crowned.allTextContents()).toEqual(["store-0"]);

@@ -16,7 +16,7 @@ function replaceNode(program: string): void {
   process.execPath = program;
 }
 
-it("a dashboard that can't be started closes the connection, and does not end the cluster's process", async () => {
+it("if the dashboard's process can't start, the connection is closed and the cluster's process survives", async () => {
   replaceNode("/nowhere/node");
   const door = new LazyListener();
   const port = Number(new URL(await door.open()).port);
@@ -28,7 +28,7 @@ it("a dashboard that can't be started closes the connection, and does not end th
   await door.close();
 });
 
-it("a drill gets one signal, and only from here, so that it can undo its fault", async () => {
+it("a drill started from the dashboard gets exactly one SIGINT, so that it can undo its fault", async () => {
   const dir = await mkdtemp(join(tmpdir(), "coracle-drill-"));
   onTestFinished(() => rm(dir, { recursive: true }));
   const file = join(dir, "notes");

@@ -44,7 +44,7 @@ describe("a pod that is not ready", () => {
   });
 });
 
-describe("groups of pods", () => {
+describe("the dashboard's groups of pods", () => {
   const store = {
     id: "store",
     title: "store",
@@ -73,7 +73,7 @@ describe("groups of pods", () => {
     expect(wantedPods(members, [])).toBe(2);
   });
 
-  it("are not there without pods", () => {
+  it("are omitted if they have no pods", () => {
     expect(membersOf([], [store]).size).toBe(0);
   });
 });
@@ -85,7 +85,7 @@ const system = {
 const told = { roles: new Map([["store-0", "master"]]), details: new Map([["store-0", { lag: 0 }]]) };
 
 describe("a pod's row", () => {
-  it("has its role, and what the system tells about it", () => {
+  it("has the pod's readiness, role and system-specific details", () => {
     const row = podRow(pod("store-0"), system, told, []);
     expect(row).toMatchObject({ name: "store-0", ready: true, role: "master", leads: true, facts: [["LAG", "0"]] });
     expect(row).not.toHaveProperty("why");
@@ -107,7 +107,7 @@ describe("a pod's row", () => {
   });
 });
 
-describe("the sentence of health", () => {
+describe("the one-line health summary", () => {
   const rowOf = (name, change = {}) => ({ name, ready: true, leads: false, ...change });
   const leader = rowOf("a-0", { leads: true });
   const unready = (name) => rowOf(name, { ready: false });
@@ -118,7 +118,7 @@ describe("the sentence of health", () => {
     [[leader, unready("a-1")], true, "waiting", "a-1 is not ready, and a-0 leads."],
     [[unready("a-0"), unready("a-1"), unready("a-2")], false, "waiting", "a-0 and 2 other pods are not ready."],
     [[rowOf("a-0"), unready("a-1")], true, "ill", "Nobody leads; 1 of 2 pods is ready."],
-  ])("fits the pods (%#)", (pods, elects, state, text) => {
+  ])("describes the pods' readiness and the leader (%#)", (pods, elects, state, text) => {
     expect(healthOf(pods, pods.length, elects)).toEqual({ state, text });
   });
 
@@ -132,7 +132,7 @@ describe("a fault's row", () => {
   const spec = { kind: "pause", durationMs: 30_000 };
   const status = { phase: "Active", startTime: "2026-01-01T00:00:00Z", affected: ["shop/store-0"] };
 
-  it("says until when it lasts, and is gone when it is over", () => {
+  it("shows when the fault ends, and disappears afterwards", () => {
     const until = Date.parse("2026-01-01T00:00:30Z");
     expect(faultRow({ id: "pause-1", spec, status })).toEqual({
       name: "pause-1",
@@ -145,7 +145,7 @@ describe("a fault's row", () => {
   });
 });
 
-it("log lines of JSON become readable, and others stay as they are", () => {
+it("JSON log lines are reformatted for reading, and others stay as they are", () => {
   const line = JSON.stringify({ time: "t", level: "warn", msg: "no leader", pod: "a-0", epoch: 3, peers: ["b"] });
   expect(readable(line)).toEqual({ kind: "warning", text: 'no leader epoch=3 peers=["b"]' });
   expect(readable("{ not JSON")).toEqual({ kind: "log", text: "{ not JSON" });
@@ -161,7 +161,7 @@ it("metrics are read by name, with their labels", () => {
   ]);
 });
 
-it("only rows that differ are passed on", () => {
+it("only rows that have changed are sent to the dashboard's pages", () => {
   const rows = new Rows();
   expect(rows.take({ a: [1], b: 2 })).toEqual({ a: [1], b: 2 });
   expect(rows.take({ a: [1], b: 3, c: null })).toEqual({ b: 3 });

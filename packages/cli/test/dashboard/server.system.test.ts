@@ -29,7 +29,7 @@ const post = (path, body, headers = {}) =>
     ...headers,
   });
 
-it("serves the page to all local clients, with a strict content security policy", async () => {
+it("the dashboard serves its page to all local clients, with a strict content security policy", async () => {
   const { status, headers } = await ask("/");
   expect([status, headers["content-type"]]).toEqual([200, "text/html; charset=utf-8"]);
   expect(headers["content-security-policy"]).toMatch(/^default-src 'none'; script-src 'self';.*frame-ancestors 'none'/);
@@ -43,14 +43,14 @@ it.each([
   [403, { "sec-fetch-site": "cross-site", authorization }],
   [401, {}],
   [401, { authorization: "Bearer secret-kez" }],
-])("answers %i to a stranger (%#)", async (expected, headers) => {
+])("the dashboard answers %i to a wrong host, origin or token (%#)", async (expected, headers) => {
   for (const path of ["/api/rows", "/api/faults", "/anything"])
     expect((await ask(path, headers)).status).toBe(expected);
   expect((await post("/api/faults", { pod: "a" }, { authorization: "", ...headers })).status).toBe(expected);
   expect(fake.calls).toEqual([]);
 });
 
-it("passes on what its page asks for, and why something was refused", async () => {
+it("the dashboard injects the fault that its page requests, or answers 409 with the reason", async () => {
   const wanted = { action: "pause", namespace: "shop", pod: "store-0", seconds: 5 };
   const { port } = new URL(fake.url);
   const own = { host: `localhost:${port}`, origin: `http://localhost:${port}`, "sec-fetch-site": "same-origin" };
@@ -60,7 +60,7 @@ it("passes on what its page asks for, and why something was refused", async () =
   expect(refused).toMatchObject({ status: 409, text: '{"message":"There is no such pod."}' });
 });
 
-it("refuses requests that the page would never send", async () => {
+it("the dashboard refuses malformed requests", async () => {
   const nameless = { action: "kill", namespace: "shop", pod: "" };
   for (const body of ["{", "x".repeat(5_000), nameless]) expect((await post("/api/faults", body)).status).toBe(409);
   for (const body of [{}, { name: "" }]) expect((await post("/api/faults/end", body)).status).toBe(409);

@@ -172,7 +172,7 @@ describe.runIf(required)("the guide's commands", () => {
     },
   ]);
 
-  it("Redis unavailable: requests are counted by each webserver, which says so, until it is back", async () => {
+  it("without Redis, each webserver rate-limits locally and says so, until Redis is back", async () => {
     const mode = async (): Promise<string | undefined> => {
       const question = "curl -si http://localhost:8080/api/v1/blockchain";
       const { stdout } = await coracle.sh(`kubectl exec -n blockchain webserver-0 -c blockchain-node -- ${question}`);
@@ -184,7 +184,7 @@ describe.runIf(required)("the guide's commands", () => {
     await poll(mode, (now) => now === "shared", 60_000);
   });
 
-  it("wallets: one that is made at any webserver is there at all of them", async () => {
+  it("a wallet created at any webserver is available at all of them", async () => {
     const secret = "kubectl get secret blockchain-secrets -n blockchain";
     const key = await coracle.ok(`${secret} -o jsonpath='{.data.BITCOIN_API_WALLET_KEY}' | base64 -d`);
     const ask = (pod: string, options = ""): Promise<string> => {
@@ -248,7 +248,7 @@ describe.runIf(required)("the guide's commands", () => {
     },
   ]);
 
-  it("scaling: to five and three, once the autoscalers no longer decide", async () => {
+  it("scaling to five webservers and three miners works once the autoscalers are deleted", async () => {
     await check({
       line: "kubectl delete hpa miner-hpa webserver-hpa -n blockchain",
       shows: [/"miner-hpa" deleted/, /"webserver-hpa" deleted/],

@@ -56,7 +56,7 @@ const status = async (): Promise<Summary> =>
   JSON.parse(await coracle.ok("coracle status blockchain --json", { env, timeoutMs: TIMEOUT_MS }));
 
 describe("coracle up blockchain", () => {
-  it("comes up without Redis, and says what is then different", async () => {
+  it("comes up without Redis, and says that rate limits are then per webserver", async () => {
     expect([up.code, up.output]).toEqual([0, expect.stringContaining("Without")]);
     expect(up.stdout).toMatch(
       /redis.*ErrImagePull.*each webserver counts requests for itself \(RateLimit-Mode: local\)/,
@@ -122,9 +122,9 @@ describe("coracle drill blockchain", () => {
   });
 });
 
-describe.runIf(program("kubectl"))("what is shown to the user", () => {
+describe.runIf(program("kubectl"))("the commands that coracle suggests", () => {
   it(
-    "reaches the system as it stands",
+    "reach the system when typed unchanged, also with --context",
     async () => {
       expect(await typeHints(coracle, "blockchain")).toMatch(/^height +\d[\s\S]*"success":true/m);
       await poll(status, ({ pods }) => pods.every(({ role, ready }) => role === "redis" || ready), 60_000);

@@ -52,14 +52,14 @@ it.each([
     (pid: number) => ({ ...record, pid, identity: { ...identityOf(pid), startTicks: "1" } }),
   ],
   ["that names no process", () => ({ ...record, pid: -1 })],
-])("does not signal an unrelated process that a record names %s", async (_, recordOf) => {
+])("cluster stop signals no unrelated process, given a PID file %s", async (_, recordOf) => {
   const pid = stranger.pid as number;
   await writeFile(recordFile(), JSON.stringify(recordOf(pid)));
   expect(await coracle.ok("coracle cluster stop")).toBe("No cluster runs here.\n");
   expect(isAlive(identityOf(pid))).toBe(true);
 });
 
-it("starts once when two commands ask for it, in a folder that it closes to others", async () => {
+it("the cluster starts once for two concurrent commands, in a folder with mode 0700", async () => {
   await mkdir(join(coracle.home, "cluster"));
   await chmod(join(coracle.home, "cluster"), 0o755);
   const answers = await Promise.all([1, 2].map(() => coracle.ok("coracle cluster start --json")));
@@ -69,14 +69,14 @@ it("starts once when two commands ask for it, in a folder that it closes to othe
   expect((await stat(join(coracle.home, "cluster"))).mode & 0o777).toBe(0o700);
 });
 
-it("is known by a record of an earlier version", async () => {
+it("a running cluster is recognised from a PID file in an earlier version's format", async () => {
   const { identity, ...earlier } = JSON.parse(await readFile(recordFile(), "utf8"));
   expect(isAlive(identity)).toBe(true);
   await writeFile(recordFile(), JSON.stringify(earlier));
   expect(await isRunning()).toBe(true);
 });
 
-it("leaves no pod when it is asked twice to end, or killed", async () => {
+it("no pod's process survives cluster stop, even after repeated signals or a SIGKILL of the cluster", async () => {
   const manifest = join(coracle.home, "sleeper.yaml");
   const container = `{name: main, image: busybox, command: [sleep, "${mark}"]}`;
   const template = `{metadata: {labels: {app: sleeper}}, spec: {containers: [${container}]}}`;

@@ -65,7 +65,7 @@ describe.skipIf(!executablePath)("coracle dashboard", () => {
     await page.getByText("Lag").first().waitFor();
   });
 
-  it("kills the leader by click, and the crown moves with the Lease", async () => {
+  it("kills the leader by click, and the crown icon moves to the new Lease holder", async () => {
     const before = await leader();
     await watchCrown();
     const card = page.locator(".slot", { hasText: before });

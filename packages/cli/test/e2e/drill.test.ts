@@ -72,7 +72,7 @@ function expectKept(report: DrillReport, faults: readonly string[]): void {
 }
 
 describe("coracle drill kvstore", () => {
-  it("takes the leader away in every way, and nothing acknowledged is lost", async () => {
+  it("kills, deletes, partitions and pauses the leader, and no acknowledged write is lost", async () => {
     const faults = ["kill", "delete", "partition", "pause"];
     const report = await drill(LONG_SECONDS, faults);
     expectKept(report, faults);
@@ -92,12 +92,12 @@ describe("coracle drill kvstore", () => {
     expect((await settled()).pods).toHaveLength(before);
   });
 
-  it("deletes all pods at once, and then a leader with its disk, and finds everything again", async () => {
+  it("deletes all pods at once, and then a leader with its disk, and no data is lost", async () => {
     const faults = ["outage", "wipe"];
     expectKept(await drill(SHORT_SECONDS, faults), faults);
   });
 
-  it("continues while the API is wrong for longer than the Lease lasts", async () => {
+  it("keeps its guarantees while the API server fails for longer than the Lease lasts", async () => {
     const faults = ["api-away", "api-hang", "api-conflict", "api-gone", "api-lost-answer"];
     const report = await drill(LONG_SECONDS, faults);
     expectKept(report, faults);
@@ -105,12 +105,12 @@ describe("coracle drill kvstore", () => {
     expect(silent.map(({ newLeader }) => newLeader)).toEqual([undefined, undefined]);
   });
 
-  it("continues while watches end, and while DNS, a clock or a disk is wrong", async () => {
+  it("keeps its guarantees with dropped watches, a DNS outage, clock jumps, and a full or slow disk", async () => {
     const faults = ["watch-drop", "dns-away", "clock-forward", "clock-back", "disk-full", "disk-slow"];
     expectKept(await drill(SHORT_SECONDS, faults), faults);
   });
 
-  it.runIf(redisCli)("finds out that acknowledged writes have gone, and ends with 1", async () => {
+  it.runIf(redisCli)("detects lost acknowledged writes, and exits with 1", async () => {
     const balancer = "kubectl get svc -n kvstore kvstore-master -o jsonpath='{.status.loadBalancer.ingress[0].ip}'";
     const host = await coracle.ok(balancer);
     const ask = async (command: string) => (await coracle.sh(`redis-cli -h ${host} -p 5555 ${command}`)).stdout.trim();
@@ -175,7 +175,7 @@ describe("coracle backup and restore kvstore", () => {
   };
   const kvstore = async (line: string): Promise<string> => coracle.ok(`kvstore --host ${await address()} ${line}`);
 
-  it("copies a replica, brings back what was there, and keeps what it replaced", async () => {
+  it("backs up from a replica, restores the old values, and keeps the data that it replaced", async () => {
     await kvstore("batchput a,b,c 1,2,3");
     const source = await coracle.ok("coracle backup kvstore");
     expect(source).toContain("keys");

@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => coracle?.remove());
 
-it("is looked at before anything is applied: a quota would keep the pods out", async () => {
+it("doctor --context reports a ResourceQuota that would refuse the pods, before anything is applied", async () => {
   const look = async (): Promise<string[]> => {
     const { stdout } = await coracle.sh("coracle doctor kvstore --context coracle --json");
     return (JSON.parse(stdout).findings as Finding[]).map(({ what }) => what);
@@ -36,7 +36,7 @@ it("is looked at before anything is applied: a quota would keep the pods out", a
   await coracle.ok(`coracle down ${quota}`);
 });
 
-it("comes up by --context with plain isolation, as on any other cluster", async () => {
+it("up --context starts kvstore on a cluster with plain isolation, as on any other cluster", async () => {
   const summary: Summary = JSON.parse(await coracle.ok("coracle up kvstore --context coracle --json"));
   expect(summary.ready).toBe(3);
   expect(summary.pods.filter(({ role }) => role === "master")).toHaveLength(1);
@@ -45,13 +45,13 @@ it("comes up by --context with plain isolation, as on any other cluster", async 
   expect(JSON.parse(await coracle.ok("coracle cluster status --json")).isolation).toBe("plain");
 });
 
-it.runIf(kubectl)("finds mount paths translated in exec and in the program's settings", async () => {
+it.runIf(kubectl)("plain isolation translates mount paths in exec and in the settings", async () => {
   expect(await coracle.ok("kubectl exec -n kvstore kvstore-0 -- ls -la /data")).toMatch(/ log\n/);
   expect(await coracle.ok("kubectl exec -n kvstore kvstore-0 -- kvstore put here there")).toMatch(/OK/);
   expect(await coracle.ok("kubectl exec -n kvstore kvstore-0 -- kvstore read here")).toBe("there\n");
 });
 
-it("shows the load balancer's own address when another program has its port on 127.0.0.1", async () => {
+it("status shows the load balancer's own address when another program has its port on 127.0.0.1", async () => {
   const other = createServer().listen(15999, "127.0.0.1");
   await once(other, "listening");
   try {
@@ -70,7 +70,7 @@ it("shows the load balancer's own address when another program has its port on 1
   }
 });
 
-it("goes down again by --context, data and all", async () => {
+it("down --context --delete-data removes the system", async () => {
   await coracle.ok("coracle down kvstore --context coracle --delete-data");
   expect(await coracle.ok("coracle status kvstore --context coracle")).toMatch(/kvstore is not up/);
 });

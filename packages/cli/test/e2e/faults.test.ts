@@ -18,7 +18,7 @@ interface ListedNode {
   readonly isStopped: boolean;
 }
 
-it("adds, lists and clears faults", async () => {
+it("coracle fault adds, lists and clears faults", async () => {
   const added = JSON.parse(await coracle.ok("coracle fault add dns-error names=web code=NXDOMAIN --for 600 --json"));
   expect(added).toMatchObject({
     id: "dns-error-1",
@@ -30,7 +30,7 @@ it("adds, lists and clears faults", async () => {
   expect(JSON.parse(await coracle.ok("coracle fault list --json"))).toEqual([]);
 });
 
-it("reports why nothing was injected, and leaves nothing behind", async () => {
+it("coracle fault reports why a fault was not injected, and leaves nothing behind", async () => {
   const refused = await coracle.sh("coracle fault add pause pods=nobody");
   expect(refused).toMatchObject({ code: 1, stdout: "" });
   expect(refused.stderr).toMatch(/^The fault was not injected: None of these pods runs/);
@@ -39,7 +39,7 @@ it("reports why nothing was injected, and leaves nothing behind", async () => {
   expect(await coracle.ok("coracle fault list")).toMatch(/^Nothing is wrong on purpose/);
 });
 
-it("stops and starts nodes", async () => {
+it("coracle node stops and starts nodes", async () => {
   const nodes = async (): Promise<ListedNode[]> => JSON.parse(await coracle.ok("coracle node list --json"));
   expect(await coracle.ok("coracle node stop node-2 --out-of-service")).toMatch(/^node-2 is gone/);
   expect((await nodes()).map(({ name, isStopped }) => [name, isStopped])).toEqual([
@@ -50,7 +50,7 @@ it("stops and starts nodes", async () => {
   await poll(nodes, (all) => all.every(({ isStopped }) => !isStopped));
 });
 
-it("ends all faults with the cluster", async () => {
+it("stopping the cluster ends all faults", async () => {
   await coracle.ok("coracle fault add api-delay delayMs=1 userAgent=nobody");
   await coracle.ok("coracle cluster stop");
   await coracle.ok("coracle cluster start --nodes 2");

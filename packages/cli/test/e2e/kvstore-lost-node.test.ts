@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => coracle?.remove());
 
-it.runIf(program("kubectl"))("the new primary takes the Service over before Kubernetes misses the node", async () => {
+it.runIf(program("kubectl"))("the Service moves to the new primary before the node is marked lost", async () => {
   const get = async (what: string) => (await coracle.ok(`kubectl get -n kvstore ${what}`)).trim();
   const masters = () => get("pods -l role=master -o name");
   const old = await masters();

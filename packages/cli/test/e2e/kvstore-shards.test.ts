@@ -37,7 +37,7 @@ describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
     expect(await coracle.sh("coracle scale kvstore --shards 2 --members 3")).toMatchObject({ code: 2 });
   });
 
-  it("reports that a shard was scaled down, and has it back when the manifests are applied", async () => {
+  it("reports a shard whose pods were scaled away, and recovers it when the manifests are applied", async () => {
     await kubectl("scale statefulset kvstore --replicas=1");
     await poll(status, ({ shards }) => shards?.problems.join().includes("--replicas=2") === true, 30_000);
     await coracle.ok("coracle up kvstore");

@@ -74,8 +74,8 @@ describe("coracle up kvstore", () => {
   });
 });
 
-describe.runIf(kubectl)("what is shown to the user", () => {
-  it("reaches the system as it stands, whoever has its port on 127.0.0.1", async () => {
+describe.runIf(kubectl)("the commands that coracle suggests", () => {
+  it("reach the system when typed unchanged, even if another program has its port on 127.0.0.1", async () => {
     expect(await typeHints(coracle, "kvstore")).toMatch(/^OK$/m);
     expect((await coracle.ok(`kvstore --host ${await balancer()} read hello`)).trim()).toBe("world");
     await poll(status, ({ ready }) => ready === 3);
@@ -84,7 +84,7 @@ describe.runIf(kubectl)("what is shown to the user", () => {
     expect(taken.strayed()).toBe(0);
   });
 
-  it("prepares a shell whose kvstore finds address and password, at each call anew", async () => {
+  it("include coracle env, after which each call of kvstore looks up the address and password", async () => {
     const shell = `eval "$(coracle env)" && `;
     expect(await coracle.ok(`${shell} kvstore put prepared shell && kvstore read prepared`)).toBe("OK\nshell\n");
     // If the user names a server, only that one is asked.
@@ -116,7 +116,7 @@ describe.runIf(kubectl)("failover", () => {
     expect(await lost(host, 5555, writer.acknowledged)).toEqual([]);
   });
 
-  it("finds everything again after the whole cluster was stopped and started", async () => {
+  it("keeps its data after the whole cluster was stopped and started", async () => {
     const host = await balancer();
     await coracle.ok(`kvstore --host ${host} put stays here`);
     await coracle.ok("coracle cluster stop");

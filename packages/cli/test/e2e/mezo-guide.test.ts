@@ -59,7 +59,7 @@ describe.runIf(required)("the guides of mezo", () => {
   );
 
   it(
-    "pay, lock tokens on Ethereum, and take some back",
+    "pay, deposit tokens from Ethereum, and withdraw some",
     async () => {
       const output = await type(await commandsOf("mezo-wallets.md"));
       expect(output).toMatch(/^31611$/m);

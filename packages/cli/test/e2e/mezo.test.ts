@@ -95,13 +95,13 @@ describe.runIf(kubectl)("coracle up mezo", () => {
   );
 
   it.runIf(libraryLoader)(
-    "gives subscribers another validator when theirs is lost, and keeps it when another one is",
+    "moves subscribers to another validator when theirs is lost, but not when a different one is",
     () => loseValidatorsOfSubscribers(coracle, libraryLoader!),
     2 * TIMEOUT_MS,
   );
 
   it(
-    "continues under a drill, and takes one validator back out of a backup",
+    "continues under a drill, and restores one validator from a backup",
     async () => {
       const drill = `coracle drill mezo --fault pause --hold 12 --clients 2 --seed 1 --out ${coracle.home}/drills --json`;
       const { results, broken } = JSON.parse(await coracle.ok(drill, { timeoutMs: TIMEOUT_MS }));
@@ -116,7 +116,7 @@ describe.runIf(kubectl)("coracle up mezo", () => {
     TIMEOUT_MS,
   );
 
-  it("keeps keys and chain when it goes down, unless its data is to go too", async () => {
+  it("keeps keys and chain across down and up, unless --delete-data is given", async () => {
     await coracle.ok("coracle down mezo", { timeoutMs: TIMEOUT_MS });
     expect(await coracle.ok("kubectl get secret -o name")).toContain("mezo-node-0-keystore");
     await coracle.ok("coracle up mezo", { timeoutMs: TIMEOUT_MS });

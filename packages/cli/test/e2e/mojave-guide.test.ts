@@ -22,7 +22,7 @@ afterAll(() => coracle?.remove());
 
 describe.runIf(required)("the guide of mojave", () => {
   it(
-    "installs, looks, pays, hands over, pauses and upgrades",
+    "has commands that install, show status, pay, switch over, pause and upgrade",
     async () => {
       const text = await readFile(join(root, "docs", "guides", "operating-mojave.md"), "utf8");
       const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join("\n");

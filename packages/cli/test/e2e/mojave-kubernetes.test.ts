@@ -37,7 +37,7 @@ describe.runIf(kubectl)("the guide's commands", () => {
     { line: "kubectl apply -f k8s/deploy.node.yaml", shows: [/deployment.apps\/mojave-node-deployment created/] },
   ]);
 
-  it("and everything is ready", ready, 100_000);
+  it("make every pod ready", ready, 100_000);
 
   rows("verify", [
     { line: "kubectl get sts mojave-sequencer-deployment -n 1sixtech", shows: [/mojave-sequencer-deployment +2\/2/] },

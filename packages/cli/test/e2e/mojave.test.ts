@@ -58,7 +58,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     await expect.poll(() => ask("eth_getBalance", WALLET, "latest"), SOON).toBe(TEN_COINS);
   });
 
-  it("keeps every promise when its leader is killed or deleted", async () => {
+  it("keeps its guarantees when its leader is killed or deleted", async () => {
     const line = "coracle drill mojave --fault kill,delete --seed 7 --json";
     const report: ScenarioReport = JSON.parse(await coracle.ok(line, { timeoutMs: 240_000 }));
     expect(report.broken).toEqual([]);
@@ -71,7 +71,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     expect(report.results.at(-1)?.facts).toMatchObject({ bridge: expect.stringMatching(/^4 of 4 /), audit: "clean" });
   });
 
-  it("has paid from a vault of two of three signers, whose keys are in no backup", async () => {
+  it("pays withdrawals from a 2-of-3 multisig vault, whose keys are in no backup", async () => {
     const custody = JSON.parse(
       await coracle.ok(`${EXEC} mojave-sequencer-deployment-0 -- mojave-sequencer custody --json`),
     );

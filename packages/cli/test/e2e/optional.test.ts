@@ -24,7 +24,7 @@ spec:
       - {name: main, image: ${image}, command: [sleep, "1000"]}
 `;
 
-it("comes up without an optional part and tells what is then different", async () => {
+it("coracle up succeeds without an optional workload, and prints what its absence means", async () => {
   const path = join(coracle.home, "parts.yaml");
   const note = ', annotations: {coracle.dev/optional: "everyone counts alone"}';
   await writeFile(path, `${deployment("needed", "busybox")}---\n${deployment("nice", "no-such-image", note)}`);

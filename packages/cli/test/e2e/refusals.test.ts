@@ -151,7 +151,7 @@ describe("the command line", () => {
     expect(outcome.code).toBe(1);
   });
 
-  it("reports where a cluster is missing, and prints help with examples", async () => {
+  it("reports a missing cluster, and prints help with examples", async () => {
     const outcome = await coracle.sh("coracle status", { env: { CORACLE_HOME: join(coracle.home, "empty") } });
     expect(outcome.stderr).toMatch(/No cluster runs here. Start one: coracle cluster start/);
     expect(await coracle.ok("coracle up --help")).toMatch(/Examples:\n {2}coracle up kvstore/);

@@ -20,7 +20,7 @@ const inShell = (line: string): Promise<string> => coracle.ok(`eval "$(coracle e
 const kvstore = (port: number | undefined, words: string): Promise<string> =>
   coracle.ok(`kvstore --host 127.0.0.1 --port ${port} ${words}`);
 
-it("shows ports of 127.0.0.1, and doctor says so without finding a fault", async () => {
+it("with one loopback address, status shows ports of 127.0.0.1, and doctor reports no fault", async () => {
   const { addresses, pods } = await status();
   expect(addresses).toEqual([
     { service: "kvstore-master", host: "127.0.0.1", port: expect.any(Number), servicePort: 5555 },
@@ -39,20 +39,20 @@ it("shows ports of 127.0.0.1, and doctor says so without finding a fault", async
   expect(await coracle.ok("coracle doctor kvstore")).toContain("are names for its ports");
 });
 
-it("fails over at a kill and a partition, and the address that it showed stays valid", async () => {
+it("with one loopback address, kvstore fails over after a kill and a partition, at the same address", async () => {
   const { addresses } = await status();
   await inShell("kvstore put drilled yes");
   expect(await coracle.ok("coracle drill kvstore --fault kill,partition")).toContain("Every promise held.");
   expect(await eventually(() => kvstore(addresses[0]?.port, "read drilled"))).toContain("yes");
 });
 
-it("refuses a DNS fault of a single pod", async () => {
+it("with one loopback address, a DNS fault for a single pod is refused", async () => {
   const { code, output } = await coracle.sh("coracle fault add dns-error namespace=kvstore pods=kvstore-0");
   expect([code, output]).toEqual([1, expect.stringContaining("DNS can't tell which pod asks")]);
 });
 
 it.runIf(program("kubectl") && program("redis-server") && program("curl"))(
-  "gives programs that are not Node.js their ports",
+  "with one loopback address, programs that are not Node.js reach pods and Services at their ports",
   async () => {
     await coracle.ok(
       "kubectl run cache --image redis --port 6379 --expose && kubectl wait --for condition=Ready pod/cache",
@@ -68,7 +68,7 @@ it.runIf(program("kubectl") && program("redis-server") && program("curl"))(
   },
 );
 
-it("finds its pods again after the cluster's process was killed", async () => {
+it("with one loopback address, the cluster finds its pods again after its process was killed", async () => {
   await inShell("kvstore put adopted yes");
   const before = await poll(status, ({ ready }) => ready === 3);
   const { identity } = JSON.parse(await readFile(join(coracle.home, "daemon.json"), "utf8"));

@@ -8,7 +8,7 @@ beforeAll(async () => {
 });
 afterAll(() => coracle?.remove());
 
-it("starts, serves, stops and deletes a cluster as minikube does", async () => {
+it("the minikube shim starts, serves, stops and deletes a cluster as minikube does", async () => {
   const stdout = await coracle.ok(
     `set -e
     eval "$(coracle env --as minikube)"

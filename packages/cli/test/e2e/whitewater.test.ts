@@ -85,7 +85,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     TIMEOUT_MS,
   );
 
-  it("finds everything again after all pods were deleted at once, at new addresses that DNS tells half a minute late", async () => {
+  it("keeps data and members after all pods restart at once at new addresses, despite stale DNS", async () => {
     const targets = [0, 1, 2, 3, 4].map((n) => `8090 whitewater-${n}.whitewater-headless.default.svc.cluster.local`);
     await poll(
       () => coracle.sh(`kubectl exec whitewater-0 -- nslookup -type=SRV ${SRV}`),
@@ -101,7 +101,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     expect((await pods.members()).map(({ id }) => id).sort()).toEqual(before.map(({ id }) => id).sort());
   });
 
-  it("keeps its promises when the leader goes away in every way; only a lost disk becomes a new member", async () => {
+  it("keeps its guarantees under eight kinds of fault; only a pod that lost its disk gets a new member id", async () => {
     const idsOf = async () => new Set((await pods.voting(0, 1, 2, 3, 4)).map(({ id }) => id));
     const before = await idsOf();
     await drill(["kill", "delete", "minority", "pause", "wipe", "clock-forward", "disk-full", "dns-away"], 3);
@@ -165,7 +165,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
 describe.runIf(kubectl)("discovery by the Kubernetes API", () => {
   beforeAll(clear, 200_000);
 
-  it("comes up, may read what the guide grants, and continues while the API hangs, forgets its history and drops watches", async () => {
+  it("comes up with the guide's RBAC, and continues while the API hangs, expires or drops watches", async () => {
     await up("kubernetes-api");
     await pods.voting(0, 1, 2, 3, 4);
     const can = "kubectl auth can-i list pods --as=system:serviceaccount:default:whitewater";

@@ -20,7 +20,7 @@ import { EMPTY_ROOT } from "../../src/trie/node.ts";
 
 const folder = join(process.env.ETHEREUM_TESTS ?? "", "ethereum-rpc");
 
-it.runIf(existsSync(folder))("finds every root of the chain that goes through all forks", () => {
+it.runIf(existsSync(folder))("every root matches in a chain that goes through all forks", () => {
   const genesis = JSON.parse(readFileSync(join(folder, "genesis.json"), "utf8"));
   const forks = ForkSchedule.from(genesis.config);
   const machine = createMachine({ precompiles });

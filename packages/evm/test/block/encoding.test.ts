@@ -41,7 +41,7 @@ const prague = {
 };
 
 describe("a header", () => {
-  it("has the hash that the main network's first block has", () => {
+  it("of mainnet's genesis block has the known hash", () => {
     expect(toHex(hashHeader(genesis))).toBe("0xd4e56740f876aef8c010b86a40d5f56745a118d0906a34e69aec8c0db1cb8fa3");
   });
 

@@ -16,7 +16,7 @@ describe("base fees", () => {
     expect(nextBaseFee(header({ gasUsed }))).toBe(expected);
   });
 
-  it("rise by at least 1 wei, and begin at a gigawei", () => {
+  it("rise by at least 1 wei, and begin at 1 gwei", () => {
     expect(nextBaseFee(header({ gasUsed: 10_000_001n, baseFeePerGas: 7n }))).toBe(8n);
     expect(nextBaseFee(header({ baseFeePerGas: undefined }))).toBe(1_000_000_000n);
   });

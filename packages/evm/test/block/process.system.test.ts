@@ -66,7 +66,7 @@ function build() {
 const block = build();
 
 describe("processing a block", () => {
-  it("gives its receipts and the state that it leaves", () => {
+  it("returns its receipts and the resulting state", () => {
     const { receipts, changes, state } = processBlock(context, parent, block);
     expect(receipts.map(({ status, cumulativeGasUsed }) => [status, cumulativeGasUsed])).toEqual([[1, 21_000n]]);
     const paid = changes.accounts.find(({ address }) => toHex(address) === toHex(receiver));
@@ -81,12 +81,12 @@ describe("processing a block", () => {
     { withdrawalsRoot: of(32, 1) },
     { logsBloom: of(256, 1) },
     { gasUsed: 20_999n },
-  ])("refuses a header that says something else: %o", (change) => {
+  ])("refuses a header that does not match the results: %o", (change) => {
     const wrong = { ...block, header: { ...block.header, ...change } };
     expect(() => processBlock(context, parent, wrong)).toThrow(`its ${Object.keys(change)[0]} is`);
   });
 
-  it("names the transaction that cannot be in it", () => {
+  it("names the invalid transaction", () => {
     const twice = [...transactions, ...transactions];
     const header = { ...block.header, ...bodyRootsOf({ transactions: twice, withdrawals }) };
     const wrong = { ...block, header, transactions: twice };

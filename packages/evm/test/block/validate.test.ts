@@ -42,7 +42,7 @@ const next = {
 const osaka = ForkSchedule.all(1n, "osaka");
 
 describe("a header", () => {
-  it("may follow its parent", () => {
+  it("is accepted as a valid child of its parent", () => {
     validateHeader(next, parent, osaka);
   });
 

@@ -26,7 +26,7 @@ const chunksOf = async function* (bytes: Uint8Array, size: number) {
 };
 
 describe("a chain", () => {
-  it("gives another chain with the same file the same blocks and states", async () => {
+  it("imports another chain's exported blocks, and reaches the same head and state", async () => {
     const source = await open();
     const blocks = mineTransfers(source, 5);
     const copy = await open();
@@ -38,7 +38,7 @@ describe("a chain", () => {
     expect(await importBlocks(copy, chunksOf(stream, 1_000))).toEqual({ added: 0, known: 5 });
   });
 
-  it("builds a block of given transactions, and none if one of them can't be in it", async () => {
+  it("builds a block of given transactions, and none if one of them is invalid", async () => {
     const { header, transactions } = decodeBlock(mineTransfers(await open(), 1)[0]!);
     const node = new ChainNode(await open());
     node.submit(transfer(bob!, 0).encoded);
@@ -76,7 +76,7 @@ describe("a chain", () => {
     await expect(importBlocks(chain, chunksOf(Buffer.from("no blocks"), 64))).rejects.toThrow("not a stream of blocks");
   });
 
-  it("goes back to an earlier block, whose undone transactions wait again", async () => {
+  it("rewinds to an earlier block, and returns the undone transactions to the pool", async () => {
     const chain = await open();
     mineTransfers(chain, 1);
     const { position } = chain;
@@ -95,7 +95,7 @@ describe("a chain", () => {
     expect(node.mine({ timestamp: 6_000n }).block.transactions).toHaveLength(1);
   });
 
-  it("fills a block with what pays best, up to its gas, and drops what turns out to be impossible", async () => {
+  it("fills a block with the best-paying transactions, up to its gas limit", async () => {
     const chain = await open();
     const node = new ChainNode(chain, { now: () => 1_000_000 });
     const tip = (gwei: bigint) => ({ maxPriorityFeePerGas: gwei * 10n ** 9n });
@@ -106,7 +106,7 @@ describe("a chain", () => {
     expect(node.pool.size).toMatchObject({ all: 1, pending: 1 });
   });
 
-  it("makes the pending block anew only when something has changed", async () => {
+  it("rebuilds the pending block only when something has changed", async () => {
     const node = new ChainNode(await open(), { now: () => 1_000_000 });
     const pending = () => node.service.pool.pendingBlock();
     const empty = await pending();

@@ -55,7 +55,7 @@ const expectSame = (chain: Chain) => {
   for (const { address } of accounts) expect(chain.state.account(address)).toEqual(source.state.account(address));
 };
 
-it("a chain from a copy has all blocks, receipts and transactions, and continues", async () => {
+it("a chain restored from a copy has all blocks, receipts and transactions, and continues", async () => {
   const chain = await chainAt("copy");
   await chain.restore(pieces(itemsOf()));
   expectSame(chain);
@@ -68,7 +68,7 @@ it("a chain from a copy has all blocks, receipts and transactions, and continues
   expectSame(await chainAt("copy"));
 });
 
-it("is written by another thread while blocks continue, and needs only the newest blocks", async () => {
+it("a worker thread copies the newest blocks and the state while the chain grows", async () => {
   const file = join(place.path, "file");
   const writing = writeCopy({ dir: home.path, file, blocks: 3 });
   mineTransfers(source, 1);
@@ -92,7 +92,7 @@ it("is written by another thread while blocks continue, and needs only the newes
   expect(requireHeader(reader, blockId.read("earliest")).value.number).toBe(number - 2n);
 });
 
-describe("a copy that is not right", () => {
+describe("an invalid copy of a chain", () => {
   const flip = (items: readonly Uint8Array[], at: number): readonly Uint8Array[] =>
     items.map((item, n) => (n === at ? item.with(item.length - 3, (item[item.length - 3] as number) ^ 1) : item));
 
@@ -114,7 +114,7 @@ describe("a copy that is not right", () => {
     expectSame(again);
   });
 
-  it("is refused when another block was expected, or the chain begins otherwise", async () => {
+  it("is refused if its head or its genesis is not the expected one", async () => {
     const chain = await chainAt("copy");
     await expect(chain.restore(pieces(itemsOf()), source.genesisHash)).rejects.toThrow(/must follow in this copy/);
     const other = await chainAt("other", { genesis: { ...genesis, timestamp: "0x5" } });

@@ -25,7 +25,7 @@ async function importUntilKilled(dir: string, files: readonly string[], last: nu
   expect(said).not.toContain("done");
 }
 
-it("is whole after a kill in the middle of an import, and continues from there", async () => {
+it("a chain is consistent after a kill in the middle of an import, and continues from there", async () => {
   const { path, remove } = folder();
   try {
     const source = await openChain({ dir: join(path, "source"), genesis, isTemporary: true });
@@ -59,7 +59,7 @@ it("is whole after a kill in the middle of an import, and continues from there",
 }, 60_000);
 
 /** After a power failure, the two files may be from different moments. */
-it("makes both stores agree when one of them is behind", async () => {
+it("opening a chain reconciles the block store and the state store when one is behind", async () => {
   const { path: dir, remove } = folder();
   try {
     const chain = await openChain({ dir, genesis });

@@ -41,7 +41,7 @@ it("a chain that begins to prune deletes a few blocks with each new one", () => 
   expect(oldestAfterOne).toBe(33n);
 });
 
-it("the newest blocks stay, with the headers of 256 before them and the genesis", () => {
+it("pruning keeps the newest blocks, the 256 headers before them, and the genesis block", () => {
   const { reader } = chain;
   const parts = (height: bigint) => {
     const hash = reader.hashAt(height);
@@ -72,14 +72,14 @@ it.each([
   });
 });
 
-it("clients learn where the history begins", async () => {
+it("clients are told the oldest block that is not pruned", async () => {
   const oldestBlock = toQuantity(291);
   expect(await ask(chain, "eth_getBlockByNumber", "earliest")).toMatchObject({ number: oldestBlock });
   expect(await ask(chain, "eth_feeHistory", "0x64", "latest", [50])).toMatchObject({ oldestBlock });
   expect(await ask(chain, "eth_capabilities")).toMatchObject({ blocks: { oldestBlock } });
 });
 
-it("a copy of a pruned chain executes the next block alike, though it reads the oldest hash that it can", async () => {
+it("a copy of a pruned chain executes a block that reads BLOCKHASH 256 blocks back", async () => {
   const copy = openCopy(dir);
   const other = await openChain({ dir: join(path, "other"), genesis, isTemporary: true });
   await other.restore(

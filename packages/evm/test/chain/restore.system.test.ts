@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => home.remove());
 
-it("a large block of a copy leaves the event loop turns, and is written before the next one is read", async () => {
+it("restoring a large block yields to the event loop, and writes it before the next one is read", async () => {
   const chain = await openChain({ dir: join(home.path, "copy"), genesis, isTemporary: true });
   onTestFinished(() => chain.close());
   const seen = { turns: 0, isWritten: false };

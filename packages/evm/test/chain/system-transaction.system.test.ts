@@ -45,7 +45,7 @@ async function open(options = {}) {
 }
 const balance = (node, { address }) => node.chain.state.account(address).balance;
 
-it("comes first and pays no fee; validating the block gives the same result", async () => {
+it("a system transaction comes first in its block, pays no fee, and validates on another node", async () => {
   const [node, other] = [await open(), await open()];
   node.submit(transfer(alice, 0).encoded);
   for (const timestamp of [2_000n, 2_001n]) {
@@ -61,7 +61,7 @@ it("comes first and pays no fee; validating the block gives the same result", as
   expect(other.chain.state.account(SYSTEM_SENDER)).toMatchObject({ nonce: 2n, balance: 0n });
 });
 
-it("is refused by chains that have none, in another place, and in another form", async () => {
+it("a system transaction is refused if disabled, misplaced, malformed, or sent to the pool", async () => {
   const [node, plain] = [await open(), await open({ hasSystemTransactions: false })];
   expect(() => plain.mine({ timestamp: 2_000n, systemCall })).toThrow("This chain has no transactions of its own");
   const { block } = node.build({ timestamp: 2_000n, systemCall });
@@ -82,7 +82,7 @@ it("is refused by chains that have none, in another place, and in another form",
   expect(() => node.submit(own(0n).encoded)).toThrow("invalid transaction v, r, s values");
 });
 
-it("is executed again after a crash, and does not wait in the pool when its block is undone", async () => {
+it("a system transaction is replayed after a crash, and does not enter the pool after a rewind", async () => {
   const { path, remove } = folder();
   cleanups.push(remove);
   const options = { dir: path, genesis, machine, hasSystemTransactions: true };
@@ -105,7 +105,7 @@ it("is executed again after a crash, and does not wait in the pool when its bloc
   expect(again.pool.size.all).toBe(0);
 });
 
-it("is shown by JSON-RPC like any other, and can be traced", async () => {
+it("a system transaction has a receipt and a trace in JSON-RPC like any other", async () => {
   const node = await open();
   node.submit(transfer(alice, 0).encoded);
   const { block } = node.mine({ timestamp: 2_000n, systemCall });
@@ -130,7 +130,7 @@ it("is shown by JSON-RPC like any other, and can be traced", async () => {
   expect(reward[0].map(BigInt)).toEqual([0n, gwei]);
 });
 
-it("reports exactly how much wei a block has burnt", async () => {
+it("a built block reports exactly how much wei it has burnt", async () => {
   const node = await open();
   const create = (nonce, code) =>
     signTransaction(

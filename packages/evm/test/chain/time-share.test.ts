@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { TimeShare } from "../../src/chain/time-share.ts";
 
-it("gives callers a limited share of a thread's time, in turn", async () => {
+it("TimeShare limits callers to a share of a thread's time, and runs them in order", async () => {
   let time = 0;
   const share = new TimeShare({
     part: 0.1,

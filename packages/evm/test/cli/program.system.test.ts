@@ -21,7 +21,7 @@ async function run(...parameters: string[]) {
   return { code, errors };
 }
 
-it("reports what is wrong with a command line", async () => {
+it("evm node reports what is wrong with a command line", async () => {
   const [none, both, number] = await Promise.all([
     run("node"),
     run("node", "--dev", "--genesis", "x"),
@@ -33,7 +33,7 @@ it("reports what is wrong with a command line", async () => {
   expect(number.errors).toContain('--http-port must be a whole number from 0 to 65535, not "http"');
 }, 30_000);
 
-it("serves a chain, keeps its accounts, and stops when it is told to", async () => {
+it("evm node serves a chain, keeps its accounts, and stops on request", async () => {
   const dir = mkdtempSync(join(tmpdir(), "evm-program-"));
   const data = join(dir, "chain");
   try {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { curves } from "../../src/crypto/curve.ts";
 import { CURVE_ORDER, recoverAddress, sign } from "../../src/crypto/signature.ts";
 
-it("gives the same by its native binding and by WebAssembly", () => {
+it("secp256k1 gives the same results with its native binding and with WebAssembly", () => {
   const word = fc.uint8Array({ minLength: 32, maxLength: 32 });
   fc.assert(
     fc.property(word, word, word, word, fc.constantFrom(0, 1), (hash, key, r, s, parity) => {

@@ -52,7 +52,7 @@ async function startAnvil(...flags) {
   throw new TypeError("anvil has not started");
 }
 
-it("a snapshot and the start can be returned to after any number of blocks", async () => {
+it("evm_revert and anvil_reset still work after more than 1,000 blocks", async () => {
   const { url, stop } = await startChain();
   onTestFinished(stop);
   await ask(url, "anvil_setCode", contract, counter);
@@ -67,7 +67,7 @@ it("a snapshot and the start can be returned to after any number of blocks", asy
   expect([await ask(url, "eth_blockNumber"), await ask(url, "eth_getCode", contract)]).toEqual(["0x0", "0x"]);
 }, 180_000);
 
-it("a chain continues from its file, also in anvil and back", async () => {
+it("a chain continues from its state file, which can be exchanged with anvil in both directions", async () => {
   const dir = folder();
   onTestFinished(dir.remove);
   const ours = () => startChain("--state", dir.path);

@@ -15,7 +15,7 @@ const first = fromHex("0x3060015560015ff3");
 /** Returns a contract of one byte, which is the size of the first contract's code. */
 const second = (other: Uint8Array) => fromHex(`0x73${toHex(other).slice(2)}3b5f5360015ff3`);
 
-it("begins with contracts whose constructors have run", async () => {
+it("a genesis can include contracts whose constructors have already run", async () => {
   const addresses = [0n, 1n].map((nonce) => createdAddress(creator, nonce));
   const made = withContracts(genesis, creator, [first, second(addresses[0]!)]);
   const chain = await openChain({ dir: dir.path, genesis: made, isTemporary: true });
@@ -31,7 +31,7 @@ it("begins with contracts whose constructors have run", async () => {
   await chain.close();
 });
 
-it("refuses constructors that fail, or change what is there", () => {
+it("a genesis constructor is refused if it fails or changes an existing account", () => {
   expect(() => withContracts(genesis, creator, [fromHex("0xfe")])).toThrow(/constructor of contract 0 failed/);
   const known = toHex(accounts[0]!.address).slice(2);
   expect(() => withContracts(genesis, accounts[0]!.address, [first])).toThrow(new RegExp(`changes 0x${known}`));

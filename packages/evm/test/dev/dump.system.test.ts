@@ -84,7 +84,7 @@ it("a dump is bounded: it leaves out the oldest blocks, which then count as prun
   expect(() => readDump(gzipSync(text), text.length - 1)).toThrow("bytes of JSON");
 });
 
-it("a faulty dump changes nothing, and what can't be done is refused", async () => {
+it("loading an invalid dump changes nothing, and unsupported dumps are refused", async () => {
   const { chain, call } = await used();
   const good = JSON.parse(dumpOf(chain).replace(/\d{20}(?=,"balance")/, "1"));
   const load = (dump) => call("anvil_loadState", toHex(Buffer.from(JSON.stringify(dump))));

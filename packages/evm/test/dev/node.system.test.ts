@@ -27,7 +27,7 @@ const call = (method: string, ...parameters: unknown[]) => node.service.extensio
 const send = (nonce: number, fields = {}) => node.service.pool.add(transfer(alice!, nonce, fields).encoded);
 
 describe("a development chain", () => {
-  it("has mined a transaction when it answers, and those that come together in one block", async () => {
+  it("mines a transaction before it answers, and puts concurrent ones in one block", async () => {
     const hash = await send(0);
     expect(toHex(chain.reader.position(hash)!.block)).toBe(toHex(chain.headHash));
     await Promise.all([send(1), send(2)]);
@@ -36,7 +36,7 @@ describe("a development chain", () => {
     expect(toHex(chain.reader.heads().finalized!)).toBe(toHex(chain.reader.hashAt(3n)!));
   });
 
-  it("goes back to a snapshot: blocks, balances, time, and what waited", async () => {
+  it("reverts to a snapshot: blocks, balances, time and pending transactions", async () => {
     await call("evm_setAutomine", false);
     const waiting = await send(0);
     const before = node.balance(bob!.address);
@@ -53,7 +53,7 @@ describe("a development chain", () => {
     expect(await call("evm_revert", id)).toBe(false);
   });
 
-  it("goes back to an archived state, but not to a snapshot that was undone", async () => {
+  it("reverts to a snapshot in an archived state, but not to one that was rolled back", async () => {
     const id = await call("evm_snapshot");
     await send(0);
     const later = await call("evm_snapshot");
@@ -89,7 +89,7 @@ describe("a development chain", () => {
     expect(chain.state.account(bob!.address)?.nonce).toBe(9n);
   });
 
-  it("sends for accounts without a key only when asked to", async () => {
+  it("sends from accounts without a key only if they are impersonated", async () => {
     const stranger = fromHex(`0x${"77".repeat(20)}`);
     await call("anvil_setBalance", toHex(stranger), "0xde0b6b3a7640000");
     const fields = { type: 2, chainId: 7n, nonce: 0n, gasLimit: 21_000n, to: bob!.address, value: 5n } as const;
@@ -101,7 +101,7 @@ describe("a development chain", () => {
     expect(toHex(chain.reader.block(block)!.transactions[0]!.sender)).toBe(toHex(stranger));
   });
 
-  it("undoes its last blocks, or puts others in their place", async () => {
+  it("rolls back its last blocks, or replaces them in a reorg", async () => {
     const first = await send(0);
     const second = await send(1);
     const old = toHex(chain.headHash);
@@ -127,7 +127,7 @@ describe("a development chain", () => {
     await expect(call("eth_sendUnsignedTransaction", { to: bobHex })).rejects.toThrow("needs `from`");
   });
 
-  it("sets the next block's time and base fee, and refuses to go back in time", async () => {
+  it("sets the next block's time and base fee, and refuses a time in the past", async () => {
     await call("evm_setNextBlockTimestamp", 9_000);
     await call("hardhat_setNextBlockBaseFeePerGas", "0x64");
     await call("evm_mine");
@@ -138,7 +138,7 @@ describe("a development chain", () => {
     await expect(call("evm_increaseTime", "soon")).rejects.toThrow("invalid argument 0");
   });
 
-  it("is known to tools by its name, and resets as viem asks for it", async () => {
+  it("identifies itself as anvil, and accepts anvil_reset as viem sends it", async () => {
     expect(await call("web3_clientVersion")).toMatch(/^anvil\//);
     await call("evm_mine");
     expect(await call("anvil_reset", { forking: {} })).toBe(true);

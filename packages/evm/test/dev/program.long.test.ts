@@ -16,7 +16,7 @@ async function ask(method: string, ...params: readonly unknown[]) {
   return error?.message ?? result;
 }
 
-it("gives an account tokens, wherever the token keeps its balances", async () => {
+it("the development chain sets an ERC-20 balance, whatever the token's storage layout", async () => {
   const [token, account] = [`0x${"70".repeat(20)}`, `0x${"ac".repeat(20)}`];
   // A contract that returns the value of slot keccak256(account . 0), whichever function is called.
   await ask("anvil_setCode", token, "0x60043560005260406000205460005260206000f3");

@@ -58,7 +58,7 @@ describe("payments", () => {
   it.each([
     [true, 0, "never sent again where an answer is final"],
     [false, 40, "sent again where it is not"],
-  ])("that were answered to are (%s, %i) %s", async (isAnswerFinal, again) => {
+  ])("with isAnswerFinal %s, %i accepted payments are resent: %s", async (isAnswerFinal, again) => {
     const payments = new Payments({ chainId: 1n, isAnswerFinal });
     const peer = fakePeer("a", [hash("1")]);
     await payments.send([peer], true);

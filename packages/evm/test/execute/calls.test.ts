@@ -9,7 +9,7 @@ import { callable, program } from "./random-program.ts";
 const rules = rulesAt("prague");
 const free = { ...block, baseFee: 0n, blobBaseFee: 0n };
 
-it("give the same whether or not others were made before them on the same block", () => {
+it("a call gives the same result whether or not other calls ran before it on the same block", () => {
   const [kept, fresh] = [createMachine({ precompiles }), createMachine({ precompiles })];
   const codes = fc.tuple(...callable.map(() => program));
   const order = fc.array(fc.nat(callable.length - 1), { minLength: 2, maxLength: 6 });
@@ -29,7 +29,7 @@ it("give the same whether or not others were made before them on the same block"
   );
 });
 
-it("start over after a transaction, and on another state", () => {
+it("calls do not see cached values or changes from another state", () => {
   const machine = createMachine({ precompiles });
   // A state whose contract returns the value of slot 0.
   const holding = (value: string) => {

@@ -7,7 +7,7 @@ import { contract, machineWith, message } from "./programs.ts";
 /** Returns the hash of its input. */
 const code = Buffer.from("365f5f37365f205f5260205ff3", "hex");
 
-it("hashes pairs of words correctly, however many there are and in whichever order they return", () => {
+it("KECCAK256 of 64-byte inputs is correct for 5,000 inputs, repeated in reverse order", () => {
   const { machine } = machineWith({});
   const pairs = Array.from({ length: 5_000 }, (_, index) => {
     const pair = new Uint8Array(64);
@@ -20,7 +20,7 @@ it("hashes pairs of words correctly, however many there are and in whichever ord
     expect(toHex(hashOf(pair).output)).toBe(toHex(keccak_256(pair)));
 });
 
-it("hashes inputs of every length, in one block of the function and in several", () => {
+it("keccak256 matches noble for every input length up to 499 bytes", () => {
   for (let length = 0; length < 500; length++) {
     const input = Uint8Array.from({ length }, (_, index) => index * 7 + length);
     expect(toHex(keccak256(input))).toBe(toHex(keccak_256(input)));

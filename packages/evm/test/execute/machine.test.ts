@@ -84,7 +84,7 @@ describe("a transaction", () => {
     expect(machine.transact(transaction({ nonce: 2n, gasLimit: 10_000_000n })).error).toBe("out of gas");
   });
 
-  it("keeps nothing of a contract that fails but its fee", () => {
+  it("that reverts pays its fee and changes nothing else", () => {
     const { machine } = machineWith({ c0de: `${counter}5f5ffd` });
     const result = machine.transact(transaction({ value: 7n }));
     expect(result).toMatchObject({ status: 0, error: "execution reverted" });
@@ -106,7 +106,7 @@ describe("a transaction", () => {
 });
 
 describe("a block", () => {
-  it("drops what came after a checkpoint, and continues as if it had never been", () => {
+  it("reverts to a checkpoint, and continues as if the later changes had never happened", () => {
     const { machine } = machineWith({ c0de: counter });
     machine.transact(transaction());
     const before = machine.changes();
@@ -120,7 +120,7 @@ describe("a block", () => {
     expect(slots.map(({ value }) => toInteger(value))).toEqual([2n]);
   });
 
-  it("returns to a checkpoint also when someone has asked in between", () => {
+  it("reverts to a checkpoint even if a read-only call ran in between", () => {
     const { machine } = machineWith({ c0de: counter });
     const checkpoint = machine.checkpoint();
     machine.call(message());
@@ -157,7 +157,7 @@ describe("a block", () => {
 });
 
 describe("the hash of an earlier block", () => {
-  it("is asked for once, since a loop pays little for it, and anew in the next block", () => {
+  it("is looked up once per block, since BLOCKHASH is cheap to call in a loop", () => {
     // BLOCKHASH of the block before this one, twice.
     const { machine, state } = machineWith({ c0de: `6001430340506001430340${returnWord}` });
     const asked: bigint[] = [];
@@ -188,7 +188,7 @@ describe("a call", () => {
     expect(toInteger(machine.call(message()).output)).toBe(6n);
   });
 
-  it("ends when its time is up, even deep inside others", () => {
+  it("can be aborted, even inside nested calls", () => {
     // Calls itself for ever, in a loop.
     const { machine } = machineWith({ c0de: "5b5f5f5f5f5f305af1505f56" });
     let asked = 0;
@@ -206,7 +206,7 @@ describe("a call", () => {
 });
 
 describe("a tracer", () => {
-  it("hears of each frame and the gas that it took", () => {
+  it("is told of each call frame and the gas that it used", () => {
     const { machine } = machineWith({ c0de: `5f5f5f5f600761beef5af1${returnWord}`, beef: "60016002015f5ffd" });
     const heard: (FrameStart | FrameEnd)[] = [];
     let gas = 0n;
@@ -250,7 +250,7 @@ describe("a chain's own precompile", () => {
     expect(machine.account(sender)?.balance).toBe(wealth - 21_100n * 12n - 9n + 1000n);
   });
 
-  it("leaves nothing behind when its caller fails, or when nothing may change", () => {
+  it("has no effect if its caller reverts, or in a static call", () => {
     const call = "5f5f5f5f5f617b7c5af1";
     const look = "5f5f5f5f617b7c5afa";
     const { machine } = machineWith({ c0de: `${call}5f5ffd`, beef: `${look}${returnWord}` }, { hostPrecompiles });
@@ -261,7 +261,7 @@ describe("a chain's own precompile", () => {
   });
 });
 
-it("forgets a block when the next one begins, but not the code that it has read", () => {
+it("a new block discards the last block's changes, but keeps the code cache", () => {
   const { machine } = machineWith({ c0de: counter });
   machine.transact(transaction());
   const state = new MemoryState({ ...accounts({ c0de: counter, "5e": "" }) });
@@ -276,7 +276,7 @@ it("forgets a block when the next one begins, but not the code that it has read"
   expect(read).toBe(0);
 });
 
-it("ends contracts that want more memory than there can be, whatever gas they have", () => {
+it("a contract that expands memory to 1 GiB runs out of gas, whatever its gas limit", () => {
   const { machine } = machineWith({ c0de: "5f634000000052" });
   expect(machine.call(message({ gasLimit: 1n << 60n })).error).toBe("out of gas");
   expect(machine.call(message({ to: address("70") })).status).toBe(1);

@@ -97,7 +97,7 @@ async function theirs(hardfork: Hardfork, codes: Codes, gas: bigint) {
   };
 }
 
-it.each(forks)("random contracts come out as with ethereumjs: %s", async (fork, hardfork) => {
+it.each(forks)("random contracts give the same results as in ethereumjs: %s", async (fork, hardfork) => {
   const gas = fc.oneof(fc.bigInt(100n, 60_000n), fc.constant(2_000_000n));
   await fc.assert(
     fc.asyncProperty(program, program, program, gas, async (first, second, third, limit) => {

@@ -31,7 +31,7 @@ const table: readonly (readonly [
 ];
 const forks: readonly ForkName[] = ["constantinople", "istanbul", "london"];
 
-it.each(table)("a slot of %i that becomes %s costs what the EIPs say", (before, writes, ...results) => {
+it.each(table)("SSTORE from %i to %s costs the gas that the EIPs say", (before, writes, ...results) => {
   const code = [...writes].map((value) => `600${value}600055`).join("");
   const measured = forks.map((fork) => {
     const { machine } = machineWith({ c0de: code }, { fork, storage: { "0x0": `0x${before}` } });

@@ -65,7 +65,7 @@ const word = fc.oneof(
     .map((digits) => BigInt(`0x${digits.join("")}`)),
 );
 
-it.each(Object.entries(operations))("computes 0x%s as BigInt does", (opcode, expected) => {
+it.each(Object.entries(operations))("the opcode 0x%s computes the same as BigInt", (opcode, expected) => {
   const { machine } = machineWith({}, { fork: "osaka" });
   fc.assert(
     fc.property(word, word, word, (a, b, c) => {

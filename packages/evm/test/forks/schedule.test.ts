@@ -27,14 +27,14 @@ const config = {
 const schedule = ForkSchedule.from(config);
 
 describe("the fork schedule", () => {
-  it("names the latest fork in force", () => {
+  it("names the latest active fork", () => {
     const names = [0n, 1n, 3n, 5n, 9n, 12n].map((number) => schedule.rules(number, number * 10n).fork);
     expect(names).toEqual(["homestead", "eip150", "byzantium", "petersburg", "london", "paris"]);
     const later = [200n, 300n, 499n, 500n, 600n].map((time) => schedule.rules(20n, time).fork);
     expect(later).toEqual(["shanghai", "cancun", "prague", "osaka", "bpo1"]);
   });
 
-  it("takes blob parameters from the file, then from main network", () => {
+  it("takes blob parameters from the genesis file, and otherwise from mainnet", () => {
     expect(schedule.rules(20n, 200n).blobs).toBeUndefined();
     expect(schedule.rules(20n, 300n).blobs).toEqual({ target: 1, max: 2, baseFeeUpdateFraction: 10 });
     expect(schedule.rules(20n, 600n).blobs).toEqual({ target: 10, max: 15, baseFeeUpdateFraction: 8_346_193 });

@@ -24,7 +24,7 @@ function stall(queue: WriteQueue): () => void {
   return () => resume();
 }
 
-it("reads and ranges are those of a plain map, whenever the file gets the transactions", async () => {
+it("write-behind reads and ranges match a plain Map, whenever the transactions reach the file", async () => {
   const root = open<Uint8Array, string>({
     path: place.path,
     encoding: "binary",
@@ -72,7 +72,7 @@ it("reads and ranges are those of a plain map, whenever the file gets the transa
   await root.close();
 });
 
-it("after a write has failed, nothing overtakes it, and it is tried again", async () => {
+it("a failed queued write is retried, and no later write overtakes it", async () => {
   const queue = new WriteQueue();
   const written: string[] = [];
   let isFull = true;
@@ -90,7 +90,7 @@ it("after a write has failed, nothing overtakes it, and it is tried again", asyn
   expect(written).toEqual(["first", "second"]);
 });
 
-it("a chain continues while its disk hangs, and other threads hear of its blocks once they can read them", async () => {
+it("a chain continues while its disk hangs, and other threads learn of blocks only once they are stored", async () => {
   const [dir, queue] = [join(place.path, "chain"), new WriteQueue()];
   const chain = await openChain({ dir, genesis, queue, history: 2 });
   const stored = () => {

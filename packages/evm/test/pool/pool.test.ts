@@ -12,8 +12,8 @@ const refusal = (action: () => unknown): string => {
   return "taken";
 };
 
-describe("a pool", () => {
-  it("gives the best paying first, and each sender's in the order of nonces", () => {
+describe("the transaction pool", () => {
+  it("yields the best-paying transactions first, and each sender's in nonce order", () => {
     const pool = fresh();
     const [cheap, dear] = [transfer(1, 0, { maxPriorityFeePerGas: 1n }), transfer(1, 1, { maxPriorityFeePerGas: 90n })];
     const other = transfer(2, 0, { maxPriorityFeePerGas: 3n });
@@ -23,7 +23,7 @@ describe("a pool", () => {
     expect(order).toEqual([other, cheap, dear]);
   });
 
-  it("counts the tip that is left above the base fee, not the one that is offered", () => {
+  it("orders by the effective tip above the base fee, not by the offered one", () => {
     const pool = fresh();
     const capped = transfer(1, 0, { maxFeePerGas: 12n, maxPriorityFeePerGas: 12n });
     const honest = transfer(2, 0, { maxPriorityFeePerGas: 3n });
@@ -37,7 +37,7 @@ describe("a pool", () => {
     expect(best.peek()).toBeUndefined();
   });
 
-  it("keeps what waits for a missing nonce apart, and says what becomes possible when it comes", () => {
+  it("queues transactions behind a nonce gap, and makes them pending when the gap is filled", () => {
     const pool = fresh();
     const [first, second, third] = [0, 1, 2].map((nonce) => transfer(1, nonce));
     expect(pool.add(third, 100, 0).pending).toEqual([]);
@@ -81,12 +81,12 @@ describe("a pool", () => {
     expect(pool.size).toEqual({ all: 2, pending: 2, bytes: 200 });
   });
 
-  it("refuses what no block could hold", () => {
+  it("refuses transactions that no block could include", () => {
     const pool = new Pool({ ...head, gasLimit: 100_000n }, accounts().read);
     expect(refusal(() => pool.add(transfer(1, 0, { gasLimit: 100_001n }), 100, 0))).toBe("exceeds block gas limit");
   });
 
-  it("replaces a transaction by one that pays a tenth more in both prices", () => {
+  it("replaces a transaction with one whose fee cap and tip are both 10% higher", () => {
     const pool = fresh();
     const [old, next] = [transfer(1, 0), transfer(1, 0, { maxFeePerGas: 110n, maxPriorityFeePerGas: 6n })];
     pool.add(old, 100, 0);
@@ -95,7 +95,7 @@ describe("a pool", () => {
     expect(pool.content().pending).toEqual([next]);
   });
 
-  it("counts what is already spent when another transaction comes", () => {
+  it("counts the cost of a sender's pooled transactions against the balance", () => {
     const pool = fresh({}, accounts(3_000_000n));
     pool.add(transfer(1, 0), 100, 0);
     expect(refusal(() => pool.add(transfer(1, 1), 100, 0))).toBe(
@@ -103,7 +103,7 @@ describe("a pool", () => {
     );
   });
 
-  it("drops the worst when it is full, the last of a sender first, and refuses what would be the worst itself", () => {
+  it("when full, evicts queued and cheap transactions, highest nonce first, and refuses underpriced ones", () => {
     const pool = fresh({ transactions: 3 });
     const [gapped, low, lowNext] = [transfer(1, 5), transfer(2, 0, { maxPriorityFeePerGas: 2n }), transfer(2, 1)];
     for (const one of [gapped, low, lowNext]) pool.add(one, 100, 0);
@@ -118,7 +118,7 @@ describe("a pool", () => {
     expect(pool.get(low.hash)).toBe(low);
   });
 
-  it("is as it was when a longer replacement does not fit", () => {
+  it("is unchanged when a larger replacement does not fit", () => {
     const pool = fresh({ bytes: 300 });
     const old = transfer(1, 0, { maxPriorityFeePerGas: 1n });
     pool.add(old, 100, 0);
@@ -130,7 +130,7 @@ describe("a pool", () => {
     expect(pool.size).toEqual({ all: 2, pending: 2, bytes: 300 });
   });
 
-  it("follows a new block: done ones go, and those that can't be paid any more", () => {
+  it("after a new block, drops mined transactions and those that the sender can no longer afford", () => {
     const state = accounts();
     const pool = fresh({}, state);
     const [done, dear, last] = [transfer(1, 0), transfer(1, 1, { value: 10n ** 17n }), transfer(1, 2)];
@@ -140,7 +140,7 @@ describe("a pool", () => {
     expect(pool.content()).toEqual({ pending: [], queued: [last] });
   });
 
-  it("forgets after a while what never got its missing nonce", () => {
+  it("expires transactions that stay queued behind a nonce gap", () => {
     const pool = fresh({ queuedMs: 1000 });
     const [gapped, pending] = [transfer(1, 1), transfer(2, 0)];
     for (const one of [gapped, pending]) pool.add(one, 100, 0);

@@ -56,6 +56,6 @@ function race(seed: number): void {
   }
 }
 
-it("holds and orders the same transactions as a pool that works everything out anew", () => {
+it("the pool holds and orders the same transactions as a naive reference implementation", () => {
   for (let seed = 1; seed <= 12; seed++) race(seed);
 });

@@ -87,7 +87,7 @@ function otherCases(): (readonly [number, Uint8Array])[] {
   ];
 }
 
-it("the fast implementations give the same results as the plain ones", { timeout: 60_000 }, async () => {
+it("the fast precompile implementations give the same results as the plain ones", { timeout: 60_000 }, async () => {
   const cases = [...curves.flatMap(casesOf), ...otherCases()];
   const run = () =>
     cases.map(([address, input]) => {

@@ -19,24 +19,24 @@ const outputOf = (...call) => toHex(run(...call).output);
 const yes = toHex(toWord(1));
 const no = toHex(toWord(0));
 
-it("come with their forks", () => {
+it("each fork has the expected number of precompiles", () => {
   const forks = ["frontier", "byzantium", "istanbul", "cancun", "prague", "osaka"];
   expect(forks.map((fork) => tableOf(fork).size)).toEqual([4, 8, 9, 10, 17, 18]);
 });
 
-it("fail where the gas does not suffice", () => {
+it("a precompile fails if it gets too little gas", () => {
   expect(run(0x02, of(33), "osaka", 83n)).toBeUndefined();
   expect(run(0x02, of(33), "osaka", 84n).gasUsed).toBe(84n);
 });
 
-describe("hashes and signatures", () => {
-  it("of empty input are the known hashes", () => {
+describe("hash and signature precompiles", () => {
+  it("SHA-256 and RIPEMD-160 give the known hashes of empty input, and identity copies its input", () => {
     expect(outputOf(0x02, of(0))).toBe("0xe3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
     expect(outputOf(0x03, of(0))).toBe("0x0000000000000000000000009c1185a5c5e9fc54612808977ee8f548b2258d31");
     expect(run(0x04, of(3, 5))).toEqual({ gasUsed: 18n, output: of(3, 5) });
   });
 
-  it("give the address that signed, or nothing", () => {
+  it("ecrecover returns the signer's address, or nothing for invalid input", () => {
     const { r, s, yParity } = sign(of(32, 1), of(32, 2));
     const input = concat(of(32, 1), toWord(27 + yParity), toWord(r), toWord(s));
     expect(outputOf(0x01, input)).toBe(toHex(padStart(addressOfKey(of(32, 2)), 32)));
@@ -44,7 +44,7 @@ describe("hashes and signatures", () => {
     expect(outputOf(0x01, of(0))).toBe("0x");
   });
 
-  it("of P-256 are those that OpenSSL makes", () => {
+  it("P256VERIFY accepts OpenSSL's signature, and refuses altered input", () => {
     const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const { x, y } = publicKey.export({ format: "jwk" });
     const signature = signWith("sha256", of(9, 9), { key: privateKey, dsaEncoding: "ieee-p1363" });
@@ -55,7 +55,7 @@ describe("hashes and signatures", () => {
     expect(outputOf(0x100, input.subarray(1))).toBe("0x");
   });
 
-  it("compress as in the example of EIP-152", () => {
+  it("BLAKE2F compresses the example of EIP-152", () => {
     const state =
       "48c9bdf267e6096a3ba7ca8485ae67bb2bf894fe72f36e3cf1361d5f3af54fa5" +
       "d182e6ad7f520e511f6c3e2b8c68059b6bbd41fbabd9831f79217e1319cde05b";
@@ -67,18 +67,18 @@ describe("hashes and signatures", () => {
   });
 });
 
-describe("powers", () => {
+describe("the MODEXP precompile", () => {
   const prime = 2n ** 256n - 2n ** 32n - 977n;
   const fermat = concat(toWord(1), toWord(32), toWord(32), of(1, 3), toWord(prime - 1n), toWord(prime));
   it.each([
     ["byzantium", 13_056n],
     ["berlin", 1360n],
     ["osaka", 4080n],
-  ])("cost in %s what its EIP says: %i", (fork, gasUsed) => {
+  ])("costs in %s what its EIP says: %i", (fork, gasUsed) => {
     expect(run(0x05, fermat, fork)).toEqual({ gasUsed, output: toWord(1) });
   });
 
-  it("are bounded", () => {
+  it("refuses operands over 1,024 bytes since Osaka, and huge lengths in every fork", () => {
     const long = concat(toWord(1025), toWord(0), toWord(1), of(1026, 1));
     expect(run(0x05, long, "prague").output.length).toBe(1);
     expect(run(0x05, long, "osaka")).toBeUndefined();
@@ -87,12 +87,12 @@ describe("powers", () => {
   });
 });
 
-describe("curves", () => {
+describe("elliptic curve precompiles", () => {
   const write = (size) => (value) => padStart(fromInteger(value), size);
   const [wide, word] = [write(64), write(32)];
   const g1 = (point, as) => concat(as(point.toAffine().x), as(point.toAffine().y));
 
-  it("of EIP-196 and 197 add, multiply and pair", () => {
+  it("add, multiply and pair on BN254 (EIP-196, EIP-197)", () => {
     const [{ BASE: p }, { BASE: q }] = [bn254.G1.Point, bn254.G2.Point];
     const { x, y } = q.toAffine();
     const twist = concat(word(x.c1), word(x.c0), word(y.c1), word(y.c0));
@@ -104,7 +104,7 @@ describe("curves", () => {
     expect(run(0x06, of(64, 1))).toBeUndefined();
   });
 
-  it("of EIP-2537 add, multiply and pair", () => {
+  it("add, multiply and pair on BLS12-381 (EIP-2537)", () => {
     const [{ BASE: p }, { BASE: q }] = [bls12_381.G1.Point, bls12_381.G2.Point];
     const { x, y } = q.toAffine();
     const twist = concat(wide(x.c0), wide(x.c1), wide(y.c0), wide(y.c1));
@@ -116,7 +116,7 @@ describe("curves", () => {
     expect(run(0x0f, of(0))).toBeUndefined();
   });
 
-  it("prove a blob's value", () => {
+  it("verify a KZG point evaluation proof (EIP-4844)", () => {
     // Use the polynomial that is 2 everywhere. Its commitment is 2 G, and its proof is infinity because the quotient is
     // zero.
     const commitment = bls12_381.G1.Point.BASE.double().toBytes();

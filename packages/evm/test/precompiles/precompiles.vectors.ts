@@ -44,7 +44,7 @@ const files = [
 
 const present = files.filter(({ path }) => existsSync(path));
 
-it.runIf(existsSync(folder))("has its files", () => {
+it.runIf(existsSync(folder))("the precompiles' test vectors are present", () => {
   const missing = files.filter((file) => !present.includes(file)).map(({ name }) => name);
   if (missing.length > 0) process.stderr.write(`Not in ${folder}, so not run: ${missing.join(", ")}\n`);
   expect(present.length).toBeGreaterThan(0);
@@ -54,7 +54,7 @@ describe.each(present)("$name", ({ address, fork, path }) => {
   const table = precompiles(ForkSchedule.all(1n, fork).rules(1n, 1n));
   const precompile = table.get(address.toString(16).padStart(40, "0"));
 
-  it("gives what is expected, for the expected gas", { timeout: 300_000 }, () => {
+  it("gives the expected output for the expected gas", { timeout: 300_000 }, () => {
     for (const { Name, Input, Expected, Gas, ExpectedError } of JSON.parse(readFileSync(path, "utf8"))) {
       const result = precompile(Uint8Array.from(Buffer.from(Input, "hex")), 10n ** 12n);
       if (ExpectedError) expect(result, Name).toBeUndefined();

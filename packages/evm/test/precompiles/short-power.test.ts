@@ -24,7 +24,7 @@ const modulus = fc
   .map(([value, twos]) => BigInt.asUintN(256, value << BigInt(twos)))
   .filter((value) => value > 0n);
 
-it("matches JavaScript's BigInt result, for odd and even moduli", () => {
+it("modular exponentiation in WebAssembly matches BigInt, for odd and even moduli", () => {
   fc.assert(
     fc.property(word, fc.uint8Array({ maxLength: 40 }), modulus, (base, exponent, by) => {
       expect(shortPower(base, exponent, by)).toBe(plainPower(base, toInteger(exponent), by));
@@ -33,7 +33,7 @@ it("matches JavaScript's BigInt result, for odd and even moduli", () => {
   );
 });
 
-it("accepts exponents that are longer than its buffer", () => {
+it("modular exponentiation in WebAssembly accepts exponents that are longer than its buffer", () => {
   const exponent = fromInteger(3n ** 9000n);
   expect(exponent.length).toBeGreaterThan(1024);
   for (const by of [2n ** 255n - 19n, 2n ** 64n - 59n, 10n ** 18n])

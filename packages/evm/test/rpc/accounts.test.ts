@@ -65,14 +65,14 @@ const mail = {
   },
 };
 
-describe("typed data", () => {
+describe("EIP-712 typed data", () => {
   it("has the digest of EIP-712's example", () => {
     const digest = "0xbe609aee343fb3c4b28e1df9e632fca64fcfaede20f02e86244efddf30957bd2";
     expect(toHex(typedDataDigest(typedData.read(mail)))).toBe(digest);
     expect(toHex(typedDataDigest(typedData.read(JSON.stringify(mail))))).toBe(digest);
   });
 
-  it("must fit its types, and end", () => {
+  it("is refused if a value does not fit its type, or nests too deeply", () => {
     const digestOf = (message, types = {}) => {
       const given = { ...mail, types: { ...mail.types, ...types }, message: { ...mail.message, ...message } };
       return () => typedDataDigest(typedData.read(given));
@@ -96,7 +96,7 @@ describe("accounts of this node", () => {
     await expect(ask("eth_signTransaction", { from, to })).rejects.toThrow("gas not specified");
   });
 
-  it("send a transaction again for another price", async () => {
+  it("resend a transaction with another gas price", async () => {
     const fields = { from, to, gas: "0x5208", nonce: "0x0", gasPrice: "0x3b9aca00" };
     await expect(ask("eth_resend", fields, "0x77359400")).rejects.toThrow(/^transaction 0x[0-9a-f]{64} not found$/);
     await ask("eth_sendTransaction", fields);
@@ -127,7 +127,7 @@ describe("a node without keys", () => {
     await expect(refused(method, ...parameters)).rejects.toMatchObject({ code: -32000, message: "unknown account" });
   });
 
-  it("answers for its operator as mezod does", async () => {
+  it("answers personal_* and miner_* methods as mezod does", async () => {
     expect(await refused("personal_listAccounts")).toEqual([]);
     expect(await refused("personal_unlockAccount", from, "a password", 30)).toBe(false);
     expect(await refused("miner_getHashrate")).toBe(0);

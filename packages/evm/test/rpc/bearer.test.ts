@@ -12,7 +12,7 @@ function answerTo(claims, { alg = "HS256", by = secret, scheme = "Bearer" } = {}
   return bearerGuard(secret, () => NOW * 1000)({ headers: { authorization: `${scheme} ${token}` } });
 }
 
-it("accepts a token that was issued within the last minute", () => {
+it("the JWT check accepts a token that was issued within the last minute", () => {
   for (const iat of [NOW - 59, NOW, NOW + 59]) expect(answerTo({ iat })).toBeUndefined();
   expect(answerTo({ iat: NOW, exp: NOW + 1 })).toBeUndefined();
 });
@@ -26,14 +26,14 @@ it.each([
   ["one that claims to need no signature", { iat: NOW }, { alg: "none" }, /not signed/],
   ["another way to log in", { iat: NOW }, { scheme: "Basic" }, "missing token"],
   ["claims that are none", null, {}, "missing issued-at"],
-])("refuses %s", (_, claims, how, message) => {
+])("the JWT check refuses %s", (_, claims, how, message) => {
   expect(answerTo(claims, how)).toEqual({
     status: 401,
     message: typeof message === "string" ? message : expect.stringMatching(message),
   });
 });
 
-it("refuses what is not a token", () => {
+it("the JWT check refuses text that is not a token", () => {
   for (const authorization of [
     undefined,
     "",

@@ -148,7 +148,7 @@ function open(limits: Partial<RpcLimits> = {}) {
 }
 
 describe("the table of methods", () => {
-  it("has a bound forevery row", () => {
+  it("has a resource limit for every method", () => {
     const bounded = { ...SMALL, ...ONE_BLOCK, ...RECENT_BLOCKS, ...COUNTED, ...BYTES, ...FILTERS, ...TIME };
     expect(Object.keys(bounded).sort()).toEqual(Object.keys(methods).sort());
   });
@@ -163,7 +163,7 @@ describe("the table of methods", () => {
   });
 });
 
-it.each(Object.entries(SMALL))("%s is small", async (name, params) => {
+it.each(Object.entries(SMALL))("%s reads no block, executes nothing, and has a small answer", async (name, params) => {
   const { bytes, ...work } = await open().cost(name, params);
   expect(work).toEqual({ blocks: 0, executions: 0 });
   expect(bytes).toBeLessThan(FIXED_BYTES);
@@ -180,11 +180,11 @@ it.each(Object.entries(RECENT_BLOCKS))("%s reads recent blocks once", async (nam
   expect([(await cost(name, params)).blocks, (await cost(name, params)).blocks]).toEqual([20, 0]);
 });
 
-it.each(Object.entries(COUNTED))("%s counts what it is given", async (name, params) => {
+it.each(Object.entries(COUNTED))("%s refuses too many items in its parameters", async (name, params) => {
   await expect(open().ask(name, params)).rejects.toThrow(/too many|exceed max/);
 });
 
-it.each(Object.entries(BYTES))("%s counts the bytes of its answer", async (name, params) => {
+it.each(Object.entries(BYTES))("%s refuses to answer beyond maxAnswerBytes", async (name, params) => {
   const { length } = await open().ask(name, params);
   const refusal = await open({ maxAnswerBytes: Math.floor(length * 0.9) })
     .ask(name, params)
@@ -193,7 +193,7 @@ it.each(Object.entries(BYTES))("%s counts the bytes of its answer", async (name,
   expect(refusal.code).toBe(codes.responseTooLarge);
 });
 
-it.each(Object.keys(FILTERS))("%s counts the bytes of its logs", async (name) => {
+it.each(Object.keys(FILTERS))("%s refuses to return logs beyond maxAnswerBytes", async (name) => {
   const { ask, tellHead } = open({ maxAnswerBytes: 100_000 });
   const id = JSON.parse(await ask("eth_newFilter", [{}]));
   tellHead();
@@ -208,7 +208,7 @@ it.each(Object.entries(TIME))("%s ends at its deadline", async (name, params) =>
   expect(refusal.message).toMatch(/timeout|timed out/);
 });
 
-it("every tracer counts what it keeps", async () => {
+it("every tracer stops when its output exceeds maxAnswerBytes", async () => {
   const code = { [sender]: { code: `0x00${"ab".repeat(20_000)}` } };
   const selectors = "0x5b5a5f525f5f6004601c61dead5afa505f56";
   const traces = [
@@ -224,7 +224,7 @@ it("every tracer counts what it keeps", async () => {
   expect(await ask("debug_traceCall", [{ data: ECHO, gas: "0x13880" }, "latest", top])).toContain("out of gas");
 });
 
-it("filters together, and subscriptions together, name a limited number of values", async () => {
+it("the total number of topics is limited across all filters, and across all subscriptions", async () => {
   const { ask } = open({ subscriptionCap: 1_000 });
   const topics = Array(4).fill(slots(1_000));
   const filterOf = (i: number) => ({ topics: [topics[0].with(0, topics[0][i]), ...topics.slice(1)] });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { cacheBlocks } from "../../src/rpc/cached-chain.ts";
 
-it("a block is read once while it is asked for, and again when it was missing", () => {
+it("the block cache reads a requested block once, and does not cache a missing one", () => {
   const read: number[] = [];
   const missing = new Set([99]);
   const chain = cacheBlocks({
@@ -20,7 +20,7 @@ it("a block is read once while it is asked for, and again when it was missing", 
   expect(ask(99)).toMatchObject({ number: 99 });
 });
 
-it("large blocks leave the cache before there are many", () => {
+it("the block cache evicts by size, not only by count", () => {
   const read: number[] = [];
   const block = ([number]) => {
     read.push(number);

@@ -20,14 +20,14 @@ function call(given, method, params) {
 
 const addresses = [1, 2, 3].map((byte) => `0x${`0${byte}`.repeat(20)}`);
 
-it("a search for logs names no more contracts than it may", async () => {
+it("log queries with more addresses than logFilterAddressCap are refused", async () => {
   const query = [{ address: addresses }];
   expect(await call({ logFilterAddressCap: 3 }, "eth_getLogs", query)).toEqual([]);
   for (const method of ["eth_getLogs", "eth_newFilter"])
     await expect(async () => call({ logFilterAddressCap: 2 }, method, query)).rejects.toThrow("max 2, got 3");
 });
 
-it("a proof has no more keys than it may", async () => {
+it("eth_getProof with more keys than proofKeysCap is refused", async () => {
   const keys = [addresses[0], ["0x1", "0x2"], "latest"];
   await expect(async () => call({ proofKeysCap: 1 }, "eth_getProof", keys)).rejects.toThrow("max 1, got 2");
   expect(await call({ proofKeysCap: 0 }, "eth_getProof", keys)).toMatchObject({ storageProof: [{}, {}] });

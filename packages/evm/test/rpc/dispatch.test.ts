@@ -17,7 +17,7 @@ const ask = async (body) => {
 };
 const request = (method, id: unknown = 1, params: unknown = undefined) => ({ jsonrpc: "2.0", id, method, params });
 
-describe("requests", () => {
+describe("JSON-RPC requests", () => {
   it("are answered with their id, errors with code and data", async () => {
     expect(await ask(request("a", "x"))).toEqual({ jsonrpc: "2.0", id: "x", result: "a" });
     expect(await ask(request("nothing"))).toEqual({ jsonrpc: "2.0", id: 1, result: null });
@@ -53,14 +53,14 @@ describe("large requests", () => {
     expect((await ask(request("nothing", 1, Array(500_001).fill(0)))).error.message).toContain("500000 values");
   });
 
-  it("wait for the next turn of the event loop once much was answered in this one", async () => {
+  it("are deferred to the next event loop turn once this one has produced large answers", async () => {
     const large = createDispatch(() => "x".repeat(9 << 20), limits);
     const answers = [1, 2, 3].map((id) => large(Buffer.from(JSON.stringify(request("read", id)))));
     expect(answers.map((answer) => typeof answer)).toEqual(["string", "string", "object"]);
     expect(await answers[2]).toHaveLength((answers[0] as string).length);
   });
 
-  it("share a limited memory, which small ones do not need", async () => {
+  it("share a memory budget, from which small requests are exempt", async () => {
     const finish: (() => void)[] = [];
     const handle = (method) => (method === "wait" ? new Promise<void>((end) => finish.push(end)) : "x".repeat(40_000));
     const roomy = { ...limits, batchRequestLimit: 10, batchResponseMaxSize: 1e6 };
@@ -88,7 +88,7 @@ describe("batches", () => {
     ]);
   });
 
-  it("send transactions one right after the other, and answer what follows when all are done", async () => {
+  it("submit consecutive transactions concurrently, and run later requests after them", async () => {
     const heard: string[] = [];
     const busy = createDispatch(async (method, [name]) => {
       heard.push(`${name} begins`);
@@ -112,7 +112,7 @@ describe("batches", () => {
     expect(answers.map(({ error }) => error?.code)).toEqual([undefined, -32003, -32003]);
   });
 
-  it("end at their time, and when nobody waits for them any more", async () => {
+  it("stop at their deadline, and when the client has disconnected", async () => {
     const answers = await ask([request("slow", 1), request("slow", 2), request("slow", 3)]);
     expect(answers.map(({ error }) => error?.code)).toEqual([undefined, undefined, -32002]);
     const before = time;

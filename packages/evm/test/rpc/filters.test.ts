@@ -28,7 +28,7 @@ describe("filters", () => {
     expect(filters.changes(id)).toEqual([]);
   });
 
-  it("tell again of logs whose block has left the chain, as removed, before the new ones", () => {
+  it("report the logs of reorged blocks as removed, before the new ones", () => {
     const { chain, filters } = start();
     const id = filters.add({ type: "logs", query: logQuery.read({ address: contract(1) }) });
     chain.extend([log(1, 5), log(2, 5)]);
@@ -48,7 +48,7 @@ describe("filters", () => {
     expect(parts.map(({ length }) => length)).toEqual([4, 4, 2, 0]);
   });
 
-  it("end when nobody asks for five minutes, and make room", () => {
+  it("expire after five minutes without a poll, which frees room for new ones", () => {
     const { filters, pass } = start();
     const [first] = [1, 2, 3].map(() => filters.add({ type: "pending" }));
     expect(() => filters.add({ type: "pending" })).toThrow("max limit of 3 reached");
@@ -77,7 +77,7 @@ describe("events that nobody polls", () => {
     expect(news.since(late)).toHaveLength(11);
   });
 
-  it("end their filters, and no others", () => {
+  it("expire the filters that missed them, and no others", () => {
     const { chain, filters, pass } = start();
     const silent = filters.add({ type: "pending" });
     const blocks = filters.add({ type: "blocks" });
@@ -117,8 +117,8 @@ describe("searching logs", () => {
   });
 });
 
-describe("a search that takes several turns", () => {
-  it("begins again when the chain changes meanwhile, rather than mix two of them", async () => {
+describe("a log search that yields to the event loop", () => {
+  it("restarts after a reorg, rather than mix two branches", async () => {
     const chain = new FakeChain();
     chain.extend([log(1)]);
     for (let i = 0; i < 500; i++) chain.extend();

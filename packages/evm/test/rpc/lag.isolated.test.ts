@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it("tells listeners as long as the node is behind, and no longer than they listen", () => {
+it("subscribers get repeated lag events while the node is behind, until they unsubscribe", () => {
   let lag: string | undefined;
   const events: string[] = [];
   const subscribe = withLagEvents(

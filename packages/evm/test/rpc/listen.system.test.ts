@@ -76,7 +76,7 @@ describe("HTTP", () => {
     expect(await send(server, {}, "", "GET")).toMatchObject({ status: 200, text: "" });
   });
 
-  it("tells with each answer how high the chain is", async () => {
+  it("sends the chain's height in the x-block-height header", async () => {
     const server = await start();
     const { headers } = await send(server, { origin: "http://localhost:3000" });
     expect([headers["x-block-height"], headers["access-control-expose-headers"]]).toEqual(["7", "x-block-height"]);
@@ -98,7 +98,7 @@ describe("HTTP", () => {
     socket.terminate();
   });
 
-  it("refuses what is too long, announced or not, and other types than JSON", async () => {
+  it("refuses oversized bodies, chunked or not, other content types than JSON, and DELETE", async () => {
     const server = await start({ limits: { maxBodyBytes: 100 } });
     const long = " ".repeat(101);
     expect((await send(server, {}, long)).status).toBe(413);
@@ -107,7 +107,7 @@ describe("HTTP", () => {
     expect((await send(server, {}, "", "DELETE")).status).toBe(405);
   });
 
-  it("answers to its own names alone", async () => {
+  it("refuses a Host header that is neither local nor listed", async () => {
     const server = await start();
     for (const host of ["localhost:1", "127.0.0.1", "[::1]:8545"])
       expect((await send(server, { host })).status).toBe(200);
@@ -126,7 +126,7 @@ describe("HTTP", () => {
     expect(await allowed("https://evil.example")).toBeUndefined();
   });
 
-  it("asks the guard first", async () => {
+  it("refuses a request with the status and message of the guard callback", async () => {
     const server = await start({ access: { guard: () => ({ status: 421, message: "no" }) } });
     expect(await send(server)).toMatchObject({ status: 421, text: "no\n" });
   });
@@ -164,7 +164,7 @@ describe("connections", () => {
       expect(await talk(server, [post("a").slice(0, at), post("a").slice(at)], '"a"}')).toBe(whole);
   });
 
-  it("are answered in order, also when requests do not wait for answers", async () => {
+  it("answer pipelined requests in order", async () => {
     const handle = async (method) => {
       if (method === "slow") await new Promise((resolve) => setTimeout(resolve, 100));
       return method;
@@ -225,7 +225,7 @@ describe("WebSockets", () => {
     socket.terminate();
   });
 
-  it("refuse pages that are not from here", async () => {
+  it("refuse foreign origins, and accept local ones", async () => {
     const server = await start();
     const refused = new WebSocket(`ws://127.0.0.1:${server.port}`, { origin: "https://evil.example" });
     const [error] = await once(refused, "error");
@@ -240,7 +240,7 @@ describe("WebSockets", () => {
     await once(silent, "close");
   });
 
-  it("tell clients to connect again when the server stops, and do not wait for those that say nothing", async () => {
+  it("tell clients to reconnect when the server stops, and do not wait for unresponsive ones", async () => {
     const server = await start();
     const [polite, silent] = [await connect(server), await connect(server)];
     silent.pause();
@@ -271,10 +271,10 @@ describe("WebSockets", () => {
   });
 });
 
-describe("callers that do not read", () => {
+describe("clients that do not read their answers", () => {
   const large = "x".repeat(8_000_000);
 
-  it("are cut off when there are too many, the slowest first", async () => {
+  it("are disconnected, oldest first, when the backlog exceeds its limit", async () => {
     const server = await start({ limits: { backlogBytes: 20_000_000 }, handle: () => large });
     const closed: number[] = [];
     const silent: IncomingMessage[] = [];
@@ -292,7 +292,7 @@ describe("callers that do not read", () => {
     expect(server.backlog.bytes).toBe(0);
   });
 
-  it("count while their methods wait for a turn", async () => {
+  it("have their unanswered requests counted in the backlog", async () => {
     const release = new AbortController();
     const server = await start({ handle: () => once(release.signal, "abort").then(() => "done") as never });
     const long = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "a", params: [large.slice(0, 1_000_000)] });
@@ -305,7 +305,7 @@ describe("callers that do not read", () => {
     await expect.poll(() => server.backlog.bytes).toBe(0);
   });
 
-  it("get no further answers made over a WebSocket", async () => {
+  it("cause no further answers to be computed on a WebSocket", async () => {
     let made = 0;
     const server = await start({
       handle: () => {

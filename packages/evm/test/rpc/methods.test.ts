@@ -77,7 +77,7 @@ describe("calls", () => {
     expect(await ask("eth_getStorageAt", counter, "0x0")).toBe(word(1));
   });
 
-  it("may assume another state and another block", async () => {
+  it("accept state and block overrides", async () => {
     const slots = { [word(0)]: word(41) };
     expect(await ask("eth_call", { to: counter }, "latest", { [counter]: { stateDiff: slots } })).toBe(word(42));
     // The code (NUMBER) of a contract that only exists during this call.
@@ -110,7 +110,7 @@ describe("calls", () => {
     await expect(ask("eth_call", { from: at("ab"), to: counter, value: "0x1" })).rejects.toThrow("insufficient funds");
   });
 
-  it("need no more gas than is estimated, nor much less", async () => {
+  it("succeed with the estimated gas, and fail with 2% less", async () => {
     expect(await ask("eth_estimateGas", { from: sender, to: at("ee"), value: "0x1" })).toBe("0x5208");
     const gas = Number(await ask("eth_estimateGas", { from: sender, to: greedy }));
     const run = (part) =>
@@ -132,7 +132,7 @@ describe("calls", () => {
     ).toBe(1);
   });
 
-  it("list what they touch", async () => {
+  it("list the storage that they access in eth_createAccessList", async () => {
     const { accessList } = await ask("eth_createAccessList", { from: sender, to: greedy });
     expect(accessList).toEqual([{ address: counter, storageKeys: [word(0)] }]);
   });
@@ -193,7 +193,7 @@ describe("methods", () => {
     expect(logs).toMatchObject([{ address: counter, removed: false }]);
   });
 
-  it("take transactions that their sender can mean", async () => {
+  it("refuse a transaction above the fee cap or without replay protection, and accept a normal one", async () => {
     const fields = { type: 0, nonce: 1n, gasLimit: 21_000n, to: fromHex(at("ee")), value: 0n, data: new Uint8Array(0) };
     const sign = (chainId, price) =>
       toHex(

@@ -32,7 +32,7 @@ const trace = (gas: string) =>
 /** Code that calls BLAKE2F for two million rounds, which makes any query a long one. */
 const LONG = "63001e848060e01b5f525f5f60d55f60095afa50";
 
-it("a trace that is too large for the clients' thread is answered, and one above the limit is refused", async () => {
+it("a trace too large for the RPC thread is still answered, and one above the limit is refused", async () => {
   const { calls } = await trace("0x15000");
   expect(calls.length * 2 * 65_536).toBeGreaterThan(4 << 20);
   expect(calls.at(-1).input).toHaveLength(2 + 2 * 65_536);
@@ -50,7 +50,7 @@ it("a long query sees the newest block, and reverts like a short one", async () 
   expect(await ask("eth_call", [{ data: "0x60015ffd" }])).toEqual(reverted);
 }, 120_000);
 
-it("a query that fills its thread's memory ends only itself", async () => {
+it("a query that exhausts its thread's memory fails without affecting others", async () => {
   const filter = await ask("eth_newBlockFilter");
   const greedy = ask("eth_call", [{ data: `0x${LONG}5f5f5f5f60ff5afa` }]);
   expect(await greedy).toEqual({ code: -32603, message: expect.stringContaining("memory limit") });

@@ -32,7 +32,7 @@ const ask = (at, method, headers = {}) =>
   });
 
 describe("JSON-RPC on a thread of its own", () => {
-  it("answers, asks the guard, and sends what the chain tells it", async () => {
+  it("answers requests, applies the guard callback, and forwards the chain's events to subscribers", async () => {
     const { server, ports } = await start({ ws: { port: 0 } });
     expect(await (await ask(server.http, "eth_chainId")).json()).toMatchObject({ result: "0x539" });
     expect((await ask(server.http, "eth_chainId", { "x-refuse": "1" })).status).toBe(403);
@@ -54,7 +54,7 @@ describe("JSON-RPC on a thread of its own", () => {
     await expect(start({}, { error: "no store" })).rejects.toThrow("JSON-RPC can't be served: no store");
   });
 
-  it("counts calls by methods that there are, and is replaced when it hangs", async () => {
+  it("counts calls per known method, and is replaced when it hangs", async () => {
     const calls = [];
     const ends = [];
     const watch = { timeoutMs: 3000, onCalls: (some) => calls.push(...some), onExit: () => ends.push("hung") };

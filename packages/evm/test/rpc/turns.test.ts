@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { Turns } from "../../src/rpc/turns.ts";
 
-it("lets others have a turn between slow methods, and keeps their order", async () => {
+it("slow methods yield to the event loop between calls, and keep their order", async () => {
   let now = 0;
   const turns = new Turns(() => now);
   const done: string[] = [];
@@ -26,7 +26,7 @@ it("lets others have a turn between slow methods, and keeps their order", async 
   expect(turns.take(() => "quick")).toBe("quick");
 });
 
-it("leaves out methods of clients that have disconnected", async () => {
+it("queued calls of disconnected clients are skipped", async () => {
   let now = 0;
   const turns = new Turns(() => now);
   const done: string[] = [];

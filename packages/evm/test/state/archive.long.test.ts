@@ -37,7 +37,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
   }
   const nothing = () => ({ accounts: [], codes: [] });
 
-  it("begins with the states that a store has, and agrees with plain maps over deep forks and rewinds", async () => {
+  it("starts from a store's retained states, and matches plain maps over deep reorgs and rewinds", async () => {
     const { random, chain, storeWith, grow, expectFrom } = await open(1);
     grow(storeWith(5), 9);
     const store = storeWith(ALL);
@@ -82,7 +82,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     }
   });
 
-  it("stays one if no history is named, and shrinks little by little to a shorter one", async () => {
+  it("stays an archive if no history is configured, and shrinks gradually to a shorter one", async () => {
     const { backend, chain, storeWith, grow, expectFrom } = await open(3);
     grow(storeWith(ALL), 50);
     grow(storeWith(undefined), 1);
@@ -103,7 +103,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     ]);
   });
 
-  it("starts over after a program that knows no archives has written", async () => {
+  it("starts over after a version without archive support has written to the store", async () => {
     const { backend, chain, storeWith, grow, expectFrom } = await open(4);
     const store = storeWith(ALL);
     grow(store, 20);

@@ -30,7 +30,7 @@ describe.each(["in memory", "on disk"])("a state store %s", (where) => {
     }
   });
 
-  it("holds drafts that are built on each other, until they are kept or let go", async () => {
+  it("chains uncommitted states on each other, until they are stored or discarded", async () => {
     const random = new Random(7);
     const store = await open();
     const twins = [new Twin()];
@@ -55,7 +55,7 @@ describe.each(["in memory", "on disk"])("a state store %s", (where) => {
     expectSame(store.reader(), twins[2]);
   });
 
-  it("takes a block once, however often it comes", async () => {
+  it("commits the same block idempotently", async () => {
     const random = new Random(8);
     const store = await open();
     const changes = [0, 1, 2].map(() => randomChanges(random, new Twin()));
@@ -98,7 +98,7 @@ describe.each(["in memory", "on disk"])("a state store %s", (where) => {
     expectSame(store.reader(kept[0].root), first);
   });
 
-  it.each([300, 3000, 1 << 20])("goes to another store in chunks of %i bytes", async (maxBytes) => {
+  it.each([300, 3000, 1 << 20])("is copied to another store in snapshot chunks of %i bytes", async (maxBytes) => {
     const random = new Random(10);
     const store = await open();
     let twin = new Twin();

@@ -16,7 +16,7 @@ const balancesIn = (reader) => [
   ...new Set(Array.from({ length: 60 }, (_, index) => reader.account(addressOf(index))?.balance)),
 ];
 
-it("shows whole blocks to other processes, and holds whole blocks when its writer is killed", async () => {
+it("other processes read only complete blocks of the state store, even if its writer is killed", async () => {
   const random = new Random(3);
   const dir = await folder();
   const watcher = opened({ dir, readOnly: true });
@@ -47,7 +47,7 @@ it("shows whole blocks to other processes, and holds whole blocks when its write
   expect(() => watcher.rewind(watcher.kept[0].block)).toThrow(/reading only/);
 });
 
-it("shows whole blocks to other threads", async () => {
+it("other threads read only complete blocks of the state store", async () => {
   const dir = await folder();
   const store = opened({ dir });
   const worker = new Worker(script("./watcher.js"), { workerData: { dir, last: 30n } });
@@ -70,7 +70,7 @@ it("shows whole blocks to other threads", async () => {
 });
 
 // `isTold` is the deprecated name of the option.
-it.for(["manualRefresh", "isTold"])("with %s, keeps its view until it is refreshed", async (option) => {
+it.for(["manualRefresh", "isTold"])("with %s, a reader keeps its view until refreshed", async (option) => {
   const dir = await folder();
   const writer = opened({ dir });
   const commit = (number: bigint) => {

@@ -10,7 +10,7 @@ import { copyProject, startChain } from "./chain.ts";
 const hardhat = program("hardhat");
 
 it.runIf(hardhat)(
-  "Hardhat deploys, goes back to snapshots, moves time and impersonates",
+  "Hardhat deploys, reverts to snapshots, moves time and impersonates",
   async () => {
     const [chain, project] = await Promise.all([startChain(), copyProject()]);
     try {

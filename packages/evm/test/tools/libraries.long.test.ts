@@ -90,7 +90,7 @@ describe.runIf(load)("on the development chain", () => {
 });
 
 it.runIf(load)(
-  "feeds come back after the node behind them has restarted",
+  "client libraries' block subscriptions resume after the node has restarted",
   async () => {
     const dir = mkdtempSync(join(tmpdir(), "evm-feeds-"));
     const blocks = Object.fromEntries(Object.keys(feeds).map((name) => [name, 0]));

@@ -15,7 +15,7 @@ const sidecars = {
 
 beforeAll(loadFastCurves);
 
-it.each(Object.entries(sidecars))("a blob is proven %s", { timeout: 30_000 }, (_, { version, proofs }) => {
+it.each(Object.entries(sidecars))("KZG verifies a blob %s", { timeout: 30_000 }, (_, { version, proofs }) => {
   const check = (changes = {}) =>
     areBlobsProven({ version, blobs: [blob], commitments: [fromHex(commitment)], proofs, ...changes });
   expect(check()).toBe(true);

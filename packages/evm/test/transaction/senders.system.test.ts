@@ -15,13 +15,13 @@ const signers = signed.map((_, i) => addressOfKey(keyOf(i)));
 const nobody = { hash: new Uint8Array(32), signature: { r: 0n, s: 1n, yParity: 0 } };
 
 describe("sender recovery", () => {
-  it("is found for few and for many, with whatever threads there are", () => {
+  it("gives the signers of small and large batches, with or without worker threads", () => {
     expect(recoverAddresses(signed.slice(0, 2))).toEqual(signers.slice(0, 2));
     // The first batch starts the threads, which then help with the others.
     for (let i = 0; i < 5; i++) expect(recoverAddresses([...signed, nobody])).toEqual([...signers, undefined]);
   });
 
-  it("is found also when a thread takes work and never finishes it", () => {
+  it("completes even if a worker thread claims signatures and never finishes them", () => {
     const batch = SharedBatch.of(signed.slice(0, 20));
     const lazy = new Int32Array(batch.buffer, 0, 1);
     Atomics.add(lazy, 0, 7);

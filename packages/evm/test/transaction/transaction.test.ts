@@ -27,7 +27,7 @@ describe("transactions signed by another library", () => {
     expect(toHex(signTransaction(decodeTransaction(fromHex(raw)), key).encoded)).toBe(raw);
   });
 
-  it("show what was in them", () => {
+  it("decode to the fields that were signed", () => {
     const { type, chainId, maxFeePerGas, maxPriorityFeePerGas, accessList, to } = decodeTransaction(
       fromHex(signed.dynamicFee.raw),
     );
@@ -148,26 +148,26 @@ describe("a blob transaction with its sidecar", () => {
   });
 });
 
-describe("a chain's accepted transactions", () => {
+describe("the transaction check", () => {
   const check = (raw: string, rules) => checkTransaction(decodeTransaction(fromHex(raw)), rules);
   it.each([
     ["accessList", "istanbul", "berlin"],
     ["dynamicFee", "berlin", "london"],
     ["blob", "shanghai", "cancun"],
     ["setCode", "cancun", "prague"],
-  ])("includes %s not in %s but in %s", (name, before, since) => {
+  ])("refuses the type %s in %s, and accepts it in %s", (name, before, since) => {
     const { raw } = signed[name];
     expect(() => check(raw, ForkSchedule.all(7n, before).rules(1n, 1n))).toThrow("transaction type not supported");
     check(raw, ForkSchedule.all(7n, since).rules(1n, 1n));
   });
 
-  it("are those for its chain id, or for any", () => {
+  it("refuses another chain's id, and accepts a transaction without one", () => {
     const rules = ForkSchedule.all(8n).rules(1n, 1n);
     expect(() => check(signed.protected.raw, rules)).toThrow("invalid chain id for signer: have 7 want 8");
     check(signed.legacy.raw, rules);
   });
 
-  it("have the low s value since Homestead", () => {
+  it("requires a low s value since Homestead", () => {
     const items = [...decodeRlp(fromHex(signed.legacy.raw))];
     const order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
     const high = encodeRlp([...items.slice(0, 6), 27, items[7], order - BigInt(toHex(items[8]))]);

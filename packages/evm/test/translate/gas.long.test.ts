@@ -21,7 +21,7 @@ const programs = {
   "a jump to nowhere": "60016002016103e85156",
 };
 
-it.each(Object.entries(programs))("gas ends at the same place as in the interpreter: %s", (_, code) => {
+it.each(Object.entries(programs))("translated code runs out of gas as interpreted code does: %s", (_, code) => {
   const codes = { c0de: code, beef: "5a5f5260205ff3" };
   const machines = [undefined, { afterGas: 0n }].map((translate) => machineWith(codes, { translate }).machine);
   const run = (gas: bigint) => machines.map((machine) => machine.call(message({ gasLimit: 21_000n + gas })));

@@ -10,7 +10,7 @@ import { code, input } from "./random-code.ts";
 const machines = [false, { afterGas: 0n }].map((translate) => createMachine({ precompiles, translate }));
 const plenty = 10_000_000n;
 
-it.each<ForkName>(["berlin", "osaka"])("translated contracts do what interpreted ones do: %s", (fork) => {
+it.each<ForkName>(["berlin", "osaka"])("translated contracts behave like interpreted ones: %s", (fork) => {
   /** Runs the contracts on both machines, and returns the gas that they used. */
   const race = (codes: readonly string[], data: Uint8Array, gasLimit: bigint): bigint => {
     const [first = "", second = "", third = ""] = codes;

@@ -29,7 +29,7 @@ function counting(afterGas: bigint) {
   return { core, begin, run };
 }
 
-it("translates a contract that has used much gas, while others get their turn", async () => {
+it("a contract is translated in the background once it has used enough gas, with the same results", async () => {
   const { core, begin, run } = counting(1_000_000n);
   begin("osaka");
   const first = run(50_000);
@@ -55,14 +55,14 @@ it("leaves an adversarial contract to the interpreter", () => {
     expect(machine.call(message({ to }))).toEqual(interpreter.call(message({ to })));
 });
 
-it("ends translated loops, too, when their time is up", () => {
+it("translated loops are aborted at their deadline, too", () => {
   const { machine } = machineWith({ c0de: "5b5f56" }, { translate: { afterGas: 0n } });
   let asked = 0;
   const run = () => machine.call(message({ gasLimit: 1n << 60n }), { shouldAbort: () => ++asked > 3 });
   expect(run).toThrow(ExecutionAborted);
 });
 
-it("tells a tracer of each step, as the interpreter does", () => {
+it("a translated contract reports each step to a tracer, as the interpreter does", () => {
   const code = "5f355b60019003806002575a5f5260205ff3";
   const data = fromHex(`0x${"3".padStart(64, "0")}`);
   const traces = [false, { afterGas: 0n }].map((translate) => {

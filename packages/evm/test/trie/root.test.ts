@@ -13,12 +13,12 @@ const itemsFor = (length) =>
   );
 const entries = (pairs) => pairs.map(([key, value]) => [Buffer.from(key).toString("hex"), text(value)]);
 
-describe("the root of a trie", () => {
+describe("the root hash", () => {
   it("of an empty trie is the known constant", () => {
     expect(toHex(trieRoot([]))).toBe("0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421");
   });
 
-  it.each([1, 2, 17, 127, 128, 129, 256, 257, 66_000])("of %i items is that of their encoded indices", (length) => {
+  it.each([1, 2, 17, 127, 128, 129, 256, 257, 66_000])("of %i items is that of an index-keyed trie", (length) => {
     const items = itemsFor(length);
     const indexed = items.map((item, index) => [Buffer.from(encodeRlp(index)).toString("hex"), item]);
     expect(toHex(trieRoot(items))).toBe(toHex(rootOf(indexed)));
@@ -46,7 +46,7 @@ describe("the root of a trie", () => {
       "0xd23786fb4a010da3ce639d66d5e904a11dbc02746d1ce25029e53290cabf28ab",
       [["A", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"]],
     ],
-  ])("is %s", (root, pairs) => {
+  ])("of a known test vector is %s, in either insertion order", (root, pairs) => {
     expect(toHex(rootOf(entries(pairs)))).toBe(root);
     expect(toHex(rootOf(entries(pairs).reverse()))).toBe(root);
   });

@@ -65,8 +65,8 @@ function resolve(nodes, reference) {
   return node;
 }
 
-describe("a trie that changes", () => {
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])("has the root of its entries, whatever came before (seed %i)", (seed) => {
+describe("an incrementally updated trie", () => {
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])("has the same root as one built from its entries (seed %i)", (seed) => {
     const random = new Random(seed);
     const trie = trieInMemory();
     for (let round = 0; round < 60; round++) {

@@ -117,7 +117,7 @@ it.each([
   expect(() => rig.check(altered("codes", 0))).toThrow("lacks the code");
 });
 
-it.each(["prague", "shanghai"])("random blocks of a small state: %s", async (fork) => {
+it.each(["prague", "shanghai"])("random blocks execute from their witness alone: %s", async (fork) => {
   const random = new Random(testSeed);
   const own = await startChain(fork);
   const [slots, ends] = [programs.slots, programs.ends].map((runtime) =>
@@ -164,7 +164,7 @@ it("a witness made on a worker thread covers a range of consecutive blocks", asy
   expect(() => rig.chain.witness({ first: 1n, last }, 1000)).toThrow("does not fit");
 }, 60_000);
 
-it("is made of blocks whose state is long gone, too", async () => {
+it("a witness can be made for blocks whose state was pruned, by rebuilding that state", async () => {
   const old = await startChain("prague", { history: 2 });
   const rebuild = { dir: join(old.dir, "rebuilt"), genesis: old.genesis };
   for (let count = 0; count < 6; count++) {

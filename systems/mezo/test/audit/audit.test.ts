@@ -79,12 +79,12 @@ function auditOf(changes = {}) {
   return auditBridge({ mezo, ethereum, maxBlocks: 100, retryMs: 0, now: () => NOW * 1000, signal });
 }
 
-it("is clean while transfers are under way", async () => {
+it("the audit is clean while transfers are pending", async () => {
   const report = await auditOf({ credits: [entry(1, 10)], payouts: [] });
   expect(report).toMatchObject({ isClean: true, waiting: 2, owed: "25", held: "30", circulating: "5", unchecked: [] });
 });
 
-it("takes a withdrawal that is paid while it reads for one that is under way", async () => {
+it("the audit counts a withdrawal that is paid during the audit as pending", async () => {
   const report = await auditOf({ payouts: [], paidMeanwhile: [entry(1, 5)] });
   expect(report).toMatchObject({ isClean: true, waiting: 1, owed: "5", held: "30" });
 });
@@ -95,21 +95,21 @@ it.each([
   ["a payout to somebody else", { payouts: [entry(1, 5, bob)] }, "went to the address with the hash"],
   ["a payout without a withdrawal", { payouts: [entry(1, 5), entry(2, 1)], gifts: 1n }, "is not on the chain"],
   ["too little in a deleted block", { credits: [entry(1, 9), entry(2, 20)], oldestBlock: 2 }, "were minted for them"],
-])("finds %s", async (_, changes, problem) => {
+])("the audit finds %s", async (_, changes, problem) => {
   expect(await auditOf(changes)).toMatchObject({
     isClean: false,
     differences: [{ problem: expect.stringContaining(problem) }],
   });
 });
 
-it("reports what it could not compare in deleted blocks", async () => {
+it("the audit reports what it could not compare because blocks were pruned", async () => {
   expect(await auditOf({ oldestBlock: 2 })).toMatchObject({
     isClean: true,
     unchecked: [expect.stringContaining("of 1 deposits")],
   });
 });
 
-it("shows the withdrawals that a restore has lost as a shortfall, until somebody covers it", async () => {
+it("the audit shows withdrawals that a restore has lost as a shortfall, until somebody covers it", async () => {
   const restored = { payouts: [entry(1, 5), entry(2, 7)], unlockedStart: 1000n };
   expect(await auditOf(restored)).toMatchObject({ isClean: false, shortfall: "7", differences: [] });
   expect(await auditOf({ ...restored, gifts: 7n })).toMatchObject({
@@ -122,16 +122,16 @@ it.each([
   ["has stopped", { lagSeconds: 86_400 }],
   ["does not have a deposit that was minted yet", { deposits: [entry(1, 10)], lagSeconds: 1800 }],
   ["does not have it in a final block yet", { deposits: [entry(1, 10)], confirming: 1 }],
-])("judges nothing by a provider that %s", async (_, changes) => {
+])("the audit fails without a verdict if the Ethereum provider %s", async (_, changes) => {
   await expect(auditOf(changes)).rejects.toThrow("lags behind");
 });
 
-it("names the time of an old final block on a chain for tests", async () => {
+it("on a test chain, the audit notes an old finalized block instead of failing", async () => {
   const { unchecked } = await auditOf({ chainId: 5, ownChainId: 5, lagSeconds: 86_400 });
   expect(unchecked).toEqual(["what came after Ethereum's block 9, of 2023-11-13T21:58:20.000Z"]);
 });
 
-it("takes the operator's word for a payment by hand, says so, and finds one that the contract has made too", async () => {
+it("the audit trusts and lists manually settled withdrawals, and finds one that the contract also paid", async () => {
   const settled = [`1:${alice}:5`];
   const reused = { payouts: [entry(1, 7, bob)], settled };
   expect(await auditOf(reused)).toMatchObject({ isClean: false, shortfall: "2", differences: [] });
@@ -141,6 +141,6 @@ it("takes the operator's word for a payment by hand, says so, and finds one that
   expect(await auditOf({ settled })).toMatchObject({ differences: [{ problem: "has ended more than once" }] });
 });
 
-it("refuses another Ethereum than the chain's", async () => {
+it("the audit refuses an Ethereum node with the wrong chain id", async () => {
   await expect(auditOf({ chainId: 5 })).rejects.toThrow("its chain id is 5, not 1");
 });

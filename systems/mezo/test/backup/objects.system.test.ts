@@ -25,7 +25,7 @@ function storing() {
 const mapOf = ({ map, file }, text) => ({ metadata: { name: map }, data: { [file]: text } });
 const last = { height: 7, hash: `0x${"ab".repeat(32)}`, validators: ["cd".repeat(32)] };
 
-it("a backup that is restored again begins a revision that was never used", async () => {
+it("restoring the same backup again gives the chain id a new revision number", async () => {
   const { maps, context } = storing();
   const saved = [mapOf(GENESIS, JSON.stringify(genesisOf(1))), mapOf(SETTINGS, 'chain-id = "mezo_31611-1"\n')];
   for (const id of ["mezo_31611-2", "mezo_31611-3"]) {

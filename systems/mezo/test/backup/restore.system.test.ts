@@ -85,7 +85,7 @@ async function backup(maps: object[] = [], secrets: object[] = []) {
   await writeFile(join(folder, FILES.chain), "");
 }
 
-it("starts the validators again, with their own genesis, if a backup is refused", async () => {
+it("restore restarts the validators with their own genesis if the backup is refused", async () => {
   await backup();
   const { objects, replicas, context } = clusterThat(() => false);
   const genesis = objects.get(`configmaps/${GENESIS.map}`).data;
@@ -96,7 +96,7 @@ it("starts the validators again, with their own genesis, if a backup is refused"
   expect(replicas()).toEqual([1, 1]);
 });
 
-it("leaves the validators stopped if only some have the backup's chain, and says how to continue", async () => {
+it("restore leaves the validators stopped if only some got the backup, and says how to continue", async () => {
   await backup();
   const { replicas, context } = clusterThat((count) => count === 0);
   await expect(restore(context, { folder, only: undefined })).rejects.toThrow(
@@ -108,7 +108,7 @@ it("leaves the validators stopped if only some have the backup's chain, and says
   expect(replicas()).toEqual([0, 0]);
 });
 
-it("leaves them stopped if it can't know whether the first one has the backup's chain", async () => {
+it("restore leaves the validators stopped if it can't tell whether the first one got the backup", async () => {
   await backup();
   const { replicas, isReady, context } = clusterThat((count) => (count === 0 ? undefined : true));
   await expect(restore(context, { folder, only: undefined })).rejects.toThrow(
@@ -127,7 +127,7 @@ const appOf = (...numbers) => `[bridge]\nsettled-withdrawals = [${numbers.map((n
 const settingsOf = (text) => mapOf({ map: SETTINGS.map, file: "app.toml" }, text);
 const PLAIN = "mezo-node-0, mezo-node-1: block 7. The chain goes on after it as mezo_31611-2.";
 
-it("copies the keys that it replaces to a Secret with a free name, and says so", async () => {
+it("restore saves the keys that it replaces in a new Secret, and says so", async () => {
   await backup([], [keystoreOf("b2xk")]);
   const { objects, context } = clusterThat(() => true);
   objects.set(`secrets/${KEYSTORE}`, keystoreOf("bmV3"));
@@ -151,7 +151,7 @@ it.each([
   expect(text).toContain(note);
 });
 
-it("copies and adds nothing if keys and settled withdrawals are the backup's", async () => {
+it("restore saves nothing extra if keys and settled withdrawals match the backup's", async () => {
   await backup([settingsOf(appOf(1))], [keystoreOf("b2xk"), keystoreOf("bG9zdA==", "mezo-node-1-keystore")]);
   const { objects, context } = clusterThat(() => true);
   objects.set(`secrets/${KEYSTORE}`, keystoreOf("b2xk"));

@@ -30,10 +30,10 @@ function votes(sent) {
 const isPrivileged = (publicKey) => publicKey.startsWith("p");
 const agreed = (tip, sent) => numbers(agreedLocks(votes(sent), BigInt(tip), isPrivileged));
 
-describe("locks are minted", () => {
+describe("deposits are minted", () => {
   const three = locks(4, 6);
 
-  it("when more than two thirds of both groups saw the same", () => {
+  it("when over two thirds of the bridge validators and of the other validators report the same", () => {
     expect(agreed(3, { p0: three, p1: three, p2: three, p3: undefined, o0: three })).toEqual([4, 5, 6]);
     // Exactly two thirds are too few.
     expect(agreed(3, { p0: three, p1: three, p2: undefined, o0: three })).toEqual([]);
@@ -41,12 +41,12 @@ describe("locks are minted", () => {
     expect(agreed(3, { p0: undefined, o0: three, o1: three, o2: three })).toEqual([]);
   });
 
-  it("never without anybody who has the privilege, and by these alone where all have it", () => {
+  it("never without a bridge validator, and by bridge validators alone if there are no others", () => {
     expect(agreed(3, { o0: three, o1: three })).toEqual([]);
     expect(agreed(3, { p0: three, p1: three, p2: three, p3: undefined })).toEqual([4, 5, 6]);
   });
 
-  it("from the tip on, up to the first that is missing or disputed", () => {
+  it("in sequence after the last minted one, up to the first that is missing or disputed", () => {
     expect(agreed(4, { p0: three, o0: three })).toEqual([5, 6]);
     expect(agreed(2, { p0: three, o0: three })).toEqual([]);
     expect(agreed(6, { p0: three, o0: three })).toEqual([]);
@@ -64,7 +64,7 @@ describe("locks are minted", () => {
     expect(agreedLocks(by(few), 3n, isPrivileged)).toEqual([]);
   });
 
-  it("exactly once, in order, and with both majorities, whatever is sent", () => {
+  it("exactly once, in order, and with both majorities, whatever dishonest validators send", () => {
     const random = new Random(7);
     const truth = locks(1, 60);
     const lies = truth.map((one) => ({ ...one, amount: 999n }));
@@ -101,8 +101,8 @@ describe("locks are minted", () => {
   });
 });
 
-describe("a vote's extension", () => {
-  it("gives back what went in, and is empty without locks", () => {
+describe("a vote extension", () => {
+  it("survives a round trip, and is empty without deposits", () => {
     expect(decodeExtension(encodeExtension(locks(9, 18)))).toEqual(locks(9, 18));
     expect(encodeExtension([])).toHaveLength(0);
     expect(decodeExtension(new Uint8Array())).toEqual([]);

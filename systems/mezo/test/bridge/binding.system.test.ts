@@ -26,13 +26,13 @@ it.each([
   await start("used", true).check({ ...own, genesisHash: undefined }, 9n, 3n);
 });
 
-it("a wrong address can be corrected until a coin has crossed", async () => {
+it("a wrong bridge address can be corrected until the bridge has been used", async () => {
   await start("unused", false).check({ ...own, bridge: digits("2") }, 0n, 0n);
   await start("unused", false).check(own, 0n, 0n);
   await expect(start("unused", true).check({ ...own, bridge: digits("2") }, 1n, 1n)).rejects.toThrow("its contract");
 });
 
-it("a node without a record holds to its genesis and to the deposits that were minted", async () => {
+it("a node without a recorded Ethereum identity checks it against the genesis and the minted deposits", async () => {
   const named = { chainId: own.chainId, token: own.token };
   const binding = start("wiped", true, named);
   await expect(binding.check({ ...own, token: digits("3") }, 9n, 3n)).rejects.toThrow("that the genesis names");
@@ -42,7 +42,7 @@ it("a node without a record holds to its genesis and to the deposits that were m
   await expect(binding.check(own, 2n, 3n), "a known one only lags").rejects.toMatchObject({ code: "unreachable" });
 });
 
-it("a damaged record is not taken for a first contact", async () => {
+it("a damaged record of the Ethereum identity is an error, not treated as missing", async () => {
   writeFileSync(join(dir, "damaged"), "{}");
   await expect(start("damaged", true).check(own, 3n, 3n)).rejects.toThrow("does not name an Ethereum");
 });

@@ -4,8 +4,8 @@ import { LockedEvents } from "../../src/bridge/events.ts";
 const event = (sequence, amount = 5n) => ({ sequence: BigInt(sequence), recipient: "aa", amount, block: sequence });
 const numbers = (events) => events.map(({ sequence }) => Number(sequence));
 
-describe("events that were locked", () => {
-  it("are kept in order, once, from whatever number they begin with", () => {
+describe("stored AssetsLocked events", () => {
+  it("are sorted and deduplicated, from whatever sequence number they begin with", () => {
     const events = new LockedEvents();
     expect(events.add([event(9), event(7), event(8), event(8)])).toBe(3);
     expect(events.add([event(8), event(9), event(10)])).toBe(1);
@@ -13,7 +13,7 @@ describe("events that were locked", () => {
     expect(numbers(events.range(undefined, undefined, 100))).toEqual([7, 8, 9, 10]);
   });
 
-  it("are refused with a gap, or under a number that another one has, and then none is taken", () => {
+  it("refuse a whole batch that has a gap or a conflicting sequence number", () => {
     const events = new LockedEvents();
     events.add([event(1), event(2)]);
     expect(() => events.add([event(3), event(5)])).toThrow("number 5 follows 3");
@@ -34,7 +34,7 @@ describe("events that were locked", () => {
     expect(numbers(events.range(start, end, 3))).toEqual(expected);
   });
 
-  it("are no more than the limit and a tenth, the newest", () => {
+  it("are trimmed to the newest, at most 10% above the limit", () => {
     const events = new LockedEvents(100);
     for (let sequence = 1; sequence <= 1000; sequence++) {
       events.add([event(sequence)]);

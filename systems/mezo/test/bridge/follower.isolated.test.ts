@@ -29,7 +29,7 @@ afterEach(async () => {
 });
 afterAll(() => ethereum.stop());
 
-describe("the follower", () => {
+describe("the sidecar's reader of Ethereum deposits", () => {
   it.each(["http", "ws"])("reads finalized blocks only, over %s", async (scheme) => {
     ethereum.finalized = 79;
     const follower = await follow({}, scheme);
@@ -42,14 +42,14 @@ describe("the follower", () => {
     expect(follower.failure).toBeUndefined();
   });
 
-  it("waits while nothing is final", async () => {
+  it("waits while no block is finalized", async () => {
     ethereum.finalized = null;
     const follower = await follow();
     await follower.step(signal);
     expect(follower.failure).toBe("Ethereum has no finalized block yet");
   });
 
-  it("asks in parts where the node refuses more, and looks back 220,000 blocks", async () => {
+  it("splits log queries that the node refuses as too large, and looks back 220,000 blocks", async () => {
     ethereum.finalized = 300_050;
     ethereum.mostBlocks = 100_000;
     const follower = await follow({ batchSize: 100_000 });
@@ -86,7 +86,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("reads further back when a validator needs an older lock", async () => {
+  it("reads further back when a validator needs an older deposit", async () => {
     ethereum.finalized = 300_050;
     ethereum.mostBlocks = 100_000;
     const follower = await follow({ batchSize: 100_000 });
@@ -103,7 +103,7 @@ describe("the follower", () => {
     expect(follower.notReady(1n)).toBeUndefined();
   });
 
-  it("gives up an old lock that nobody asks for any more", async () => {
+  it("stops searching for an old deposit that nobody asks for any more", async () => {
     Object.assign(ethereum, { hidden: new Set([5]) });
     const follower = await follow();
     await follower.step(signal);
@@ -126,7 +126,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toHaveLength(5);
   });
 
-  it("reads new locks first while it reads older ones for long", async () => {
+  it("reads new deposits first during a long search for older ones", async () => {
     ethereum.finalized = 1500;
     ethereum.mostBlocks = 10;
     const follower = await follow();
@@ -139,7 +139,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  it("finds an old lock that no newer one follows, and does not search for one that does not exist", async () => {
+  it("finds an old deposit that no newer one follows, and does not search for one that does not exist", async () => {
     ethereum.finalized = 400_200;
     ethereum.mostBlocks = 100_000;
     const follower = await follow({ batchSize: 100_000 });
@@ -154,7 +154,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toContain(5);
   });
 
-  it.each([2, 5])("reports that lock %i is left out, and continues when the node tells all", async (hidden) => {
+  it.each([2, 5])("reports that the logs omit deposit %i, and continues once they are complete", async (hidden) => {
     const follower = await follow();
     ethereum.finalized = 20;
     await follower.step(signal);
@@ -168,7 +168,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("finds a lock that was hidden at its start, without reading all of Ethereum", async () => {
+  it("finds a deposit that the node omitted at first, without scanning the whole chain", async () => {
     ethereum.logs = [{ sequence: 1, block: 20_000_000, amount: 1 }];
     Object.assign(ethereum, { finalized: 20_000_000, mostBlocks: 100, hidden: new Set([1]) });
     const follower = await follow({ batchSize: 100 });
@@ -179,7 +179,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toEqual([1]);
   });
 
-  it("finds deposits by number and by hash, and a question for a deleted one is no failure", async () => {
+  it("finds deposits by number and by hash, and stays healthy when asked for a pruned one", async () => {
     ethereum.finalized = 90;
     ethereum.hidden.add(1);
     const follower = await follow();
@@ -211,7 +211,7 @@ describe("the follower", () => {
   it.each([
     [{ chainId: 1 }, "its chain id is 1, not 31337"],
     [{ genesisHash: `0x${"1".repeat(64)}` }, "its genesis block is 0x111"],
-  ])("reads nothing while the address leads to a chain with %j", async (other, message) => {
+  ])("reads nothing while its Ethereum node serves another chain, with %j", async (other, message) => {
     const follower = await follow();
     await follower.step(signal);
     const { chainId, genesisHash } = ethereum;
@@ -224,7 +224,7 @@ describe("the follower", () => {
     expect(numbers(follower)).toHaveLength(6);
   });
 
-  it("connects again after a loss, and continues where it was", async () => {
+  it("reconnects after a lost connection, and continues where it was", async () => {
     const follower = await follow({}, "ws");
     await follower.step(signal);
     ethereum.cut();
@@ -241,12 +241,12 @@ describe("the follower", () => {
       .toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  it("ends on another network, and says which", async () => {
+  it("stops if the node is on another network, and names both chain ids", async () => {
     const follower = await follow({ network: "sepolia" });
     await expect(follower.run(signal)).rejects.toThrow("is on chain 31337, but sepolia is chain 11155111");
   });
 
-  it("waits for a contract that is not there yet", async () => {
+  it("waits for a contract that is not deployed yet", async () => {
     ethereum.code = "0x";
     const follower = await follow();
     await expect(follower.step(signal)).rejects.toThrow("There is no contract at 0xbbb");
@@ -266,7 +266,7 @@ describe("an Ethereum node", () => {
     '{"id":3,"result":[null]}',
     '{"id":3,"result":[{}]}',
   ];
-  it.each(nonsense)("that answers %j changes nothing", async (text) => {
+  it.each(nonsense)("that answers %j causes an error, and no deposit is added", async (text) => {
     const follower = await follow();
     ethereum.finalized = 20;
     await follower.step(signal);
@@ -278,7 +278,7 @@ describe("an Ethereum node", () => {
     expect(numbers(follower)).toEqual([1]);
   });
 
-  it("that sends no JSON over WebSocket is left at once", async () => {
+  it("that sends non-JSON over WebSocket fails the request, and the next one works", async () => {
     const follower = await follow({}, "ws");
     ethereum.instead = { eth_chainId: "nope" };
     await expect(follower.step(signal)).rejects.toThrow("it sent something else than JSON-RPC");
@@ -287,7 +287,7 @@ describe("an Ethereum node", () => {
     expect(numbers(follower)).toHaveLength(5);
   });
 
-  it("that is away is named by its host alone, since its address may hold a key", async () => {
+  it("that is down is named by its host alone in errors, since its URL may hold an API key", async () => {
     const follower = await follow();
     const { host } = ethereum;
     await ethereum.stop();
@@ -297,7 +297,7 @@ describe("an Ethereum node", () => {
     expect(error.message).not.toContain("secret");
   });
 
-  it("has an address of a known kind", async () => {
+  it("is refused if its URL has no supported scheme", async () => {
     for (const address of ["", "localhost:8545", "ftp://secret@x"]) {
       const refused = connectEthereum({ address, requestsPerMinute: 1 });
       await expect(refused).rejects.toThrow(/^The Ethereum node's address must begin with/);

@@ -4,7 +4,7 @@ import { LockWatch } from "../../src/bridge/lock-watch.ts";
 const lock = (sequence) => ({ sequence: BigInt(sequence), recipient: new Uint8Array(20), amount: 5n });
 const numbers = (found) => found.map(({ sequence }) => Number(sequence));
 
-it("has the next ten locks at hand, and keeps them while the sidecar is unavailable", async () => {
+it("a validator prefetches the next ten deposits, and keeps them while the sidecar is unavailable", async () => {
   const chain = { tip: 3n };
   const told = [];
   const logger = {

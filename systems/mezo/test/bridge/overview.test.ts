@@ -32,7 +32,7 @@ function bridge() {
   return { chain, report, locks, withdrawals, node, overview, after };
 }
 
-it("names the oldest transfer, and what it waits for", () => {
+it("bridge health names the oldest pending transfer, and what it waits for", () => {
   const { chain, report, withdrawals, overview, after } = bridge();
   expect(after(1)).toEqual({ waiting: 0, shortfall: "0", problems: [] });
   Object.assign(report, { sequence: "4", held: "35", deposits: [deposit(4)], confirming: 2 });
@@ -47,7 +47,7 @@ it("names the oldest transfer, and what it waits for", () => {
   expect(states).toEqual(["credited", "waiting", "confirming"]);
 });
 
-it("reports missing coins at once, and as gone when they are covered", () => {
+it("bridge health reports a shortfall at once, and clears it when it is covered", () => {
   const { report, withdrawals, after } = bridge();
   report.held = "21";
   expect(after(1).shortfall).toBe("4");
@@ -58,7 +58,7 @@ it("reports missing coins at once, and as gone when they are covered", () => {
   expect(after(1).shortfall).toBe("0");
 });
 
-it("takes a payout that it has not heard of for no shortfall, unless that lasts", () => {
+it("bridge health reports a shortfall that an unseen payout could explain only if it persists", () => {
   const { withdrawals, after } = bridge();
   after(1);
   withdrawals.owed = 5n;
@@ -75,7 +75,7 @@ it.each([
   ["more deposits wait than it was told of", ({ report }) => Object.assign(report, { sequence: "200", held: "99" })],
   ["withdrawals are not checked", ({ withdrawals }) => Object.assign(withdrawals, { isChecked: false })],
   ["this node lacks blocks", ({ node }) => Object.assign(node, { isBehind: true })],
-])("says nothing of the coins while %s", (_, change) => {
+])("bridge health omits the shortfall while %s", (_, change) => {
   const parts = bridge();
   parts.after(1);
   change(parts);

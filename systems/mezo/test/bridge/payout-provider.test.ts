@@ -8,7 +8,7 @@ import { MezoError } from "../../src/errors.ts";
 const word = (number: number) => `0x${number.toString(16).padStart(64, "0")}`;
 const sought = (count: number) => Array.from({ length: count }, (_, at) => ({ sequence: BigInt(at + 1), floor: 0 }));
 
-it("a search for old logs holds up a round for one slow request at most", async () => {
+it("a search for old logs delays a round of payouts by at most one slow request", async () => {
   let now = 0;
   const logs = async (_: number, to: number) => {
     now += 10_000;
@@ -18,7 +18,7 @@ it("a search for old logs holds up a round for one slow request at most", async 
   expect(now).toBe(10_000);
 });
 
-it("all payouts are found if the provider cuts its answers without saying so", async () => {
+it("all payouts are found even if the provider silently truncates its answers", async () => {
   // Payout n is in block n.
   const request = async (_: string, [{ fromBlock, toBlock }]) => {
     const from = Math.max(1, Number(fromBlock));
@@ -31,7 +31,7 @@ it("all payouts are found if the provider cuts its answers without saying so", a
   expect(sought(2_500).filter(({ sequence }) => search.fingerprintOf(sequence) === undefined)).toEqual([]);
 });
 
-it("an offer that the provider refuses as too high falls again with the market", async () => {
+it("a gas price that the provider refuses as too high is lowered when the base fee falls", async () => {
   const taken: bigint[] = [];
   const chain = {
     account: async () => ({ address: "", nonce: 0, balance: 10n ** 30n }),

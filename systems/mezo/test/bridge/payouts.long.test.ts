@@ -71,7 +71,7 @@ async function deploy(version: number): Promise<string> {
   return bridge;
 }
 
-describe("the contract", () => {
+describe("the bridge contract", () => {
   const withdrawal = { sequence: 1n, recipient: someone(2), amount: COIN / 4n };
   let bridge: string;
   let payer: Payer;
@@ -104,7 +104,7 @@ describe("the contract", () => {
       await expect(attest(three, change)).rejects.toThrow("revert");
   });
 
-  it("hands over if enough of the present and of the next validators sign, and never back in time", async () => {
+  it("changes signers only with a quorum of both the old and the new set, and a later timestamp", async () => {
     const input = (next: readonly number[], asOf: bigint, signers: readonly number[]) => {
       const handover = { accounts: next.map((index) => accounts[index]!), asOf };
       const signatures = signers.map((index) => ecdsa.sign(handoverDigest(handover, payer), keys[index]!));
@@ -160,7 +160,7 @@ const numbered = (recipient: Uint8Array, amounts: readonly bigint[]): Withdrawal
   amounts.map((amount, index) => ({ sequence: BigInt(index + 1), recipient, amount }));
 
 describe.each([1, 2])("with a contract of version %i", (version) => {
-  it("withdrawals are paid together, past one that can't be, and a reused number never passes for paid", async () => {
+  it("withdrawals are paid in a batch despite an unpayable one, and a reused number never counts as paid", async () => {
     const bridge = await deploy(version);
     const account = accountOf(new Uint8Array(32).fill(10 + version));
     const recipient = someone(10 + version);
@@ -181,7 +181,7 @@ describe.each([1, 2])("with a contract of version %i", (version) => {
   }, 120_000);
 });
 
-it("the contract's signers follow the pool, and pay from then on", async () => {
+it("the contract's signers follow the validator pool, and the new ones can pay withdrawals", async () => {
   const withdrawals: Withdrawal[] = [];
   const { pool, watch, round } = await start(await deploy(2), withdrawals);
   const next = [0, 4, 5].map((index) => accounts[index]!);
@@ -192,7 +192,7 @@ it("the contract's signers follow the pool, and pay from then on", async () => {
   expect(await balanceOf(someone(20))).toBe(5n);
 }, 120_000);
 
-it("older validators still get their withdrawals paid, and a stranger's signature is refused", async () => {
+it("validators of an older version still get withdrawals paid, and a non-validator's signature is refused", async () => {
   const { sidecar } = await start(await deploy(1), []);
   const withdrawal = { sequence: 1n, recipient: someone(21), amount: 7n };
   const attest = (index: number) =>
@@ -209,7 +209,7 @@ it("validators sign nothing for another contract than their chain's", async () =
   expect(watch.failure).toContain("The sidecar that pays has another Ethereum: its contract is");
 }, 120_000);
 
-it("validators hear that the sidecar has no account, before anybody withdraws", async () => {
+it("validators report that the sidecar has no account for gas, before anybody withdraws", async () => {
   const provider: EthereumNode = {
     request: async (method, ...rest) => (method === "eth_accounts" ? [] : node.request(method, ...rest)),
     close() {},

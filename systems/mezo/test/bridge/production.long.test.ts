@@ -85,7 +85,7 @@ const deploy = (file = genesis) =>
   mezod("deploy-bridge", "--genesis", file, "--mnemonic-file", words, "--ethereum-node-address", provider.url);
 const found = (name, ...flags) => mezod("testnet", "init-files", "--v", "1", "--output-dir", join(dir, name), ...flags);
 
-it("a new chain on an Ethereum behind a provider moves coins both ways, and keeps to that Ethereum", async () => {
+it("a new chain deposits and withdraws through an Ethereum provider, and refuses another bridge contract", async () => {
   const { ANVIL } = process.env;
   start(
     ANVIL

@@ -31,14 +31,14 @@ afterAll(async () => {
   await service.stop();
 });
 
-describe("the sidecar's service", () => {
-  it("gives events from the first to before the last", async () => {
+describe("the sidecar's gRPC service", () => {
+  it("returns the events from the start number up to, but excluding, the end", async () => {
     const answer = await call("AssetsLockedEvents", { sequence_start: "2", sequence_end: "4" });
     const recipient = "mezo1q5zdsthm0km63sz73huvaft4mrylfzajukudua";
     expect(answer.events).toEqual(["2", "3"].map((sequence) => ({ sequence, recipient, amount: String(amount) })));
   });
 
-  it("leaves an unset end open, up to 10,000 events", async () => {
+  it("returns up to 10,000 events if no end is given", async () => {
     const all = await call("AssetsLockedEvents");
     expect(all.events).toHaveLength(10_000);
     const rest = await call("AssetsLockedEvents", { sequence_start: "10001" });
@@ -55,32 +55,32 @@ describe("the sidecar's service", () => {
     expect(answer).toEqual({ code: status.INVALID_ARGUMENT, details: expect.stringContaining(details) });
   });
 
-  it("reports that it is not ready, rather than that there is nothing", async () => {
+  it("answers UNAVAILABLE while it is not ready, rather than an empty list", async () => {
     notReady.reason = "nothing read yet";
     expect(await call("AssetsLockedEvents")).toEqual({ code: status.UNAVAILABLE, details: notReady.reason });
     expect(await call("Version")).toEqual({ version: "1.2.3" });
     notReady.reason = undefined;
   });
 
-  it("names an address that is taken", async () => {
+  it("names its listen address if that is in use", async () => {
     const address = `127.0.0.1:${service.port}`;
     const second = serveSidecar({ ...options, address });
     await expect(second).rejects.toThrow(`The sidecar can't listen on ${address}`);
   });
 });
 
-describe("a validator's client", () => {
+describe("a validator's sidecar client", () => {
   const validator = connectSidecar(`127.0.0.1:${service.port}`, 5000);
   afterAll(() => validator.close());
 
-  it("gets the locks that it asks for, and none when there are none yet", async () => {
+  it("gets the deposits that it asks for, and none when there are none yet", async () => {
     const locks = await validator.locksFrom(10_004n, 10);
     expect(locks.map(({ sequence }) => sequence)).toEqual([10_004n, 10_005n]);
     expect(locks[0]).toEqual({ sequence: 10_004n, recipient: hex.decode(recipient), amount });
     expect(await validator.locksFrom(10_006n, 10)).toEqual([]);
   });
 
-  it("rejects when the sidecar is not ready, is away, or answers other locks", async () => {
+  it("rejects when the sidecar is not ready, is down, or returns other deposits than requested", async () => {
     notReady.reason = "nothing read yet";
     await expect(validator.locksFrom(1n, 10)).rejects.toThrow("reports: nothing read yet");
     notReady.reason = undefined;

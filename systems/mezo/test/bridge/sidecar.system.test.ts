@@ -16,7 +16,7 @@ afterAll(() => ethereum.stop());
 const prefix = "--ethereum-sidecar.server";
 const SOON = { timeout: 60_000, interval: 50 };
 
-it("the program takes its settings from flags and variables, and ends on the wrong network", async () => {
+it("the sidecar takes its settings from flags and variables, and exits on the wrong network", async () => {
   const args = [`${prefix}.ethereum-node-address`, `ws://${ethereum.host}/secret`, `${prefix}.address`, "127.0.0.1:0"];
   const child = spawn(process.execPath, [ownProgram("systems/mezo/bin/mezod.js"), "ethereum-sidecar", ...args], {
     env: { ...process.env, HEALTH_PORT: "0", MEZOD_ETHEREUM_SIDECAR_SERVER_BRIDGE_ADDRESS: bridge },
@@ -29,7 +29,7 @@ it("the program takes its settings from flags and variables, and ends on the wro
   expect(output).not.toContain("secret");
 });
 
-it("a validator with payout-server-address hears from that sidecar that its provider stands still", async () => {
+it("a validator with payout-server-address learns from that sidecar that its provider has stalled", async () => {
   const stopped = await fakeEthereum();
   stopped.chainId = 1;
   const settings = { network: "mainnet", "ethereum-node-address": `http://${stopped.host}`, "bridge-address": bridge };
@@ -80,7 +80,7 @@ it.each([
     "must be mainnet, sepolia, developer, and is ropsten",
   ],
   [[`${prefix}.bridge-address`, bridge, `${prefix}.batch-size`, "0"], "must be a whole number above 0, and is 0"],
-])("settings %j are refused", async (args, message) => {
+])("the sidecar refuses the settings %j", async (args, message) => {
   await expect(runProgram(["ethereum-sidecar", ...args])).rejects.toThrow(message);
 });
 

@@ -9,14 +9,14 @@ function watching(attendance = {}) {
   return watch;
 }
 
-it("a signer that is silent can't replace one that leaves, and may go itself", () => {
+it("an unresponsive signer does not count when another wants to leave, but may leave itself", () => {
   expect(watching({ active: [..."abcdef"] }).leaveRefusal("a", poolOf("abcdef"))).toBeUndefined();
   const watch = watching({ active: [..."abcde"], silent: ["f"] });
   expect(watch.leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
   expect(watch.leaveRefusal("f", poolOf("abcdef"))).toBeUndefined();
 });
 
-it("a silent signer must stay while too few others sign, since it may be the one that comes back", () => {
+it("an unresponsive signer may not leave while too few others sign, since it may come back", () => {
   const watch = watching({ active: [..."abcd"], silent: [..."ef"] });
   expect(watch.leaveRefusal("f", poolOf("abcdef"))).toContain("Not heard from: e.");
 });
@@ -28,7 +28,7 @@ it("after the sidecar's start, a signer counts only once it was heard from", () 
   expect(watching({ active: [..."abcd"], silent: [..."ef"] }).leaveRefusal("a", poolOf("abcd"))).toBeUndefined();
 });
 
-it("former validators count while they sign", () => {
+it("former validators count as signers while they still sign", () => {
   expect(watching().problem(poolOf("abcd"))).toContain("only 4 of its signers are validators");
   expect(watching({ active: ["e"] }).problem(poolOf("abcd"))).toBeUndefined();
 });

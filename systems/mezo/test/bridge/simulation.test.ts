@@ -20,7 +20,9 @@ async function check(seed: number) {
   return result;
 }
 
-it("the bridge keeps its laws under faults", { timeout: 36_000_000 }, async () => {
+it("the simulated bridge stays solvent and completes every transfer under faults", {
+  timeout: 36_000_000,
+}, async () => {
   const sum = { credited: 0, paid: 0 };
   for (let seed = FROM; seed < FROM + COUNT; seed++) {
     const { credited, paid } = await check(seed);
@@ -30,9 +32,9 @@ it("the bridge keeps its laws under faults", { timeout: 36_000_000 }, async () =
   if (COUNT >= 50) expect(Math.min(sum.credited, sum.paid) / COUNT, "transfers in a run").toBeGreaterThan(5);
 });
 
-it.each(FAILED_SEEDS)("seed %i, which once failed", { timeout: 60_000 }, async (seed) => void (await check(seed)));
+it.each(FAILED_SEEDS)("regression: seed %i passes", { timeout: 60_000 }, async (seed) => void (await check(seed)));
 
-it("a run is deterministic for its seed", { timeout: 60_000 }, async () => {
+it("the bridge simulation is deterministic for its seed", { timeout: 60_000 }, async () => {
   expect(await run(5)).toEqual(await run(5));
 });
 
@@ -63,7 +65,7 @@ it("too few signers are reported while withdrawals keep coming", { timeout: 60_0
   expect(world.sidecar.payouts.problems).toEqual([expect.stringContaining("it needs 2. Not heard from: 0x")]);
 });
 
-describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     [

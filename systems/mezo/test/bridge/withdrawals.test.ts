@@ -46,7 +46,7 @@ describe("with a contract of the first version, whose old logs the provider has 
     expect(world.health().problems).toEqual([]);
   });
 
-  it.each([true, false])("the sidecar pays on, and asks for them ever more rarely (refused: %s)", async (isRefused) => {
+  it.each([true, false])("the sidecar keeps paying, and backs off its log queries (refused: %s)", async (isRefused) => {
     const { world, steps, prune, stateOf } = await worldOf({ made: [numbered(1), numbered(2)], paid: [numbered(1)] });
     prune(isRefused);
     await steps(100);
@@ -60,7 +60,7 @@ describe("with a contract of the first version, whose old logs the provider has 
 it.each([
   ["whose log is deleted", numbered(1), true],
   ["that went to somebody else", numbered(1, 0x55), false],
-])("an older validator is told to stop offering a number %s", async (_, payout, isPruned) => {
+])("a validator of an older version is told to stop offering a withdrawal %s", async (_, payout, isPruned) => {
   const { world, steps, prune } = await worldOf({ made: [numbered(1)], paid: [payout] });
   if (isPruned) prune(false);
   await steps(3);
@@ -68,7 +68,7 @@ it.each([
   expect(await world.sidecar.payouts.offer(numbered(1), signature)).toBe(true);
 });
 
-it("what an older sidecar has called paid is compared after its upgrade", async () => {
+it("a withdrawal that an older sidecar reported as paid is checked again after its upgrade", async () => {
   const { world, steps, stateOf } = await worldOf({ made: [numbered(1)], paid: [numbered(1, 0x55)] });
   world.isSidecarOld = true;
   await steps(3);
@@ -78,7 +78,7 @@ it("what an older sidecar has called paid is compared after its upgrade", async 
   expect(stateOf(1)).toBe("stuck");
 });
 
-it("a withdrawal that the operator has paid by hand ends, and is never signed", async () => {
+it("a withdrawal that the operator has settled manually counts as paid, and the contract never pays it", async () => {
   const made = [numbered(1), numbered(2), numbered(3), numbered(4)];
   const { world, steps, stateOf } = await worldOf({ made, paid: [numbered(1, 0x55)] });
   const [own, mistyped] = [toHex(numbered(1).recipient).replaceAll("e", "E"), TOKEN];
@@ -91,7 +91,7 @@ it("a withdrawal that the operator has paid by hand ends, and is never signed", 
 });
 
 describe("a node signs with each of its keys", () => {
-  it("that of a former validator", async () => {
+  it("including that of a former validator", async () => {
     const { world, steps, stateOf } = await worldOf({ count: 2, made: [numbered(1), numbered(2)] });
     world.mezo = { ...world.mezo, validators: [first], privileged: [first] };
     world.start(second, { keyring: [] });
@@ -101,7 +101,7 @@ describe("a node signs with each of its keys", () => {
     expect([1, 2].map(stateOf)).toEqual(["paid", "paid"]);
   });
 
-  it("the old and the new one in a handover", async () => {
+  it("including both the old and the new one when the contract's signers change", async () => {
     const { world, steps } = await worldOf({ isFirstVersion: false });
     world.mezo = { ...world.mezo, validators: [second], privileged: [second] };
     world.start(first, { keyring: [first, second] });
@@ -110,7 +110,7 @@ describe("a node signs with each of its keys", () => {
   });
 });
 
-it("a node no longer counts on signers while its sidecar is unavailable", async () => {
+it("a node refuses to let a signer leave while its sidecar is unavailable", async () => {
   const { world, steps } = await worldOf({ count: 4, isFirstVersion: false });
   await steps(3);
   const { watch, pool } = world.reporter;

@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => rm(dir, { recursive: true }));
 
 describe("mezod testnet init-files", () => {
-  it("makes a valid genesis and closed homes for validators and a faucet", async () => {
+  it("makes a valid genesis, and owner-only home folders for validators and a faucet", async () => {
     const names = await readdir(join(dir, "net"));
     expect(names.sort()).toEqual(["genesis.json", "mezo-faucet", "mezo-node-0", "mezo-node-1", "seeds.txt"]);
     for (const name of names) expect((await stat(join(dir, "net", name))).mode & 0o077).toBe(0);
@@ -58,7 +58,7 @@ describe("mezod testnet init-files", () => {
     expect(await config("mezo-node-0")).toContain(`persistent_peers = "${seeds.join(",")}"`);
   });
 
-  it("never writes over what is there", async () => {
+  it("never overwrites existing files", async () => {
     const key = join(dir, "net", "mezo-node-0", "config", "priv_validator_key.json");
     const before = await readFile(key, "utf8");
     const again = mezod(["testnet", "init-files", "--output-dir", join(dir, "net")]);
@@ -115,7 +115,7 @@ describe("a genesis made by hand", () => {
 });
 
 describe("mezod toml", () => {
-  it("changes a value and leaves comments, and says what it refuses", async () => {
+  it("changes a value, keeps comments, and reports invalid changes", async () => {
     const file = join(dir, "app.toml");
     await writeFile(file, '[json-rpc] # mine\napi = "eth"\n', { mode: 0o640 });
     await mezod(["toml", "set", file, "-v", "json-rpc.api=eth,debug", "-v", "json-rpc.gas-cap=7"]);
@@ -132,7 +132,7 @@ describe("mezod toml", () => {
 });
 
 describe("mezod config", () => {
-  it("changes the node's own files, and makes the one that is not there", async () => {
+  it("changes the node's own files, and creates a missing one", async () => {
     const config = (...args) => mezod(["config", ...args, "--home", join(dir, "new")]);
     await config("set", "client", "chain-id", "mezo_9-1");
     expect(await config("get", "client", "chain-id")).toBe('"mezo_9-1"');

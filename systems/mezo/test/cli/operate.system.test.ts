@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(dir, { recursive: true }));
 
-it("mezod status prints what the node says, and where none answers", async () => {
+it("mezod status prints the node's status, and fails if the node is unreachable", async () => {
   const chain = await startChain();
   await expect.poll(() => chain.bft.status().height, { timeout: 30_000 }).toBeGreaterThan(0);
   const printed = await mezod("status", "--node", chain.url.replace("http", "tcp"));
@@ -50,7 +50,7 @@ describe("mezod tendermint", () => {
     expect(createHash("sha256").update(publicKey).digest("hex").slice(0, 40)).toBe((await readKey(validatorKey)).id);
   });
 
-  it("removes the chain's data and never the sign state, nor anything under a running node", async () => {
+  it("removes the chain's data but not the last-signed state, and refuses while the node runs", async () => {
     const { signState } = homeAt(dir);
     const data = join(dir, "data");
     const signed = JSON.stringify({ height: "41", round: 0, step: 3 });

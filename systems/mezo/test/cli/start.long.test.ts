@@ -50,7 +50,7 @@ function start() {
 
 const textOf = async (port, path) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
 
-it("makes blocks, shows metrics, stops when it is told to, and continues where it was", async () => {
+it("mezod start makes blocks, serves metrics, stops on request, and resumes after a restart", async () => {
   const first = start();
   await first.logged("block committed");
   const { port } = await first.logged("CometBFT's RPC is served");

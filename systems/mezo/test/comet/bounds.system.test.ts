@@ -58,7 +58,7 @@ async function ask(method: string, params: object) {
 const { block_id } = (await ask("block", { height: "29" })).result;
 await vi.waitUntil(async () => (await ask("header_by_hash", { hash: block_id.hash })).result.header, 20_000);
 
-it("every route has a bound", () => {
+it("every CometBFT RPC route has a resource limit", () => {
   expect([...Object.keys({ ...BLOCKS, ...SEARCHES }), ...SUBSCRIPTIONS].sort()).toEqual(Object.keys(ROUTES).sort());
 });
 
@@ -92,7 +92,7 @@ it("searches run one at a time, and a hundred may wait", async () => {
   expect(steps.slice(0, 3)).toEqual(["0 begins", "0 ends", "1 begins"]);
 });
 
-it("mezo's own methods of JSON-RPC have a fixed size, or list only transfers that exist", async () => {
+it("the mezo_* JSON-RPC methods have answers of a fixed size, or list only transfers that exist", async () => {
   const { methods, call } = chain.service.extension!;
   expect(methods).toEqual(["mezo_bridgeStatus", "mezo_getTransfers", "mezo_assetsUnlockedEvents"]);
   expect(JSON.stringify(await call("mezo_bridgeStatus", [])).length).toBeLessThan(1_000);

@@ -61,7 +61,7 @@ describe("a client that detects the server's version", () => {
       .toEqual(lastBlockAppHash);
   });
 
-  it("queries the version alone, and is told where state is", async () => {
+  it("gets the version by ABCI query, and is referred to Ethereum's JSON-RPC for state", async () => {
     const answer = await client.abciQuery({ path: "/app/version", data: new Uint8Array() });
     expect(Buffer.from(answer.value).toString()).toBe("1.2.3");
     const refused = await client.abciQuery({ path: "/store/bank/key", data: new Uint8Array() });

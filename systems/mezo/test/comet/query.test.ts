@@ -9,7 +9,7 @@ const tags = new Map([
   ["fee.paid", ["5.5abtc"]],
 ]);
 
-describe("a query", () => {
+describe("a CometBFT event query", () => {
   it.each([
     "tm.event='Tx'",
     "tm.event = 'Tx' AND tx.height > 11 AND tx.height <= 12",
@@ -17,7 +17,7 @@ describe("a query", () => {
     "message.sender CONTAINS 'xA' AND message.sender EXISTS",
     "ethereum_tx.amount>123456789012345678901234567889",
     "fee.paid>=5.5 AND fee.paid<6",
-  ])("holds: %s", (text) => {
+  ])("matches: %s", (text) => {
     expect(isMatch(parseQuery(text), tags)).toBe(true);
   });
 
@@ -27,7 +27,7 @@ describe("a query", () => {
     "tx.hash EXISTS",
     "message.sender='0xab'",
     "ethereum_tx.amount>123456789012345678901234567890",
-  ])("does not hold: %s", (text) => {
+  ])("does not match: %s", (text) => {
     expect(isMatch(parseQuery(text), tags)).toBe(false);
   });
 

@@ -88,7 +88,7 @@ const CASES = [
   ],
 ] as const;
 
-describe("a route", () => {
+describe("a CometBFT RPC route", () => {
   it.each(CASES)("%s answers by URL and by JSON-RPC alike", async (name, query, params, result) => {
     const { status, body } = await byUrl(name + query);
     expect([status, body]).toEqual([200, { jsonrpc: "2.0", id: -1, result: expect.anything() }]);
@@ -96,7 +96,7 @@ describe("a route", () => {
     expect((await call(name, params, 7)).body).toMatchObject({ id: 7, result });
   });
 
-  it("is in the table of this test, or told of in another", () => {
+  it("has a case in this file's table, unless another test covers it", () => {
     const others = ["tx", "subscribe", "unsubscribe", "unsubscribe_all"];
     expect([...CASES.map(([name]) => name), ...others].sort()).toEqual(Object.keys(ROUTES).sort());
   });
@@ -135,7 +135,7 @@ describe("a request is refused with CometBFT's code", () => {
     expect([answer.status, answer.body]).toMatchObject([status, { error }]);
   });
 
-  it("by URL with a status that tools notice", async () => {
+  it("by URL, with HTTP status 404 or 500", async () => {
     expect(await byUrl("nothing")).toMatchObject({ status: 404, body: { error: { code: -32601 } } });
     expect(await byUrl("block?height=x")).toMatchObject({ status: 500, body: { error: { code: -32602 } } });
   });
@@ -146,7 +146,7 @@ describe("a request is refused with CometBFT's code", () => {
   });
 });
 
-it("answers batches in order, and notifications with nothing", async () => {
+it("CometBFT's RPC answers batches in order, and notifications with nothing", async () => {
   const batch = [{ id: "a", method: "health" }, { method: "health" }, { id: 2, method: "none" }];
   expect((await post(batch)).body).toMatchObject([
     { id: "a", result: {} },
@@ -156,14 +156,14 @@ it("answers batches in order, and notifications with nothing", async () => {
 });
 
 describe("web pages", () => {
-  it("may ask when their origin is listed", async () => {
+  it("may call the RPC only if their origin is listed", async () => {
     const headers = { origin: "https://explorer.example" };
     expect((await byUrl("health", headers)).headers.get("access-control-allow-origin")).toBe(headers.origin);
     const stranger = await fetch(`${chain.url}/health`, { headers: { origin: "https://other.example" } });
     expect(stranger.status).toBe(403);
   });
 
-  it("can't reach it by a name of their own", async () => {
+  it("can't reach the RPC by DNS rebinding", async () => {
     const { port } = chain.rpc;
     const status = await new Promise((resolve) => {
       get({ port, host: "127.0.0.1", path: "/health", headers: { host: "rebound.example" } }, (response) => {
@@ -212,7 +212,7 @@ describe("over WebSocket", () => {
     await closed(socket);
   });
 
-  it("clients and subscriptions are counted", async () => {
+  it("the numbers of clients and subscriptions are limited", async () => {
     const one = await connect();
     const queries = ["tx.height=1", "tx.height=2", "tx.height=3"];
     const answers = [];

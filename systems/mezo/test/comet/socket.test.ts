@@ -53,7 +53,7 @@ function serve(closesSlow, backlog = new Backlog(1 << 20)) {
   return { socket, asked, left };
 }
 
-it("gets no answers made beyond the one that it has not read, and then is no longer heard", async () => {
+it("a WebSocket client that does not read is paused after one unread answer", async () => {
   const { socket, asked } = serve(false);
   for (const body of ["a", "b", "c"]) socket.emit("message", body);
   await expect.poll(() => socket.unread.length).toBe(1);
@@ -64,17 +64,20 @@ it("gets no answers made beyond the one that it has not read, and then is no lon
   socket.close();
 });
 
-it.each([false, true])("loses its subscriptions, and its connection if that is configured: %s", async (closesSlow) => {
+it.each([false, true])("a slow client loses its subscriptions (disconnected too: %s)", async (closesSlow) => {
   const { socket, asked, left } = serve(closesSlow);
   socket.emit("message", "a");
   await expect.poll(() => asked.length).toBe(1);
   for (let event = 0; event < 3; event++) asked[0].caller.send("{}");
   expect([left.length > 0, socket.isClosed]).toEqual([true, closesSlow]);
-  expect(socket.unread.at(-1).text).toMatchObject({ id: "a", error: { data: expect.stringContaining("slow client") } });
+  expect(socket.unread.at(-1).text).toMatchObject({
+    id: "a",
+    error: { data: expect.stringContaining("slow client") },
+  });
   socket.close();
 });
 
-it("is disconnected when all clients together hold too much, and then holds nothing", async () => {
+it("a WebSocket client is disconnected and its buffers freed when the shared backlog is full", async () => {
   const backlog = new Backlog(150);
   const [first, second] = [serve(false, backlog), serve(false, backlog)];
   first.socket.emit("message", "a".repeat(60));

@@ -5,7 +5,7 @@ import { consensusOf } from "../../src/node/consensus.ts";
 import { evmGenesis } from "../../src/node/evm-genesis.ts";
 import { genesis, startChain } from "./chain.ts";
 
-it("a thread that dies is started again on the same port, and blocks continue meanwhile", async () => {
+it("an RPC thread that dies is restarted on the same port, and blocks continue meanwhile", async () => {
   const chain = await startChain();
   const consensus = consensusOf(chain);
   const reasons = [];

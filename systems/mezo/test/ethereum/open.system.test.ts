@@ -43,7 +43,7 @@ const ask = (method, ...params) => node.request(method, params, new AbortControl
 const tokensOf = async (owner) =>
   BigInt(await ask("eth_call", { to: TEST_TOKEN, data: encodeCall("balanceOf(address)", owner) }, "latest"));
 
-it("has the contracts where everybody looks for them, and what was locked is seen when it is final", async () => {
+it("the test Ethereum has the contracts at their fixed addresses, and deposits on it become final", async () => {
   expect(await mezod("lock", "12.5", "--to", ALICE)).toMatch(/^Lock 1: 12.5 tBTC for 0x0a0A/i);
   expect(await mezod("lock", "0.5", "--to", ALICE)).toMatch(/^Lock 2: /);
   expect(await tokensOf(TEST_BRIDGE)).toBe(13n * COIN);
@@ -57,7 +57,7 @@ it("has the contracts where everybody looks for them, and what was locked is see
     .toMatchObject({ sequence: 2n, amount: COIN / 2n, recipient: ALICE.slice(2) });
 });
 
-it("funds accounts on request, and keeps their balances", async () => {
+it("the test Ethereum's faucet funds accounts, and balances survive a restart", async () => {
   expect(await mezod("faucet", ALICE, "--amount", "2")).toContain("has got 2 ETH and 2 test tBTC");
   const account = await ask("eth_accounts");
   await close();
@@ -66,7 +66,7 @@ it("funds accounts on request, and keeps their balances", async () => {
   expect(await ask("eth_accounts")).toEqual(account);
 });
 
-it("lets nobody change the past, and says what is wrong", async () => {
+it("the test Ethereum has no methods that rewrite state, and mezod reports invalid deposits", async () => {
   for (const method of ["evm_revert", "anvil_reset", "hardhat_setBalance"])
     await expect(ask(method, "0x1")).rejects.toThrow("does not exist");
   await expect(mezod("lock", "0", "--to", ALICE)).rejects.toThrow("An amount is a number up to 100");

@@ -28,7 +28,7 @@ const problems = (genesis) => {
 };
 
 describe("a genesis", () => {
-  it("grows from empty to one that a chain can start with", () => {
+  it("can be built up from an empty one until it is valid", () => {
     expect(problems(whole)).toEqual([]);
     expect(whole.app_state.bank.supply).toEqual([{ denom: "abtc", amount: "3000000000000000000000" }]);
     expect(whole.app_state.poa.owner).toBe(funded.app_state.auth.accounts[1].base_account.address);
@@ -36,7 +36,7 @@ describe("a genesis", () => {
     expect(evmChainId(whole.chain_id)).toBe(31611n);
   });
 
-  it("is refused without validators or owner, with doubles, and with coins that don't add up", () => {
+  it("is refused without validators or owner, with duplicates, or if the supply does not match the balances", () => {
     expect(problems(funded)).toEqual([
       "app_state.poa.owner must be an account: it lets validators join and leave",
       "There are no validators: mezod genesis collect-genvals adds them",
@@ -63,7 +63,7 @@ describe("a genesis", () => {
     expect(alloc[place]).toEqual({ code: "0x5f5ff3", storage: { [slot]: slot } });
   });
 
-  it("has the contract by which Foundry's scripts deploy, as mezod writes contracts", () => {
+  it("includes the CREATE2 deployer that Foundry uses, in mezod's format", () => {
     const place = "0x4e59b44847b379578588920ca78fbf26c0b4956c";
     const { auth, evm } = empty.app_state;
     const [{ code }] = evm.accounts;
@@ -79,11 +79,11 @@ describe("a genesis", () => {
     for (const value of [null, [], 5, "x", {}]) expect(problems(value)).toContain("chain_id must be a text");
   });
 
-  it.each(["mezo_0-1", "mezo-1", "31611", "Mezo_1-1", "mezo_1-1 ", "mezo_1_1-1"])("takes no chain id like %s", (id) => {
+  it.each(["mezo_0-1", "mezo-1", "31611", "Mezo_1-1", "mezo_1-1 ", "mezo_1_1-1"])("refuses chain id %s", (id) => {
     expect(() => evmChainId(id)).toThrow("is not a chain id");
   });
 
-  it.each(["1btc", "0abtc", "-1abtc", "1.5abtc", "abtc", "1abtc,1abtc"])("takes no amount like %s", (text) => {
+  it.each(["1btc", "0abtc", "-1abtc", "1.5abtc", "abtc", "1abtc,1abtc"])("refuses an amount like %s", (text) => {
     expect(() => coinOf(text)).toThrow("Expected an amount");
   });
 });

@@ -26,7 +26,7 @@ describe("accounts", () => {
 });
 
 describe("a keyring", () => {
-  it("gives back what it got, under the names that mezod's has, and in files that say nothing", async () => {
+  it("returns the stored key after reopening, from encrypted files with mezod's names", async () => {
     const account = await accountFromMnemonic(words);
     const keyring = await openKeyring({ dir, password: "correct horse", rounds });
     await keyring.add("mezo-node-0-key", account);
@@ -39,7 +39,7 @@ describe("a keyring", () => {
     expect(decodeProtectedHeader(sealed)).toMatchObject({ alg: "PBES2-HS256+A128KW", enc: "A256GCM", p2c: rounds });
   });
 
-  it("refuses a wrong password, a name or account that it has, and names that are paths", async () => {
+  it("refuses a wrong password, a duplicate name or account, and names that are paths", async () => {
     const keyring = await openKeyring({ dir, password: "correct horse", rounds });
     const account = await accountFromMnemonic(words);
     await keyring.add("a", account);

@@ -8,8 +8,8 @@ const account = "mezo1q5zdsthm0km63sz73huvaft4mrylfzajukudua";
 const operator = "mezovaloper1q5zdsthm0km63sz73huvaft4mrylfzaj0dz0dp";
 const consensus = "mezovalconspub1zcjduepq7njspfx0ht03jpcnpy57ahfj8pztv0v27hrxkkutr7vlvrxsq5rqecwaxg";
 
-describe("names", () => {
-  it("are those that mezod gives", () => {
+describe("Bech32 addresses", () => {
+  it("match mezod's", () => {
     expect(accountName(hex.decode(address))).toBe(account);
     expect(operatorName(hex.decode(address))).toBe(operator);
     expect(hex.encode(addressOf(account))).toBe(address);
@@ -18,7 +18,7 @@ describe("names", () => {
     expect(consensusKey(consensus)).toHaveLength(32);
   });
 
-  it.each([account.replace("q5", "q6"), operator, "mezo1", "0x05", "", "a".repeat(1000)])("refuse %s", (name) => {
+  it.each([account.replace("q5", "q6"), operator, "mezo1", "0x05", "", "a".repeat(1000)])("are refused: %s", (name) => {
     expect(() => addressOf(name)).toThrow(/is not a valid mezo1/);
   });
 });

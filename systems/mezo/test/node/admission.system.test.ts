@@ -43,7 +43,7 @@ function admitting({ signers = undefined, mezoChainId = undefined, waiting = [] 
   return (transaction) => expect(() => admit(transaction));
 }
 
-it("refuses withdrawals that would be lost, are too small, or lack signers", () => {
+it("a node refuses withdrawals that would be lost, are too small, or lack signers", () => {
   const admit = admitting({ signers: founders });
   admit(out(ETHER / 1000n)).not.toThrow();
   admit(out(ETHER / 1000n - 1n)).toThrow("less than 0.001 BTC");
@@ -73,7 +73,7 @@ function running(state: { payer?: object | undefined; recorded?: object }) {
 it.each([
   ["token", { token: listed }, "and the genesis names"],
   ["chain", { mezoChainId: 7n }, "is for chain 7"],
-])("refuses withdrawals from when the sidecar shows another %s until it shows this one", async (_, other, message) => {
+])("a node refuses withdrawals while the sidecar reports a different %s", async (_, other, message) => {
   const own = { chainId: 1n, token, bridge };
   const state = { payer: { ...own, ...other } };
   const admit = running(state);
@@ -84,7 +84,7 @@ it.each([
   await admit(out(ETHER));
 });
 
-it("without its sidecar, a node goes by the Ethereum that it has recorded", async () => {
+it("without its sidecar, a node checks withdrawals against its recorded Ethereum identity", async () => {
   const recorded = { chainId: 1, bridge: toHex(bridge), token: toHex(token) };
   await running({ recorded })(out(ETHER));
   await expect(running({ recorded })(out(ETHER, bridge))).rejects.toThrow("the coins would be lost");
@@ -97,7 +97,7 @@ it("the chain itself refuses only the recipients that its genesis lists", async 
   await chain.call(0, assetsBridge.address, out(1n, token).data);
 });
 
-it("refuses the leave that would leave the contract too few signers, also while the one before waits", () => {
+it("a node refuses a validator's exit that leaves the contract too few signers, counting pending exits", () => {
   admitting({ signers: founders })(leave(4)).not.toThrow();
   const admit = admitting({ signers: founders, waiting: [leave(4)] });
   admit(leave(4)).not.toThrow();
@@ -107,7 +107,7 @@ it("refuses the leave that would leave the contract too few signers, also while 
   admitting({ signers: founders, waiting: [leave(4)], mezoChainId: 31_611n })(leave(3)).toThrow("remove-bridge");
 });
 
-it("without word from the sidecar, nobody leaves once coins have crossed, unless withdrawals are stopped", () => {
+it("without a sidecar report, no validator may leave a used bridge unless withdrawals are paused", () => {
   const admit = admitting({ waiting: [leave(4)] });
   admit(leave(3)).not.toThrow();
   const data = mintingInput([{ sequence: 1n, recipient: fromHex(founders[0]), amount: 1n }], token);

@@ -41,7 +41,7 @@ const contextOf = (locks: readonly object[] = []) => {
   return { height, time: 10_000_000n + height * 1000n, proposer, voters, extensions, maxBytes: 100_000 };
 };
 
-it("a proposer can't pay itself what a beacon chain would owe", async () => {
+it("a proposed block with beacon chain withdrawals is rejected", async () => {
   const honest = await applicationOf().prepareProposal(contextOf());
   const { timestamp, coinbase, mixHash: prevRandao } = decodeBlock(honest).header;
   const withdrawals = [{ index: 0n, validatorIndex: 0n, address: thief, amount: 10n ** 9n }];
@@ -51,7 +51,7 @@ it("a proposer can't pay itself what a beacon chain would owe", async () => {
   expect(verdict).toEqual({ accept: false, reason: "it pays withdrawals of a beacon chain" });
 });
 
-it("a block begins with what the votes have agreed on, or gets no vote", async () => {
+it("a proposed block is rejected unless it mints exactly the deposits that the votes agreed on", async () => {
   const lock = { sequence: 1n, recipient: thief, amount: 5n };
   const [without, right, other] = await Promise.all(
     [[], [lock], [{ ...lock, amount: 6n }]].map((locks) => applicationOf().prepareProposal(contextOf(locks))),
@@ -74,7 +74,7 @@ it("a block begins with what the votes have agreed on, or gets no vote", async (
   expect(next.transactions).toEqual([]);
 });
 
-it("a restored chain begins its new revision once, before it mints", async () => {
+it("a restored chain records its new revision number once, before it mints", async () => {
   const context = contextOf([{ sequence: 2n, recipient: thief, amount: 5n }]);
   const first = await applicationOf(2).prepareProposal(context);
   expect((await applicationOf(2).processProposal(first, context)).accept).toBe(true);
@@ -90,7 +90,7 @@ it("a restored chain begins its new revision once, before it mints", async () =>
   expect(bridgeAfter(chain.node.chain.state).lockedTip.number).toBe(2n);
 });
 
-it("coins that appear from nowhere are detected", async () => {
+it("a balance increase without a deposit is detected", async () => {
   const { state } = chain.node.chain;
   const richer = {
     ...state,
@@ -102,7 +102,7 @@ it("coins that appear from nowhere are detected", async () => {
   expect(bridgeAfter(state).minted.number).toBe(10n);
 });
 
-it("a block gets no vote if a fault of the engine makes coins in it", async () => {
+it("a proposed block is rejected if a bug in the EVM would create coins in it", async () => {
   const payload = await applicationOf().prepareProposal(contextOf());
   const candidate = chain.node.chain.check(decodeBlock(payload));
   // The engine reports burnt fees, but no balance has shrunk by them.

@@ -54,7 +54,7 @@ const mintedIn = (chain) => {
     .map(({ data }) => (data.length - 68) / 128);
 };
 
-it("mints while one sidecar lies, one is behind and one is dead for a while, and over a restart", async () => {
+it("deposits are minted across a restart, while one sidecar lies, one lags and one is down for a while", async () => {
   sidecars[0].isLying = true;
   sidecars[1].known = 3;
   sidecars[2].isDead = true;

@@ -22,7 +22,7 @@ it("a genesis keeps Cancun's rules unless `hardfork` names others", () => {
   expect(() => checked(withEvm({ hardfork: "Osaka" }), "genesis.json")).toThrow("one of cancun, prague, osaka");
 });
 
-it("an archive under Osaka takes a delegation, and still knows the state from before it", async () => {
+it("an archive node under Osaka accepts an EIP-7702 delegation, and still serves the earlier state", async () => {
   const options = { keptStates: Number.POSITIVE_INFINITY };
   const { node, service, surplus } = await network.start(validator, options);
   const { chain } = node;

@@ -32,8 +32,8 @@ it("a node with an empty disk begins with a snapshot, and never executes what ca
   await expect.poll(() => heightOf(joined), SOON).toBeGreaterThan(heightOf(first));
 }, 120_000);
 
-describe("a chain from a copy", () => {
-  it("is that of one validator: it fetches the rest, and watches before it signs", async () => {
+describe("restoring from a copy of the chain", () => {
+  it("one validator catches up, waits before it signs, and then signs blocks again", async () => {
     for (const member of members.slice(0, 4)) await network.start(member);
     const [first, , , last] = network.running;
     await first.service.pool.add(pay(0n).encoded);
@@ -53,7 +53,7 @@ describe("a chain from a copy", () => {
     await expect.poll(signers, SOON).toContainEqual(expect.objectContaining({ validator: publicKey }));
   }, 120_000);
 
-  it("is that of all validators: it continues as a new revision, whatever they have signed since", async () => {
+  it("all validators continue under a new chain id revision, whatever they have signed since", async () => {
     for (const member of members.slice(0, 4)) await network.start(member);
     await network.running[0].service.pool.add(pay(0n).encoded);
     await expect.poll(() => balanceAt(network.running[0]), SOON).toBe(ETHER);

@@ -5,7 +5,7 @@ const NOW = 1e12;
 const syncStatus = (height, ageMs, peerHeights, { isAlone = false, arePeersDown = false } = {}) =>
   lagOf({ height, time: NOW - ageMs, peerHeights, isAlone, arePeersDown }, NOW);
 
-describe("a node follows its chain", () => {
+describe("a node counts as in sync", () => {
   it.each([
     ["with a new block", 100, 3000, [100, 100, 101, 100]],
     ["while the next block is on its way to it", 100, 60_000, [101, 101, 101, 101]],
@@ -17,13 +17,13 @@ describe("a node follows its chain", () => {
     expect(syncStatus(height, ageMs, peerHeights)).toBeUndefined();
   });
 
-  it("when it decides alone, or is the last one that runs, however old its block is", () => {
+  it("when it is the only validator or the last one running, however old its block is", () => {
     expect(syncStatus(100, 86_400_000, [], { isAlone: true })).toBeUndefined();
     expect(syncStatus(100, 86_400_000, [], { arePeersDown: true })).toBeUndefined();
   });
 });
 
-describe("a node does not follow", () => {
+describe("a node counts as out of sync", () => {
   it.each([
     [
       "others are ahead, and its block is old",
@@ -40,7 +40,7 @@ describe("a node does not follow", () => {
   });
 });
 
-it("less than a third of the peers can't pretend that there are more blocks", () => {
+it("less than a third of the peers can't inflate the network's height", () => {
   expect(networkHeight([])).toBe(0);
   expect(networkHeight([7])).toBe(7);
   expect(networkHeight([5, 9, 5, 5])).toBe(5);

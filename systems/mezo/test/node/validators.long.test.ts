@@ -38,7 +38,7 @@ async function signs({ validatorKey }) {
   await expect.poll(signers, SOON).toContain(hex.encode(validatorKey.publicKey));
 }
 
-it("a fifth validator applies, is let in and signs blocks; one leaves; a restarted node knows the same ones", async () => {
+it("a fifth validator applies, is approved and signs; one leaves; a restarted node has the same set", async () => {
   for (const member of members) await network.start(member);
   // Wait for all connections: a transaction that is sent earlier is repeated only after some blocks.
   await expect.poll(() => network.running.map(({ bft }) => bft.status().peers.length), SOON).toEqual([4, 4, 4, 4, 4]);

@@ -21,7 +21,7 @@ it("the log calls validators by their names, and those that joined later by thei
   ]);
 });
 
-it("names the validators that miss blocks", () => {
+it("the log names the validators that miss blocks", () => {
   const { lines, logger } = log();
   const watch = watchAttendance(logger);
   const members = [known, stranger].map((publicKey) => ({ publicKey, power: 1, priority: 0 }));

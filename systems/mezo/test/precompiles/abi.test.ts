@@ -19,7 +19,7 @@ const text = (digits) => digits.padEnd(64, "0");
 const from = (...words) => fromHex(`0x${words.join("")}`);
 
 describe("Solidity's ABI", () => {
-  it("writes and reads the example of its specification", () => {
+  it("encodes and decodes the example of its specification", () => {
     const types = [bytes, bool, array(uint256)] as const;
     const values = [Buffer.from("dave"), true, [1n, 2n, 3n]] as const;
     const encoded = from(
@@ -33,7 +33,7 @@ describe("Solidity's ABI", () => {
     expect(toHex(selectorOf("sam", types))).toBe("0xa5643bf2");
   });
 
-  it("has structs, alone and in lists, with and without parts of any length", () => {
+  it("encodes structs, alone and in arrays, with and without dynamic fields", () => {
     const types = [
       struct({ id: uint8, name: string }),
       array(struct({ id: uint8, name: string })),

@@ -28,7 +28,7 @@ const out = (amount, { to = recipient, chainId = 0n, of = btc.address } = {}) =>
   inputOf(assetsBridge, "bridgeOut", of, amount, chainId, to);
 const refused = (input) => expect(chain.call(1, assetsBridge.address, input)).rejects;
 
-it("mints for the chain itself, each lock once and in order", async () => {
+it("the bridge precompile mints only in system transactions, each deposit once and in order", async () => {
   const before = chain.balance(friend);
   expect(mint(lock(1n), lock(2n))).toBe(1);
   for (const wrong of [[lock(2n)], [lock(4n)], [lock(3n), lock(3n)]]) expect(mint(...wrong)).toBe(0);
@@ -38,7 +38,7 @@ it("mints for the chain itself, each lock once and in order", async () => {
   await refused(mintingInput([lock(3n)], fromHex(token))).toThrow("nobody else can ask for it");
 });
 
-it("takes coins back within its limits, and notes where they are to be paid", async () => {
+it("the bridge precompile burns withdrawals within its limits, and records their recipients", async () => {
   await refused(out(5n)).toThrow("only 0 can leave before block 25000");
   const set = (name, value) => chain.send(0, assetsBridge.address, inputOf(assetsBridge, name, btc.address, value));
   expect([set("setOutflowLimit", 100n), set("setMinBridgeOutAmount", 5n)]).toMatchObject([
@@ -71,7 +71,7 @@ it("takes coins back within its limits, and notes where they are to be paid", as
   await refused(out(41n)).toThrow("only 40 can leave");
 });
 
-it("can be stopped in each direction", async () => {
+it("the bridge precompile can be paused in each direction, by its owner only", async () => {
   await chain.call(1, assetsBridge.address, out(5n));
   const lockdown = inputOf(maintenance, "setBridgeLockdown", true, true);
   await expect(chain.call(1, maintenance.address, lockdown)).rejects.toThrow("only the owner");
@@ -80,7 +80,7 @@ it("can be stopped in each direction", async () => {
   await refused(out(5n)).toThrow("withdrawals are paused");
 });
 
-it("gives withdrawals new numbers after a restore, and finds the old ones", async () => {
+it("the bridge precompile gives withdrawals new numbers after a restore, and finds the old ones", async () => {
   await refused(revisionInput(2n)).toThrow("only the chain itself");
   const bridge = new BridgeState(new NewSlots());
   for (const amount of [1n, 2n]) bridge.unlock(recipient, amount, 1n);
@@ -97,7 +97,7 @@ it("gives withdrawals new numbers after a restore, and finds the old ones", asyn
   }
 });
 
-it("lets the whole limit leave again every 25,000 blocks", () => {
+it("the bridge's outflow limit resets every 25,000 blocks", () => {
   const bridge = new BridgeState(new NewSlots());
   bridge.outflowLimit.number = 100n;
   expect(bridge.unlock(recipient, 70n, 24_999n)).toBe(1n);

@@ -30,8 +30,8 @@ afterAll(() => chain.close());
 
 const [owner, friend, stranger] = accounts as [Uint8Array, Uint8Array, Uint8Array];
 
-describe("BTC", () => {
-  it("is an ERC-20 token over the coins that accounts have", async () => {
+describe("the BTC precompile", () => {
+  it("is an ERC-20 token over the accounts' native balances", async () => {
     const before = chain.balance(stranger);
     const { status, logs, cumulativeGasUsed } = chain.send(1, btc.address, inputOf(btc, "transfer", stranger, 5n));
     expect(status).toBe(1);
@@ -51,7 +51,7 @@ describe("BTC", () => {
     expect(shown.flat()).toEqual(["BTC", "BTC", 18n, 600n * ETHER]);
   });
 
-  it("lets a contract take what was allowed, and no more", async () => {
+  it("lets a contract spend its allowance, and no more", async () => {
     const take = (amount) => callData("take", [uint256], [amount]);
     await expect(chain.call(0, purse, take(3n))).rejects.toThrow("insufficient allowance");
     const { logs } = chain.send(0, btc.address, inputOf(btc, "approve", purse, 10n));
@@ -65,7 +65,7 @@ describe("BTC", () => {
     expect(chain.balance(purse)).toBe(4n);
   });
 
-  it("takes a signature in place of a transaction, once", async () => {
+  it("accepts an EIP-2612 permit, once", async () => {
     const [permitHash] = await chain.view(btc, "PERMIT_TYPEHASH");
     const [domain] = await chain.view(btc, "DOMAIN_SEPARATOR");
     const deadline = 2n ** 256n - 1n;
@@ -88,7 +88,7 @@ describe("BTC", () => {
     expect(chain.send(2, btc.address, inputOf(btc, "transferFrom", friend, stranger, 7n)).status).toBe(1);
   });
 
-  it("refuses what it can't do, with a reason that contracts can read", async () => {
+  it("reverts invalid calls with a reason that contracts can read", async () => {
     const attempt = async (input, value = 0n, target = btc.address) =>
       textOf(await chain.call(0, purse, callData("reasonOf", [address, bytes], [target, input]), value));
     expect(await attempt(inputOf(btc, "transfer", friend, 5n))).toContain("exceeds balance");
@@ -118,7 +118,7 @@ describe("BTC", () => {
   });
 });
 
-it("every precompile of mezod has code, and those that are not here say so", async () => {
+it("every precompile address of mezod has code, and calls of unimplemented ones revert", async () => {
   const codes = await Promise.all(Object.values(addresses).map((place) => chain.ask("eth_getCode", place, "latest")));
   expect(new Set(codes)).toEqual(new Set(["0xfe"]));
   for (const place of [addresses.mezo, addresses.upgrade, addresses.priceOracle])

@@ -38,7 +38,7 @@ const events: Readonly<Record<string, string>> = Object.fromEntries(
 const members = async () => ((await chain.view(pool, "validators"))[0] as Uint8Array[]).map(toHex);
 
 describe("the validator pool", () => {
-  it("takes applications from those who have a key and room for it", async () => {
+  it("accepts applications with a valid, unused key and a description that is not too long", async () => {
     const key = publicKeyOf(applicant);
     const submit = (sender, publicKey, moniker = "x") =>
       attempt(sender, "submitApplication", publicKey, { ...texts, moniker });
@@ -72,7 +72,7 @@ describe("the validator pool", () => {
     expect(await attempt(owner, "acceptOwnership")).toBe("OwnershipTransferred");
   });
 
-  it("gives and takes the bridge's privilege, to all that are named or to none", async () => {
+  it("grants and revokes the bridge privilege for all named validators or for none", async () => {
     const bridging = async () => (await chain.view(pool, "validatorsByPrivilege", 1n))[0];
     expect(await bridging()).toHaveLength(4);
     const both = [accounts[second], accounts[third]];
@@ -84,7 +84,7 @@ describe("the validator pool", () => {
     expect(await attempt(owner, "addPrivilege", both, 1n)).toBe("PrivilegeAdded,PrivilegeAdded");
   });
 
-  it("refuses changes after which too few would be left that work", async () => {
+  it("refuses changes that would leave too few live validators to make blocks", async () => {
     const approve = () => attempt(owner, "approveApplication", accounts[applicant]);
     // Only three of the four validators make blocks.
     for (let block = 0; block <= timeoutBlocksOf(4); block++) chain.mine([owner, second, third][block % 3]);
@@ -103,8 +103,8 @@ describe("the validator pool", () => {
   });
 });
 
-describe("a change of validators", () => {
-  it("leaves more than two thirds that work", () => {
+describe("a validator set change", () => {
+  it("is allowed only if more than two thirds would still be live", () => {
     expect(mayJoin({ all: 1, working: 1 })).toBe(true);
     expect(mayJoin({ all: 2, working: 1 })).toBe(false);
     expect(mayJoin({ all: 5, working: 4 })).toBe(false);

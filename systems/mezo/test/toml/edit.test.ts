@@ -24,7 +24,7 @@ laddr = "no"
 
 const awkward = fc.string({ unit: fc.constantFrom(..."\"'\\#\n\r\t[]{}=,. a€\u007f\u0001") });
 
-describe("a changed value", () => {
+describe("setting a TOML value", () => {
   it.each([
     ["moniker", "b", 'moniker = "a" #', 'moniker = "b" #'],
     ["rpc.laddr", "tcp://y", 'laddr = "tcp://x"', 'laddr = "tcp://y"'],
@@ -35,20 +35,20 @@ describe("a changed value", () => {
     expect(withValue(text, key, value, "f")).toBe(text.replace(from, () => to));
   });
 
-  it("that is new comes to the end of its section, or makes it", () => {
+  it("that is new appends it to its section, which is created if necessary", () => {
     expect(withValue(text, "rpc.unsafe", true, "f")).toBe(text.replace("''\n", "''\nunsafe = true\n"));
     expect(withValue(text, "version", "1", "f")).toBe(text.replace("its name\n", 'its name\nversion = "1"\n'));
     expect(withValue("a = 1", "b.c", 2, "f")).toBe("a = 1\n\n[b]\nc = 2\n");
     expect(withValue("", "a", 2, "f")).toBe("a = 2\n");
   });
 
-  it("in a table written as one value is refused, not damaged", () => {
+  it("in an inline table is refused, and does not damage the file", () => {
     expect(() => withValue("rpc = { laddr = 'x' }\n", "rpc.laddr", "y", "config.toml")).toThrow(
       /config.toml is not valid TOML|unusual way/,
     );
   });
 
-  it("is right forevery key of every file, whatever text it gets", () => {
+  it("works for every key of every file, with any text", () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]).map((key) => [name, key] as const));
     const strings = [...allRows()].filter(([, row]) => typeof row.default === "string").length;
     expect(strings).toBeGreaterThan(50);

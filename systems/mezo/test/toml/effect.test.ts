@@ -9,13 +9,13 @@ const text = readSources()
   .join("\n");
 const isRead = (key) => text.includes(`ettings["${key}"]`) || text.includes(`ettings.${key}`);
 
-it("every key that is said to have an effect is read", () => {
+it("every setting that is documented as having an effect is read", () => {
   const keys = [...allRows()].filter(([, row]) => row.isUsed).map(([key]) => key);
   expect(keys.length).toBeGreaterThan(60);
   expect(keys.filter((key) => !isRead(key))).toEqual([]);
 });
 
-it("no other key is read", () => {
+it("no setting that is documented as having no effect is read", () => {
   const keys = [...allRows()].filter(([, row]) => !row.isUsed).map(([key]) => key);
   expect(keys.filter(isRead)).toEqual([]);
 });

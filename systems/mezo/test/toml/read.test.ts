@@ -8,7 +8,7 @@ import { fileText } from "../../src/toml/write.ts";
 const read = (texts: Partial<Record<FileName, string>>, env = {}) =>
   settingsOf(new Map(Object.entries(texts) as [FileName, string][]), env);
 
-describe("the table of keys", () => {
+describe("the table of settings", () => {
   it("has every key in one file only, and a variable of its own for each that is used", () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]));
     expect(new Set(keys).size).toBe(keys.length);
@@ -25,7 +25,7 @@ describe("the table of keys", () => {
 });
 
 describe("settings", () => {
-  it("keep as many states as `pruning` says, and take no misspelt word for a wish to delete them", () => {
+  it("keep as many states as `pruning` says, and refuse a misspelt value", () => {
     const kept = (text) => keptStates(read({ "app.toml": text }).settings);
     const texts = ["", 'pruning = "nothing"', 'pruning = "custom"\npruning-keep-recent = "362880"'];
     expect(texts.map(kept)).toEqual([128, Number.POSITIVE_INFINITY, 362_880]);
@@ -56,7 +56,7 @@ describe("settings", () => {
     expect(settings["statesync.chunk_fetchers"]).toBe(7);
   });
 
-  it("name keys without effect once, when they are changed", () => {
+  it("warn once about changed keys that have no effect", () => {
     const text =
       'iavl-cache-size = 5\n[api]\nenable = true\nswagger = false\n[telemetry]\nglobal-labels = [["a", "b"]]\n';
     expect(read({ "app.toml": text }).warnings).toEqual(["without effect here: iavl-cache-size, api.enable"]);
@@ -82,7 +82,7 @@ describe("settings", () => {
     expect(() => read({ "client.toml": `a = ${"[".repeat(5000)}` })).toThrow(/^client.toml is not valid TOML: /);
   });
 
-  it("take variables before files, refuse their wrong values, and warn of those that mean nothing", () => {
+  it("prefer environment variables to files, refuse their invalid values, and warn of unknown ones", () => {
     const env = {
       MEZOD_JSON_RPC_API: "eth,txpool",
       MEZOD_P2P_PERSISTENT_PEERS: "a@b:1,c@d:2",
