@@ -1,4 +1,4 @@
-/** Creates a node from what is on its disk. */
+/** Creates a BFT node from the blocks and the last-signed state on its disk. */
 import { mkdir } from "node:fs/promises";
 import { dirname, join, resolve as resolvePath } from "node:path";
 import { lockFolder } from "@coracle/wal";

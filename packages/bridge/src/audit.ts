@@ -1,6 +1,6 @@
 /**
- * Compares what two chains say about a bridge. The audit of a running system and the simulator both use it, so a
- * bridge is held to the same laws in both.
+ * Compares what two chains say about a bridge. The audit of a running system and the simulator both use it, so both
+ * check the same invariants: the bridge is solvent, and no transfer is completed twice.
  */
 import type { Direction } from "./transfer.ts";
 

@@ -1,6 +1,6 @@
 import type { Transfer } from "./transfer.ts";
 
-/** What a member knows of its bridge without asking anybody. It is plain JSON. */
+/** A bridge's health as one node sees it, without querying others. It is plain JSON. */
 export interface BridgeHealth {
   /** The number of transfers that have not ended. */
   readonly waiting: number;

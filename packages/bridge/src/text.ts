@@ -1,4 +1,4 @@
-/** Transfers, audits and health, for people. */
+/** Formats a bridge's transfers, audit reports and health as text for the terminal. */
 import type { AuditReport } from "./audit.ts";
 import type { BridgeHealth } from "./health.ts";
 import type { Transfer } from "./transfer.ts";

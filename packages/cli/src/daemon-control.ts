@@ -1,4 +1,4 @@
-/** Starts and stops the cluster's process. */
+/** Starts and stops the daemon, the background process that runs the embedded Kubernetes cluster. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync } from "node:fs";
 import { readFile } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** The record that the cluster's process writes, so that later commands can find it. */
+/** The PID file of the embedded cluster's daemon, by which later commands find it. */
 import { execFileSync } from "node:child_process";
 import { readFile, rm } from "node:fs/promises";
 import { isAlive, type ProcessIdentity } from "@coracle/cluster/identity";

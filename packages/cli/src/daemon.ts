@@ -1,4 +1,4 @@
-/** The cluster's own process. `coracle cluster start` starts it, and SIGTERM ends it. */
+/** The daemon that runs the embedded Kubernetes cluster. `coracle cluster start` starts it, and SIGTERM ends it. */
 import { rm } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";
 import { type Cluster, type ClusterOptions, startCluster } from "@coracle/cluster";

@@ -1,4 +1,6 @@
-/** Gives drills their way to a running system: the API, commands in pods, and the pods' ports. */
+/**
+ * Gives a drill (a fault-injection run) access to a running system: the Kubernetes API, exec in pods, and their ports.
+ */
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";

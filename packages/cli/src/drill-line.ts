@@ -1,4 +1,4 @@
-/** What a terminal shows of a running drill. Pure. */
+/** Formats the progress line of `coracle drill` for the terminal. Pure. */
 import type { DrillProgress } from "@coracle/drill";
 
 const SLICE_MS = 100;

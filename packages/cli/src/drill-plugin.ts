@@ -1,4 +1,7 @@
-/** Finds out how to drill a system: from its own module, or from the settings of a user's folder. */
+/**
+ * Finds the plugin that tells `coracle drill` how to load and check a system: the system's own module, or one from the
+ * settings of a user's folder.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -1,6 +1,6 @@
 /**
- * A file in which a running drill tells how it is going, so that the dashboard can show it. Each line has the rows that
- * have changed. The file of a system's last drill is kept until the next one.
+ * A JSON Lines file in which a running drill (a fault-injection run) reports its progress, so that the dashboard can
+ * show it. Each line has the rows that have changed. The file of a system's last drill is kept until the next one.
  */
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";

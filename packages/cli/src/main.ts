@@ -1,3 +1,4 @@
+/** The entry point of the `coracle` command: runs the command line, and turns errors into messages and exit codes. */
 import { createProgram } from "./program.ts";
 
 // Ignore that the reader may close the pipe early, as in `coracle logs kvstore | head`.

@@ -1,4 +1,7 @@
-/** Determines the role of each pod of a system, from a label, by asking one of the pods, or as its drill does. */
+/**
+ * Determines the role of each pod, such as leader or replica: from a label, by a command in one of the pods, or from
+ * the settings of a user's own service.
+ */
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type OfficialConfig, officialConfig } from "./connect.ts";

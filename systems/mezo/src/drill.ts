@@ -1,5 +1,5 @@
 /**
- * The drill for the chain (`coracle drill mezo`): payments continue while faults are injected.
+ * The fault-injection test of the chain (`coracle drill mezo`): payments continue while faults are injected.
  *
  * The chain must keep these promises. All validators have the same chain, whatever fails. A final payment stays and
  * happens only once. No key signs two different things for the same height, round and step. Blocks are made while more

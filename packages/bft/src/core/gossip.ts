@@ -1,7 +1,7 @@
 /**
- * The messages between peers. The sender of a vote or proposal sends it to all peers once. Nodes find lost messages by
- * comparison: each one reports its status, and its peers send what it lacks. So votes also reach nodes that have no
- * connection to the voter, and a lost message costs one tick, not the round.
+ * The gossip of Tendermint's votes and proposals between peers. The sender of a vote or proposal sends it to all peers
+ * once. Nodes find lost messages by comparison: each one reports its status, and its peers send what it lacks. So votes
+ * also reach nodes that have no connection to the voter, and a lost message costs one tick, not the round.
  */
 import { accusationOf, isCommitted, isPolka, isSigned, problemOf, withSoundExtension } from "./check.ts";
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";

@@ -1,4 +1,4 @@
-/** The core's state, and the results that a step has collected so far. */
+/** The state of the Tendermint state machine (`core.ts`), and the effects that its current step has collected. */
 import type {
   Batch,
   Block,

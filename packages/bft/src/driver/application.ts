@@ -1,6 +1,6 @@
 /**
- * Translates the core's questions into the application's types. The chain survives late answers and failures, except
- * those of `commit`.
+ * Calls the application (`prepareProposal`, `processProposal` and so on, as in CometBFT's ABCI) for the consensus core.
+ * The chain survives late answers and failures, except those of `commit`.
  */
 import type { Block, ChainState, Commit, Hash, Input, Prepare } from "../core/types.ts";
 import { powerOf, type ValidatorSet } from "../core/validators.ts";

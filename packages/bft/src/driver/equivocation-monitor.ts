@@ -1,7 +1,7 @@
 /**
  * Listens to what validators sign, and detects two different signatures of one key for the same height, round and type.
- * They prove fraud or a defect. The witness takes no part in consensus, and trusts nothing but the signatures. It
- * serves drills and people who monitor a chain.
+ * They prove fraud or a defect. The monitor takes no part in consensus, and trusts nothing but the signatures. It
+ * serves fault-injection tests and operators.
  */
 import { connect } from "node:net";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";

@@ -1,6 +1,6 @@
 /**
- * A node: connects the core with the disk, the peers and the application. Takes one input at a time. A batch's `save`
- * is durable before any other part of the batch is carried out.
+ * A BFT node: connects the consensus core with the disk, the peers and the application. Takes one input at a time. The
+ * core answers with a batch of effects, whose `save` is durable before any other of them is carried out.
  */
 import type { Core } from "../core/core.ts";
 import { MAX_FETCHED } from "../core/gossip.ts";

@@ -1,7 +1,8 @@
 /**
- * The file of the sign state. It has the fields of CometBFT's `priv_validator_state.json`, so files made by CometBFT's
- * tools can be read. Further fields hold what this node needs to continue after a crash. Never restore this file from a
- * backup, and never copy it: only the newest version is safe.
+ * Reads and writes the sign state: what this validator signed last, which keeps it from signing twice. The file has the
+ * fields of CometBFT's `priv_validator_state.json`, so files made by CometBFT's tools can be read. Further fields hold
+ * what this node needs to continue after a crash. Never restore this file from a backup, and never copy it: only the
+ * newest version is safe.
  */
 import { readFile } from "node:fs/promises";
 import { replaceFile } from "@coracle/wal";

@@ -1,4 +1,7 @@
-/** The two laws, as checks of a world. Each returns what is wrong. */
+/**
+ * Checks a simulated bridge's two invariants: it is solvent, and every transfer ends exactly once. Each check returns
+ * what is wrong.
+ */
 import { audit, type Books } from "../audit.ts";
 import { btc } from "../text.ts";
 import { type Direction, hasEnded, type TransferState } from "../transfer.ts";

@@ -1,3 +1,4 @@
+/** Runs a bridge through random transfers and faults from a seed, and checks its invariants (`laws.ts`). */
 import { Random } from "@coracle/sim";
 import { checkEnds, checkSafety } from "./laws.ts";
 import type { BridgeWorld } from "./world.ts";
@@ -24,7 +25,7 @@ export interface SimulationResult {
 const TRANSFER_CHANCE = 0.3;
 const FAULT_CHANCE = 0.2;
 const HEAL_CHANCE = 0.15;
-/** The calm steps between two checks of the ends, which ask the bridge about every transfer. */
+/** The number of fault-free steps between two calls of `checkEnds`, which asks the bridge about every transfer. */
 const CHECK_EVERY = 4;
 
 /** Runs one seed. The same seed gives the same run. */

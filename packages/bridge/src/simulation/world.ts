@@ -1,3 +1,4 @@
+/** The interface that a bridge implements to be simulated: its own code between models of its two chains. */
 import type { Random } from "@coracle/sim";
 import type { Books } from "../audit.ts";
 import type { BridgeHealth } from "../health.ts";

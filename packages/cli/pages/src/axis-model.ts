@@ -1,4 +1,4 @@
-/** Turns the operations and faults of a drill into a drawing on one time axis. Pure. */
+/** Computes the dashboard's chart of a drill (a fault-injection run): operations and faults on one time axis. Pure. */
 import type { Counts, MarkRow } from "../../src/dashboard/protocol.ts";
 
 export interface Size {

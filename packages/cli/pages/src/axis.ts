@@ -1,4 +1,4 @@
-/** Draws the time axis of a drill. */
+/** Draws the chart of a drill (a fault-injection run) that `axis-model.ts` computes. */
 import type { Counts, MarkRow } from "../../src/dashboard/protocol.ts";
 import { type Drawing, drawingOf, markLines, type Size } from "./axis-model.ts";
 import { h, type Part, svg } from "./dom.ts";

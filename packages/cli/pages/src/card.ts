@@ -1,4 +1,4 @@
-/** The card of a pod. */
+/** The dashboard's card for one pod. */
 import type { ActionRow, FaultRow, PodRow } from "../../src/dashboard/protocol.ts";
 import { attribute, h, type Part, Parts, text } from "./dom.ts";
 import { capital, left } from "./format.ts";

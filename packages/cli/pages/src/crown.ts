@@ -1,4 +1,4 @@
-/** The crown on the leader's card. There is only one, and it moves when the lead does. */
+/** The crown icon on the leader's card in the dashboard. It is animated to the new card when the leader changes. */
 import { svg } from "./dom.ts";
 
 const MOVE_MS = 500;

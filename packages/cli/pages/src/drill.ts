@@ -1,4 +1,4 @@
-/** The drill: which fault, its time axis, and its verdict. */
+/** The dashboard's panel for a drill (a fault-injection run): the choice of fault, the chart, and the verdict. */
 import type { DrillChoice, DrillRow, MarkRow } from "../../src/dashboard/protocol.ts";
 import { axis } from "./axis.ts";
 import { command } from "./copy.ts";

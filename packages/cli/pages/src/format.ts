@@ -1,4 +1,4 @@
-/** Texts for people. Pure. */
+/** Formats durations and commands for the dashboard. Pure. */
 
 /** Replaces the placeholders of a command, such as {pod}. */
 export const filled = (template: string, values: Readonly<Record<string, string>>): string =>

@@ -1,4 +1,4 @@
-/** The systems to choose from, and how the chosen one is. */
+/** The dashboard's header: a tab for each system, and a one-line health summary of the chosen one. */
 import type { GroupRow } from "../../src/dashboard/protocol.ts";
 import { attribute, h, type Part, Parts, text } from "./dom.ts";
 import type { State } from "./state.ts";

@@ -1,4 +1,4 @@
-/** The cards of all pods by node, on the wire that joins them. */
+/** The dashboard's cards of all pods, grouped by node. */
 import type { PodRow } from "../../src/dashboard/protocol.ts";
 import { type CardCalls, type CardValue, card } from "./card.ts";
 import { Crown } from "./crown.ts";

@@ -4,7 +4,10 @@ import { CliError } from "../errors.ts";
 import { openAddress } from "../listeners.ts";
 import type { CommandContext } from "./types.ts";
 
-/** Prints the same address on Linux, and a port of 127.0.0.1 where that is the only loopback address. */
+/**
+ * `coracle address`: prints where this machine reaches an address of the cluster. That is the same address on Linux,
+ * and a port of 127.0.0.1 where that is the only loopback address.
+ */
 export async function address({ home, output }: CommandContext, [given = ""]: readonly string[]): Promise<void> {
   const [, host = "", digits] = /^(.*):(\d{1,5})$/.exec(given) ?? [];
   const port = Number(digits);

@@ -1,3 +1,4 @@
+/** `coracle cluster`: starts, stops, shows and deletes the embedded cluster, Coracle's Kubernetes in one process. */
 import { readFile } from "node:fs/promises";
 import type { KubeClient } from "@coracle/kube";
 import { resources } from "@coracle/kube";

@@ -1,3 +1,4 @@
+/** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
 import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";

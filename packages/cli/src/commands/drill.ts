@@ -1,3 +1,4 @@
+/** `coracle drill`: injects faults into a running system under load, and checks that it keeps its guarantees. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import {

@@ -1,3 +1,4 @@
+/** `coracle fault`: adds, lists and clears injected faults in the embedded cluster. */
 import { faultKinds, findFaultRow } from "@coracle/cluster/faults";
 import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";

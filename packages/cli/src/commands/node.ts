@@ -1,3 +1,4 @@
+/** `coracle node`: stops, starts and lists the nodes of the embedded cluster. */
 import { nodeFaultName } from "@coracle/cluster/faults";
 import { type KubeClient, resource, resources } from "@coracle/kube";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";

@@ -1,4 +1,4 @@
-/** Commands that prepare a user's shell. */
+/** `coracle kubeconfig` and `coracle env`, which point a user's shell at the embedded cluster. */
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { runningDaemon } from "../daemon-record.ts";

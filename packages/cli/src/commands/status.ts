@@ -1,3 +1,4 @@
+/** `coracle status`: shows the pods, roles and addresses of running systems. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import { isKubeError } from "@coracle/kube";

@@ -6,7 +6,8 @@ import { findSystem } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
- * Runs the system's own command in the leader's pod. This works on every cluster, and the password is available there.
+ * `coracle switchover`: changes the leader by running the system's own command in the leader's pod. This works on every
+ * cluster, and the password is available there.
  */
 export async function switchover(
   { home, output }: CommandContext,

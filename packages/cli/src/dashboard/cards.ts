@@ -1,4 +1,4 @@
-/** Turns what is known about pods into the rows that pages show. Pure. */
+/** Turns what is known about pods into the records that the dashboard shows as cards. Pure. */
 import { selects } from "@coracle/drill";
 import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";

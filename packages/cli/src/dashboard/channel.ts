@@ -1,4 +1,4 @@
-/** Sends rows and lines to all pages that show the same group of pods. */
+/** Streams state changes and log lines to all open dashboard pages that show the same group of pods. */
 import type { Writable } from "node:stream";
 import type { FeedLine, Message } from "./protocol.ts";
 import { type RowChanges, Rows } from "./rows.ts";

@@ -1,4 +1,7 @@
-/** Starts and ends drills for pages. A drill is a process of its own, as if started in a terminal. */
+/**
+ * Starts and stops drills (fault-injection runs) for the dashboard. Each is a process of its own, as if started in a
+ * terminal.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";

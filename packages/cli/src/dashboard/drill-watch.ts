@@ -1,4 +1,7 @@
-/** Follows the record of a system's newest drill, whether a page or a terminal has started it. */
+/**
+ * Follows the progress file of a system's newest drill (fault-injection run), whether the dashboard or a terminal
+ * started it.
+ */
 import { open, stat } from "node:fs/promises";
 import { isAlive, type ProcessIdentity } from "@coracle/cluster/identity";
 import type { DrillRow } from "./protocol.ts";

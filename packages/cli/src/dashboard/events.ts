@@ -1,4 +1,4 @@
-/** Turns events of the API into lines. Pure. */
+/** Turns Kubernetes events into lines of the dashboard's feed. Pure. */
 import type { Event } from "kubernetes-types/core/v1.js";
 import type { Workload } from "./groups.ts";
 import type { FeedLine } from "./protocol.ts";

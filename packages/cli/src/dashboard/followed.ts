@@ -1,4 +1,4 @@
-/** The objects of one kind as they are now, followed by one watch for all pages. */
+/** A cache of the Kubernetes objects of one kind, kept up to date by one watch for all dashboard pages. */
 import type { KubeClient, KubeObject, KubeWatch, Resource } from "@coracle/kube";
 
 export interface FollowOptions<T> {

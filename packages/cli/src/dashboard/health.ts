@@ -1,4 +1,4 @@
-/** Says in one sentence how a system is. Pure. */
+/** Summarises a system's health in one sentence, for the dashboard. Pure. */
 import type { ShardsReport } from "@coracle/drill/shards";
 import type { Health, PodRow } from "./protocol.ts";
 

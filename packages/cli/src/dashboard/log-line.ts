@@ -1,4 +1,4 @@
-/** Makes log lines readable. Pure. */
+/** Reformats JSON log lines for reading. Pure. */
 import type { FeedLine } from "./protocol.ts";
 
 const MAX_LENGTH = 1_000;

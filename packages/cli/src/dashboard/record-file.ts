@@ -1,3 +1,4 @@
+/** The path of the file in which a running drill (a fault-injection run) reports its progress to the dashboard. */
 import { join } from "node:path";
 import type { ClusterRef } from "../hints.ts";
 import type { System } from "../systems.ts";

@@ -1,4 +1,4 @@
-/** One group of pods as pages see it. While no page shows it, it costs nothing. */
+/** The dashboard's live view of one group of pods. While no page shows it, it costs nothing. */
 import type { Writable } from "node:stream";
 import type { KubeClient } from "@coracle/kube";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";

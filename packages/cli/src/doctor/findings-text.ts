@@ -1,3 +1,4 @@
+/** Formats the findings of `coracle doctor` for the terminal. */
 import type { Finding } from "./types.ts";
 
 export function findingsText(findings: readonly Finding[]): string {

@@ -1,4 +1,4 @@
-/** minikube's addons: what the embedded cluster has of them from the start. */
+/** Imitates `minikube addons`. The supported addons are built into the embedded cluster, and always enabled. */
 import { CliError } from "../errors.ts";
 
 /** The exit code of minikube if it can't enable an addon. */

@@ -1,4 +1,6 @@
-/** What several stand-ins do with the embedded cluster. */
+/**
+ * Starts and deletes the embedded cluster for the stand-ins, Coracle's imitations of `minikube`, `kind` and `gcloud`.
+ */
 import { existsSync } from "node:fs";
 import { connectEmbedded } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";

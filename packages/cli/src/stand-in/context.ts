@@ -1,4 +1,4 @@
-/** The names that guides give to the cluster, as contexts for kubectl. */
+/** Adds kubectl contexts under the names that guides expect, such as `minikube`, for the embedded cluster. */
 import { readFile, writeFile } from "node:fs/promises";
 import { EMBEDDED_CONTEXT } from "../hints.ts";
 import type { Home } from "../home.ts";

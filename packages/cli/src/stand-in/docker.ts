@@ -1,4 +1,4 @@
-/** `docker build`, `tag` and `push`, as guides use them before they apply manifests. */
+/** Imitates `docker build`, `tag` and `push`, which guides run before they apply manifests. */
 import { CliError } from "../errors.ts";
 import { describeImages } from "./images.ts";
 import type { Call, StandIn } from "./types.ts";

@@ -1,3 +1,4 @@
+/** Locates the stand-ins, Coracle's imitations of `minikube`, `kind`, `gcloud` and `docker`, for the PATH. */
 import { join } from "node:path";
 import { CliError } from "../errors.ts";
 import { programsRoot } from "../home.ts";

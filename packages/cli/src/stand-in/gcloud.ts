@@ -1,4 +1,4 @@
-/** `gcloud`, as far as guides for GKE need it to reach a cluster. */
+/** Imitates `gcloud` on the embedded cluster, as far as guides for GKE need it to reach a cluster. */
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { deleteAs, nodeCount, startAs } from "./cluster.ts";
@@ -62,7 +62,7 @@ export const gcloud: StandIn = {
         const context = contextOf(call);
         if (call.options.quiet !== true)
           throw new CliError("this would delete all objects and volumes. To do that without a question, add --quiet.");
-        // A guide may name the place in one command and leave it out in another.
+        // A guide may name the zone or region in one command and leave it out in another.
         return deleteAs(call, context, (name) => name.startsWith("gke_") && name.endsWith(`_${call.words[0]}`));
       },
     },

@@ -1,4 +1,7 @@
-/** What a guide's images are here: programs of this machine, which are neither built, loaded nor pushed. */
+/**
+ * Tells the user which local program runs in place of an image. The embedded cluster builds, loads and pushes no
+ * images.
+ */
 import { basename } from "node:path";
 import type { ClusterOptions, Program } from "@coracle/cluster";
 import { programOf } from "@coracle/cluster/images";

@@ -1,4 +1,4 @@
-/** `kind`, for https://kind.sigs.k8s.io/docs/user/quick-start/. */
+/** Imitates `kind` on the embedded cluster, for guides such as https://kind.sigs.k8s.io/docs/user/quick-start/. */
 import { readFile } from "node:fs/promises";
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";

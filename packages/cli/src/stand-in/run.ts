@@ -1,4 +1,4 @@
-/** Finds the command that was called and runs it. */
+/** Parses the command line of an imitated tool, such as `minikube`, and runs the matching command. */
 import { parseArgs } from "node:util";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";

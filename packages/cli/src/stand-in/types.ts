@@ -1,4 +1,4 @@
-/** How the stand-in for a program is described: its options, and a row for each of its commands. */
+/** Describes a stand-in, Coracle's imitation of a tool such as `minikube`: its options, and a row for each command. */
 import type { ParseArgsConfig } from "node:util";
 import type { Home } from "../home.ts";
 

@@ -1,3 +1,4 @@
+/** Ethereum's blocks: their type, their RLP encoding, and the roots of their bodies. */
 import { toCanonicalInteger } from "../bytes/integers.ts";
 import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** The bloom filter of logs in receipts and headers (`logsBloom`). */
 import { keccak256 } from "../crypto/keccak.ts";
 import type { Bytes, Log } from "../types.ts";
 

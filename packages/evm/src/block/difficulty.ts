@@ -1,3 +1,4 @@
+/** The difficulty adjustment of proof-of-work blocks. */
 import { areEqual } from "../bytes/bytes.ts";
 import type { ChainRules } from "../forks/rules.ts";
 import { ommersHashOf } from "./block.ts";

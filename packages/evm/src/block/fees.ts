@@ -1,3 +1,4 @@
+/** The base fee (EIP-1559) and the blob base fee (EIP-4844) of the next block. */
 import type { BlobParameters, ChainRules } from "../forks/rules.ts";
 import type { Header } from "./header.ts";
 

@@ -1,3 +1,4 @@
+/** Ethereum's block header: its fields, its RLP encoding and its hash. */
 import { toCanonicalInteger } from "../bytes/integers.ts";
 import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Validates the ommers (uncle blocks) of proof-of-work blocks. */
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";

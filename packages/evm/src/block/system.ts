@@ -1,3 +1,4 @@
+/** The protocol's own steps around a block's transactions: system calls, withdrawals and EIP-7685 requests. */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { areEqual, concat, EMPTY } from "../bytes/bytes.ts";
 import { fromHex, toHex } from "../bytes/hex.ts";

@@ -1,3 +1,4 @@
+/** Validates a block header against its parent and the rules of its fork. */
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import type { ChainRules } from "../forks/rules.ts";

@@ -1,3 +1,4 @@
+/** Fast conversions between bytes and hex or latin1 strings. */
 import type { Bytes } from "../types.ts";
 
 /**

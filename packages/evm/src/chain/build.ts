@@ -1,3 +1,4 @@
+/** Builds a new block, from the transaction pool or from given transactions. */
 import type { Withdrawal } from "../block/block.ts";
 import { nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { type Header, hashHeader } from "../block/header.ts";

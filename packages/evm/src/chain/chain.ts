@@ -1,3 +1,4 @@
+/** An Ethereum chain on disk: builds, imports and rewinds blocks, together with their state. */
 import type { ChainEvent } from "../backend.ts";
 import type { Block } from "../block/block.ts";
 import { type Header, hashHeader } from "../block/header.ts";

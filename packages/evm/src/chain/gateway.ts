@@ -1,7 +1,7 @@
 /**
- * The connection between the thread of JSON-RPC and the chain's thread. What the first can't read from the stores, it
- * requests over a port. Each call is a message with a number, and its answer has the same number. Events are sent as
- * they happen.
+ * Calls from the JSON-RPC thread to the chain's thread. What the first can't read from the stores, it requests over a
+ * MessagePort. Each call is a message with a number, and its answer has the same number. Events are sent as they
+ * happen.
  */
 import type { MessagePort } from "node:worker_threads";
 import type { Backend, ChainEvent, UnsignedTransaction } from "../backend.ts";

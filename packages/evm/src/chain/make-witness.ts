@@ -1,3 +1,4 @@
+/** Creates the execution witness of a range of blocks: the trie nodes, code and headers that they read. */
 import { type Block, encodeBlock } from "../block/block.ts";
 import { encodeHeader, type Header } from "../block/header.ts";
 import { EvmError } from "../errors.ts";

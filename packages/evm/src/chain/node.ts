@@ -1,3 +1,4 @@
+/** An Ethereum node without networking: a chain together with its transaction pool. */
 import type { ChainEvent } from "../backend.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import type { Header } from "../block/header.ts";

@@ -1,6 +1,6 @@
 /**
- * Deletes old blocks with their receipts and the places of their transactions. The genesis block stays, and so do the
- * headers of the 256 blocks before the oldest one: contracts can ask for their hashes.
+ * Deletes old blocks with their receipts and the index entries of their transactions. The genesis block stays, and so
+ * do the headers of the 256 blocks before the oldest one: contracts can ask for their hashes.
  */
 import type { Hash } from "../types.ts";
 import type { StoredChain } from "./reader.ts";

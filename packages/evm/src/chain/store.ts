@@ -1,3 +1,4 @@
+/** The block store, in LMDB: blocks, receipts, the canonical chain and the index of transactions. */
 import { type Database, open, type RootDatabase } from "lmdb";
 import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
@@ -66,7 +67,7 @@ export interface StoreOptions {
 }
 
 /**
- * Stores blocks by hash, the canonical chain by height, and the places of transactions by hash. Each `write` takes
+ * Stores blocks by hash, the canonical chain by height, and the positions of transactions by hash. Each `write` takes
  * effect completely or not at all, even if the process or the machine stops.
  */
 export class ChainStore {

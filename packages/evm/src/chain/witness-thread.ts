@@ -1,3 +1,4 @@
+/** Creates an execution witness (the state that some blocks read, with proofs) on a worker thread. */
 import { Worker } from "node:worker_threads";
 import { compiledUrl, nextMessage, ThreadError } from "@coracle/base/threads";
 import { EvmError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Parses the command line of `evm node`, and writes its help text. */
 import { parseArgs } from "node:util";
 import { UsageError } from "./errors.ts";
 

@@ -1,3 +1,4 @@
+/** The TypeScript side of the EVM, whose interpreter is a WebAssembly module (`assembly/`). */
 import { randomBytes } from "node:crypto";
 import { toInteger } from "../bytes/integers.ts";
 import { type CoreLayout, layoutOf } from "../translate/layout.ts";

@@ -1,3 +1,4 @@
+/** Passes event logs to and from the memory of the EVM's WebAssembly module. */
 import type { Log } from "../types.ts";
 import type { CoreExports } from "../wasm/module.ts";
 import type { View } from "./view.ts";

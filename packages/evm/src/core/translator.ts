@@ -1,4 +1,4 @@
-/** Decides which contracts are translated and when, and limits the time for it. */
+/** The JIT's policy: decides which contracts are translated to WebAssembly and when, and limits the time for it. */
 import { setImmediate as turn } from "node:timers/promises";
 import type { Contract, Rule } from "../translate/contract.ts";
 import { type Translation, type TranslationLimits, translate } from "../translate/module.ts";

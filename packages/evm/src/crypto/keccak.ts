@@ -1,3 +1,4 @@
+/** Keccak-256, computed by the EVM's WebAssembly module. */
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { concat, EMPTY } from "../bytes/bytes.ts";
 import { prefixSize, writePrefix } from "../rlp/encode.ts";

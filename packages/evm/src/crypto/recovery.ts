@@ -1,3 +1,4 @@
+/** Recovers the signers of many secp256k1 signatures in parallel, on worker threads. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";

@@ -1,3 +1,4 @@
+/** A work queue of signatures in shared memory, from which several threads recover signers. */
 import { fromInteger, padStart, toInteger } from "../bytes/integers.ts";
 import type { Address, Hash } from "../types.ts";
 import { recoverAddress, type Signature } from "./signature.ts";

@@ -1,3 +1,4 @@
+/** ECDSA on secp256k1, as Ethereum uses it: signing, and recovery of the signer's address. */
 import { fromInteger, padStart, toInteger } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import type { Address, Bytes, Hash } from "../types.ts";

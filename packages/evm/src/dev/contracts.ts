@@ -1,3 +1,4 @@
+/** The contracts that a development chain has from its genesis on. */
 import { systemContracts } from "../block/system.ts";
 import { toHex } from "../bytes/hex.ts";
 

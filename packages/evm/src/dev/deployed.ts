@@ -1,3 +1,4 @@
+/** Pre-deploys contracts in a genesis file by running their constructors. */
 import { toHex, toQuantity } from "../bytes/hex.ts";
 import { type Genesis, genesisBlock } from "../chain/genesis.ts";
 import { EvmError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** The `evm_*`, `hardhat_*` and `anvil_*` JSON-RPC methods of the development chain. */
 import { gzipSync } from "node:zlib";
 import type { Extension } from "../backend.ts";
 import { toHex, toQuantity } from "../bytes/hex.ts";

@@ -1,3 +1,4 @@
+/** The development chain, a local node like anvil or Hardhat Network. */
 import { randomBytes } from "node:crypto";
 import type { UnsignedTransaction } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";

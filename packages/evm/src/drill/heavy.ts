@@ -1,4 +1,4 @@
-/** The largest and slowest legal requests of a chain, for the drill `heavy`. */
+/** The largest and slowest valid JSON-RPC requests, with which `coracle drill --fault heavy` stresses a node. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { fromHex, toHex } from "../bytes/hex.ts";

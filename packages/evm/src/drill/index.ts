@@ -1,6 +1,6 @@
 /**
- * Tools for drills on any chain with Ethereum's JSON-RPC: payments that continue during faults, and a record of the
- * blocks that clients see.
+ * Tools for drills (fault-injection runs) on any chain with Ethereum's JSON-RPC: payments that continue during faults,
+ * and a record of the blocks that clients see.
  */
 
 export { Chronicle, type PeerPlace } from "./deprecated.ts";

@@ -1,6 +1,6 @@
 /**
- * The load of a drill: payments of one unit each, from accounts that it creates. Each payment must get into the chain
- * exactly once.
+ * The load of a drill (a fault-injection run): payments of one unit each, from accounts that it creates. Each payment
+ * must get into the chain exactly once.
  */
 import { randomBytes } from "node:crypto";
 import { fromHex, toHex } from "../bytes/hex.ts";

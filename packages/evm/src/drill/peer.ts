@@ -1,3 +1,4 @@
+/** A minimal JSON-RPC client for one node of a chain, for drills (fault-injection runs). */
 import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
 
 /** A node of the chain, as drills use it. */

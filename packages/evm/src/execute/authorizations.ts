@@ -1,3 +1,4 @@
+/** Applies EIP-7702 authorizations, by which accounts delegate to a contract's code. */
 import { areEqual, concat, EMPTY } from "../bytes/bytes.ts";
 import type { Core } from "../core/core.ts";
 import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";

@@ -1,3 +1,4 @@
+/** Implements `Machine`, the executor of transactions and calls, on the EVM in WebAssembly. */
 import { EMPTY } from "../bytes/bytes.ts";
 import { toInteger } from "../bytes/integers.ts";
 import { Core } from "../core/core.ts";

@@ -1,3 +1,4 @@
+/** The interface of the EVM (`Machine`), which executes transactions and calls. */
 import type { TranslateOptions } from "../core/translator.ts";
 import type {
   Account,

@@ -1,3 +1,4 @@
+/** The hooks through which a tracer observes call frames and instructions. */
 import type { Address, Bytes } from "../types.ts";
 
 export type CallKind = "CALL" | "CALLCODE" | "DELEGATECALL" | "STATICCALL" | "CREATE" | "CREATE2" | "SELFDESTRUCT";

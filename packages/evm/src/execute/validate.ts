@@ -1,3 +1,4 @@
+/** Validates a transaction against the sender's account and the block, before it is executed. */
 import { areEqual } from "../bytes/bytes.ts";
 import { toChecksumAddress } from "../crypto/address.ts";
 import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";

@@ -1,3 +1,4 @@
+/** Ethereum's hard forks, and the rules that each of them turns on. */
 import type { ForkRules } from "../types.ts";
 
 /** The rules of a block, for the machine and for the checks of transactions and headers. A plain object. */

@@ -1,3 +1,4 @@
+/** Reads the fork schedule from a genesis file in geth's format, and finds the rules of each block. */
 import { EvmError } from "../errors.ts";
 import { type BlobParameters, type ChainRules, type ForkName, forkNames, rulesOf } from "./rules.ts";
 

@@ -1,5 +1,6 @@
 /**
- * Transactions that take effect at once for this thread, and reach their LMDB file through a `WriteQueue`.
+ * A write-behind cache for LMDB: transactions that take effect at once for this thread, and reach their LMDB file
+ * through a `WriteQueue`.
  *
  * LMDB's synchronous commit calls fdatasync before it returns, whatever flags it gets, unless the file is opened without
  * any protection from a power loss. Its asynchronous commit runs on another thread, but reads don't see the changes until

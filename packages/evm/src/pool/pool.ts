@@ -1,3 +1,4 @@
+/** The transaction pool (mempool), with pending and queued transactions as in geth. */
 import { toHex } from "../bytes/hex.ts";
 import type { Account, Address, Hash } from "../types.ts";
 import { BestFirst } from "./best.ts";

@@ -1,3 +1,4 @@
+/** The transaction pool's checks that do not depend on the sender's account. */
 import { floorGas, intrinsicGas } from "../execute/intrinsic.ts";
 import type { ChainRules } from "../forks/rules.ts";
 import type { ForkRules } from "../types.ts";

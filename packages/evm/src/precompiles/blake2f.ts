@@ -1,3 +1,4 @@
+/** The BLAKE2F precompile (EIP-152). */
 import type { Bytes } from "../types.ts";
 import { instantiateModule } from "../wasm/module.ts";
 import { priced } from "./precompile.ts";

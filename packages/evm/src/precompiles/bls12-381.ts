@@ -1,3 +1,4 @@
+/** The precompiles for the curve BLS12-381 (EIP-2537). */
 import { type AffinePoint, pippenger } from "@noble/curves/abstract/curve.js";
 import type { WeierstrassPoint, WeierstrassPointCons } from "@noble/curves/abstract/weierstrass.js";
 import { bls12_381 } from "@noble/curves/bls12-381.js";

@@ -1,3 +1,4 @@
+/** The precompiles for the curve BN254 (alt_bn128): addition, multiplication and the pairing check. */
 import { bn254 } from "@noble/curves/bn254.js";
 import { concat } from "../bytes/bytes.ts";
 import { toWord } from "../bytes/integers.ts";

@@ -1,3 +1,4 @@
+/** Loads the WebAssembly build of the pairing library mcl, which speeds up the elliptic curve precompiles. */
 import { bls12_381 } from "@noble/curves/bls12-381.js";
 import { bn254 } from "@noble/curves/bn254.js";
 import type { Bytes } from "../types.ts";

@@ -1,3 +1,4 @@
+/** The precompiles SHA-256, RIPEMD-160, identity and ecrecover. */
 import { createHash } from "node:crypto";
 import { ripemd160 as ripemd } from "@noble/hashes/legacy.js";
 import { sha256 as sha2 } from "@noble/hashes/sha2.js";

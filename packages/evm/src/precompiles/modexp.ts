@@ -1,3 +1,4 @@
+/** The MODEXP precompile (EIP-198), with its gas prices since Byzantium, Berlin and Osaka. */
 import { EMPTY } from "../bytes/bytes.ts";
 import { fromInteger, padStart, toInteger } from "../bytes/integers.ts";
 import type { Bytes, Precompile } from "../types.ts";

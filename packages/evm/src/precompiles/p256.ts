@@ -1,3 +1,4 @@
+/** The P256VERIFY precompile (EIP-7951): ECDSA on NIST's curve P-256. */
 import { p256 } from "@noble/curves/nist.js";
 import type { Bytes } from "../types.ts";
 import { fast } from "./fast.ts";

@@ -1,3 +1,4 @@
+/** The KZG point evaluation precompile (EIP-4844). */
 import { createHash } from "node:crypto";
 import { bls12_381 } from "@noble/curves/bls12-381.js";
 import { areEqual, concat } from "../bytes/bytes.ts";

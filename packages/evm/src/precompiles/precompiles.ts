@@ -1,3 +1,4 @@
+/** The table of Ethereum's precompiles, and the forks in which each is active. */
 import type { Address, ForkRules, Precompile } from "../types.ts";
 import { blake2f } from "./blake2f.ts";
 import { bls } from "./bls12-381.ts";

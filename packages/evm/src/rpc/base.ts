@@ -1,3 +1,4 @@
+/** Resolves the block parameter of a JSON-RPC call to that block and the state after it. */
 import type { StateDraft } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";

@@ -1,3 +1,4 @@
+/** Parses JSON-RPC's block parameters (height, tag or hash), and finds the blocks that they name. */
 import type { Block, ChainReader, Header } from "../backend.ts";
 import type { Hash } from "../types.ts";
 import { failed, pruned } from "./errors.ts";

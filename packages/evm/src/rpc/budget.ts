@@ -1,3 +1,4 @@
+/** Limits the size of a JSON-RPC answer while it is being built. */
 import type { Log } from "../types.ts";
 import { codes, OverLimit } from "./errors.ts";
 

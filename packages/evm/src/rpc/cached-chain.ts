@@ -1,3 +1,4 @@
+/** A cache of decoded blocks and receipts for JSON-RPC. */
 import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";

@@ -1,3 +1,4 @@
+/** Fee suggestions and `eth_feeHistory`. */
 import type { Block, ChainReader, Header, PoolAccess, Receipt } from "../backend.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { toQuantity } from "../bytes/hex.ts";

@@ -1,3 +1,4 @@
+/** What the JSON-RPC methods that return receipts share. */
 import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { blobBaseFee } from "../block/fees.ts";
 import type { Hash } from "../types.ts";

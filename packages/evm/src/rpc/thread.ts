@@ -1,3 +1,4 @@
+/** Runs the JSON-RPC server on a worker thread, and restarts that if it dies. */
 import { Worker } from "node:worker_threads";
 import { messageOf } from "@coracle/base";
 import { compiledUrl, superviseThread, type ThreadFailure } from "@coracle/base/threads";

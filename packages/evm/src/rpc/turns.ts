@@ -1,3 +1,4 @@
+/** Spreads slow JSON-RPC methods over turns of the event loop, so that they can't starve fast ones. */
 import { failed } from "./errors.ts";
 
 /** How long slow methods may run in one turn of the event loop before the next one has to wait. */

@@ -1,4 +1,4 @@
-/** The encodings of accounts in rows and in the trie. */
+/** The RLP encodings of accounts: Ethereum's for the trie, and a shorter one for the database's rows. */
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { toInteger } from "../bytes/integers.ts";
 import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";

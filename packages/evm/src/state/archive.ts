@@ -1,7 +1,8 @@
 /**
- * Makes any number of states readable at the same cost. Without an archive, a reader asks each later block whether it
- * has replaced a row. An archive has an index of pairs of a key and the sequence number of a block that replaced it, so
- * one search finds the only block that must be asked. The same index finds versions by their root and by their block.
+ * The index of an archive node, which makes every historical state readable at the same cost. Without an archive, a
+ * reader asks each later block whether it has replaced a row. An archive has an index of pairs of a key and the
+ * sequence number of a block that replaced it, so one search finds the only block that must be asked. The same index
+ * finds versions by their root and by their block.
  */
 import type { Bytes, Hash } from "../types.ts";
 import type { Replaced } from "./history.ts";

@@ -1,4 +1,4 @@
-/** Applies a block's changes to the rows of its parent's state, and calculates the new root. */
+/** Applies a block's changes to the key-value rows of its parent's state, and calculates the new state root. */
 import { areEqual } from "../bytes/bytes.ts";
 import { withoutLeadingZeros } from "../bytes/integers.ts";
 import { encodeRlp } from "../rlp/encode.ts";

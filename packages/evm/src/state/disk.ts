@@ -1,7 +1,7 @@
 /**
- * Stores rows in an LMDB file. Each transaction is written completely or not at all, even if the process is killed.
- * `flush` waits until it is on the disk. Threads and processes that only read see complete blocks, because each of them
- * uses one read transaction until its turn of the event loop ends.
+ * Stores the state's key-value rows in an LMDB file. Each transaction is written completely or not at all, even if the
+ * process is killed. `flush` waits until it is on the disk. Threads and processes that only read see complete blocks,
+ * because each of them uses one read transaction until its turn of the event loop ends.
  */
 import { type Database, open, type RootDatabase } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";

@@ -1,6 +1,7 @@
 /**
- * The rows that a block replaced, packed into a few pieces. A separate entry for each row would double what a block
- * writes, and each would have to be deleted later. To look up a row, only the piece that may contain it is read.
+ * The undo data of a block: the state's rows that it replaced, packed into a few pieces. A separate entry for each row
+ * would double what a block writes, and each would have to be deleted later. To look up a row, only the piece that may
+ * contain it is read.
  */
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Bytes } from "../types.ts";

@@ -1,4 +1,4 @@
-/** Converts the keys of rows to bytes on the disk. The order stays the same. */
+/** Converts the keys of the state's rows to bytes for LMDB. The order stays the same. */
 import type { RowKey } from "./rows.ts";
 
 /**

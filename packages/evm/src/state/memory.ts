@@ -1,4 +1,4 @@
-/** Stores rows in memory, for tests and for development chains that nobody needs afterwards. */
+/** Stores the state's key-value rows in memory, for tests and for development chains that nobody needs afterwards. */
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Bytes } from "../types.ts";
 import type { Archive } from "./archive.ts";

@@ -1,6 +1,6 @@
 /**
- * Rows know accounts and slots only by the hashes of their addresses and keys. A store that also keeps what these are
- * the hashes of can list its accounts.
+ * Hash preimages. The state knows accounts and slots only by the hashes of their addresses and keys. A store that also
+ * keeps the preimages can list its accounts.
  */
 import { EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";

@@ -1,6 +1,6 @@
 /**
- * A state as rows: accounts, slots, code, and the nodes of their tries. Keys are strings, so that they can be used in a
- * Map: a letter for the type, then hashes and trie paths in hexadecimal digits.
+ * Ethereum's state as key-value rows: accounts, slots, code, and the nodes of their tries. Keys are strings, so that
+ * they can be used in a Map: a letter for the type, then hashes and trie paths in hexadecimal digits.
  */
 
 import { toText } from "../bytes/text.ts";

@@ -1,3 +1,4 @@
+/** The store of Ethereum's world state: the newest one and its recent history, with proofs and snapshots. */
 import { areEqual } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** Access to the tries in the rows of a state. */
+/** Access to the Merkle-Patricia tries, of accounts and of each account's slots, in the key-value rows of a state. */
 import { EvmError } from "../errors.ts";
 import { encodeRlp } from "../rlp/encode.ts";
 import type { TrieRows } from "../trie/subtree.ts";

@@ -1,3 +1,4 @@
+/** Signs, encodes and decodes EIP-7702 authorizations. */
 import { toCanonicalInteger } from "../bytes/integers.ts";
 import { keccak256 } from "../crypto/keccak.ts";
 import { isLowS, recoverAddress, type Signature, sign } from "../crypto/signature.ts";

@@ -1,3 +1,4 @@
+/** Verifies the KZG proofs of a blob transaction's sidecar. */
 import { createHash, randomBytes } from "node:crypto";
 import { concat } from "../bytes/bytes.ts";
 import { toInteger, toWord } from "../bytes/integers.ts";

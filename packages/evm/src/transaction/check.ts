@@ -1,3 +1,4 @@
+/** The stateless checks of a signed transaction against a chain's rules. */
 import { areEqual } from "../bytes/bytes.ts";
 import { isLowS } from "../crypto/signature.ts";
 import { EvmError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Encodes, decodes and signs Ethereum's transactions of all types. */
 import { keccak256, keccakList } from "../crypto/keccak.ts";
 import { type Signature, sign } from "../crypto/signature.ts";
 import { EvmError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** The RLP layout of each transaction type, as a table of fields. */
 import { toCanonicalInteger } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, type Rlp } from "../rlp/decode.ts";

@@ -1,3 +1,4 @@
+/** Decodes the sidecar of a blob transaction: its blobs, KZG commitments and proofs (EIP-4844). */
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, type Rlp } from "../rlp/decode.ts";
 import type { Bytes } from "../types.ts";

@@ -1,3 +1,4 @@
+/** System transactions: unsigned, fee-free calls that the chain itself puts first in a block. */
 import { areEqual } from "../bytes/bytes.ts";
 import { fromHex } from "../bytes/hex.ts";
 import { encodeTyped } from "../rlp/encode.ts";

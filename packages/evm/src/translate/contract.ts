@@ -1,6 +1,6 @@
 /**
- * A contract as the translator needs it: its code, the fork's rules for each opcode, and where the interpreter has
- * been.
+ * A contract as the translator (the JIT from EVM bytecode to WebAssembly) needs it: its code, the fork's rules for each
+ * opcode, and where the interpreter has been.
  */
 import type { Bytes } from "../types.ts";
 

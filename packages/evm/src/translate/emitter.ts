@@ -1,3 +1,4 @@
+/** Emits the WebAssembly of a translated contract. A 256-bit EVM word is held in four 64-bit limbs. */
 import { op, type, vector, Writer } from "./wasm.ts";
 
 /** 64 bits of a word: either a constant (bigint) or the number of the local that contains them. */

@@ -1,7 +1,7 @@
 /**
- * Translates a part of a contract into one function. It follows the code from the entry on, through jumps with a known
- * target, and at conditional jumps along the path that was taken before. So code that Solidity spreads over many small
- * functions becomes one sequence of WebAssembly, with the stack in locals.
+ * Translates a part of a contract's EVM bytecode into one WebAssembly function. It follows the code from the entry on,
+ * through jumps with a known target, and at conditional jumps along the path that was taken before. So code that
+ * Solidity spreads over many small functions becomes one sequence of WebAssembly, with the stack in locals.
  */
 import { type Contract, changeOf, type Rule, sizeOf } from "./contract.ts";
 import { Emitter, isKnown, type Limbs, local } from "./emitter.ts";

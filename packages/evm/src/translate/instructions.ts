@@ -1,4 +1,4 @@
-/** Writes instructions that simply continue with the next one. */
+/** Translates EVM instructions without control flow to WebAssembly. */
 import { isSilent, pushedAt } from "./contract.ts";
 import { type Emitter, isKnown, type Limb, type Limbs, local } from "./emitter.ts";
 import { type CoreLayout, indexOf } from "./layout.ts";

@@ -1,6 +1,6 @@
 /**
- * What translated contracts need from the core: the offsets of its data (assembly/layout.ts), and its functions in the
- * order of their imports.
+ * What contracts that are translated to WebAssembly need from the interpreter's module (the core): the offsets of its
+ * data (assembly/layout.ts), and its functions in the order of their imports.
  */
 export interface CoreLayout {
   readonly rowsAt: number;

@@ -1,3 +1,4 @@
+/** Tracks the EVM's stack at compile time, while a contract is translated to WebAssembly. */
 import { type Emitter, type Limb, type Limbs, local } from "./emitter.ts";
 
 /** A value on the stack. */

@@ -1,4 +1,4 @@
-/** Writes 256-bit arithmetic on limbs. Many limbs are constants, for which no code is needed. */
+/** Emits WebAssembly for 256-bit arithmetic on 64-bit limbs. Many limbs are constants, for which no code is needed. */
 import { type Emitter, isKnown, type Limb, type Limbs } from "./emitter.ts";
 import { op } from "./wasm.ts";
 

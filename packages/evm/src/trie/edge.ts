@@ -1,7 +1,7 @@
 /**
- * Checks parts of a trie. A part goes from the first key up to `key`, and must contain all entries of the whole trie in
- * that range and no others. The references to the left of the path to `key` cover everything before it. A proof for
- * `key` shows what these references are in the whole trie.
+ * Verifies range proofs of a Merkle-Patricia trie, for snapshots. A part of the trie goes from the first key up to
+ * `key`, and must contain all entries of the whole trie in that range and no others. The references to the left of the
+ * path to `key` cover everything before it. A proof for `key` shows what these references are in the whole trie.
  */
 import { areEqual, compare } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** Iterates over the tries of subtree.ts, and creates proofs. */
+/** Iterates over stored Merkle-Patricia tries (subtree.ts), and creates Merkle proofs. */
 import type { Bytes } from "../types.ts";
 import { DIGITS, digitAt, encodeExtension, encodeLeaf, referenceTo } from "./node.ts";
 import { decodeRow, encodeStoredBranch, type Stored, type TrieRows } from "./subtree.ts";

@@ -1,3 +1,4 @@
+/** Computes the Merkle-Patricia root of a list, in WebAssembly. */
 import type { Bytes, Hash } from "../types.ts";
 import { instantiateModule } from "../wasm/module.ts";
 import { EMPTY_ROOT } from "./node.ts";

@@ -1,3 +1,7 @@
+/**
+ * Encodes and hashes ("seals") the nodes of a Merkle-Patricia trie, in WebAssembly. The result is a node's reference,
+ * by which its parent names it.
+ */
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
 import { instantiateModule } from "../wasm/module.ts";

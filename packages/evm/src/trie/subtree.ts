@@ -1,9 +1,10 @@
 /**
- * The stored form of the state's tries. Their keys are hashes, so all have 64 digits and no branch has a value.
+ * The stored form of the state's Merkle-Patricia tries. Their keys are hashes, so all have 64 digits and no branch has
+ * a value.
  *
  * One row contains a branch together with the path that leads to it (in terms of the trie: an extension and its
- * branch). Its key is the place where that path begins. Leaves have no rows: their values are the accounts and slots
- * themselves, and the branch above contains their keys.
+ * branch). Its key is the position in the trie where that path begins. Leaves have no rows: their values are the
+ * accounts and slots themselves, and the branch above contains their keys.
  */
 import { prefixSize, writePrefix } from "../rlp/encode.ts";
 import type { Bytes } from "../types.ts";
@@ -66,15 +67,15 @@ export interface Leaf {
 }
 export interface Branch {
   readonly kind: "branch";
-  /** The digits between the place of the row and the branch. */
+  /** The digits between the position of the row and the branch. */
   readonly path: string;
   readonly children: (Subtree | undefined)[];
 }
 export type Subtree = Stored | Leaf | Branch;
 
-/** Access to the rows of a trie. A place is a path from the root, which is at "". */
+/** Access to the rows of a trie. A position is a path from the root, which is at "". */
 export interface TrieRows {
-  /** Returns undefined only for the root of an empty trie. All other places that are requested exist. */
+  /** Returns undefined only for the root of an empty trie. All other positions that are requested exist. */
   node(path: string): Bytes | undefined;
   /** Returns the value of an existing leaf, encoded as in the trie. */
   leaf(key: string): Bytes;

@@ -1,6 +1,6 @@
 /**
- * Applies all changes of a block to a trie at once. The first pass changes the structure without hashing. The second
- * one hashes each changed node once, from the leaves up.
+ * Applies all changes of a block to a Merkle-Patricia trie at once. The first pass changes the structure without
+ * hashing. The second one hashes each changed node once, from the leaves up.
  */
 import type { Bytes, Hash } from "../types.ts";
 import { DIGITS, digitAt, EMPTY_ROOT, rootFrom, sharedLength } from "./node.ts";
@@ -12,7 +12,7 @@ export type Change = readonly [key: string, value: Bytes | undefined];
 
 export interface TrieUpdate {
   readonly root: Hash;
-  /** The new rows of nodes by place. Undefined removes a row. */
+  /** The new rows of nodes by their path from the root. Undefined removes a row. */
   readonly nodes: ReadonlyMap<string, Bytes | undefined>;
 }
 
@@ -31,7 +31,7 @@ export function updateTrie(rows: TrieRows, changes: readonly Change[]): TrieUpda
   return { root: rootFrom(sealed.reference), nodes: trie.nodes };
 }
 
-/** Reads a row and removes it. `seal` writes the branch again at its new place. */
+/** Reads a row and removes it. `seal` writes the branch again at its new position. */
 function take({ rows, nodes }: Trie, path: string): Branch | Stored | undefined {
   const row = rows.node(path);
   if (!row) return undefined;

@@ -1,3 +1,4 @@
+/** Loads the package's WebAssembly modules, and declares the imports and exports of the EVM's. */
 import { readFileSync } from "node:fs";
 
 /**

@@ -1,3 +1,4 @@
+/** Stateless execution: verifies blocks from their witness alone, without a state database. */
 import { decodeBlock } from "../block/block.ts";
 import { decodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";

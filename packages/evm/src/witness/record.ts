@@ -7,7 +7,7 @@ import { decodeRow, encodeStoredBranch, type Stored, type TrieRows } from "../tr
 import type { Bytes, Hash } from "../types.ts";
 import type { StateTries } from "./walk.ts";
 
-/** Records what is read from a state: trie nodes in Ethereum's encoding, and code. */
+/** Records what is read from a state, for an execution witness: trie nodes in Ethereum's encoding, and code. */
 export class Recorder implements StateTries {
   readonly accounts: TrieRows;
   readonly #state: View;

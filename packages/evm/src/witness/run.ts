@@ -1,3 +1,4 @@
+/** Executes a range of blocks on the state's tries, as both making and verifying an execution witness require. */
 import type { Block } from "../block/block.ts";
 import { type Header, hashHeader } from "../block/header.ts";
 import { processBlock } from "../block/process.ts";

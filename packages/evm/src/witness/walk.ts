@@ -1,7 +1,8 @@
 /**
- * Finds the rows of a state by walking its tries. The code that records a witness and the code that executes blocks
- * from it both use this, so that the first reads everything that the second needs. That includes nodes which are needed
- * only for removals: if a branch is left with one child, this child replaces it, even if nothing else has read it.
+ * Reads a state by walking its Merkle-Patricia tries. The code that records an execution witness and the code that
+ * executes blocks from it both use this, so that the first reads everything that the second needs. That includes nodes
+ * which are needed only for removals: if a branch is left with one child, this child replaces it, even if nothing else
+ * has read it.
  */
 import { asRlpBytes, decodeRlp } from "../rlp/decode.ts";
 import { decodeAccountRow, encodeAccountRow } from "../state/account.ts";

@@ -1,4 +1,7 @@
-/** `mezod audit`: compares the bridge's books on both chains. It trusts no verdict of the sidecar or the validator. */
+/**
+ * `mezod audit`: reconciles the bridge's transfers and balances on both chains. It trusts no conclusion of the
+ * validator or of its sidecar, the process that reads Ethereum.
+ */
 import { type AuditReport, audit, btc, type Difference, type Entry } from "@coracle/bridge";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { differenceOf, type EthereumIdentity, readIdentity } from "../bridge/identity.ts";

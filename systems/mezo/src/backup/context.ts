@@ -1,4 +1,4 @@
-/** What backups and restores both need. */
+/** The names and types that backing up and restoring mezo's validators share. */
 import type { BackupContext } from "@coracle/drill";
 import { resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";

@@ -1,4 +1,7 @@
-/** Keeps what is newer than a backup and is recorded nowhere else: keys, and the withdrawals that were paid by hand. */
+/**
+ * During a restore, preserves what is newer than a backup and is recorded nowhere else: keys, and the withdrawals that
+ * were paid by hand.
+ */
 import type { BackupContext } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";

@@ -1,4 +1,7 @@
-/** Restores the objects that validators need: the genesis, the settings and the keys. Begins a new revision. */
+/**
+ * Restores the ConfigMaps and Secrets that validators need: the genesis, the settings and the keys. Raises the
+ * revision, the last number of the chain id.
+ */
 
 import type { BackupContext } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";

@@ -1,8 +1,9 @@
 /**
- * Restores a backup. If only one validator is restored, it gets just the chain's data. Its own sign state stays. If
- * that was lost too, the validator only watches until nothing that it signs can contradict an earlier signature. If all
- * validators are restored, nobody knows what they signed after the backup. So the chain continues as a new revision:
- * signatures contain the revision, so those of different revisions never contradict each other.
+ * Restores a backup. If only one validator is restored, it gets just the chain's data. Its record of what it signed
+ * last stays. If that was lost too, the validator only watches until nothing that it signs can contradict an earlier
+ * signature. If all validators are restored, nobody knows what they signed after the backup. So the chain continues as
+ * a new revision (the last number of its chain id): signatures contain the revision, so those of different revisions
+ * never contradict each other.
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * Decides which locks are minted in a block. This is a pure function of the last votes, so the proposer and all
- * validators that check the block get the same result.
+ * Decides which locks (deposits of tBTC in the bridge's contract on Ethereum) are minted in a block. This is a pure
+ * function of the last votes, so the proposer and all validators that check the block get the same result.
  *
  * Two groups must confirm a lock, each with more than two thirds of its power: validators with the bridge privilege,
  * and all others. So neither the few that run the bridge nor the many others can mint alone.

@@ -1,4 +1,4 @@
-/** Keeps a validator with one Ethereum: the one that its genesis names, and that it has met first. */
+/** Pins a validator to one Ethereum chain and bridge contract: those that its genesis names and that it saw first. */
 import { MezoError } from "../errors.ts";
 import { differenceOf, type EthereumIdentity } from "./identity.ts";
 

@@ -1,4 +1,6 @@
-/** What the sidecar knows of a withdrawal that validators ask about, and what follows from it. */
+/**
+ * The Ethereum sidecar's record of a withdrawal that validators want paid: their signatures, and its payout's progress.
+ */
 import { btc } from "@coracle/bridge";
 import { type Bytes, keccak256 } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
@@ -20,7 +22,7 @@ export class Claim {
   unpaidAt = 0;
   /** Whether the search for the log of its payout has begun. Most are found at once. */
   isSought = false;
-  /** Set if the contract did not pay it in the last trial. */
+  /** Set if the contract did not pay it in the last dry run. */
   refused: { readonly block: number; readonly held: bigint } | undefined;
 
   constructor(withdrawal: Withdrawal, now: number) {

@@ -1,6 +1,6 @@
 /**
- * A validator's client for the Ethereum sidecar. The answers become part of votes, so everything that can be checked is
- * checked.
+ * A validator's gRPC client for the sidecar, the process that reads the bridge's deposits ("locks") from Ethereum. The
+ * answers become part of votes, so everything that can be checked is checked.
  */
 import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
 import { MezoError } from "../errors.ts";

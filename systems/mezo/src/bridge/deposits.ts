@@ -1,4 +1,4 @@
-/** What a sidecar tells validators about deposits, and how these look to users. All of it is plain JSON. */
+/** What the Ethereum sidecar reports to validators about deposits, and how users see them. All of it is plain JSON. */
 import type { Transfer } from "@coracle/bridge";
 import { MezoError } from "../errors.ts";
 import type { LockedEvent } from "./events.ts";

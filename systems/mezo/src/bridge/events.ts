@@ -1,5 +1,5 @@
 /**
- * The locks of the bridge, in order and without a gap.
+ * The bridge's locks (deposits on Ethereum, its `AssetsLocked` events), in order and without a gap.
  *
  * Invariant: the sequence numbers of the kept events are consecutive. So a range of numbers is a slice of the array,
  * and a missing log is noticed when the next one arrives.

@@ -1,6 +1,6 @@
 /**
- * The extension that a validator adds to its vote: the locks on Ethereum that it knows and the chain has not minted
- * yet. Encoded as RLP, like Ethereum's blocks.
+ * A validator's vote extension: the locks (deposits on Ethereum) that it knows and the chain has not minted yet.
+ * Encoded as RLP, like Ethereum's blocks.
  */
 import { decodeRlp, EvmError, encodeRlp, toInteger } from "@coracle/evm";
 import type { Lock } from "./client.ts";

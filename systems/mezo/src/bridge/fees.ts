@@ -1,4 +1,4 @@
-/** What the sidecar offers for a transaction. All prices are in wei for a unit of gas. */
+/** The gas prices that the sidecar offers for its transactions on Ethereum. All are in wei for a unit of gas. */
 
 export interface Fees {
   readonly maxFee: bigint;

@@ -1,6 +1,7 @@
 /**
- * Reads the bridge's locks from Ethereum. Validators are told only of those in finalized blocks, which Ethereum can't
- * undo. The contract's `sequence()` says which locks exist, and logs are read until all of them are found.
+ * Reads the bridge's locks (deposits) from Ethereum's logs. Validators are told only of those in finalized blocks,
+ * which Ethereum can't undo. The contract's `sequence()` says which locks exist, and logs are read until all of them
+ * are found.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";

@@ -1,4 +1,4 @@
-/** Collects the signatures with which the contract's signers hand over to others. */
+/** Collects the signatures that authorize a handover: a change of the signers of the bridge's contract on Ethereum. */
 import type { Bytes } from "@coracle/evm";
 import type { Handover } from "./attestation.ts";
 import type { Signed } from "./payout-chain.ts";

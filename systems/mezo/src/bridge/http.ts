@@ -1,3 +1,4 @@
+/** The HTTP transport of the JSON-RPC client for Ethereum. */
 import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { RateLimited } from "../errors.ts";
 import { MAX_ANSWER_BYTES, TOO_MANY_REQUESTS, type Transport } from "./ethereum-node.ts";

@@ -1,6 +1,7 @@
 /**
- * Which Ethereum a chain belongs to. The numbers of locks and withdrawals mean something for one contract only. With
- * another, the chain would skip as many deposits as it has minted, and pay that contract's coins for its own.
+ * Identifies the Ethereum chain and bridge contract that a mezo chain belongs to. The numbers of deposits and
+ * withdrawals mean something for one contract only. With another, the chain would skip as many deposits as it has
+ * minted, and pay that contract's coins for its own.
  */
 import { toHex } from "@coracle/evm";
 import { codeOf, MezoError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /**
- * Finds locks of which the contract's `sequence()` has proved that they exist, from the newest to the oldest. An empty
- * answer proves nothing: one address may belong to several nodes, and one that lags behind returns no logs for blocks
- * that it does not have yet. So only the numbers say when a search is over.
+ * Searches Ethereum's logs for locks (deposits) that must exist according to the contract's `sequence()`, from the
+ * newest to the oldest. An empty answer proves nothing: one address may belong to several nodes, and one that lags
+ * behind returns no logs for blocks that it does not have yet. So only the numbers say when a search is over.
  */
 import { MezoError } from "../errors.ts";
 import type { LockedEvent } from "./events.ts";

@@ -1,6 +1,6 @@
 /**
- * Keeps the next locks ready. Asks the sidecar in advance and in the background, so that a vote never waits for it. If
- * the sidecar is slow or unavailable, only its locks are missing.
+ * Prefetches the next locks (deposits on Ethereum) from the sidecar in the background, so that a vote never waits for
+ * it. If the sidecar is slow or unavailable, the vote only lacks its locks.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { BftLogger } from "@coracle/bft";

@@ -2,7 +2,7 @@
  * The withdrawals of the chain that are not known to be paid. Nothing is stored and nothing is assumed: after a start,
  * all earlier ones are compared with Ethereum again, the newest first and thousands at a time, while new ones go on.
  *
- * Invariant: each place up to `#taken` is unchecked (up to `#unchecked`), in `#entries`, in `#deferred`, or paid.
+ * Invariant: each index up to `#taken` is unchecked (up to `#unchecked`), in `#entries`, in `#deferred`, or paid.
  */
 import type { Transfer } from "@coracle/bridge";
 import { type Address, toHex } from "@coracle/evm";
@@ -14,7 +14,7 @@ export interface Withdrawals {
   readonly count: bigint;
   /** Address of the tBTC contract, from the chain's genesis. */
   readonly token: Address;
-  /** Returns a withdrawal by its place, from 1 to `count`. Their numbers rise. */
+  /** Returns a withdrawal by its index, from 1 to `count`. Their numbers rise. */
   get(index: bigint): Withdrawal;
   /** Returns when it was made, in ISO 8601. If that is no longer known, a later time. */
   timeOf?(index: bigint): string | undefined;
@@ -49,7 +49,7 @@ export class OpenWithdrawals {
   readonly #isSettled: (withdrawal: Withdrawal) => boolean;
   readonly #entries = new Map<bigint, OpenWithdrawal>();
   /**
-   * The places of those whose numbers are paid, and that wait for their turn to be compared with the logs. A provider
+   * The indexes of those whose numbers are paid, and that wait for their turn to be compared with the logs. A provider
    * may lack those for good, so they must not keep older ones from being checked.
    */
   readonly #deferred = new Set<bigint>();

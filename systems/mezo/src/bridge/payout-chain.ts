@@ -1,4 +1,7 @@
-/** Ethereum, as far as payouts need it. `payout-rpc.ts` provides this over JSON-RPC, and the simulation by a model. */
+/**
+ * The interface to Ethereum that paying out withdrawals needs. `payout-rpc.ts` implements it over JSON-RPC, and the
+ * simulation with a model.
+ */
 import type { Bytes } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import type { Handover, Payer } from "./attestation.ts";

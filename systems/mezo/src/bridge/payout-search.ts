@@ -1,7 +1,7 @@
 /**
- * Finds out what a contract of the first version has paid under a number. Only its logs tell, and they are read back
- * from the newest final block, no further than needed. A lagging node leaves logs out, so a search that finds nothing
- * begins again. But the provider may have deleted them for good, so each time it waits twice as long.
+ * Finds out what version 1 of the bridge's contract has paid under a withdrawal's number. Only its logs tell, and they
+ * are read back from the newest final block, no further than needed. A lagging node leaves logs out, so a search that
+ * finds nothing begins again. But the provider may have deleted them for good, so each time it waits twice as long.
  */
 import { codeOf } from "../errors.ts";
 import type { PayoutChain } from "./payout-chain.ts";

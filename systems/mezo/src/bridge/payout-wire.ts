@@ -1,4 +1,4 @@
-/** Converts the messages of the sidecar's method `Payouts`, and checks those that arrive. */
+/** Converts the gRPC messages of the Ethereum sidecar's method `Payouts`, and checks those that arrive. */
 import { MezoError } from "../errors.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { PAGE_SIZE, PAYOUT_STATES, type PayoutsReport, type PayoutsRequest, type Signers } from "./payout-report.ts";

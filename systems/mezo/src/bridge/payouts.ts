@@ -1,7 +1,7 @@
 /**
- * Collects validators' signatures, and asks the contract to pay once there are enough. Nothing is decided here: the
- * contract checks each signature and pays each number only once. Nothing is stored, because validators ask about a
- * withdrawal until its payout is final.
+ * The sidecar's part of a withdrawal: collects validators' signatures, and asks the bridge's contract on Ethereum to
+ * pay once there are enough. Nothing is decided here: the contract checks each signature and pays each number only
+ * once. Nothing is stored, because validators ask about a withdrawal until its payout is final.
  *
  * Validators get what is known at that moment. Their questions start a round of work with Ethereum in the background,
  * so a slow provider makes rounds longer, and nothing else.

@@ -1,7 +1,7 @@
 /**
- * What the contract lacks, as a validator can tell without asking. A payout lowers the contract's coins a moment before
- * the validator learns that it is no longer owed. So what is missing even without the open withdrawals is reported at
- * once, and what is missing only with them after it has lasted.
+ * Computes how much tBTC the bridge's contract lacks to back the chain's coins, from what a validator already knows. A
+ * payout lowers the contract's coins a moment before the validator learns that it is no longer owed. So what is missing
+ * even without the open withdrawals is reported at once, and what is missing only with them after it has lasted.
  */
 
 /** All amounts are in 1e-18 BTC. */

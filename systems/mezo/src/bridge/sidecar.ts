@@ -1,4 +1,7 @@
-/** `mezod ethereum-sidecar`: follows Ethereum and tells validators about the bridge's locks. */
+/**
+ * `mezod ethereum-sidecar`: the process that reads the bridge's deposits from Ethereum for validators, and sends their
+ * payouts to it.
+ */
 import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
 import { Gauge } from "prom-client";
 import type { Account } from "../keys/account.ts";

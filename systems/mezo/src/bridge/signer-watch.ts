@@ -1,6 +1,7 @@
 /**
- * Compares the contract's signers with the validator pool. A node signs as long as the contract knows its account, but
- * only validators are sure to keep running. So enough of the signers must stay validators, until the contract has others.
+ * Compares the signers of the bridge's contract on Ethereum with the validator pool. A node signs as long as the
+ * contract knows its account, but only validators are sure to keep running. So enough of the signers must stay
+ * validators, until the contract has others.
  */
 import type { Handover, Payer } from "./attestation.ts";
 import { type PayoutsReport, type Signers, thresholdOf } from "./payout-report.ts";

@@ -7,7 +7,10 @@ interface Waiting {
   reject(error: unknown): void;
 }
 
-/** Connects at the first request, and after a lost connection at the next one. */
+/**
+ * The WebSocket transport of the JSON-RPC client for Ethereum. Connects at the first request, and after a lost
+ * connection at the next one.
+ */
 export function webSocketTransport(url: URL): Transport {
   const waiting = new Map<number, Waiting>();
   let socket: WebSocket | undefined;

@@ -61,7 +61,7 @@ export class WithdrawalWatch {
   #failures: readonly string[] = [];
   #reportedAt = 0;
   #isBusy = false;
-  /** The place at which the next round with an older sidecar begins. */
+  /** The position at which the next round with an older sidecar begins. */
   #resumeAt = 0n;
 
   constructor(options: WithdrawalWatchOptions) {

@@ -1,3 +1,4 @@
+/** `mezod backup` and `mezod restore`. */
 import type { Command } from "commander";
 import type { Globals } from "./shared.ts";
 

@@ -1,3 +1,4 @@
+/** `mezod export`: writes a chain's state as the genesis of a new chain. */
 import { openChain } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
 import { type Command, Option } from "commander";

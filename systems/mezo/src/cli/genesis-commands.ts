@@ -1,3 +1,4 @@
+/** `mezod genesis`: adds accounts and validators to a genesis file, and validates it. */
 import { join } from "node:path";
 import type { Command } from "commander";
 import { jsonText, replaceFile } from "../files.ts";

@@ -1,3 +1,4 @@
+/** `mezod init` and `mezod testnet`, which create home folders for one node or for a whole new chain. */
 import { join } from "node:path";
 import { type Command, Option } from "commander";
 import { MezoError } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** `mezod keys`: manages the accounts in a node's encrypted keyring. */
 import type { Command } from "commander";
 import { MezoError } from "../errors.ts";
 import { accountFromMnemonic, checkedMnemonic, newMnemonic } from "../keys/account.ts";

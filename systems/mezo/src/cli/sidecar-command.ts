@@ -1,3 +1,4 @@
+/** The flags and environment variables of `mezod ethereum-sidecar`. */
 import { type Command, Option } from "commander";
 import { DEFAULT_MAX_FEE_GWEI } from "../bridge/fees.ts";
 import { NETWORKS, type Network } from "../bridge/networks.ts";

@@ -1,3 +1,4 @@
+/** `mezod start`: runs a node. */
 import type { Command } from "commander";
 import type { Globals } from "./shared.ts";
 

@@ -1,3 +1,4 @@
+/** `mezod status` and `mezod version`. */
 import type { Command } from "commander";
 import { MezoError, messageOf } from "../errors.ts";
 import { readSettings } from "../toml/read.ts";

@@ -1,3 +1,4 @@
+/** `mezod tendermint`: shows a node's keys, resets its data, and allows it to sign. */
 import { bech32, hex } from "@scure/base";
 import type { Command } from "commander";
 import { RPC_VERSION } from "../comet/environment.ts";

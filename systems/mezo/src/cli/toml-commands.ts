@@ -1,3 +1,4 @@
+/** `mezod toml`: reads, changes and checks app.toml, client.toml and config.toml. */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { Command } from "commander";

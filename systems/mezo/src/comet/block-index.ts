@@ -26,7 +26,7 @@ export class BlockIndex {
     return this.#position(LAST)?.height ?? 0;
   }
 
-  /** Returns the place of a transaction. For a block, the index is 0. */
+  /** Returns the position of a transaction. For a block, the index is 0. */
   find(hash: Uint8Array): TxPosition | undefined {
     return hash.length === 32 ? this.#position(Buffer.from(hash)) : undefined;
   }

@@ -1,4 +1,4 @@
-/** What routes need to answer requests. */
+/** What the routes of CometBFT's RPC need to answer requests. */
 import type { ChainReader, PoolAccess } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { BlockIndex } from "./block-index.ts";

@@ -1,3 +1,4 @@
+/** Queues the searches of CometBFT's RPC, and limits their time. */
 import { setImmediate as turn } from "node:timers/promises";
 import { MezoError } from "../errors.ts";
 

@@ -46,7 +46,7 @@ export async function judge(context: ScenarioContext, watch: Observation): Promi
   return { facts: { "the same everywhere": `blocks ${first} to ${last}` }, broken };
 }
 
-/** Compares the decided blocks of all validators. The witness also checks the signatures in them. */
+/** Compares the decided blocks of all validators. The monitor (`witness`) also checks the signatures in them. */
 async function forks(
   context: ScenarioContext,
   { chain, witness }: Observation,
@@ -57,7 +57,7 @@ async function forks(
   const broken: string[] = [];
   for (const [peer, service] of chain.services) {
     let blocks: Awaited<ReturnType<typeof witness.decided>> = [];
-    // The witness gets fewer blocks if the validator does not answer in time.
+    // The monitor gets fewer blocks if the validator does not answer in time.
     await context.waitFor(`the blocks of ${service}`, async () => {
       blocks = await witness.decided(peer, first, last);
       if (blocks.length === 0 && last >= first) throw unreachable(`${service}'s port for peers`);

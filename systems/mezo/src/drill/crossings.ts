@@ -1,6 +1,6 @@
 /**
- * Moves coins over the bridge in both directions while a drill runs, and audits it at the end. Coins are moved only on
- * the test Ethereum, where they cost nothing.
+ * Moves coins over the bridge in both directions during a drill (a fault-injection run), and audits it at the end.
+ * Coins are moved only on the test Ethereum, where they cost nothing.
  */
 import { randomBytes } from "node:crypto";
 import { withTimeout } from "@coracle/base/async";

@@ -1,4 +1,7 @@
-/** Nothing fails, but one validator gets the largest and slowest legal requests. */
+/**
+ * The scenario `heavy` of `coracle drill`: nothing fails, but one validator gets the largest and slowest valid
+ * requests.
+ */
 import { DrillError, heavyVerdict } from "@coracle/drill";
 import { HeavyCalls } from "@coracle/evm/drill";
 import { readFunder } from "./installation.ts";

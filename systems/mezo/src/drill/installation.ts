@@ -1,6 +1,6 @@
 /**
- * Reads what a drill needs to know about an existing chain: the validators, the names of peers, and the account that
- * pays.
+ * Reads what `coracle drill` needs to know about an existing chain: the validators, the names of peers, and the account
+ * that pays.
  */
 import { join } from "node:path";
 import { DrillError, type ScenarioContext } from "@coracle/drill";

@@ -1,4 +1,7 @@
-/** Faults that last for the drill's hold time, and planned maintenance. The chain must continue meanwhile. */
+/**
+ * Scenarios of `coracle drill` with faults that last for a set time, and planned maintenance. The chain must continue
+ * meanwhile.
+ */
 import {
   blocksDuring,
   type Heal,

@@ -1,4 +1,7 @@
-/** What runs during the whole drill: payments, transfers over the bridge, a record of the blocks, and a witness of all signatures. */
+/**
+ * What runs throughout `coracle drill`: payments, transfers over the bridge, a record of the blocks, and a monitor for
+ * double signing.
+ */
 import { type EquivocationMonitor, watchValidators } from "@coracle/bft";
 import type { ScenarioContext } from "@coracle/drill";
 import { ChainHistory, Payments } from "@coracle/evm/drill";

@@ -1,4 +1,4 @@
-/** Scenarios in which validators stop. */
+/** Scenarios of `coracle drill` in which one validator's pod fails, or all of them. */
 import { type PodFault, replacePods } from "@coracle/drill";
 import type { FaultStep } from "./scenario.ts";
 

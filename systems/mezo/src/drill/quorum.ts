@@ -1,4 +1,7 @@
-/** Scenarios with too few connected validators: the chain must stop, and continue by itself afterwards. */
+/**
+ * Scenarios of `coracle drill` with too few connected validators: the chain must stop, and continue by itself
+ * afterwards.
+ */
 import { amongThemselves, cutOff, type ScenarioContext } from "@coracle/drill";
 import { resources } from "@coracle/kube";
 import type { FaultStep, StepInput } from "./scenario.ts";

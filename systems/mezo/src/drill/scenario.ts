@@ -1,6 +1,6 @@
 /**
- * The common part of all scenarios: something happens to validators while payments continue. Afterwards everything must
- * work again.
+ * The common part of all scenarios of `coracle drill`: something happens to validators while payments continue.
+ * Afterwards everything must work again.
  */
 import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { judge, recovered } from "./check.ts";

@@ -1,5 +1,5 @@
 /**
- * The validators of a deployment during a drill. Restarted pods have new addresses, and the API server may be
+ * The validators of a deployment during `coracle drill`. Restarted pods have new addresses, and the API server may be
  * unavailable.
  */
 

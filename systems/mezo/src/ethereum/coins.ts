@@ -1,4 +1,6 @@
-/** Provides what people need to try the bridge: ether for fees, test tBTC, and locks. */
+/**
+ * Provides what people need to try the bridge on a test Ethereum: ether for fees, test tBTC, and deposits ("locks").
+ */
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { ASSETS_LOCKED } from "../bridge/logs.ts";
 import { MezoError } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** `mezod testnet ethereum`. */
+/** `mezod testnet ethereum`: runs a local Ethereum chain with the bridge's contracts, for tests. */
 import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
 import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/test-addresses.ts";
 import { type EthereumOptions, openEthereum, type TestEthereum } from "./open.ts";

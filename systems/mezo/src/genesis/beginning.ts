@@ -1,6 +1,7 @@
 /**
- * Where consensus begins. A chain that was restored from a backup continues as a new revision. Its validators may have
- * signed later blocks before the restore, but signatures of different revisions never contradict each other.
+ * Reads from the genesis the height and the validators with which consensus begins. A chain that was restored from a
+ * backup continues as a new revision (the last number of its chain id). Its validators may have signed later blocks
+ * before the restore, but signatures of different revisions never contradict each other.
  */
 import type { Validator } from "@coracle/bft";
 import { base64, hex } from "@scure/base";

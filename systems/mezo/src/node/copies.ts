@@ -1,4 +1,4 @@
-/** Writes a node's chain to a stream, and restores it. Keys and the sign state are not included. */
+/** Writes a node's chain to a stream, and restores it. Keys and the validator's last-signed state are not included. */
 import { once } from "node:events";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";

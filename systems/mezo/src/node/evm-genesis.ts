@@ -1,3 +1,4 @@
+/** Derives the EVM chain's genesis, in geth's format, and its options from mezod's genesis file. */
 import { type Genesis as EvmGenesis, type GenesisAccount, type GenesisAllocation, toHex } from "@coracle/evm";
 import { precompileAccounts } from "../genesis/allocation.ts";
 import { evmChainId } from "../genesis/chain-id.ts";

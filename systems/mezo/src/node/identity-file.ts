@@ -1,4 +1,4 @@
-/** The file in which a node records which Ethereum it has met first. */
+/** The file in which a node records the Ethereum chain and bridge contract that it saw first. */
 import type { IdentityRecord } from "../bridge/binding.ts";
 import { isIdentity } from "../bridge/identity.ts";
 import { codeOf, MezoError } from "../errors.ts";

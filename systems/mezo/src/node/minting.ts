@@ -1,6 +1,6 @@
 /**
- * How the bridge affects blocks. These are pure functions of the state and the last votes, so all nodes get the same
- * result.
+ * Mints the bridge's deposits in blocks, and tracks the supply of coins. These are pure functions of the state and the
+ * last votes, so all nodes get the same result.
  */
 import {
   areEqual,

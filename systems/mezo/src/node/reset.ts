@@ -1,6 +1,6 @@
 /**
- * Resets a node to the genesis but keeps its sign state, because earlier signatures stay valid even if the data is
- * deleted.
+ * Resets a node to the genesis but keeps its record of what it signed last, because earlier signatures stay valid even
+ * if the data is deleted.
  */
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";

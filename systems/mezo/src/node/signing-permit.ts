@@ -1,7 +1,7 @@
 /**
- * Lets a person allow a validator to sign. A validator whose sign state may be outdated only watches until somebody
- * confirms that no other process has its key. Anybody who can write to the data folder may do so, by creating a file
- * that the running node removes.
+ * Lets a person allow a validator to sign. A validator whose record of what it signed last may be outdated only watches
+ * until somebody confirms that no other process has its key. Anybody who can write to the data folder may do so, by
+ * creating a file that the running node removes.
  */
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";

@@ -1,4 +1,7 @@
-/** What the watch over withdrawals reads from this node's chain. */
+/**
+ * Reads withdrawals and the validator pool from this node's chain, for `WithdrawalWatch`, which gets them paid on
+ * Ethereum.
+ */
 import { type Address, type Chain, fromHex, toHex } from "@coracle/evm";
 import type { PoolView } from "../bridge/signer-watch.ts";
 import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";

@@ -1,6 +1,6 @@
 /**
- * All keys of the three files in one table. It is used to read and write files, for the environment, and for `mezod
- * toml`.
+ * All keys of app.toml, client.toml and config.toml in one table. It is used to read and write files, for the
+ * environment, and for `mezod toml`.
  */
 import { editDistance } from "@coracle/base/cli";
 import { APP_KEYS } from "./app-keys.ts";

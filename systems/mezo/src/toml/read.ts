@@ -1,6 +1,6 @@
 /**
- * Reads three files and the environment into typed settings. If there are mistakes, throws one error that lists them
- * all.
+ * Reads app.toml, client.toml, config.toml and the environment into typed settings. If there are mistakes, throws one
+ * error that lists them all.
  */
 
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** The rows in the tables of keys. Each describes a key: its type, its default, and its effect. */
+/** The rows in the tables of mezod's TOML settings. Each describes a key: its type, its default, and its effect. */
 import { MezoError } from "../errors.ts";
 
 /** The TOML values that these keys can have. */

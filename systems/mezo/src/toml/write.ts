@@ -1,4 +1,4 @@
-/** Writes the three files with their defaults and a comment for every key. */
+/** Writes app.toml, client.toml and config.toml with their defaults and a comment for every key. */
 
 import { FILES, type FileName } from "./keys.ts";
 import type { Row, TomlValue } from "./rows.ts";

@@ -1,3 +1,4 @@
+/** Point addition, multiplication and pairing checks for the precompiles, with the pairing library mcl. */
 import type { Bytes } from "../../types.ts";
 import { type GroupShape, MclGroup, readScalar } from "./group.ts";
 import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";

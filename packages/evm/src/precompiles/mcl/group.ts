@@ -1,3 +1,4 @@
+/** Converts curve points between Ethereum's encoding and the memory of the pairing library mcl. */
 import { fromInteger, padStart } from "../../bytes/integers.ts";
 import type { Bytes } from "../../types.ts";
 import { type Call, FIELD_SIZE, type MclModule, SCALAR_SIZE } from "./module.ts";

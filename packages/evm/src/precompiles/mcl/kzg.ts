@@ -10,7 +10,7 @@ import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.t
 const [g1Size, g2Size] = [3 * FIELD_SIZE, 6 * FIELD_SIZE];
 const ENCODED_SIZE = 48;
 
-/** Checks KZG proofs: that a committed polynomial has a certain value at a point. */
+/** Checks KZG proofs with the pairing library mcl: that a committed polynomial has a certain value at a point. */
 export class MclKzg {
   readonly #module: MclModule;
   /** Constant points in mcl's format: the generator of G1, the negated generator of G2, and the ceremony's point. */

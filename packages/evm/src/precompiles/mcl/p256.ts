@@ -8,7 +8,7 @@ const zero = Buffer.alloc(32);
 
 const isScalar = (bytes: Bytes): boolean => Buffer.compare(bytes, zero) > 0 && Buffer.compare(bytes, order) < 0;
 
-/** Checks signatures on NIST's curve P-256. */
+/** Checks ECDSA signatures on NIST's curve P-256, with the elliptic curve library mcl. */
 export class MclP256 {
   readonly #module: MclModule;
   readonly #group: MclGroup;

@@ -1,3 +1,4 @@
+/** Signs transactions, messages and typed data with the keys that this node holds, for JSON-RPC. */
 import type { Signer } from "../../backend.ts";
 import { concat } from "../../bytes/bytes.ts";
 import { toHex } from "../../bytes/hex.ts";

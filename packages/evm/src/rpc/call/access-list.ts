@@ -1,3 +1,4 @@
+/** `eth_createAccessList`: finds the accounts and slots that a call accesses (EIP-2930). */
 import { toHex } from "../../bytes/hex.ts";
 import { toWord } from "../../bytes/integers.ts";
 import { createdAddress } from "../../crypto/address.ts";

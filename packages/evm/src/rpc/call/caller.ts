@@ -1,3 +1,4 @@
+/** Executes read-only calls, for `eth_call`, `eth_estimateGas` and related methods. */
 import type { Backend, ChainReader, Header } from "../../backend.ts";
 import { createMachine } from "../../execute/create-machine.ts";
 import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";

@@ -1,3 +1,4 @@
+/** `eth_estimateGas`: searches for the lowest gas limit with which a call succeeds. */
 import { InvalidTransaction } from "../../execute/errors.ts";
 import type { TransactionResult } from "../../types.ts";
 import { failed } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Turns a reverted call into JSON-RPC's error, with Solidity's revert reason decoded. */
 import { toHex } from "../../bytes/hex.ts";
 import { toInteger } from "../../bytes/integers.ts";
 import type { TransactionResult } from "../../types.ts";

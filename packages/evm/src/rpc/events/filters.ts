@@ -1,3 +1,4 @@
+/** Polled filters of JSON-RPC, for logs, new blocks and pending transactions. */
 import { randomBytes } from "node:crypto";
 import type { Backend, ChainEvent } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";

@@ -1,3 +1,4 @@
+/** Parses log filters (addresses and topics), and matches logs against them. */
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { keccak256 } from "../../crypto/keccak.ts";
 import type { Address, Bytes, Hash, Log } from "../../types.ts";

@@ -1,3 +1,4 @@
+/** A bounded buffer of block or transaction hashes, from which polled JSON-RPC filters read their changes. */
 import type { Hash } from "../../types.ts";
 
 /** The hash of a block or a pending transaction. */

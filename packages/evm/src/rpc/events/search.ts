@@ -1,3 +1,4 @@
+/** Searches a range of blocks for logs, for `eth_getLogs`. */
 import { setImmediate as turn } from "node:timers/promises";
 import type { ChainReader, Header } from "../../backend.ts";
 import { areEqual } from "../../bytes/bytes.ts";

@@ -1,3 +1,4 @@
+/** `eth_subscribe`: sends the chain's events to WebSocket clients. */
 import { setImmediate as turn } from "node:timers/promises";
 import type { Backend, ChainEvent } from "../../backend.ts";
 import { busy, failed } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** Formats blocks for JSON-RPC. */
 import type { Block } from "../../backend.ts";
 import { encodeBlock } from "../../block/block.ts";
 import { hashHeader } from "../../block/header.ts";

@@ -1,3 +1,4 @@
+/** Formats receipts and logs for JSON-RPC. */
 import type { Header, Receipt } from "../../backend.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { createdAddress } from "../../crypto/address.ts";

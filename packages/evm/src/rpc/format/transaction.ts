@@ -1,3 +1,4 @@
+/** Formats transactions for JSON-RPC. */
 import type { Header } from "../../backend.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import type { SignedAuthorization, Transaction } from "../../transaction/transaction.ts";

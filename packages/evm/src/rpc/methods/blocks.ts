@@ -1,3 +1,4 @@
+/** The JSON-RPC methods that read blocks. */
 import type { Block, Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";

@@ -1,3 +1,4 @@
+/** The `debug_*` JSON-RPC methods. */
 import type { Block } from "../../backend.ts";
 import { encodeBlock } from "../../block/block.ts";
 import { encodeHeader } from "../../block/header.ts";

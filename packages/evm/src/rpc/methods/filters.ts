@@ -1,3 +1,4 @@
+/** The JSON-RPC methods for logs, filters and subscriptions. */
 import type { Context } from "../context.ts";
 import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
 import { requireFuture } from "../events/filters.ts";

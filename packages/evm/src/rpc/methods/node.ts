@@ -1,3 +1,4 @@
+/** The JSON-RPC methods that describe this node. */
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { keccak256 } from "../../crypto/keccak.ts";
 import { version } from "../../version.ts";

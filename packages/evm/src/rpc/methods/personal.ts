@@ -1,3 +1,4 @@
+/** The `personal_*` and `miner_*` JSON-RPC methods. */
 import { accountsOf, recoverSigner, send, signMessage } from "../accounts/sign.ts";
 import { callArguments } from "../call/arguments.ts";
 import { failed } from "../errors.ts";

@@ -1,3 +1,4 @@
+/** The JSON-RPC methods that read the transaction pool. */
 import { toQuantity } from "../../bytes/hex.ts";
 import { toChecksumAddress } from "../../crypto/address.ts";
 import type { Transaction } from "../../transaction/transaction.ts";

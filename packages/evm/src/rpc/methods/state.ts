@@ -1,3 +1,4 @@
+/** The JSON-RPC methods that read accounts and their storage. */
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { padStart, toInteger } from "../../bytes/integers.ts";
 import { EMPTY_CODE_HASH } from "../../crypto/keccak.ts";

@@ -1,3 +1,4 @@
+/** The JSON-RPC methods that find and send transactions. */
 import type { ChainReader } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
 import { requireProvenBlobs } from "../../transaction/blobs.ts";

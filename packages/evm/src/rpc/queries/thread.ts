@@ -1,3 +1,4 @@
+/** The worker thread for slow or large JSON-RPC requests, as the serving thread sees it. */
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";

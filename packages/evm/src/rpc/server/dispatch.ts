@@ -1,3 +1,4 @@
+/** Dispatches JSON-RPC 2.0 requests and batches to their methods, within limits on size and time. */
 import { setImmediate as turn } from "node:timers/promises";
 import { busy, codes, errorBody, RpcError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";

@@ -1,3 +1,4 @@
+/** The HTTP transport of the JSON-RPC server. */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { failed } from "../errors.ts";
 import type { Access } from "./access.ts";

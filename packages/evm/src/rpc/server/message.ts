@@ -1,3 +1,4 @@
+/** Parses JSON-RPC 2.0 requests within limits on size and depth, and formats the answers. */
 import { codes, type errorBody, RpcError } from "../errors.ts";
 
 /** How deep arrays and objects in a request may be nested. Ethereum's own methods need 8 levels. */

@@ -1,3 +1,4 @@
+/** A placeholder HTTP server that answers 503 on the JSON-RPC ports while their thread restarts. */
 import { createServer } from "node:http";
 import { codes, errorBody, RpcError } from "../errors.ts";
 import { errorText } from "./message.ts";

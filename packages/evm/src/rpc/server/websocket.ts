@@ -1,3 +1,4 @@
+/** The WebSocket transport of the JSON-RPC server. */
 import type { WebSocket } from "ws";
 import type { RpcLimits } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";

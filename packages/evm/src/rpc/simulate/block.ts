@@ -1,3 +1,4 @@
+/** Executes the calls of one block of `eth_simulateV1`. */
 import type { Block, Header, Receipt } from "../../backend.ts";
 import { transactionsRootOf, withdrawalsRootOf } from "../../block/block.ts";
 import { bloomOf, joinBlooms } from "../../block/bloom.ts";

@@ -1,3 +1,4 @@
+/** Parses the parameter of `eth_simulateV1`, and plans its blocks. */
 import type { Header } from "../../backend.ts";
 import { callArguments } from "../call/arguments.ts";
 import { blockOverrides, stateOverrides } from "../call/overrides.ts";

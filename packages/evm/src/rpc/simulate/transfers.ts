@@ -1,3 +1,4 @@
+/** Collects the logs of `eth_simulateV1`, optionally with ether transfers as logs (ERC-7528). */
 import { fromHex } from "../../bytes/hex.ts";
 import { padStart, toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step, Tracer } from "../../execute/tracer.ts";

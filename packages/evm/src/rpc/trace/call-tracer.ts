@@ -1,3 +1,4 @@
+/** Geth's `callTracer`, for the `debug_trace*` methods. */
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step } from "../../execute/tracer.ts";

@@ -1,3 +1,4 @@
+/** Parses the options of the `debug_trace*` methods. */
 import { blockOverrides, stateOverrides } from "../call/overrides.ts";
 import { failed } from "../errors.ts";
 import { anything, boolean, record, text, uint64 } from "../parameters.ts";

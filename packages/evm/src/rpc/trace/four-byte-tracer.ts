@@ -4,7 +4,7 @@ import type { TracerFactory } from "./tracers.ts";
 
 const ENTRY_BYTES = 24;
 
-/** Counts how often each function was called. The keys are `selector-sizeOfArguments`. */
+/** Geth's `4byteTracer`: counts how often each function was called. The keys are `selector-sizeOfArguments`. */
 export const fourByteTracer: TracerFactory = (_transaction, _config, budget) => {
   const counts = new Map<string, number>();
   return {

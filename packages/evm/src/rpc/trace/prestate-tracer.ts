@@ -29,7 +29,10 @@ interface Shown {
   storage?: Record<string, string>;
 }
 
-/** Returns the state that a transaction needs to run. With `diffMode`, returns what it changed, before and after. */
+/**
+ * Geth's `prestateTracer`: returns the state that a transaction needs to run. With `diffMode`, returns what it changed,
+ * before and after.
+ */
 export const prestateTracer: TracerFactory = (transaction, config, budget) => {
   const options = {
     diffMode: config.diffMode === true,

@@ -1,3 +1,4 @@
+/** Executes the transactions of a stored block again, for tracing. */
 import type { Block, ChainReader } from "../../backend.ts";
 import { startBlock } from "../../block/system.ts";
 import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";

@@ -1,3 +1,4 @@
+/** Runs a tracer over a transaction or a block, for the `debug_trace*` methods. */
 import type { Block } from "../../backend.ts";
 import { createdAddress } from "../../crypto/address.ts";
 import { ExecutionAborted } from "../../execute/errors.ts";

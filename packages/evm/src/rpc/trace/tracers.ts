@@ -1,3 +1,4 @@
+/** The tracers of `debug_trace*`, by name. */
 import type { Tracer } from "../../execute/tracer.ts";
 import type { Address, ForkRules, StateReader, TransactionResult } from "../../types.ts";
 import type { Budget } from "../budget.ts";

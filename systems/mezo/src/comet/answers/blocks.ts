@@ -1,3 +1,4 @@
+/** The routes of CometBFT's RPC that return blocks, headers, commits and validators. */
 import type { ValidatorSet } from "@coracle/bft";
 import { MezoError } from "../../errors.ts";
 import type { BlockIndex } from "../block-index.ts";

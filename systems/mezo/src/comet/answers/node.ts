@@ -1,4 +1,4 @@
-/** Answers about the node and its chain as a whole. */
+/** The routes of CometBFT's RPC about the node and its chain as a whole, such as `status` and `genesis`. */
 import { MezoError } from "../../errors.ts";
 import { type Environment, heightFrom, type NodeFacts, RPC_VERSION } from "../environment.ts";
 import { base64, publicKeyJson, timeOf, validatorAddress } from "../format/encodings.ts";

@@ -58,7 +58,7 @@ export async function searchTransactions(
 }
 
 /**
- * If the query contains hashes, returns the place of the transaction that has them all, or nothing if there is none.
+ * If the query contains hashes, returns the position of the transaction that has them all, or nothing if there is none.
  * Returns undefined if the query contains no hash.
  */
 function positionByHash(environment: Environment, query: Query): readonly TxPosition[] | undefined {

@@ -1,6 +1,6 @@
 /**
- * Mints BTC that arrives from Ethereum, and destroys BTC that is sent back. Names, limits and defaults are mezod's, but
- * only the parts for BTC exist here.
+ * The AssetsBridge precompile: mints BTC that arrives from Ethereum, and destroys BTC that is sent back. Names, limits
+ * and defaults are mezod's, but only the parts for BTC exist here.
  */
 import {
   type Address,

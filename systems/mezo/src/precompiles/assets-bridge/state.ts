@@ -1,4 +1,7 @@
-/** The bridge's state. Its methods and the node read it, and the genesis sets it. Amounts are in 1e-18 BTC. */
+/**
+ * The state of the AssetsBridge precompile. Its methods and the node read it, and the genesis sets it. Amounts are in
+ * 1e-18 BTC.
+ */
 import { type Address, concat, toInteger, toWord } from "@coracle/evm";
 import { type Slots, Word, WordSet } from "../storage.ts";
 
@@ -91,14 +94,14 @@ export class BridgeState {
     return offset + index;
   }
 
-  /** Returns a withdrawal by its place among all withdrawals of this chain, from 1 on. */
+  /** Returns a withdrawal by its index among all withdrawals of this chain, from 1 on. */
   withdrawal(index: bigint): Withdrawal {
     const recipient = this.#recipient(index);
     const offset = toInteger(recipient.bytes.slice(0, -ADDRESS_BYTES));
     return { sequence: offset + index, recipient: recipient.address, amount: this.#amount(index).number };
   }
 
-  /** Returns the place of the first withdrawal whose number is `sequence` or higher. Numbers rise, but have gaps. */
+  /** Returns the index of the first withdrawal whose number is `sequence` or higher. Numbers rise, but have gaps. */
   indexOf(sequence: bigint): bigint {
     let [low, high] = [1n, this.unlockedCount.number + 1n];
     while (low < high) {

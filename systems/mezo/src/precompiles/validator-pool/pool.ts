@@ -1,4 +1,7 @@
-/** Manages the validators of this chain: people apply, the owner accepts them, and they leave or are removed. */
+/**
+ * The ValidatorPool precompile manages the validators by proof of authority: people apply, the owner accepts them, and
+ * they leave or are removed.
+ */
 import { type Address, areEqual, type Hash, toHex } from "@coracle/evm";
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { MezoError } from "../../errors.ts";

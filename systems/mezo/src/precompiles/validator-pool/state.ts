@@ -1,4 +1,7 @@
-/** The pool's state. Its methods read it, the node reads the validators from it, and the genesis sets it. */
+/**
+ * The state of the ValidatorPool precompile. Its methods read it, the node reads the validators from it, and the
+ * genesis sets it.
+ */
 import { type Address, type Hash, toHex, toWord } from "@coracle/evm";
 import { type Slots, Word, WordSet } from "../storage.ts";
 import { type Count, timeoutBlocksOf } from "./progress.ts";
