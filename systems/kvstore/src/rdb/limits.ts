@@ -26,6 +26,7 @@ export function problemOf(piece: Piece, limits: DumpLimits): Unsupported | undef
 function reasonOf(piece: Piece, { maxWordBytes, databases }: DumpLimits): string | undefined {
   switch (piece.kind) {
     case "key":
+      if (piece.database > 0 && databases === 1) return "is not in database 0, the only one of a store with shards";
       if (piece.database >= databases) return `is beyond the last database here, which is ${databases - 1}`;
       return tooLong("a name", piece.key.length, MAX_KEY_BYTES);
     case "item":
