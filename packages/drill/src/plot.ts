@@ -122,6 +122,6 @@ function mark(scale: Scale, { atMs, fault, firstWriteMs = 0 }: Fault, isNamed: b
   const height = SIZE.height - SIZE.bottom - SIZE.top;
   const name = isNamed ? `<text x="${x}" y="${SIZE.top - 8}" text-anchor="middle">${fault}</text>` : "";
   const band = `<rect x="${x}" y="${SIZE.top}" width="${(Number(end) - Number(x)).toFixed(1)}" height="${height}" fill="var(--fault)" opacity=".25"/>`;
-  const reported = `<title>${fault} at ${(atMs / 1000).toFixed(1)} s: ${Math.round(firstWriteMs)} ms to the first write</title>`;
-  return `<g>${reported}${band}<line x1="${x}" x2="${x}" y1="${SIZE.top}" y2="${SIZE.height - SIZE.bottom}" stroke="var(--fault)"/>${name}</g>`;
+  const tooltip = `<title>${fault} at ${(atMs / 1000).toFixed(1)} s: ${Math.round(firstWriteMs)} ms to the first write</title>`;
+  return `<g>${tooltip}${band}<line x1="${x}" x2="${x}" y1="${SIZE.top}" y2="${SIZE.height - SIZE.bottom}" stroke="var(--fault)"/>${name}</g>`;
 }

@@ -53,7 +53,7 @@ export interface Bft {
   readonly chain: ChainState;
   /** The progress of the next block. */
   readonly heightState: HeightState;
-  /** Sends up to 1 MiB to the applications of connected peers (`Application.told`). Delivery is not guaranteed. */
+  /** Sends up to 1 MiB to `Application.onBroadcast` of the connected peers. Delivery is not guaranteed. */
   broadcast(data: Uint8Array): void;
   /** @deprecated Use `broadcast`. */
   tell(data: Uint8Array): void;

@@ -18,7 +18,7 @@ export class Probe {
   readonly #deployment: Deployment;
   readonly #line: Line & ClusterRef;
   readonly #pods: () => readonly Pod[];
-  readonly #reports: (reports: PodReports) => void;
+  readonly #onReports: (reports: PodReports) => void;
   #timer: NodeJS.Timeout | undefined;
   #dueAt = 0;
   #isAsking = false;
@@ -33,7 +33,7 @@ export class Probe {
     this.#deployment = deployment;
     this.#line = line;
     this.#pods = pods;
-    this.#reports = reports;
+    this.#onReports = reports;
   }
 
   start(): void {
@@ -69,7 +69,7 @@ export class Probe {
     ]).catch(() => undefined);
     this.#isAsking = false;
     if (this.#isStopped) return;
-    if (reports) this.#reports({ roles: reports[0], details: reports[1], shards: reports[2] });
+    if (reports) this.#onReports({ roles: reports[0], details: reports[1], shards: reports[2] });
     this.#plan(Math.min(MAX_MS, Math.max(MIN_MS, REST_FACTOR * (performance.now() - begun))));
   }
 }

@@ -5,7 +5,7 @@ import { useLive } from "./api/live.tsx";
 import { plain } from "./parts/plain.ts";
 import { Link, navigate, useLocation } from "./router.tsx";
 
-const indexes: readonly (readonly [string, string])[] = [
+const links: readonly (readonly [string, string])[] = [
   ["/", "Explorer"],
   ["/mempool", "Mempool"],
   ["/wallet", "Wallet"],
@@ -25,7 +25,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
             Blockchain
           </Link>
           <nav aria-label="Main">
-            {indexes.map(([href, name]) => (
+            {links.map(([href, name]) => (
               <Link key={href} href={href} aria-current={isAt(path, href) ? "page" : undefined}>
                 {name}
               </Link>

@@ -6,7 +6,7 @@ import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import type { Members } from "./members.ts";
 
 const POD = "bitcoin-0";
-const URL = "http://bitcoin:18443";
+const TEST_URL = "http://bitcoin:18443";
 
 /** Runs in the node's pod, which has the password. `ask` calls JSON-RPC. */
 const programOf = (body: string): string => `
@@ -43,7 +43,7 @@ export class TestBitcoin {
   /** Undefined unless it runs, and the sequencers use it. */
   static async find(context: ScenarioContext, { sequencers }: Members): Promise<TestBitcoin | undefined> {
     const pod = (await context.pods()).find(({ metadata }) => metadata?.name === POD);
-    const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === URL);
+    const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === TEST_URL);
     const isForTests = pod && isPodReady(pod) && settingOf(pod, "BLOCKCHAIN_NETWORK") === "regtest";
     return isUsed && isForTests ? new TestBitcoin(context) : undefined;
   }

@@ -289,9 +289,9 @@ class SpreadMembers implements ReadableMembers {
    * Therefore a second random choice picks one of the members that follow.
    */
   any(chance: number): Member | undefined {
-    const index = chance * CHECKSUMS;
-    let left = Math.floor((index % 1) * Math.min(FAIR, this.size));
-    for (const from of [{ start: checksumBytes(Math.floor(index)) }, {}])
+    const point = chance * CHECKSUMS;
+    let left = Math.floor((point % 1) * Math.min(FAIR, this.size));
+    for (const from of [{ start: checksumBytes(Math.floor(point)) }, {}])
       for (const part of this.#spread.range(MEMBERS, { ...from, limit: left + 1 }))
         if (left-- === 0) return memberOf(part);
     return undefined;

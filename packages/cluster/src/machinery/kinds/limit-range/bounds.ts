@@ -69,8 +69,8 @@ const join = (a: Subject, b: Subject): Subject => ({
 });
 
 function boundErrors({ type, min, max }: ApiObject, subject: Subject): string[] {
-  const minima = Object.entries<string>(min ?? {}).flatMap(([name, min]) => minimumError(type, name, min, subject));
-  const maxima = Object.entries<string>(max ?? {}).flatMap(([name, max]) => maximumError(type, name, max, subject));
+  const minima = Object.entries<string>(min ?? {}).flatMap(([name, low]) => minimumError(type, name, low, subject));
+  const maxima = Object.entries<string>(max ?? {}).flatMap(([name, high]) => maximumError(type, name, high, subject));
   return [...minima, ...maxima];
 }
 
