@@ -1,6 +1,6 @@
 /**
- * Objects that differ in each installation, so that no manifest can contain them: the password for the Bitcoin node's
- * JSON-RPC, the signers' token, and for a new rollup their keys.
+ * Kubernetes objects that differ in each installation, so that no manifest can contain them: the password for the
+ * Bitcoin node's JSON-RPC, the signers' token, and for a new rollup their keys.
  */
 import { randomBytes } from "node:crypto";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";

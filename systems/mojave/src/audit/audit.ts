@@ -1,6 +1,7 @@
 /**
- * Audits the bridge from the two chains. The records supply the bridge's first address, the height on Bitcoin at which it began,
- * and the transfer that each credit claims to end. Those claims are checked against the blocks.
+ * Audits the bridge from the two chains. The sequencers' database supplies the bridge's first address, the height on
+ * Bitcoin at which it began, and the transfer that each credit (a mint on the rollup) claims to complete. Those claims
+ * are checked against the blocks.
  */
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
 import type { Bytes, ChainView } from "@coracle/evm";

@@ -1,6 +1,6 @@
 /**
- * What Bitcoin's own blocks say about the bridge. This shares no code with the bridge's reading of them, so that a
- * fault there shows here.
+ * Reads the bridge's deposits and payments from Bitcoin's blocks, for the audit. This shares no code with the bridge's
+ * reading of them, so that a fault there shows here.
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";

@@ -1,4 +1,4 @@
-/** Pairs the halves of transfers that were found on the two chains. Pure. */
+/** Reconciles the two chains for the bridge's audit: matches each transfer on one with its counterpart on the other. */
 import type { Books, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";

@@ -1,4 +1,7 @@
-/** Audits from a sequencer's folder, in a process of its own. Only reads, so the sequencer may run meanwhile. */
+/**
+ * Audits the bridge from a sequencer's data folder, in a process of its own. Only reads, so the sequencer may run
+ * meanwhile.
+ */
 import { existsSync } from "node:fs";
 import type { AuditReport } from "@coracle/bridge";
 import { type Bytes, openView } from "@coracle/evm";

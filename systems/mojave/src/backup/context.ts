@@ -1,4 +1,4 @@
-/** The names that backups and restores both need. */
+/** The names of the Kubernetes objects and of the file that backup and restore share. */
 
 export const SEQUENCERS = "mojave-sequencer-deployment";
 export const NODES = "mojave-node";

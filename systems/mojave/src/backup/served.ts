@@ -1,4 +1,4 @@
-/** Checks that the restored chain is the one that wallets get. */
+/** Waits after a restore until the pods serve the backup's last block, so that wallets get the restored chain. */
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type BackupContext, until } from "@coracle/drill";

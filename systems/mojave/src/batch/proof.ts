@@ -1,4 +1,4 @@
-/** The proof of a batch. */
+/** The proof of a batch of blocks: a prover's signature of the result of executing them, and its RLP encoding. */
 import { type Address, type Bytes, decodeRlp, encodeRlp, recoverAddress, sign, toInteger, toWord } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { numberOf } from "../records/names.ts";

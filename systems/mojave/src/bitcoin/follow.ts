@@ -1,6 +1,6 @@
 /**
- * Follows Bitcoin's blocks through reorganisations of any depth. The caller stores a trail of blocks on the chain
- * together with its results from the blocks, in one write. So it continues exactly there after a crash.
+ * Follows Bitcoin's blocks through reorganisations of any depth. The caller stores a `Trail` (a block locator) together
+ * with its results from the blocks, in one write. So it continues exactly there after a crash.
  *
  * ```ts
  * let trail = await startTrail(bitcoin, 800_000);

@@ -1,4 +1,7 @@
-/** Switches the checks on. The bridge does so, because it numbers the credits and knows which deposits have theirs. */
+/**
+ * Tells nodes to start validating blocks against Bitcoin, by the notice in `records/checks.ts`. The bridge sends it,
+ * because it numbers the credits (mints on the rollup) and knows which deposits are credited.
+ */
 import { type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { decodeTrail } from "../bitcoin/follow.ts";

@@ -1,4 +1,7 @@
-/** Reads Bitcoin's newest blocks, which don't count yet: users can follow their deposits, and payouts need no more fee. */
+/**
+ * Reads Bitcoin's newest blocks, which still lack confirmations. So users can track their deposits early, and a
+ * withdrawal's transaction gets no fee bump once it is mined.
+ */
 import type { Bytes } from "@coracle/evm";
 import { outpointOf, timeOf } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";

@@ -1,4 +1,7 @@
-/** The leader's work for the bridge, in rounds. It is a single loop, so that nothing else assigns numbers to credits. */
+/**
+ * The main loop of the Bitcoin bridge, which the leader runs: it credits deposits and pays withdrawals. It is a single
+ * loop, so that nothing else assigns numbers to credits.
+ */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";

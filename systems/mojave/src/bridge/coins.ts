@@ -1,4 +1,4 @@
-/** The bridge's coins on Bitcoin, as far as its blocks have enough confirmations. */
+/** The bridge's UTXO set ("coins"), as of the last Bitcoin block with enough confirmations. */
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";

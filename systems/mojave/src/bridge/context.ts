@@ -1,4 +1,7 @@
-/** All that the leader's bridge works with. It has no clock, socket or key besides, so a simulation can run it. */
+/**
+ * The dependencies that are injected into the leader's bridge. It has no clock, socket or key besides, so a simulation
+ * can run it.
+ */
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
 import type { Draft, Pause } from "./ledger.ts";

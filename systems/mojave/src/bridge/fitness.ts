@@ -1,4 +1,7 @@
-/** Whether a rollup can have a bridge at all. One that can't gets no address, so that nobody deposits. */
+/**
+ * The preconditions for a bridge: the withdrawal contract, and on mainnet no unbacked coins. A rollup that fails them
+ * gets no address, so that nobody deposits.
+ */
 import { areEqual, EMPTY_CODE_HASH, type StateReader } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { Term } from "../leader/task.ts";

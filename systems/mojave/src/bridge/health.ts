@@ -1,4 +1,4 @@
-/** What waits in the bridge, and what it lacks. Any sequencer can tell, without asking Bitcoin. */
+/** The bridge's health: waiting withdrawals, missing coins and problems. Any sequencer computes it without Bitcoin. */
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { codeOf } from "../errors.ts";
 import { creditIn, freeCredit, nextCredit, origins } from "../records/credits.ts";

@@ -1,6 +1,7 @@
 /**
- * Payments to earlier vaults. They can't count as deposits, since who has the old keys could take them back after their
- * credit. So each is forwarded to the present vault, in a transaction that is a deposit like any other.
+ * Late deposits: payments to an earlier vault, that is an address at which the bridge used to keep its coins. They
+ * can't count as deposits, since who has the old keys could take them back after their credit. So each is forwarded to
+ * the present vault, in a transaction that is a deposit like any other.
  */
 import { type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";

@@ -1,4 +1,4 @@
-/** The bridge's changes of the records, and the totals that go with them. */
+/** Collects changes to the bridge's key-value records for one write (`Draft`), and maintains the bridge's totals. */
 import { type Bytes, EMPTY } from "@coracle/evm";
 import { labelOf } from "../records/checks.ts";
 import { type Credit, encodeCredit, freeCredit, origins } from "../records/credits.ts";

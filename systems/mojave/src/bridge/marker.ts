@@ -1,14 +1,15 @@
 /**
- * A payout says on Bitcoin which withdrawals it is for. So its meaning survives a restore of older records, and anybody
- * can audit it. Like Lightning's commitments, it uses two fields that it has anyway:
+ * Encodes the marker: the withdrawal numbers that a payout, the bridge's Bitcoin transaction, is for. So its meaning
+ * survives a restore of older records, and anybody can audit it. Like Lightning's commitments, it uses two fields that
+ * it has anyway:
  *
  * - The lock time is 500,000,000 plus the first number. That is a time long past, which locks nothing.
  * - The first input's sequence is 2^31 plus a detail. That bit turns off relative locks (BIP 68), and the transaction
- *   stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a merge, it is the
- *   fingerprint of the withdrawal that pays the fee.
+ *   stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a merge (a UTXO
+ *   consolidation), it is the fingerprint of the withdrawal that pays the fee.
  *
- * A move of coins to another vault has the first number `MOVE`, and one output. When the coins leave the sequencers' key,
- * its detail is the first withdrawal that the signers pay.
+ * A move of coins to another vault (bridge address) has the first number `MOVE`, and one output. When the coins leave
+ * the sequencers' key, its detail is the first withdrawal that the signers pay.
  *
  * Payments are in the order of their numbers, and the change comes last.
  */

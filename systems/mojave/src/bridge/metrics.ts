@@ -1,3 +1,4 @@
+/** The bridge's Prometheus gauges. */
 import { bridgeGauges } from "@coracle/bridge";
 import { Gauge, type Registry } from "prom-client";
 import type { BridgeStatus } from "./status.ts";

@@ -1,4 +1,7 @@
-/** The leader's part in bringing coins to the last vault: moves of the bridge's own coins, and late deposits. */
+/**
+ * Sweeps coins to the bridge's newest address (vault) after its keys have changed: the bridge's own UTXOs, and deposits
+ * that still arrive at an old address. The leader runs this.
+ */
 import { btc } from "@coracle/bridge";
 import { areEqual, type Bytes } from "@coracle/evm";
 import { numberOf } from "../records/names.ts";

@@ -1,4 +1,4 @@
-/** Plans the transactions that bring coins from earlier vaults to the last one. Pure. */
+/** Plans the transactions that sweep coins from the bridge's earlier addresses (vaults) to the newest. Pure. */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type Coin, sumOf } from "./coins.ts";
 import { accountScript } from "./deposits.ts";

@@ -1,4 +1,4 @@
-/** The records of the transactions that spend the bridge's coins. */
+/** Stores and loads payouts: the Bitcoin transactions that spend the bridge's coins. */
 import { type Bytes, decodeRlp, encodeRlp, fromInteger, toInteger } from "@coracle/evm";
 import { Address, type NETWORK, OutScript } from "@scure/btc-signer";
 import { decodeTrail } from "../bitcoin/follow.ts";

@@ -1,4 +1,7 @@
-/** Decides what the next transaction of the bridge is. Pure. */
+/**
+ * Plans the bridge's next Bitcoin transaction, with coin selection and fee: it pays withdrawals, or consolidates UTXOs
+ * (a "merge") for one that needs too many inputs. Pure.
+ */
 import { type Bytes, toHex } from "@coracle/evm";
 import type { BitcoinOutput } from "../bitcoin/block.ts";
 import { type Coin, type CoinOrder, sumOf } from "./coins.ts";

@@ -1,4 +1,4 @@
-/** How far the bridge has come with the rollup's withdrawals. Any sequencer can tell. */
+/** The bridge's cursors in the rollup's sequence of withdrawals, and the oldest block that it still needs. */
 import { type Bytes, decodeRlp, EMPTY, encodeRlp, type StateReader, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";

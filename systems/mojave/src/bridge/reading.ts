@@ -1,4 +1,4 @@
-/** What the blocks of Bitcoin mean for the bridge's records, and what it means when Bitcoin undoes them. */
+/** Applies a Bitcoin block to the bridge's stored state, and rolls that back after a reorganisation. */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf, timeOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";

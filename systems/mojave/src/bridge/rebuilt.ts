@@ -1,6 +1,6 @@
 /**
- * The bridge's records for blocks that were rebuilt from Bitcoin. Only their credits need any: the bridge finds coins,
- * withdrawals and payouts on the two chains, as it does after a restore.
+ * Recreates the bridge's database records for blocks that were rebuilt from Bitcoin. Only their credits (mints) need
+ * any: the bridge finds coins, withdrawals and payouts on the two chains, as it does after a restore.
  */
 import { areEqual, fromInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";

@@ -1,5 +1,6 @@
 /**
- * Corrects the records by what a rescan has found on Bitcoin. A withdrawal that counts as paid stays so if
+ * Corrects the bridge's stored state after a rescan of Bitcoin's blocks (`rescan.ts`). A withdrawal that counts as paid
+ * stays so if
  *
  * 1. a confirmed transaction has the coins and the recipients of its payout, whatever its fee, or else
  * 2. a confirmed payment that is for no other withdrawal has its address and amount.

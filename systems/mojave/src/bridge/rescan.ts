@@ -2,7 +2,7 @@
  * Reads Bitcoin's blocks again after an earlier version has led. Its records can't tell a payout that Bitcoin has undone
  * from one that was confirmed long ago, and paying again on a guess could pay twice.
  *
- * This may take hours, so it goes in steps between the bridge's other work, and keeps what it finds in records of its
+ * This may take hours, so it runs in slices between the bridge's other work, and keeps what it finds in records of its
  * own. When it has caught up, `reconcile.ts` corrects the bridge's records by them.
  */
 import type { Bytes } from "@coracle/evm";

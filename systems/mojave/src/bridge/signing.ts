@@ -1,4 +1,4 @@
-/** Gets the leader's transactions signed: by the sequencers' key, or by a vault's signers, who may refuse. */
+/** Gets the bridge's transactions signed: by the sequencers' key, or by the multisig's signers, who may refuse. */
 import type { Bytes } from "@coracle/evm";
 import { codeOf, messageOf } from "../errors.ts";
 import type { Context } from "./context.ts";

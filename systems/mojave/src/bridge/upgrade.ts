@@ -1,7 +1,8 @@
 /**
- * Derives the totals and the ends of withdrawals from what earlier versions record: coins, payouts, credits and advances.
- * This runs again if such a version has led in between, as it may during a rolling upgrade, and is safe to interrupt.
- * What they say was paid stays unchecked until `rescan.ts` has asked Bitcoin.
+ * Migrates the bridge's database: derives its totals and the outcomes of withdrawals from what earlier versions store,
+ * which is UTXOs, payouts, credits and "advances" (payments that matched no payout). This runs again if such a version
+ * has led in between, as it may during a rolling upgrade, and is safe to interrupt. What they say was paid stays
+ * unchecked until `rescan.ts` has asked Bitcoin.
  */
 import { type Bytes, decodeRlp, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { outpointOf, readTransaction } from "../bitcoin/block.ts";

@@ -1,6 +1,7 @@
 /**
- * Where the bridge keeps its coins. At each point of Bitcoin's chain exactly one vault takes deposits: the first, until a
- * move names the next (`marker.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
+ * A vault is an address at which the bridge keeps its coins: the sequencers' key, or a multisig of signers. At each
+ * point of Bitcoin's chain exactly one vault takes deposits: the first, until a sweep transaction (a "move") names the
+ * next (`marker.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
  */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
@@ -48,7 +49,7 @@ export interface Holdings {
   readonly coins: readonly Coin[];
   /** The script of the vault that takes deposits. */
   readonly own: Bytes;
-  /** The change of the last transaction of the line, as `ID:INDEX`. Undefined before the first. */
+  /** The change output of the bridge's last transaction, as `ID:INDEX`. Undefined before the first. */
   readonly head: string | undefined;
 }
 
@@ -80,7 +81,7 @@ export function undoVaults(draft: Draft, height: number): void {
       draft.delete(name);
 }
 
-/** Whether a transaction that spends these coins continues the line, so that its change is the next head. */
+/** Whether spending these coins extends the bridge's chain of transactions, so that the change is the next head. */
 export const continuesLine = (head: string | undefined, spent: readonly Coin[]): boolean =>
   head === undefined || spent.some(({ outpoint }) => outpoint === head);
 

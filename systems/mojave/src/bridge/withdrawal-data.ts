@@ -1,6 +1,6 @@
 import { keccak256, toWord } from "@coracle/evm";
 
-/** The data of a call to `withdraw(string)`. */
+/** ABI-encodes a call to the withdrawal contract's `withdraw(string)`. `to` is a Bitcoin address. */
 export function withdrawalData(to: string): Uint8Array {
   const text = Buffer.from(to);
   const padded = Buffer.concat([text, Buffer.alloc((32 - (text.length % 32)) % 32)]);

@@ -1,4 +1,7 @@
-/** Enters Bitcoin's confirmed blocks in the books: deposits, payments, and forced transactions. */
+/**
+ * Indexes the deposits, bridge payments and forced transactions in Bitcoin's confirmed blocks, so that `checker.ts` can
+ * validate the rollup's blocks against them.
+ */
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";

@@ -1,11 +1,12 @@
 /**
- * A checker's books. What the rollup has paid out and what Bitcoin has brought in are kept apart, and compared only
- * here. So either side may be read ahead of the other, and Bitcoin's may be undone.
+ * The accounts by which `checker.ts` verifies that Bitcoin backs the rollup's coins. What the rollup has minted and
+ * what Bitcoin has brought in are kept apart, and compared only here. So either side may be read ahead of the other,
+ * and Bitcoin's may be undone.
  *
- * - A credit does not name its deposit. Deposits of one amount for one account are interchangeable, so the two sums of
- *   such a *kind* are compared.
- * - A return names its withdrawal. For each address on Bitcoin, the payments must not exceed the withdrawals that were
- *   not returned.
+ * - A credit (a mint) does not name its deposit. Deposits of one amount for one account are interchangeable, so the two
+ *   sums of such a *kind* are compared.
+ * - A return (a refund) names its withdrawal. For each address on Bitcoin, the payments must not exceed the withdrawals
+ *   that were not returned.
  *
  * All amounts are in gwei.
  */
@@ -21,7 +22,7 @@ export const names = {
   /** These come from the rollup (`checks/credits.ts`). */
   progress: "progress",
   credited: (kind: string) => `credited/${kind}`,
-  /** What was paid out before the checks were on, and what nothing could ever back. */
+  /** What was paid out before validation against Bitcoin began, and what nothing could ever back. */
   unchecked: "unchecked",
   baseless: "baseless",
   withdrawal: (number: bigint) => `withdrawal/${padded(number)}`,

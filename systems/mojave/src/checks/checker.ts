@@ -1,6 +1,6 @@
 /**
- * Checks the rollup's blocks against Bitcoin, for nodes, signers and the rebuild alike. Once the sequencers' notice is
- * in the chain (`records/checks.ts`), a block is taken only if:
+ * Validates the rollup's blocks against Bitcoin ("the checks"), for nodes, signers and the rebuild alike. Once the
+ * sequencers have enabled this by a notice in the chain (`records/checks.ts`), a block is accepted only if:
  *
  * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`books.ts`).
  * 2. It has the forced transaction that it claims as its first, unless that can't be executed; and skips none.

@@ -1,4 +1,7 @@
-/** Enters the rollup's credits and withdrawals in the books. It refuses nothing: `deficitOf` shows what is wrong. */
+/**
+ * Adds the rollup's credits (mints) and withdrawals to the accounts in `books.ts`. It refuses nothing: `deficitOf`
+ * shows what is wrong.
+ */
 import { areEqual, type Bytes, type Withdrawal as Credit, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/ledger.ts";
 import type { Withdrawal } from "../bridge/withdrawals.ts";
@@ -9,7 +12,7 @@ import type { Records } from "../records/records.ts";
 import { addTo, kindOf, names } from "./books.ts";
 
 export interface CreditRules {
-  /** Whether the checks must be on before any coins are paid out. Otherwise sequencers could just leave them off. */
+  /** Whether validation against Bitcoin must be on before any mint. Otherwise sequencers could just leave it off. */
   readonly isRequired: boolean;
   /** What the first credit may pay out without a deposit, in gwei. */
   readonly testGwei: bigint;

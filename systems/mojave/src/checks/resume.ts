@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { Checker, type CheckerOptions } from "./checker.ts";
 
-/** Opens a checker whose work ends when the signal aborts. Undefined if that happens before it has entered the chain's blocks. */
+/** Opens a `Checker`, which validates blocks against Bitcoin, and catches it up. Undefined if aborted before that. */
 export async function resumeChecker(
   options: CheckerOptions & { readonly bitcoin: Bitcoin },
   signal: AbortSignal,

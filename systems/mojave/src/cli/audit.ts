@@ -1,4 +1,4 @@
-/** `mojave-sequencer audit`. */
+/** `mojave-sequencer audit`: compares the bridge's transfers on Bitcoin with those on the rollup. */
 import type { Command } from "commander";
 import { BITCOIN_OPTIONS, bitcoinAddress } from "../bitcoin/access.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";

@@ -1,4 +1,4 @@
-/** `mojave-sequencer custody`, and `custody plan`. */
+/** `mojave-sequencer custody` and `custody plan`: show the bridge's multisig signers, and plan a change of them. */
 import type { Command } from "commander";
 import type { CustodyRecords } from "../custody/overview.ts";
 import { callOperator } from "../operator/client.ts";

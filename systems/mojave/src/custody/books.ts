@@ -1,8 +1,8 @@
 /**
- * A signer's books: which withdrawals are paid, and what the bridge owes. They follow from the two chains alone, so a
- * signer that has lost its disk comes to the same ones. Pure.
+ * The accounts that each signer of the bridge's multisig keeps: which withdrawals are paid, and what the bridge owes.
+ * They follow from the two chains alone, so a signer that has lost its disk comes to the same ones. Pure.
  *
- * Whatever a sequencer invents makes the bridge owe more: a credit without a deposit, or the return of a withdrawal that
+ * Whatever a sequencer invents makes the bridge owe more: a mint without a deposit, or the refund of a withdrawal that
  * can be paid. A payment whose withdrawal it erases makes the bridge hold less. Both show as a shortfall.
  */
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";

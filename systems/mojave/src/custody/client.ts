@@ -1,4 +1,4 @@
-/** How sequencers reach signers: by JSON-RPC over HTTP. */
+/** The JSON-RPC client with which sequencers call the signers of the bridge's multisig over HTTP. */
 import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { MojaveError } from "../errors.ts";
 import { bearing } from "../options/token.ts";

@@ -1,4 +1,7 @@
-/** Asks all signers at once, and is done as soon as enough have signed. So a slow or lying one costs nothing. */
+/**
+ * Collects a threshold of signatures for a bridge transaction. All signers are asked at once, so a slow or dishonest
+ * one causes no delay.
+ */
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { Pause } from "../bridge/ledger.ts";

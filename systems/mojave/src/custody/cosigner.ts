@@ -1,4 +1,7 @@
-/** A signer without its process: it reads the two chains, decides, and signs. Only its key must survive a restart. */
+/**
+ * The core of a signer of the bridge's multisig: it reads Bitcoin and the rollup, decides, and signs. Only its key must
+ * survive a restart.
+ */
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { Source } from "../bitcoin/follow.ts";

@@ -1,9 +1,10 @@
 /**
- * What a signer signs. The leader only names withdrawals and a fee rate. The signer plans the transaction itself, so
- * recipients, amounts, coins and change are never the leader's choice. Pure.
+ * Decides what a signer of the bridge's multisig signs. The leader only names withdrawals and a fee rate. The signer
+ * plans the transaction itself, so recipients, amounts, coins and change are never the leader's choice. Pure.
  *
- * No memory of earlier signatures is needed. Each transaction spends the head of the line, and the head's id fixes all
- * payouts before it. So whatever is signed for a head pays only what was unpaid there, and Bitcoin confirms one at most.
+ * No memory of earlier signatures is needed. Each transaction spends the change output of the previous one (the
+ * "head"), and the head's id fixes all payouts before it. So whatever is signed for a head pays only what was unpaid
+ * there, and Bitcoin confirms one at most.
  */
 import { btc } from "@coracle/bridge";
 import { toChecksumAddress } from "@coracle/evm";

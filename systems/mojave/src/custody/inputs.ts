@@ -1,4 +1,4 @@
-/** What must be signed to spend coins of vaults, and the witnesses that the signatures go into. */
+/** The signature hashes and witnesses for spending the bridge's Taproot multisig outputs (vaults). */
 import { type Bytes, EMPTY } from "@coracle/evm";
 import { tapLeafHash } from "@scure/btc-signer/payment.js";
 import type { Unsigned } from "../bridge/plan.ts";

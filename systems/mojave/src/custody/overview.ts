@@ -1,4 +1,4 @@
-/** What an operator sees of the vault and its signers, and the setting for a change of them. */
+/** Shows an operator the bridge's multisig (vault) and its signers, and plans the CUSTODY setting for a change. */
 import { MojaveError, messageOf } from "../errors.ts";
 import { readToken } from "../options/token.ts";
 import { connectSigner, type SignerStatus } from "./client.ts";

@@ -1,4 +1,4 @@
-/** What the leader and a signer say to each other. Neither believes the other. */
+/** The messages by which the leader asks a multisig signer to sign a bridge transaction. Neither trusts the other. */
 import type { Bytes } from "@coracle/evm";
 import { tagSchnorr } from "@scure/btc-signer/utils.js";
 import { MAX_PAYMENTS } from "../bridge/plan.ts";

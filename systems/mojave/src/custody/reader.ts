@@ -37,7 +37,7 @@ export class VaultState {
   /** By `ID:INDEX`. Only the unspent ones. */
   readonly coins = new Map<string, Coin>();
   readonly late = new Map<string, LateDeposit>();
-  /** The change of the last transaction of the line. */
+  /** The change output of the bridge's last transaction, which the next one must spend. */
   head: string | undefined;
   /** The number that the first move has named. */
   firstWithdrawal = 0n;

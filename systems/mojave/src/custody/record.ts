@@ -1,4 +1,7 @@
-/** The sequencers keep the setting CUSTODY as a record. So they agree on it, and never fall back to their own key. */
+/**
+ * Stores the setting CUSTODY, which says who holds the bridge's coins, in the sequencers' replicated database. So they
+ * agree on it, and never fall back to their own key.
+ */
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { laterScripts, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** The leader's bridge, with the vaults that the records name. Without any, it is the bridge of the sequencers' key. */
+/** Creates the leader's bridge task with the stored multisig addresses (vaults), or else with the sequencers' key. */
 import { setImmediate } from "node:timers/promises";
 import { type BridgeOptions, createBridge, type Held } from "../bridge/task.ts";
 import { MojaveError } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** The credits and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
+/** The mints and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
 import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
 import type { Pause } from "../bridge/ledger.ts";
 import type { MadeWithdrawal } from "../bridge/rollup.ts";

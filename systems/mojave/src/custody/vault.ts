@@ -1,6 +1,7 @@
 /**
  * The setting that says who holds the bridge's coins: `HEIGHT;VAULT;VAULT...`, oldest first. Bitcoin is read from that
- * height. A vault is `K:KEY,KEY,...`. The first may instead be the address of the sequencers' key.
+ * height. A vault is a K-of-N multisig, written `K:KEY,KEY,...`. The first may instead be the address of the
+ * sequencers' key.
  *
  * A vault's output is `tr(H, sortedmulti_a(K, KEY...))` of BIP 387. H is BIP 341's point without a known private key, so
  * the script is the only way to spend it.

@@ -1,4 +1,4 @@
-/** The leader's access to the vaults: it gathers the signatures for a transaction, and puts it together. */
+/** The leader's side of the bridge's multisig addresses (vaults): gathers signatures and assembles the transaction. */
 import { areEqual, type Bytes } from "@coracle/evm";
 import type { Unsigned } from "../bridge/plan.ts";
 import type { Proposal, Vault, Vaults } from "../bridge/vaults.ts";

@@ -1,6 +1,6 @@
 /**
- * Blocks as they go to Bitcoin: only what executing them can't tell. That is their time, their epoch, their transactions
- * and their credits.
+ * Encodes blocks for data availability on Bitcoin: only what executing them can't reproduce. That is their time, their
+ * epoch, their transactions and their credits (mints by the bridge).
  *
  *     payload = version 1 | Brotli of the RLP list of the columns
  *

@@ -1,4 +1,4 @@
-/** Nothing fails, but the leader gets the largest and slowest legal requests. */
+/** A drill's overload scenario: nothing fails, but the leader gets the largest and slowest valid requests. */
 import { DrillError, heavyVerdict } from "@coracle/drill";
 import { HeavyCalls } from "@coracle/evm/drill";
 import { MojaveError } from "../errors.ts";

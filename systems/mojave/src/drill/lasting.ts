@@ -1,4 +1,4 @@
-/** Faults that last for a while. Blocks must continue meanwhile, from this leader or another one. */
+/** A drill's lasting faults, such as pauses and partitions. Blocks must continue meanwhile, under any leader. */
 import { amongThemselves, blocksDuring, cutOff, type Heal, injectedSpec, injectFault, pausePod } from "@coracle/drill";
 import type { FaultStep, StepInput } from "./scenario.ts";
 

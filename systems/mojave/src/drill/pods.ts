@@ -1,4 +1,4 @@
-/** Ends pods in different ways. */
+/** A drill's pod faults: ending the leader, wiping its disk, and deleting many pods at once. */
 import { type PodFault, replacePods, wipePod } from "@coracle/drill";
 import type { Members } from "./members.ts";
 import type { FaultStep } from "./scenario.ts";

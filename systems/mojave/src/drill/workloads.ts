@@ -1,4 +1,4 @@
-/** Deliberate actions of operators, and outages of parts that blocks do not depend on. */
+/** A drill's rolling restarts and scaling, and outages of components that block production does not need. */
 import { blocksDuring, findWorkload, restartWorkloads, stopWorkload } from "@coracle/drill";
 import type { FaultStep } from "./scenario.ts";
 

@@ -1,4 +1,4 @@
-/** The client of a feed: requests blocks from one source and sends it transactions. */
+/** The client of the block feed: requests blocks from one peer, a sequencer or a node, and sends it transactions. */
 import { randomUUID } from "node:crypto";
 import { type Bytes, EMPTY, fromInteger, toInteger } from "@coracle/evm";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";

@@ -1,7 +1,7 @@
 /**
- * Sends copies of the chain to new nodes: all blocks with their receipts, and the newest state. So nobody has to
- * execute all past blocks again. A node only needs to trust the seal of the newest block, since hashes lead from it to
- * everything else.
+ * Sends snapshots ("copies") of the chain to new nodes: all blocks with their receipts, and the newest state. So nobody
+ * has to execute all past blocks again. A node only needs to trust the sequencers' signature (seal) of the newest
+ * block, since hashes lead from it to everything else.
  */
 import { setTimeout as wait } from "node:timers/promises";
 import { type Bytes, type ChainCopy, encodeRlp, openCopy } from "@coracle/evm";

@@ -1,7 +1,7 @@
 /**
- * The time limit for a copy of the chain. There must be one: while a copy is being sent, the source's files can't reuse
- * the space that they free. But a copy that is cut off begins anew, so with a fixed limit no node could ever join a chain
- * that has outgrown it. Each byte that moves therefore extends the limit.
+ * The timeout for sending a snapshot ("copy") of the chain. There must be one: while a copy is being sent, the source's
+ * files can't reuse the space that they free. But a copy that is cut off begins anew, so with a fixed limit no node
+ * could ever join a chain that has outgrown it. Each byte that moves therefore extends the limit.
  */
 import type { Bytes } from "@coracle/evm";
 

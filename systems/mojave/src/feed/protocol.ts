@@ -1,4 +1,4 @@
-/** The messages between followers and sources. They are encoded in RLP and sent as requests over `wire`. */
+/** The block feed's messages between a node and the peer that it syncs from: RLP, in requests over `@coracle/wire`. */
 import { type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toHex, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { Finality } from "../settlement/finality.ts";

@@ -1,4 +1,4 @@
-/** What a sequencer or a node offers to other nodes. `serve.ts` serves it. */
+/** The interface through which a sequencer or a node offers its blocks to other nodes. `serve.ts` serves it. */
 import type { Bytes, Chain, ChainNode, Hash } from "@coracle/evm";
 import type { Records } from "../records/records.ts";
 

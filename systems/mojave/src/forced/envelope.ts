@@ -1,5 +1,6 @@
 /**
- * A forced transaction on Bitcoin. Like a commitment, it is in a script that a transaction's first input reveals:
+ * Encodes a forced transaction: one that a user posts on Bitcoin so that the sequencers can't censor it. Like a
+ * commitment, it is in a script that a transaction's first input reveals:
  *
  *     <key> OP_CHECKSIG OP_0 OP_IF "mojave forced" <piece> ... OP_ENDIF
  *

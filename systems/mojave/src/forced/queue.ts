@@ -1,6 +1,6 @@
 /**
- * The forced transactions that wait for a block, in Bitcoin's order. Sequencers and nodes keep this queue in the same
- * way, each from its own Bitcoin node.
+ * The queue of forced transactions: those that users have posted on Bitcoin and the rollup must include, in that order.
+ * Sequencers and nodes keep this queue in the same way, each from its own Bitcoin node.
  *
  * A block deals with the first one by naming it in a claim: its height (4 bytes), its position among the forced
  * transactions there (2), and the end of that Bitcoin block's hash (16). So after a reorganisation a transaction is

@@ -1,4 +1,4 @@
-/** The leader's task that copies forced transactions from Bitcoin to the records, where the next blocks find them. */
+/** The leader's task that reads forced transactions from Bitcoin and queues them for inclusion in the next blocks. */
 import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { confirmed, decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";

@@ -1,6 +1,6 @@
 /**
- * What a leader writes into a block's `extraData`. The block's signature covers it, so nobody can forge it. The longer
- * forms are used once nodes check blocks against Bitcoin (`checks/checker.ts`).
+ * Encodes the leader's epoch in a block's `extraData`. The block's signature covers it, so nobody can forge it. The
+ * longer forms are used once nodes check blocks against Bitcoin (`checks/checker.ts`).
  *
  *     epoch                                                     up to 6 bytes
  *     epoch (6 bytes) | Bitcoin's height (4)                    in a block that pays out coins

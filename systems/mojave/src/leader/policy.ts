@@ -1,4 +1,4 @@
-/** The leader's task that makes its settings the rollup's policy. */
+/** The leader's task that replicates its own settings as those of the whole rollup (`records/policy.ts`). */
 import { isDeepStrictEqual } from "node:util";
 import type { LogStatus } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";

@@ -1,6 +1,4 @@
-/**
- * The leader's task that checks its fitness. If the leader can't do its work, this hands the lead to another sequencer.
- */
+/** The leader's task that watches its own health, and hands over to another sequencer if it can't do its work. */
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";

@@ -1,4 +1,4 @@
-/** Parses the sources of blocks as operators write them. */
+/** Parses bootnodes, the peers that a node syncs from: enode URLs or host:port. */
 import { MojaveError } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
 

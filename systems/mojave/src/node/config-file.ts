@@ -1,4 +1,4 @@
-/** `node_config.json`: the sources that a node last followed. They are used if the next start names none. */
+/** `node_config.json`: the peers that a node last synced from. They are used if the next start names none. */
 import { join } from "node:path";
 import { replaceFile } from "@coracle/base/files";
 import { parseJson, readText } from "@coracle/kube/text";

@@ -5,7 +5,7 @@ import type { Source } from "./sources.ts";
 
 const POLL_MS = 2_000;
 
-/** Keeps the tags `safe` and `finalized` as the first source has them that answers, until the signal aborts. */
+/** Polls peers for the block tags `safe` and `finalized` and adopts the first answer, until the signal aborts. */
 export async function followFinality(
   chain: Chain,
   sources: () => readonly Source[],

@@ -1,7 +1,7 @@
 import { MojaveError } from "../errors.ts";
 
 /**
- * Makes attempts one after the other. The next begins when the last has failed or has been silent for `staggerMs`.
+ * Hedged requests: the next attempt begins when the last has failed or has not answered for `staggerMs`.
  * Resolves with the first success. Rejects with the last error if all have failed.
  */
 export function firstAnswer<T>(attempts: readonly (() => Promise<T>)[], staggerMs: number): Promise<T> {

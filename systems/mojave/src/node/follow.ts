@@ -1,7 +1,7 @@
 /**
- * Gets blocks from all sources at the same time. Each is asked for the next blocks, and the first valid answer is used.
- * So a source that is silent, behind or wrong causes no delay, and the node never has to switch between sources. Only
- * blocks that a node has missed are fetched from one source at a time.
+ * Syncs a node's blocks from all its peers (sources) at once. Each is asked for the next blocks, and the first valid
+ * answer is used. So a source that is silent, behind or wrong causes no delay, and the node never has to switch between
+ * sources. Only blocks that a node has missed are fetched from one source at a time.
  */
 import type { Logger } from "@coracle/pod";
 import { BlockHeld, codeOf, MojaveError, messageOf } from "../errors.ts";

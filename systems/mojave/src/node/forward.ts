@@ -1,6 +1,6 @@
 /**
- * Forwards transactions to the leader through the sources of blocks. Each source either leads, knows the leader, or
- * forwards them again.
+ * Forwards transactions to the leader through the node's peers (sources). Each source either leads, knows the leader,
+ * or forwards them again.
  */
 import { type Bytes, keccak256, toHex } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";

@@ -1,6 +1,7 @@
 /**
- * Searches the blocks that a node has not executed yet for the claim of an overdue transaction. A node that catches up
- * meets many blocks that were made before the claim, and must tell them from those of sequencers that censor.
+ * Searches the blocks that a node has not executed yet for the one that includes ("claims") an overdue forced
+ * transaction. A node that catches up meets many blocks that were made before the claim, and must tell them from those
+ * of sequencers that censor.
  *
  * The blocks that were searched are pinned by their hashes. So sequencers can't show one branch and continue another.
  */

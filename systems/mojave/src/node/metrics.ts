@@ -1,3 +1,4 @@
+/** A node's Prometheus metrics. */
 import type { MethodCalls } from "@coracle/evm";
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { MojaveNode } from "./open.ts";

@@ -1,6 +1,4 @@
-/**
- * A node without its process: its chain, the sources that it follows, and what it offers to clients and other nodes.
- */
+/** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
 import { join } from "node:path";
 import {
   type Address,

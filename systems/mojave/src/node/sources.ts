@@ -1,6 +1,6 @@
 /**
- * The sources of blocks. A name may stand for several pods, and for others later. So names are resolved again and
- * again, and each address is a separate source.
+ * The peers that a node syncs from (sources). A DNS name may stand for several pods, and for others later. So names are
+ * resolved again and again, and each address is a separate source.
  */
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";

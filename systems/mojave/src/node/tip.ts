@@ -4,7 +4,7 @@ import type { Source } from "./sources.ts";
 const POLL_MS = 2_000;
 const FIRST_POLL_MS = 100;
 
-/** The lowest tip to suggest to wallets, as the first source has it that answers. */
+/** The minimum priority fee to suggest to wallets, polled from the first peer that answers. */
 export class MinimumTip {
   /** In wei. */
   value = 0n;

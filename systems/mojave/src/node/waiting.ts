@@ -1,4 +1,4 @@
-/** Keeps a node's pool of waiting transactions in step with that of the sequencers. */
+/** Keeps a node's mempool in sync with that of the sequencers. */
 import type { Bytes } from "@coracle/evm";
 import { wait } from "../leader/wait.ts";
 import type { Source } from "./sources.ts";

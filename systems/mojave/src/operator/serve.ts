@@ -1,4 +1,4 @@
-/** Answers the calls of `client.ts`. */
+/** Serves the operator's calls (`client.ts`) on a socket in the sequencer's folder. */
 import { rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { Readable } from "node:stream";

@@ -1,4 +1,4 @@
-/** The settings by which sequencers and signers find the vault, and each other. */
+/** The command-line options that name the bridge's multisig and the URLs of its signers. */
 import { InvalidArgumentError } from "commander";
 import type { OptionRow } from "./table.ts";
 

@@ -1,3 +1,4 @@
+/** The default data folder: on the pod's volume if there is one, otherwise in `~/.mojave`. */
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";

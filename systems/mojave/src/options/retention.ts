@@ -1,3 +1,4 @@
+/** The option `--min-retain-blocks`, which turns on the pruning of old blocks. */
 import { InvalidArgumentError } from "commander";
 import { integer, type OptionRow } from "./table.ts";
 

@@ -1,3 +1,4 @@
+/** A prover's work: stateless execution of a batch of blocks from its witness. */
 import { type Bytes, decodeWitness, executeWitness, ForkSchedule, type GenesisConfig, hashHeader } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 

@@ -1,3 +1,4 @@
+/** A prover's JSON-RPC methods. */
 import { type Address, type Bytes, invalidParameters, type MethodHandler, RpcError, toHex } from "@coracle/evm";
 import { encodeBatch } from "../batch/batch.ts";
 import { signBatch } from "../batch/proof.ts";

@@ -1,4 +1,4 @@
-/** A prover without its process: its queue and its port. */
+/** Assembles a prover: its queue of batches, and its JSON-RPC server. */
 import { addressOfKey, type Bytes, type GenesisConfig, type Listener, serveMethods } from "@coracle/evm";
 import { tokenGuard } from "../options/token.ts";
 import { proverMethods } from "./methods.ts";

@@ -1,3 +1,4 @@
+/** Configures the leader's task that gets batches proven. */
 import { join } from "node:path";
 import { type Address, type Chain, fromHex, witnessOf } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";

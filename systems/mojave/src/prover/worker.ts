@@ -1,4 +1,4 @@
-/** The thread that `ExecutionThread` starts. */
+/** The worker thread on which a prover executes batches. `ExecutionThread` starts it. */
 import { parentPort } from "node:worker_threads";
 import { loadFastCurves } from "@coracle/evm";
 import { encodeBatch } from "../batch/batch.ts";

@@ -1,9 +1,10 @@
 /**
- * The notice with which the sequencers switch the checks on (`checks/checker.ts`). It tells nodes what they can't find
- * on Bitcoin by themselves, and holds from its block on, for good.
+ * The notice with which the sequencers make nodes validate blocks against Bitcoin (`checks/checker.ts`). It tells nodes
+ * what they can't find on Bitcoin by themselves, and holds from its block on, for good.
  *
- * It travels as credits of nothing, 20 bytes in each account. So it reaches nodes, Bitcoin and backups like any block,
- * and older programs execute it without harm. The bytes are a length (2 bytes), that much JSON, and zeros.
+ * It travels as mints of zero coins, 20 bytes in each recipient's address. So it reaches nodes, Bitcoin and backups
+ * like any block, and older programs execute it without harm. The bytes are a length (2 bytes), that much JSON, and
+ * zeros.
  */
 import { type Address, concat, EMPTY, toInteger, toWord } from "@coracle/evm";
 import { recordNames } from "./names.ts";

@@ -1,6 +1,6 @@
 /**
- * Coins that enter the rollup. Blocks pay them out in the same way as Ethereum's withdrawals (EIP-4895), so every tool
- * shows them and no contract is needed.
+ * A credit mints coins on the rollup, as for a deposit. Blocks pay them out in the same way as Ethereum's withdrawals
+ * (EIP-4895), so every tool shows them and no contract is needed.
  *
  * Credits are numbered from 0, and each block contains the next ones. So none is paid twice or left out.
  */

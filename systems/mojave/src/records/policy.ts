@@ -1,6 +1,7 @@
 /**
- * The settings that belong to the rollup and not to one sequencer. They are a record, so that all sequencers agree on
- * them, and an upgrade changes none: a rollup without the record goes on as the first version ran it.
+ * The settings that belong to the rollup and not to one sequencer. They are one replicated database record, so that all
+ * sequencers agree on them, and an upgrade changes none: a rollup without the record goes on as the first version ran
+ * it.
  */
 import { recordNames } from "./names.ts";
 import type { RecordChange, Records } from "./records.ts";

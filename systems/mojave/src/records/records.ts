@@ -1,6 +1,6 @@
 /**
- * The data that sequencers share besides the chain: named values that change only through the log. Each name belongs to
- * one part of the program; `names.ts` lists them all.
+ * The records: the key-value store that sequencers share besides the chain. It changes only through the replicated log.
+ * Each name belongs to one part of the program; `names.ts` lists them all.
  */
 import type { Bytes } from "@coracle/evm";
 

@@ -1,3 +1,4 @@
+/** Deletes the sequencers' signatures (seals) of pruned blocks. */
 import type { Chain } from "@coracle/evm";
 import { firstHeight } from "./first-height.ts";
 import { numberOf } from "./names.ts";

@@ -1,3 +1,4 @@
+/** Stores the sequencers' key-value records (`records.ts`) in LMDB. */
 import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue } from "@coracle/evm";
 import { open, type RootDatabase } from "lmdb";
 import { MojaveError } from "../errors.ts";

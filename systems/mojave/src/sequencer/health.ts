@@ -1,4 +1,4 @@
-/** Whether a sequencer is ready and alive. */
+/** A sequencer's readiness and liveness probes. */
 import { statfs } from "node:fs/promises";
 import type { HealthCheck } from "@coracle/pod";
 import type { Sequencer } from "./open.ts";

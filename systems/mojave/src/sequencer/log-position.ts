@@ -1,6 +1,6 @@
 /**
- * Records up to which log entry the stored data is complete. This is stored among the records, so that one transaction
- * writes both.
+ * Stores the position of the last applied log entry. It is in the same key-value store as the data, so that one
+ * transaction writes both.
  */
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 import type { Position } from "@coracle/lease-log";

@@ -1,4 +1,4 @@
-/** Opens a sequencer as one of several, and connects it with its environment. */
+/** Opens a sequencer as a member of a replicated group, and connects it to its environment (`environment.ts`). */
 import { isIPv6 } from "node:net";
 import type { LogMetrics } from "@coracle/lease-log";
 import type { Logger, Phase } from "@coracle/pod";

@@ -1,4 +1,4 @@
-/** The metrics for Prometheus. */
+/** A sequencer's Prometheus metrics. */
 import type { LogMetrics } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";

@@ -1,6 +1,6 @@
 /**
- * Opens one sequencer: the chain, the records, and the log that changes both. It does not matter how the leader is
- * chosen.
+ * Opens one sequencer: the chain, the key-value records, and the replicated log that changes both. It does not matter
+ * how the leader is chosen.
  */
 import { join } from "node:path";
 import {

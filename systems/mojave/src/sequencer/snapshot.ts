@@ -1,5 +1,5 @@
 /**
- * Everything that a sequencer has, as a stream for one whose disk is empty:
+ * A snapshot of a sequencer's whole state, streamed to one whose disk is empty:
  *
  *     [length (32 bits) | part in RLP]*    ["mojave", version, waiting transactions], then records: [name, value]*
  *     length 0

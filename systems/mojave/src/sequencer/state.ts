@@ -1,5 +1,5 @@
 /**
- * The state that results from the log's entries: the chain, the records and the waiting transactions.
+ * The sequencers' replicated state machine: the chain, the key-value records and the pending transactions.
  *
  * These are stored separately, so after a crash some may be further ahead than others. The log therefore starts again
  * after the last `flush`, when all of them were on disk. Each part ignores entries that it already has: the chain knows

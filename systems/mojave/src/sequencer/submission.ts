@@ -1,4 +1,4 @@
-/** Brings transactions into the log, whichever sequencer leads. */
+/** Submits users' transactions to the replicated log, whichever sequencer leads. */
 import {
   type Address,
   areEqual,

@@ -1,4 +1,4 @@
-/** All tasks of the leader. */
+/** Builds the list of background tasks that a sequencer runs while it is the leader. */
 import type { Logger } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";

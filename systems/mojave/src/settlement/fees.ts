@@ -1,6 +1,7 @@
 /**
- * What users pay for their bytes on Bitcoin: a lowest tip, which follows Bitcoin's fee rate. Ethereum's rules already
- * charge gas for each byte, and wallets ask for the tip. So their estimates are right, and no rule of blocks changes.
+ * What users pay for their bytes on Bitcoin: a minimum tip (priority fee), which follows Bitcoin's fee rate. Ethereum's
+ * rules already charge gas for each byte, and wallets ask for the tip. So their estimates are right, and no rule of
+ * blocks changes.
  */
 import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";

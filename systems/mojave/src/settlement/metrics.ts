@@ -1,3 +1,4 @@
+/** The Prometheus gauges for the rollup's commitments on Bitcoin. */
 import { Gauge, type Registry } from "prom-client";
 import type { Records } from "../records/records.ts";
 import { type SettlementStatus, settlementStatus } from "./status.ts";

@@ -1,4 +1,7 @@
-/** A commit and its reveal. They are recorded before they are sent, so that the next leader sends the same ones. */
+/**
+ * The two Bitcoin transactions of a Taproot commit and reveal. They are stored before they are broadcast, so that the
+ * next leader sends the same ones.
+ */
 import { type Bytes, decodeRlp, EMPTY, encodeRlp, type Rlp, toInteger } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import type { Signed } from "./sign.ts";

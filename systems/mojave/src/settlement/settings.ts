@@ -1,3 +1,4 @@
+/** The sequencer's options for commitments on Bitcoin and for the bridge. */
 import { boolean, integer, type OptionRow } from "../options/table.ts";
 
 /** The result of commander's `opts()`. */
@@ -19,8 +20,8 @@ const fromHeight = (text: string): number =>
   /^\d+$/.test(text) ? integer(1, Number.MAX_SAFE_INTEGER)(text) : Number(boolean(text));
 
 /**
- * The committer's options. The fee rate is limited because one transaction may have to pay for a whole line that is
- * stuck. Nodes could consider a rate above 500 a mistake and refuse it.
+ * The committer's options. The fee rate is limited because one transaction may have to pay for a whole chain of stuck
+ * ancestors. Nodes could consider a rate above 500 a mistake and refuse it.
  */
 export const SETTLEMENT_OPTIONS: readonly OptionRow[] = [
   {

@@ -1,3 +1,4 @@
+/** The Prometheus metrics of a signer of the bridge's multisig. */
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { SignerStatus } from "../custody/client.ts";
 import type { SignAnswer } from "../custody/protocol.ts";

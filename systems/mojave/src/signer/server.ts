@@ -1,4 +1,4 @@
-/** A signer's port. */
+/** The JSON-RPC server of a signer of the bridge's multisig. */
 import { invalidParameters, type Listener, RpcError, serveMethods } from "@coracle/evm";
 import { type SignerStatus, STATUS_METHOD } from "../custody/client.ts";
 import { parseRequest, SIGN_METHOD, type SignAnswer, type SignRequest } from "../custody/protocol.ts";

@@ -1,4 +1,4 @@
-/** A signer without its process and its port: it follows Bitcoin, and answers requests from what it has found there. */
+/** A signer of the bridge's multisig: it follows Bitcoin, and answers signing requests from what it finds there. */
 import { setImmediate } from "node:timers/promises";
 import type { Address } from "@coracle/evm";
 import { createSerialQueue, type Logger } from "@coracle/pod";
@@ -117,7 +117,7 @@ export class Signer {
     if (!allowsUnbacked && hasGenesisCoins(network)) throw new MojaveError("config", GENESIS_COINS);
     const custody = parseCustody(this.#options.custody, chain);
     const fromHeight = this.#options.fromHeight ?? custody.fromHeight;
-    // A rollup that began with a vault began with the checks. Otherwise its sequencers could just leave them off.
+    // A rollup that began with a vault must be validated against Bitcoin from the start, or sequencers could opt out.
     const checks = { testCoins: network.testCoins, isRequired: custody.vaults[0].quorum !== undefined };
     const following = { ...this.#options, fromHeight, checks };
     const node = await openNode({

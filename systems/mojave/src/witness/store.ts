@@ -1,5 +1,5 @@
 /**
- * Stores the witnesses of batches that have no proof yet, as files.
+ * Stores the execution witnesses of batches that have no proof yet, as files.
  *
  * A witness is created as soon as there is a batch, while the state before it is still available. It can then wait for
  * a prover as long as necessary. A later leader creates those that it lacks once a prover is there.
