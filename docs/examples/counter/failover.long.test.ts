@@ -57,7 +57,9 @@ async function served(): Promise<void> {
   }
 }
 
-it("loses nothing when its leader is killed, nor when it is cut off", { timeout: 60_000 }, async () => {
+it("the counter loses no acknowledged increment when its leader is killed or partitioned", {
+  timeout: 60_000,
+}, async () => {
   for (let i = 0; i < 20; i++) await addOne();
   await cluster.faults.add({ kind: "kill", namespace: "default", pods: [leader()] });
   await served();

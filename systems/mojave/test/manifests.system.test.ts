@@ -21,7 +21,7 @@ const all = [...core, ...complete];
 const find = (kind, name) => all.find((object) => object.kind === kind && object.metadata.name === name);
 const kubectl = program("kubectl");
 
-it("has the expected files and objects", () => {
+it("the manifests have the expected files and objects", () => {
   const files = ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer", "deploy.sequencer"];
   expect(filesIn("").sort()).toEqual([...files, "deploy.node", "networkpolicy"].map((name) => `${name}.yaml`).sort());
   const names = core.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
@@ -49,7 +49,7 @@ it("has the expected files and objects", () => {
   expect(volumeClaimTemplates[0].spec.resources.requests.storage).toBe("20Gi");
 });
 
-it("gets from `coracle up` the password that it asks for", async () => {
+it("`coracle up` generates the password that the manifests refer to", async () => {
   const [namespace, secret] = await makeObjects();
   expect(namespace.metadata.name).toBe("1sixtech");
   const { env } = find("StatefulSet", "bitcoin").spec.template.spec.containers[0];
@@ -58,14 +58,14 @@ it("gets from `coracle up` the password that it asks for", async () => {
   expect(secret.stringData[key]).toMatch(/^[0-9a-f]{64}$/);
 });
 
-it("keeps everything in one namespace, and no key in a file", () => {
+it("the manifests use one namespace, and contain no key", () => {
   for (const { kind, metadata } of all) if (kind !== "Namespace") expect(metadata.namespace).toBe("1sixtech");
   // Not even an empty value, which would replace the operator's.
   for (const { data, stringData } of all.filter(({ kind }) => kind === "Secret"))
     expect(data ?? stringData).toBeUndefined();
 });
 
-it("leads each Service to a port that its pods have", () => {
+it("each Service targets a port that its pods have", () => {
   const pods = all.flatMap(({ spec }) => spec?.template ?? []);
   for (const { metadata, spec } of all.filter(({ kind }) => kind === "Service")) {
     const behind = pods.filter(({ metadata: { labels } }) => labels.app === spec.selector.app);
@@ -77,7 +77,7 @@ it("leads each Service to a port that its pods have", () => {
   }
 });
 
-it("needs no more than the strictest standard for pods allows, and a token only where the Lease is", () => {
+it("pods meet the restricted Pod Security Standard, and only those that use the Lease mount a token", () => {
   const pods = all.flatMap(({ spec }) => spec?.template?.spec ?? []);
   expect(pods).toHaveLength(6);
   for (const { securityContext, serviceAccountName, automountServiceAccountToken, ...pod } of pods) {
@@ -97,14 +97,14 @@ it("needs no more than the strictest standard for pods allows, and a token only 
   }
 });
 
-it("shows the signers' given keys only to the container that copies one", () => {
+it("the Secret with all signers' keys is not mounted in the signer's main container", () => {
   const mounting = all.filter(({ spec }) => JSON.stringify(spec ?? {}).includes("mojave-signer-keys"));
   expect(mounting.map(({ metadata }) => metadata.name)).toEqual(["mojave-signer"]);
   const [{ volumeMounts }] = mounting[0].spec.template.spec.containers;
   expect(volumeMounts.map(({ name }) => name)).toEqual(["signer-datadir", "signer-key"]);
 });
 
-it("lists the whole rollup, with the node that keeps its data", () => {
+it("the Kustomization lists every manifest but the node Deployment and the sequencer's Secret", () => {
   const { resources } = parse(readFileSync(`${folder}Kustomization`, "utf8"));
   const files = [...filesIn(""), ...filesIn("complete").map((name) => `complete/${name}`)];
   // Applying the Secret could remove a key that the operator has put there with `kubectl apply`.
@@ -112,7 +112,7 @@ it("lists the whole rollup, with the node that keeps its data", () => {
   expect([...resources].sort()).toEqual(files.filter((name) => !leftOut.includes(name)).sort());
 });
 
-it.runIf(kubectl)("renders by kubectl kustomize", async () => {
+it.runIf(kubectl)("`kubectl kustomize` renders the manifests", async () => {
   const { stdout } = await promisify(execFile)("kubectl", ["kustomize", folder]);
   const rendered = parseAllDocuments(stdout).map((document) => document.toJS());
   expect(rendered.filter(({ kind }) => kind === "StatefulSet")).toHaveLength(5);

@@ -22,7 +22,7 @@ const OTHERS = [
 const metricsIn = (text: string): readonly string[] =>
   (text.match(/\b(mojave|process|kubelet)_\w+/g) ?? []).map((name) => name.replace(/_bucket$/, ""));
 
-it("exports every metric that the dashboard and the alerts name", () => {
+it("mojave exports every metric that the dashboard and the alerts use", () => {
   const registry = new Registry();
   registerNode([registry], undefined as never);
   registerCalls([registry]);

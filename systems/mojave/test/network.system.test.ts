@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { epochOf } from "../src/leader/epoch.ts";
 import { readNetwork } from "../src/network/network.ts";
 
-it("a name chooses a new rollup's rules, and can't change those of an existing one", async () => {
+it("a network name selects a new rollup's hard fork, and can't change that of an existing one", async () => {
   const networks = await Promise.all(
     ["testnet", "chain:7", "chain:7:prague", "chain:7:osaka", "testnet:osaka"].map(readNetwork),
   );
@@ -23,7 +23,7 @@ it("a name chooses a new rollup's rules, and can't change those of an existing o
   await expect(open(3)).rejects.toMatchObject({ code: "invalid-genesis" });
 });
 
-it("the `extraData` of a genesis file is no epoch, or nodes would refuse the first leader's blocks", () => {
+it("the genesis block's `extraData` is not read as a leader's epoch", () => {
   const extraData = Buffer.from("rollup");
   expect([0n, 1n].map((number) => epochOf({ number, extraData }))).toEqual([0, extraData.readUIntBE(0, 6)]);
 });

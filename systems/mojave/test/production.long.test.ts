@@ -34,15 +34,18 @@ const [network, chainId] = /chain:(\d+)/.exec(overlay);
 const onRegtest = (address) => Address(networkOf("regtest")).encode(Address(NETWORK).decode(address));
 const onMain = (address) => Address(NETWORK).encode(Address(networkOf("regtest")).decode(address));
 
-it.runIf(kubectl)("the guide's overlay gives every program the network, and has no test Bitcoin", async () => {
-  mkdirSync(join(dir, "production"));
-  symlinkSync(join(root, "systems"), join(dir, "systems"));
-  writeFileSync(join(dir, "production", "kustomization.yaml"), overlay);
-  const { stdout } = await execute(kubectl, ["kustomize", "production"], { cwd: dir });
-  const sets = stdout.split("\n---\n").filter((object) => /^kind: StatefulSet$/m.test(object));
-  expect(sets.map((set) => set.includes(`value: ${network}`))).toEqual([true, true, true]);
-  expect(stdout.match(/value: http:\/\/bitcoin.*/g)).toEqual(Array(2).fill("value: http://bitcoind.example:8332"));
-});
+it.runIf(kubectl)(
+  "the production guide's overlay sets the network for every program, and has no test Bitcoin node",
+  async () => {
+    mkdirSync(join(dir, "production"));
+    symlinkSync(join(root, "systems"), join(dir, "systems"));
+    writeFileSync(join(dir, "production", "kustomization.yaml"), overlay);
+    const { stdout } = await execute(kubectl, ["kustomize", "production"], { cwd: dir });
+    const sets = stdout.split("\n---\n").filter((object) => /^kind: StatefulSet$/m.test(object));
+    expect(sets.map((set) => set.includes(`value: ${network}`))).toEqual([true, true, true]);
+    expect(stdout.match(/value: http:\/\/bitcoin.*/g)).toEqual(Array(2).fill("value: http://bitcoind.example:8332"));
+  },
+);
 
 async function calledMain(url: string): Promise<string> {
   const proxy = createServer(async (request, response) => {
@@ -65,7 +68,9 @@ function start(name: string, argv: readonly unknown[], env: object) {
   });
 }
 
-it("a new rollup on the main network moves coins both ways, and its audit is clean", { timeout: 240_000 }, async () => {
+it("a new rollup on mainnet completes deposits and withdrawals, and its audit is clean", {
+  timeout: 240_000,
+}, async () => {
   const bitcoin = await startBitcoin();
   onTestFinished(() => bitcoin.stop());
   await bitcoin.ask("createwallet", "user");

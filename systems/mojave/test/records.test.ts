@@ -14,8 +14,8 @@ afterAll(() => rmSync(dir, { recursive: true }));
 describe.each([
   ["on disk", () => openRecords(join(dir, "records"))],
   ["in memory", memoryRecords],
-])("records %s", (_, openStore) => {
-  it("are listed in the order of their numbers, either way", async () => {
+])("key-value records %s", (_, openStore) => {
+  it("are listed in numeric order, ascending or descending", async () => {
     const records = openStore();
     const names = [2n, 10n, 1n].map(recordNames.batch);
     records.write([...names.map((name) => [name, value(name)]), [recordNames.proof(1n), value("another kind")]]);

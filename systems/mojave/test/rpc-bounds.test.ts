@@ -50,13 +50,13 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
   },
 };
 
-it("every method has a bound", () => {
+it("every JSON-RPC method has a test of its resource limit", () => {
   expect(Object.keys(BOUNDS).sort()).toEqual([...sequencer.methods, ...Object.keys(methods)].sort());
 });
 
-it.each(Object.entries(BOUNDS))("%s keeps its bound", (_, check) => check());
+it.each(Object.entries(BOUNDS))("the JSON-RPC method %s stays within its resource limit", (_, check) => check());
 
-it("a port's namespaces must exist", () => {
+it("a list of JSON-RPC namespaces with an unknown name is refused", () => {
   expect(namespaces("eth, net")).toEqual(["eth", "net"]);
   expect(() => namespaces("eth,trace")).toThrow("Expected some of debug,eth,");
 });

@@ -96,7 +96,7 @@ async function bridge(balance = 0n) {
   return world;
 }
 
-it("is clean while transfers are under way, and counts coins that no deposit has brought", async () => {
+it("the bridge audit is clean while transfers are pending, and counts unbacked coins", async () => {
   const world = await bridge(5n);
   world.credit(origins.beginning, 1n, "");
   world.withdraw();
@@ -132,7 +132,7 @@ it.each([
     "withdrawal",
     NEVER_BEGUN,
   ],
-])("finds %s, and the shortfall", async (_, cheat, direction, problem) => {
+])("the bridge audit reports %s, and the shortfall", async (_, cheat, direction, problem) => {
   const world = await bridge();
   await cheat(world);
   const report = await world.audit();
@@ -140,7 +140,7 @@ it.each([
   expect(BigInt(report.shortfall)).toBeGreaterThan(BigInt(wei(AMOUNT - 10_000n)));
 });
 
-it("finds a deposit that Bitcoin has undone", async () => {
+it("the bridge audit reports a deposit that a Bitcoin reorg has removed", async () => {
   const world = await bridge();
   world.bitcoin.mine();
   world.bitcoin.reorganise(1, [world.deposit]);
@@ -148,7 +148,7 @@ it("finds a deposit that Bitcoin has undone", async () => {
   expect(await world.audit()).toMatchObject({ isClean: false, held: "0", differences });
 });
 
-it("finds coins that came before the block at which the bridge began", async () => {
+it("the bridge audit finds coins received before the bridge's start height", async () => {
   const world = await bridge(10n ** 18n);
   world.bitcoin.mine();
   world.records.write([[recordNames.bridgeTrail, encodeTrail([await world.bitcoin.tip()])]]);
@@ -156,7 +156,7 @@ it("finds coins that came before the block at which the bridge began", async () 
   expect((await world.audit()).differences).toContainEqual(expect.objectContaining({ problem }));
 });
 
-it("reports what it could not read of a pruned rollup, and still finds a payment too many", async () => {
+it("the audit of a pruned rollup reports what it could not check, and still finds a double payment", async () => {
   const world = await bridge();
   world.prune();
   world.withdraw();
@@ -168,7 +168,7 @@ it("reports what it could not read of a pruned rollup, and still finds a payment
   expect(await world.audit()).toMatchObject({ isClean: false, differences: [{ id: "1", problem: TWICE }] });
 });
 
-it("compares only the sums if the Bitcoin node is pruned, and says so", async () => {
+it("the audit compares only totals if the Bitcoin node is pruned, and says so", async () => {
   const world = await bridge();
   world.bitcoin.block = () => Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
   expect(await world.audit()).toMatchObject({ isClean: true, unchecked: [expect.stringContaining("any transfer")] });

@@ -34,7 +34,7 @@ async function* stream(parts: readonly Bytes[]): AsyncGenerator<Bytes> {
   yield* parts;
 }
 
-it("keeps the folder of another rollup, whose key may hold coins, and not one of its own", async () => {
+it("a restore preserves another rollup's data folder, whose key may hold coins, but not its own rollup's", async () => {
   const kept: string[] = [];
   const options = { dir: join(work, "two"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
   await replaceByBackup(options, stream(chunks));
@@ -54,7 +54,7 @@ it("keeps the folder of another rollup, whose key may hold coins, and not one of
   await former.close();
 });
 
-it("leads a new group, from which an empty disk copies", async () => {
+it("a sequencer restored from a backup leads a new group, and a member with an empty disk syncs from it", async () => {
   await using second = await TestSequencers.create();
   const options = { dir: second.dirOf("a"), id: "a", network: await readNetwork() };
   const cutOff = replaceByBackup(options, stream(chunks.slice(0, -1)));
@@ -75,7 +75,7 @@ it("leads a new group, from which an empty disk copies", async () => {
 it.each([
   ["not a backup", () => [Buffer.from("something else\n")], /not a backup of a rollup/],
   ["one that was cut off", () => chunks.slice(0, -1), /not whole|cut/],
-])("refuses %s, and leaves the folder empty", async (_, parts, reason) => {
+])("a restore refuses %s, and leaves the data folder empty", async (_, parts, reason) => {
   const dir = join(work, "refused");
   await expect(restoreBackup({ dir, id: "a", network: await readNetwork() }, stream(parts()))).rejects.toThrow(reason);
   expect(await readdir(dir)).toEqual([]);

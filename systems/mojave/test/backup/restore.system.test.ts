@@ -81,7 +81,7 @@ function cluster() {
   return Object.assign(world, { restore: () => restore(site, { folder, only: undefined }) });
 }
 
-it("starts nobody else until the restored sequencer leads, and asks every pod for the backup's block", async () => {
+it("a restore starts no other pod until the restored sequencer leads, then checks each pod's chain", async () => {
   const world = cluster();
   expect(await world.restore()).toMatchObject({ height: 7 });
   expect(world.seen).toEqual([
@@ -91,18 +91,18 @@ it("starts nobody else until the restored sequencer leads, and asks every pod fo
   expect(world.replicas()).toEqual([2, 3, 1]);
 });
 
-it("fails if a pod serves another chain", async () => {
+it("a restore fails if a pod serves another chain", async () => {
   const world = Object.assign(cluster(), { otherChainAt: `${NODES}-1` });
   await expect(world.restore()).rejects.toThrow("mojave-node-1 serves another chain");
 });
 
-it("starts everything again if the backup is refused", async () => {
+it("a restore restarts all workloads if the backup is refused", async () => {
   const world = Object.assign(cluster(), { fill: "refuses" });
   await expect(world.restore()).rejects.toThrow("the copy is damaged");
   expect(world.replicas()).toEqual([2, 3, 1]);
 });
 
-it("leaves everything stopped while a disk may have the backup, until another restore finishes", async () => {
+it("a failed restore leaves all pods stopped while a disk may have the backup, until one succeeds", async () => {
   const world = cluster();
   for (world.fill of ["breaks", "refuses"]) {
     await expect(world.restore()).rejects.toThrow("Restore again to finish");

@@ -11,8 +11,8 @@ const key = bitcoinKey(new Uint8Array(32).fill(1), "deposits");
 const node = await startBitcoin();
 afterAll(() => node.stop());
 
-describe("a Bitcoin node", { timeout: 120_000 }, () => {
-  it("tells its blocks in order, and what a reorganisation took back", async () => {
+describe("the Bitcoin RPC client, against a real node,", { timeout: 120_000 }, () => {
+  it("returns blocks in order, and reports those that a reorg removed", async () => {
     const { address, script } = taprootOf(key, "regtest");
     await node.mine(3);
     const [, paid] = await node.mine(2, address);
@@ -36,7 +36,7 @@ describe("a Bitcoin node", { timeout: 120_000 }, () => {
     expect([third.undoneAbove, third.blocks.map(({ height }) => height)]).toEqual([undefined, [5, 6]]);
   });
 
-  it("is found again below a trail that a deep reorganisation cut through", async () => {
+  it("finds a common ancestor by its block locator after a deep reorg", async () => {
     await node.mine(60);
     let trail = await startTrail(node.bitcoin, 1);
     while (trail[0].height < (await node.ask("getblockcount"))) trail = (await nextBlocks(node.bitcoin, trail)).trail;
@@ -49,14 +49,14 @@ describe("a Bitcoin node", { timeout: 120_000 }, () => {
     expect(blocks[0].height).toBe(undoneAbove + 1);
   });
 
-  it("knows which outputs are unspent", async () => {
+  it("reports which outputs are unspent", async () => {
     const [hash] = await node.mine(1);
     const [txid] = (await node.ask("getblock", hash, 1)).tx;
     expect(await node.bitcoin.isSpent({ txid, index: 0 })).toBe(false);
     expect(await node.bitcoin.isSpent({ txid, index: 7 })).toBe(true);
   });
 
-  it("reports why it refuses a transaction", async () => {
+  it("reports why the node rejects a transaction", async () => {
     const bytes = Buffer.from(
       `0200000001${"11".repeat(32)}0000000000ffffffff01e803000000000000160014${"00".repeat(20)}00000000`,
       "hex",
@@ -65,12 +65,12 @@ describe("a Bitcoin node", { timeout: 120_000 }, () => {
     await expect(node.bitcoin.send(bytes.subarray(5))).rejects.toMatchObject({ kind: "error", rpcCode: -22 });
   });
 
-  it("relays for a fee that it names", async () => {
+  it("returns a fee rate of at least 0.1 sat/vB", async () => {
     expect(await node.bitcoin.feeRate(2)).toBeGreaterThanOrEqual(0.1);
   });
 });
 
-describe("a node that does not answer as asked", () => {
+describe("the Bitcoin RPC client, when a call fails,", () => {
   /** Runs `test` with a server that answers every call with this status and body. */
   const answering = async (status, body, test) => {
     let calls = 0;
@@ -99,21 +99,21 @@ describe("a node that does not answer as asked", () => {
     ["denied", 401, {}, "user and password"],
     ["denied", 403, {}, "rpcallowip"],
     ["error", 200, "<html>", "not as a Bitcoin node"],
-  ])("is %s (HTTP %i)", async (kind, status, body, text) => {
+  ])("reports the error kind %s (HTTP %i)", async (kind, status, body, text) => {
     const calls = await answering(status, body, (bitcoin) =>
       expect(bitcoin.tip()).rejects.toMatchObject({ kind, message: expect.stringContaining(text) }),
     );
     expect(calls).toBe(1);
   });
 
-  it("is asked again when it has too much to do", async () => {
+  it("tries three times while the node's work queue is full", async () => {
     const calls = await answering(503, "Work queue depth exceeded", (bitcoin) =>
       expect(bitcoin.tip()).rejects.toMatchObject({ kind: "busy", code: "unreachable" }),
     );
     expect(calls).toBe(3);
   });
 
-  it("is away, and nobody waits once it does not matter any more", async () => {
+  it("reports a node that hangs or refuses the connection as unreachable", async () => {
     const server = createServer(() => undefined).listen(0, "127.0.0.1");
     await new Promise((resolve) => server.once("listening", resolve));
     const url = `http://127.0.0.1:${server.address().port}`;

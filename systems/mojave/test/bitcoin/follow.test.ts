@@ -11,7 +11,7 @@ const wiped = (chain: string) => ({
   block: async () => undefined,
 });
 
-it("a wiped node undoes nothing, unless its chain is one for tests, which may start over", async () => {
+it("a Bitcoin node that lost its blocks counts as a reorg on regtest, but not on signet", async () => {
   expect(await nextBlocks(wiped("signet") as never, trail)).toEqual({ blocks: [], trail });
   expect(await nextBlocks(wiped("regtest") as never, trail)).toMatchObject({ undoneAbove: -1 });
 });

@@ -14,7 +14,7 @@ class Main extends FakeBitcoin {
 it.each([
   ["at the upgrade of a rollup that has not recorded its chain", false],
   ["at any time", true],
-])("a chain that has split from the main network is refused %s", async (_, isRecorded) => {
+])("a Bitcoin chain that has forked from mainnet is refused %s", async (_, isRecorded) => {
   const [bitcoin, records] = [new Main(), memoryRecords()];
   const term = { records, signal: new AbortController().signal, record: async (changes) => records.write(changes) };
   bitcoin.mine(110);

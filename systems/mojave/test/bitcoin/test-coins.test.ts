@@ -35,10 +35,10 @@ async function payments(name: string): Promise<readonly unknown[]> {
   return asked;
 }
 
-it("are asked for once, whoever leads, for the committer's address", async () => {
+it("test coins are requested once for the committer's address, even if the leader changes", async () => {
   expect(await payments("regtest")).toEqual([["sendtoaddress", expect.stringMatching(/^bcrt1p/), 1]]);
 });
 
-it("are not requested on a network whose coins have value", async () => {
+it("test coins are not requested on a network whose coins have value", async () => {
   expect(await payments("main")).toEqual([]);
 });

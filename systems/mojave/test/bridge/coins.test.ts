@@ -29,7 +29,7 @@ function recordsWith(coins) {
   return records;
 }
 
-it("reading a block touches as many records, however many coins the bridge has", async () => {
+it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs as with one", async () => {
   const bitcoin = new FakeBitcoin();
   bitcoin.pay([{ satoshis: 5_000n, script: own }]);
   bitcoin.mine();
@@ -45,7 +45,7 @@ it("reading a block touches as many records, however many coins the bridge has",
   expect(await reads(500)).toBe(await reads(1));
 });
 
-it("a withdrawal does not pass one to the same address that its payout leaves out", () => {
+it("a payout that skips a withdrawal also skips later ones to the same address", () => {
   const paidWith = (script) => {
     const claims = [claimOf(60_000n, 0), claimOf(60_000n, 1), { ...claimOf(10_000n, 2), script }];
     const request = { claims, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
@@ -55,14 +55,14 @@ it("a withdrawal does not pass one to the same address that its payout leaves ou
   expect(paidWith(Buffer.from([0, 20, ...Buffer.alloc(20, 1)]))).toEqual([0n, 2n]);
 });
 
-it("a coin is forgotten once its spending is final", () => {
+it("the bridge forgets a spent UTXO once the spend is final", () => {
   const [old, recent, unspent] = coinsOf(3, 1_000n);
   const draft = new Draft(recordsWith([{ ...old, spentAt: 9 }, { ...recent, spentAt: 10 }, unspent]));
   forgetSpent(draft, 1_010);
   expect([old, recent, unspent].map(({ outpoint }) => coinAt(draft, outpoint)?.height)).toEqual([undefined, 1, 1]);
 });
 
-it("a payout has the signatures that the library makes, with a pause before each, and names its withdrawals", async () => {
+it("a payout is signed as by btc-signer, yields before each input, and encodes its withdrawal numbers", async () => {
   const coins = coinsOf(3, 40_000n);
   const { payout } = planFor([50_000n, 60_000n], coins);
   let pauses = 0;
@@ -86,14 +86,14 @@ it("the largest payout has a standard weight", () => {
   expect(4 * virtualSize(payout.coins.length, payout.outputs)).toBeLessThan(400_000);
 });
 
-it("a small withdrawal does not pay for the coins of a large one", () => {
+it("a small withdrawal does not pay the fee for the inputs of a large one", () => {
   expect(planFor([20_000n, 30_000_000n, 30_000n], coinsOf(400, 100_000n)).payout.claims).toMatchObject([
     { number: 0n },
     { number: 2n },
   ]);
 });
 
-it("no merge begins that would eat half of the withdrawal", () => {
+it("no UTXO consolidation starts if its fees would take half of the withdrawal", () => {
   const dust = coinsOf(1_000, 600n);
   expect(planFor([590_000n], dust).merge.coins).toHaveLength(MAX_INPUTS);
   const { merge, obstacles } = planFor([590_000n], dust, 6);

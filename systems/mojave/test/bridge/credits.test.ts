@@ -6,8 +6,8 @@ import { memoryRecords } from "../support/records.ts";
 const to = new Uint8Array(20).fill(7);
 const credit = (gwei) => encodeCredit({ origin: origins.bitcoin, to, gwei, source: "txid:0" });
 
-describe("credits", () => {
-  it("reach blocks once each, in order", () => {
+describe("the bridge's credits (coins minted on the rollup)", () => {
+  it("are included in blocks once each, in order", () => {
     const records = memoryRecords();
     records.write([0n, 1n, 3n].map((number) => [recordNames.credit(number), credit(number + 5n)]));
     const due = creditsDue(records);

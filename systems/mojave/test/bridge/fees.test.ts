@@ -20,8 +20,8 @@ async function send(fixture, satoshis) {
   await fixture.nextRound();
 }
 
-describe("a withdrawal that can't afford what Bitcoin asks", () => {
-  it("rises by steps, lets a larger one go first, and is paid once fees fall", async ({ fixture }) => {
+describe("a withdrawal too small for Bitcoin's current fee rate", () => {
+  it("gets gradual fee bumps, lets a larger one go first, and is paid once fees fall", async ({ fixture }) => {
     await fixture.succeed({ maxFeeRate: 200 });
     await send(fixture, 10_000n);
     fixture.bitcoin.fee = 100;
@@ -40,7 +40,7 @@ describe("a withdrawal that can't afford what Bitcoin asks", () => {
 });
 
 describe("the fee of a payout", () => {
-  it("rises although the leader changes with every block", async ({ fixture }) => {
+  it("is bumped even if the leader changes with every block", async ({ fixture }) => {
     await send(fixture, 200_000n);
     for (let block = 0; block < LATE; block++) {
       fixture.bitcoin.mine(1, 0);
@@ -49,7 +49,7 @@ describe("the fee of a payout", () => {
     expect(pendingIn(fixture).feeRate).toBe(3);
   });
 
-  it("stays once it is in a block", async ({ fixture }) => {
+  it("is not bumped once the payout is in a block", async ({ fixture }) => {
     await send(fixture, 200_000n);
     const [id] = fixture.bitcoin.waiting;
     await missBlocks(fixture, LATE - 1);
@@ -58,7 +58,7 @@ describe("the fee of a payout", () => {
     expect(readTransaction(pendingIn(fixture).transaction).id).toBe(id);
   });
 
-  it("rises although a restore has erased it from the records", async ({ fixture }) => {
+  it("is bumped even after a restore has erased its record", async ({ fixture }) => {
     await fixture.credited(900_000n);
     const backup = [...fixture.term.records.copy()];
     fixture.bitcoin.fee = 3;

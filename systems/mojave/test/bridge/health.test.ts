@@ -15,7 +15,7 @@ function returned({ node, term: { records } }) {
   return withdrawalTransfer({ records, rollup: rollupOf(node.chain) }, 0n);
 }
 
-it("a withdrawal that is stuck behind one that waits for lower fees is a problem", async ({ fixture }) => {
+it("the status reports a withdrawal that is stuck behind one that waits for lower fees", async ({ fixture }) => {
   await fixture.credited(500_000n);
   await fixture.stop();
   withdraw(fixture.node, payer, 10_000n, someone.address);
@@ -33,7 +33,7 @@ it("a withdrawal that is stuck behind one that waits for lower fees is a problem
   });
 });
 
-it("a withdrawal that was returned for lack of coins is a problem for a day", async ({ fixture }) => {
+it("the status reports for a day that a withdrawal was refunded for lack of coins", async ({ fixture }) => {
   await fixture.credited(500_000n);
   withdraw(fixture.node, payer, 900_000n, someone.address);
   await fixture.nextRound();
@@ -46,7 +46,7 @@ it("a withdrawal that was returned for lack of coins is a problem for a day", as
   expect(fixture.status.problems).toEqual([]);
 });
 
-it("a withdrawal to the bridge's own address is returned", async ({ fixture }) => {
+it("a withdrawal to the bridge's own address is refunded", async ({ fixture }) => {
   await fixture.credited(500_000n);
   withdraw(fixture.node, payer, 100_000n, fixture.status.address);
   await fixture.nextRound();
@@ -54,7 +54,7 @@ it("a withdrawal to the bridge's own address is returned", async ({ fixture }) =
   expect(returned(fixture).reason).toContain("the bridge's own");
 });
 
-it("nothing is paid while the node is behind, and the status says so", async ({ fixture }) => {
+it("the bridge pays nothing while the Bitcoin node is behind, and the status says so", async ({ fixture }) => {
   await fixture.credited(500_000n);
   const { bitcoin } = fixture;
   const height = (await bitcoin.tip()).height - CONFIRMATIONS;
@@ -69,7 +69,9 @@ it("nothing is paid while the node is behind, and the status says so", async ({ 
   expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0", problems: [] });
 });
 
-it("no block is pruned before its withdrawals have records, and one that was is a problem", async ({ fixture }) => {
+it("no block is pruned before its withdrawals are indexed, and the status reports one that was", async ({
+  fixture,
+}) => {
   await fixture.stop();
   withdraw(fixture.node, payer, 100_000n, someone.address);
   const { chain } = fixture.node;

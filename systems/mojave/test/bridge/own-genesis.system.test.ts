@@ -22,13 +22,13 @@ function network(mojave: object, balance: bigint) {
   return readNetwork(join(dir, "genesis.json"));
 }
 
-it("a genesis file gets the contract if it asks for it", async () => {
+it("a genesis file gets the withdrawal contract if it asks for it", async () => {
   const [asking, plain] = [await network({ withdrawals: true }, 0n), await network({}, 1n)];
   expect([asking, plain, await readNetwork()].map(hasWithdrawals)).toEqual([true, false, true]);
   expect([asking, plain].map(hasGenesisCoins)).toEqual([false, true]);
 });
 
-it("without the contract there is no address for deposits, and a withdrawal is refused before it burns", async () => {
+it("without the withdrawal contract there is no deposit address, and a withdrawal burns no coins", async () => {
   const tasks = () => [createBridge({ bitcoin: new FakeBitcoin() })];
   await using group = await TestSequencers.create({ network: await network({}, 10n ** 18n), tasks });
   const { leadership, records, service, node } = await group.start("a");

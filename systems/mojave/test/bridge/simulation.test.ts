@@ -18,7 +18,7 @@ async function passes(seed: number) {
   return result;
 }
 
-describe("both laws hold under faults", () => {
+describe("the simulated bridge stays solvent and completes every withdrawal under faults", () => {
   it("for many seeds", { timeout: 3_600_000 }, async () => {
     if (ONLY !== undefined) return void (await passes(Number(ONLY)));
     const results = [];
@@ -42,7 +42,7 @@ describe("both laws hold under faults", () => {
   });
 });
 
-describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     ["credits a deposit again", "bridge/deposits", "if (draft.get(recordNames.deposit(id))) return;", ""],
@@ -79,7 +79,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
       85,
     ],
     ["hides a shortfall", "bridge/health", "owed > held ?", "false ?"],
-  ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
+  ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/${file}.ts`, from, to }]);
     let seed = first;
@@ -96,7 +96,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
       11,
     ],
     ["forgets what it owes", "draft.totals.owed += gwei / GWEI_PER_SATOSHI;", 47],
-  ])("one that %s after a rebuild", { timeout: 600_000 }, async (_, from, first) => {
+  ])("that %s after a rebuild", { timeout: 600_000 }, async (_, from, first) => {
     const changes = [{ file: "src/bridge/rebuilt.ts", from, to: ";" }];
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ runWithRebuilds: typeof runWithRebuilds }>(world, changes);

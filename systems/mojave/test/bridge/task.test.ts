@@ -10,7 +10,7 @@ import { withdraw } from "../support/withdraw.ts";
 import { account, accountScript, CONFIRMATIONS, it, MAX_FEE_RATE, payer, someone } from "./fixture.js";
 
 describe("deposits", () => {
-  it("count once they are deep enough, whoever leads then", async ({ fixture }) => {
+  it("are credited once they have enough confirmations, even if the leader changes", async ({ fixture }) => {
     fixture.deposit(50_000n);
     fixture.bitcoin.mine(CONFIRMATIONS - 1);
     await fixture.nextRound();
@@ -23,7 +23,7 @@ describe("deposits", () => {
     expect(fixture.credits).toHaveLength(1);
   });
 
-  it("are not given twice when Bitcoin undoes more than what counts as confirmed", async ({ fixture }) => {
+  it("are not credited twice after a reorg deeper than the confirmation depth", async ({ fixture }) => {
     fixture.deposit(50_000n);
     fixture.bitcoin.mine(CONFIRMATIONS + 2);
     await expect.poll(() => fixture.amounts).toEqual([500_000n]);
@@ -45,7 +45,9 @@ describe("deposits", () => {
 });
 
 describe("withdrawals", () => {
-  it("are paid once, whoever leads, less the fee; one without an address is returned", async ({ fixture }) => {
+  it("are paid once, less the fee, across leader changes; one without a valid address is refunded", async ({
+    fixture,
+  }) => {
     fixture.deposit(1_000_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(1);
@@ -66,7 +68,7 @@ describe("withdrawals", () => {
     expect(fixture.paid).toHaveLength(2);
   });
 
-  it("are paid behind a block that has as many as are paid at once", async ({ fixture }) => {
+  it("are paid in the next payout if an earlier block fills a payout's limit of 100", async ({ fixture }) => {
     fixture.deposit(50_000_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(1);
@@ -79,7 +81,7 @@ describe("withdrawals", () => {
     }
   });
 
-  it("that the coins do not suffice for are returned, and hold up no other", async ({ fixture }) => {
+  it("that exceed the bridge's coins are refunded, and block no others", async ({ fixture }) => {
     await fixture.credited(500_000n);
     withdraw(fixture.node, payer, 900_000n, someone.address);
     withdraw(fixture.node, payer, 300_000n, someone.address);
@@ -91,7 +93,7 @@ describe("withdrawals", () => {
     await expect.poll(() => fixture.status.withdrawalsWaiting).toBe(0);
   });
 
-  it("pay more only after blocks have left them out, never above the ceiling, and are paid once", async ({
+  it("get a fee bump only after missing blocks, never above the maximum fee rate, and are paid once", async ({
     fixture,
   }) => {
     await fixture.credited(5_000_000n);
@@ -112,7 +114,7 @@ describe("withdrawals", () => {
     expect(fixture.paid).toEqual([400_000 - 155 * MAX_FEE_RATE]);
   });
 
-  it("begin at the ceiling if Bitcoin's estimate is higher", async ({ fixture }) => {
+  it("start at the maximum fee rate if Bitcoin's estimate is higher", async ({ fixture }) => {
     fixture.bitcoin.fee = 5_000;
     await fixture.credited(5_000_000n);
     withdraw(fixture.node, payer, 1_000_000n, someone.address);
@@ -122,7 +124,7 @@ describe("withdrawals", () => {
   });
 });
 
-describe("after Bitcoin has undone the deposit from which a withdrawal was paid", () => {
+describe("a withdrawal whose payout spent a deposit that a reorg removed:", () => {
   it.for([
     ["it is paid from other coins if the deposit is gone", true],
     ["it is paid only once if the deposit returns", false],
@@ -156,7 +158,7 @@ describe("the bridge refuses", () => {
       }
     })();
 
-  it.for(["signet", "regtest"])("a node of another chain that calls itself %s", async (chain, { fixture }) => {
+  it.for(["signet", "regtest"])("a Bitcoin node of another chain that calls itself %s", async (chain, { fixture }) => {
     const other = named(chain);
     other.mine(30);
     other.pay([
@@ -174,7 +176,7 @@ describe("the bridge refuses", () => {
   it.for([
     ["test coins", { testCoins: 1n }],
     ["coins from its genesis", { hasGenesisCoins: true }],
-  ])("the main network if the rollup has %s, unless the operator answers for them", async ([, given], { fixture }) => {
+  ])("mainnet if the rollup has %s, unless the operator allows unbacked coins", async ([, given], { fixture }) => {
     const term = testTerm(fixture.node.chain);
     await sequencersKey({ ...term, configuredKey: term.key, testCoins: given.testCoins ?? 0n });
     const options = { bitcoin: named("main"), ...given };
@@ -187,7 +189,7 @@ describe("the bridge refuses", () => {
   });
 });
 
-describe("after Bitcoin has undone several payouts", () => {
+describe("after a reorg has removed several payouts", () => {
   it.for([
     ["still has them", false],
     ["has forgotten them", true],
@@ -231,7 +233,7 @@ describe("after a backup was restored", () => {
     return backup;
   }
 
-  it("that is older than the bridge, all deposits since the rollup began are credited", async ({ fixture }) => {
+  it("that predates the bridge, all deposits since the rollup began are credited", async ({ fixture }) => {
     fixture.node.mine({});
     fixture.deposit(10_000n);
     fixture.bitcoin.mine(20);
@@ -262,7 +264,7 @@ describe("after a backup was restored", () => {
     expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([20, 30]);
   });
 
-  it("nothing is paid from other coins while an earlier payout waits for a block", async ({ fixture }) => {
+  it("nothing is paid from other UTXOs while an earlier payout is unconfirmed", async ({ fixture }) => {
     const backup = await payAfterBackup(fixture);
     const transaction = payoutIn(fixture);
     fixture.bitcoin.forget();
@@ -279,7 +281,9 @@ describe("after a backup was restored", () => {
     expect(fixture.paid).toHaveLength(1);
   });
 
-  it("a payout that Bitcoin had forgotten may still replace a new one: everybody is paid once", async ({ fixture }) => {
+  it("everybody is paid once, even if a payout that the mempool had dropped replaces a new one", async ({
+    fixture,
+  }) => {
     fixture.bitcoin.fee = 20;
     const backup = await payAfterBackup(fixture);
     const transaction = payoutIn(fixture);

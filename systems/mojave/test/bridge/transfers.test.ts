@@ -7,7 +7,7 @@ import { account, CONFIRMATIONS, it, payer, someone } from "./fixture.js";
 const wei = (satoshis) => String(satoshis * 10n ** 10n);
 const statesOf = (fixture, ...ids) => ids.map((id) => fixture.transfers(id)[0]?.state);
 
-it("a deposit can be followed from its first block, and one without an account says why it is stuck", async ({
+it("a deposit can be tracked from its first confirmation, and one without an account shows why it is stuck", async ({
   fixture,
 }) => {
   const [id, unnamed] = [fixture.deposit(50_000n), fixture.bitcoin.pay([{ satoshis: 1_000n, script: fixture.script }])];
@@ -27,7 +27,7 @@ it("a deposit can be followed from its first block, and one without an account s
   expect(() => fixture.transfers("what")).toThrow("hash of its transaction");
 });
 
-it("a withdrawal can be followed by its number or its transaction", async ({ fixture }) => {
+it("a withdrawal can be tracked by its number or its transaction", async ({ fixture }) => {
   await fixture.credited(500_000n);
   withdraw(fixture.node, payer, 200_000n, someone.address);
   const { reader, headHash } = fixture.node.chain;
@@ -40,7 +40,7 @@ it("a withdrawal can be followed by its number or its transaction", async ({ fix
   expect(fixture.transfers(mojave)).toMatchObject([{ state: "paid", transactions: { mojave, bitcoin } }]);
 });
 
-it("an undone deposit is a shortfall, until a deposit for the contract makes up for it", async ({ fixture }) => {
+it("a deposit lost in a reorg shows as a shortfall, until a deposit to the contract covers it", async ({ fixture }) => {
   const id = await fixture.credited(500_000n);
   fixture.bitcoin.reorganise(CONFIRMATIONS, [id]);
   await fixture.nextRound();
@@ -53,7 +53,9 @@ it("an undone deposit is a shortfall, until a deposit for the contract makes up 
   expect(fixture.status).toMatchObject({ shortfall: "0", problems: [] });
 });
 
-it("a withdrawal of many coins pays for merging them, and a small one gets past it", async ({ fixture }) => {
+it("a withdrawal that needs many UTXOs pays for consolidating them, and a small one overtakes it", async ({
+  fixture,
+}) => {
   for (let count = 0; count < 8; count++) fixture.deposit(100_000n);
   fixture.bitcoin.mine(CONFIRMATIONS);
   withdraw(fixture.node, payer, 750_000n, someone.address);
@@ -66,7 +68,7 @@ it("a withdrawal of many coins pays for merging them, and a small one gets past 
   expect(fixture.status).toMatchObject({ satoshis: "30000", shortfall: "0" });
 });
 
-it("a node that is far behind has undone nothing", async ({ fixture }) => {
+it("a Bitcoin node that is far behind is not mistaken for a reorg", async ({ fixture }) => {
   fixture.bitcoin.mine(2);
   const id = await fixture.credited(500_000n);
   fixture.bitcoin.mine(80);

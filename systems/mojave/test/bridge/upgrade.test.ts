@@ -68,13 +68,13 @@ const asAdvance = (_, id) => [
 ];
 const asForgotten = (payout) => [...asPayout(payout), ...payout.spends.map((coin) => [`coin/${coin}`, undefined])];
 
-describe("a withdrawal that the released version counts as paid", () => {
+describe("after an upgrade, a withdrawal that the previous release recorded as paid", () => {
   it.for([
     ["its payout", asPayout],
     ["a payout whose coins are long forgotten", asForgotten],
     ["a payout with another fee", (payout) => asForgotten({ ...payout, transaction: withOtherFee(payout) })],
     ["an advance", asAdvance],
-  ])("stays so if Bitcoin has confirmed %s", async ([, recordsOf], { fixture }) => {
+  ])("stays paid if Bitcoin has confirmed %s", async ([, recordsOf], { fixture }) => {
     await fixture.credited(500_000n);
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), recordsOf);
     await upgrade(fixture);
@@ -91,7 +91,7 @@ describe("a withdrawal that the released version counts as paid", () => {
   it.for([
     ["its payout and the deposit that it spent", asPayout, true],
     ["its advance", asAdvance, false],
-  ])("is paid once if Bitcoin has undone %s", async ([, recordsOf, isDepositLost], { fixture }) => {
+  ])("is paid once if a reorg has removed %s", async ([, recordsOf, isDepositLost], { fixture }) => {
     await fixture.credited(500_000n);
     const height = await nextHeight(fixture);
     const deposit = await fixture.credited(900_000n);
@@ -105,7 +105,7 @@ describe("a withdrawal that the released version counts as paid", () => {
     expect(statesOf(fixture, "0", deposit)).toEqual(["paid", isDepositLost ? "undone" : "waiting"]);
   });
 
-  it("is paid again although its coin has since paid the same amount for another", async ({ fixture }) => {
+  it("is paid again even if its UTXO has since paid the same amount for another withdrawal", async ({ fixture }) => {
     const deposit = await fixture.credited(900_000n);
     await fixture.stop();
     withdraw(fixture.node, payer, 200_000n, someone.address);
@@ -125,7 +125,7 @@ describe("a withdrawal that the released version counts as paid", () => {
     ]);
   });
 
-  it("is not called paid, and not paid again, while the node lacks the old blocks", async ({ fixture }) => {
+  it("is neither reported as paid nor paid again while the Bitcoin node lacks the old blocks", async ({ fixture }) => {
     await payFrom(fixture, await fixture.credited(900_000n), asForgotten);
     const { bitcoin } = fixture;
     const [block, read] = [bitcoin.block.bind(bitcoin), heightRead(fixture.term.records)];
@@ -163,7 +163,7 @@ it("a deposit without an account is known after the upgrade, and is owed once", 
   expect(fixture.status).toMatchObject({ satoshis: "501000", shortfall: "0" });
 });
 
-it("withdrawals wait while a sequencer of the released version could take over, and deposits don't", async ({
+it("withdrawals wait while a sequencer of the previous release could take over, but deposits don't", async ({
   fixture,
 }) => {
   let isMixed = true;
@@ -177,7 +177,7 @@ it("withdrawals wait while a sequencer of the released version could take over, 
   expect([paidIn(fixture), fixture.status.problems]).toEqual([[10], []]);
 });
 
-describe("after the released version has led in between", () => {
+describe("after a sequencer of the previous release has led in between", () => {
   /** The change of this version's payout is smaller than another coin, and a second withdrawal is due. */
   async function payOnce(fixture) {
     await fixture.credited(900_000n);
@@ -189,7 +189,7 @@ describe("after the released version has led in between", () => {
     return largest;
   }
 
-  it("and paid from another coin after the backup, a restore does not pay again", async ({ fixture }) => {
+  it("and paid from another UTXO after the backup, a restore does not pay again", async ({ fixture }) => {
     const largest = await payOnce(fixture);
     const backup = [...fixture.term.records.copy()];
     await fixture.bitcoin.send(payoutOf(fixture, [`${largest}:0`], 200_000n, 800_000n));
@@ -212,7 +212,7 @@ describe("after the released version has led in between", () => {
     expect(payoutIn(fixture.term.records, recordNames.payout(2n)).spends).toContain(change.outpoint);
   });
 
-  it("and stopped in the middle of a reorganisation, the totals are right", async ({ fixture }) => {
+  it("and stopped in the middle of a reorg, the bridge's totals are correct", async ({ fixture }) => {
     const height = await nextHeight(fixture);
     const lost = await fixture.credited(400_000n);
     await fixture.credited(500_000n);
@@ -222,7 +222,7 @@ describe("after the released version has led in between", () => {
     expect(fixture.status).toMatchObject({ satoshis: "500000", shortfall: wei(400_000n) });
   });
 
-  it("a payment that it has read as an advance ends its withdrawal", async ({ fixture }) => {
+  it("and recorded a payment as matching no payout, that payment completes its withdrawal", async ({ fixture }) => {
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), (payout, id) => [
       ...asPayout({ ...payout, spends: [] }),
       [`advance/${id}:0`, encodeRlp([someone.script, 200_000n, 200_000n, 20, 0])],
@@ -232,7 +232,7 @@ describe("after the released version has led in between", () => {
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0" });
   });
 
-  it("and deleted a payout, a later one of the same name holds up nothing", async ({ fixture }) => {
+  it("and deleted a payout, a later one with the same record key blocks nothing", async ({ fixture }) => {
     const deposit = await fixture.credited(900_000n);
     await fixture.stop();
     fixture.term.records.write([
@@ -247,7 +247,9 @@ describe("after the released version has led in between", () => {
     expect(paidIn(fixture)).toEqual([20, 10]);
   });
 
-  it("and raised a fee without knowing of a merge, the withdrawal is not paid again", async ({ fixture }) => {
+  it("and bumped a fee without knowing of a UTXO consolidation, the withdrawal is not paid again", async ({
+    fixture,
+  }) => {
     for (let count = 0; count < 6; count++) fixture.deposit(100_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     withdraw(fixture.node, payer, 450_000n, someone.address);
@@ -265,7 +267,7 @@ describe("after the released version has led in between", () => {
   });
 });
 
-describe("after a backup of the released version was restored", () => {
+describe("after a backup of the previous release was restored", () => {
   /** It has paid from the coin that was the largest then. */
   async function payAfterBackup(fixture) {
     await fixture.credited(500_000n);
@@ -276,7 +278,7 @@ describe("after a backup of the released version was restored", () => {
     return transaction;
   }
 
-  it("the next payout conflicts with one that is in no node's sight", async ({ fixture }) => {
+  it("the next payout conflicts with an earlier one that is in no mempool", async ({ fixture }) => {
     const forgotten = await payAfterBackup(fixture);
     await upgrade(fixture);
     await fixture.payAll();
@@ -292,7 +294,7 @@ describe("after a backup of the released version was restored", () => {
   });
 });
 
-describe("the records of the released version", () => {
+describe("withdrawals recorded by the previous release", () => {
   it.for([
     ["go on", undefined],
     ["go on if their payout is too large for Bitcoin", "tx-size"],

@@ -17,7 +17,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true });
 });
 
-it("the committed contract is the one that its source gives", async () => {
+it("the committed withdrawal contract matches what its Solidity source compiles to", async () => {
   const { readFileSync } = await import("node:fs");
   const committed = readFileSync(new URL("../../src/bridge/contract.ts", import.meta.url), "utf8");
   const plain = (text) => text.replace(/[\s",]/g, "");
@@ -26,7 +26,7 @@ it("the committed contract is the one that its source gives", async () => {
 }, 60_000);
 
 describe("withdrawals", () => {
-  it("are found in a block's receipts, with what Bitcoin needs", () => {
+  it("are found in a block's receipts, with the data needed to pay them on Bitcoin", () => {
     const to = "bcrt1p8wpt9v4frpf3tkn0srd97pksgsxc5hs52lafxwru9kgeephvs7rqjeprhg";
     expect(withdrawalsIn(withdraw(node, payer, 25_000_000n, to))).toEqual([
       { number: 0n, from: payer.address, satoshis: 25_000_000n, to },

@@ -52,7 +52,7 @@ const transfer = (maxFeePerGas: bigint) => {
     .encoded;
 };
 
-it("a running rollup switches the checks on at a height, and its earlier deposits can't be credited again", async () => {
+it("a running rollup enables validation against Bitcoin, and earlier deposits can't be credited again", async () => {
   const { sequencer, step, deposit, reader, crediting } = await fixture(4);
   deposit(50_000n);
   await step();
@@ -76,7 +76,7 @@ it("a running rollup switches the checks on at a height, and its earlier deposit
   expect(strict.height).toBe(1);
 });
 
-it("after a handover, only the new script takes deposits", async () => {
+it("after the bridge's coins move to a new script, nodes accept only deposits to that script", async () => {
   const { network, sequencer, step, confirm, deposit, reader, crediting } = await fixture();
   const next = fromHex(`0x5120${"cc".repeat(32)}`);
   const { txid, index } = parseOutpoint(`${deposit(50_000n).id}:0`);
@@ -94,7 +94,7 @@ it("after a handover, only the new script takes deposits", async () => {
   expect(node.checker.status.depositScript).toBe(toHex(next));
 });
 
-it("a node that had no Bitcoin node finds an old mint, and says which claims it has not checked", async () => {
+it("a node that gains a Bitcoin node detects an earlier unbacked mint, and reports what it did not check", async () => {
   const { network, sequencer, step, reader, crediting } = await fixture();
   force(network, transfer(10n ** 10n));
   await step();
@@ -108,7 +108,7 @@ it("a node that had no Bitcoin node finds an old mint, and says which claims it 
   expect((await node.follow([...sequencer.blocks, sequencer.mine()]))?.code).toBe("invalid");
 });
 
-it("a node waits while its Bitcoin node has another chain", async () => {
+it("a node waits while its Bitcoin node is on another chain", async () => {
   const { sequencer, step, deposit } = await fixture();
   deposit(50_000n);
   await step();
@@ -119,7 +119,7 @@ it("a node waits while its Bitcoin node has another chain", async () => {
   expect(held?.message).toContain(checksIn(sequencer.rollup.records)?.chain);
 });
 
-it("a high base fee postpones a forced transaction, and is no reason to drop it", async () => {
+it("a high base fee postpones a forced transaction, but does not allow dropping it", async () => {
   const { network, sequencer, step, reader } = await fixture();
   const raw = transfer(10n ** 8n);
   force(network, raw);
@@ -136,7 +136,7 @@ it("a high base fee postpones a forced transaction, and is no reason to drop it"
   expect(await follower.follow(sequencer.blocks)).toBeUndefined();
 });
 
-it("a new node takes the blocks from before an overdue transaction, and none that are backdated later", async () => {
+it("a new node accepts blocks that predate an overdue forced transaction, but no later backdated ones", async () => {
   const { network, sequencer, step, confirm, reader } = await fixture();
   const backdate = () => sequencer.mine({ timestamp: sequencer.rollup.chain.head.timestamp + 1n });
   await step();
@@ -151,7 +151,7 @@ it("a new node takes the blocks from before an overdue transaction, and none tha
   expect((await node.follow(sequencer.blocks))?.message).toContain("Block 4 is refused: the chain leaves out");
 });
 
-it("sequencers can't show a branch with the claim, and continue one without it", async () => {
+it("a node that was shown a branch with a forced transaction refuses another branch that omits it", async () => {
   const { network, sequencer, step, confirm, reader } = await fixture();
   force(network, transfer(10n ** 10n));
   confirm(40);

@@ -21,7 +21,7 @@ import { refusalsOf } from "../support/standard.ts";
 const SOON = { timeout: 60_000, interval: 100 };
 const PROGRAM = ownProgram("systems/mojave/bin/mojave-node.js");
 
-it("a node follows only while the sequencers include what is forced, and mint nothing", {
+it("a node follows the sequencers only while they include forced transactions and mint no unbacked coins", {
   timeout: 240_000,
 }, async () => {
   const node = await startBitcoin();

@@ -13,7 +13,7 @@ it("nodes follow honest sequencers under faults, and none that mint or censor", 
   }
 });
 
-describe.skipIf(isQuickRun)("the simulation finds a version that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     ["counts unconfirmed deposits", "checks/checker", "confirmed(whole, checks.confirmations)", "confirmed(whole, 1)"],
@@ -44,7 +44,7 @@ describe.skipIf(isQuickRun)("the simulation finds a version that is broken on pu
     ["has a later deadline", "checks/checker", "first.due <= height", "first.due < height"],
     ["stops sequencers that were down", "node/lookahead", "if (claim) this.#claims.set(toHex(claim), height);", ""],
     ["derives without checks", "rebuild/derive", "return checker?.admit(block, options);", "return undefined;"],
-  ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
+  ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/${file}.ts`, from, to }]);
     let seed = first;

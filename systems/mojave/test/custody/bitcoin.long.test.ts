@@ -106,7 +106,7 @@ async function isPaid(satoshis: bigint): Promise<void> {
 
 const heldAt = async (address: string) => (await node.ask("scantxoutset", "start", [`addr(${address})`])).total_amount;
 
-it("signers take the coins over, pay, are replaced, and refuse a sequencer that mints", {
+it("threshold signers take custody, pay withdrawals, are replaced, and refuse a sequencer that mints", {
   timeout: 240_000,
 }, async () => {
   await node.ask("createwallet", "user");

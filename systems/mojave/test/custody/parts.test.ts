@@ -25,8 +25,8 @@ const vault = vaultOf(`2:${a},${b},${c}`);
 const own = taprootOf(bitcoinKey(keys[0], "deposits"), "regtest");
 const coin = (outpoint = `${randomBytes(32).toString("hex")}:0`) => ({ outpoint, satoshis: 100_000n, height: 1 });
 
-describe("the setting", () => {
-  it("gives the same vault for any order of the keys", () => {
+describe("the CUSTODY setting", () => {
+  it("gives the same multisig vault for any order of the keys", () => {
     expect(vaultOf(`2:${c},${a},${b}`).address).toBe(vault.address);
   });
 
@@ -41,11 +41,11 @@ describe("the setting", () => {
     [`0;2:${a},${b};2:${b},${a}`, "a vault twice"],
     [`0;2:${publicKeys}`, "at most 15"],
     [`0;nowhere;1:${a}`, "no address"],
-  ])("is refused by name (%#)", (text, why) => {
+  ])("is refused with the reason if it is invalid (%#)", (text, why) => {
     expect(() => checkCustody(text)).toThrow(why);
   });
 
-  it("must keep the bridge's past", () => {
+  it("must list every vault that has held the bridge's coins", () => {
     const records = memoryRecords();
     const change = (text: string) => custodyChange(records, text, "regtest");
     records.write([
@@ -73,7 +73,7 @@ it.each([
   expect(coins.length * inputSize + outputs.length * 43 + 11 - size).toSatisfy((rest) => rest >= 0 && rest < 200);
 });
 
-it("a request is either well formed or refused", () => {
+it("a signing request is either well formed or refused", () => {
   const random = new Random(31);
   const good = { kind: "payout", numbers: [1, 2], feeRate: 2.5, txid: a };
   const bad = [undefined, null, -1, Number.NaN, "", "accept", {}, [2, 1], [1, 1], [-1], [0.5], [...Array(101).keys()]];
@@ -98,7 +98,7 @@ describe("collecting signatures", () => {
       [{ vault, hash }],
     );
 
-  it("does not wait for a silent signer, and tells it to stop", async () => {
+  it("does not wait for an unresponsive signer, and cancels its request", async () => {
     let given: AbortSignal | undefined;
     const sign = (_, signal) => {
       given = signal;
@@ -108,7 +108,7 @@ describe("collecting signatures", () => {
     expect(given?.aborted).toBe(true);
   });
 
-  it("counts no key twice, no stranger and no wrong signature, and says why", async () => {
+  it("ignores duplicate keys, unknown keys and invalid signatures, and reports why", async () => {
     const signers = [
       ...[honest(0), honest(0), honest(3), answering("null", null)],
       answering("copy", { key: b, signatures: [signatureBy(0)] }),
@@ -119,13 +119,13 @@ describe("collecting signatures", () => {
     );
   });
 
-  it("ends when its time is up", async () => {
+  it("ends at its timeout", async () => {
     const silent = { name: "silent", sign: () => new Promise(() => undefined) };
     await expect(ask([silent], 1)).rejects.toThrow("silent: no answer within 1 ms");
   });
 });
 
-it("a coin that is left with the sequencers' key can neither name another vault nor end a withdrawal", () => {
+it("spending a UTXO left with the sequencers' key neither changes the vault nor completes a withdrawal", () => {
   const state = new VaultState(own.script);
   const take = (from: string | undefined, scripts: Uint8Array[], first = 0n) => {
     const outputs = scripts.map((script) => ({ script, value: 50_000n }));

@@ -10,7 +10,9 @@ import { runWithSigners } from "../bridge/sim/world.ts";
 const FROM = Number(process.env.SIM_FROM ?? 1);
 const COUNT = seedCount(40);
 
-it("both laws hold, and nothing is paid for a sequencer that mints", { timeout: 3_600_000 }, async () => {
+it("with signers, the bridge stays solvent, completes withdrawals, and pays nothing for an unbacked mint", {
+  timeout: 3_600_000,
+}, async () => {
   let [paid, moves] = [0, 0];
   for (let seed = FROM; seed < FROM + COUNT; seed++) {
     const result = await runWithSigners(seed);
@@ -22,7 +24,7 @@ it("both laws hold, and nothing is paid for a sequencer that mints", { timeout: 
   expect(moves).toBeGreaterThan(0);
 });
 
-describe.skipIf(isQuickRun)("the simulation finds custody that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     ["forgets what is paid", "custody/books", "due.delete(number);\n    sum", "sum", 13],

@@ -9,7 +9,7 @@ import { memoryRecords } from "../support/records.ts";
 import { KEY, openRollup, SEQUENCER, USER_KEY, WALLET } from "../support/rollup.ts";
 import { testTerm } from "../support/term.ts";
 
-it("the blocks are slow while too much waits for Bitcoin, also after a reorganisation", async () => {
+it("blocks are throttled while too much data waits to be published on Bitcoin, also after a reorg", async () => {
   await using rollup = await openRollup();
   const { chain, records } = rollup;
   const bitcoin = new FakeBitcoin();
@@ -34,7 +34,7 @@ it("the blocks are slow while too much waits for Bitcoin, also after a reorganis
   await running;
 });
 
-it("slow blocks save their bytes up for a large transaction", () => {
+it("throttled blocks accumulate their byte budget for a large transaction", () => {
   const [records, throttle] = [memoryRecords(), new Throttle()];
   expect(throttle.allowance(records, 0, [])).toBe(Number.POSITIVE_INFINITY);
   records.write([[recordNames.throttled, Buffer.from("slow")]]);
@@ -45,7 +45,7 @@ it("slow blocks save their bytes up for a large transaction", () => {
   expect(throttle.allowance(records, 1e9, [1 << 20])).toBe(256 << 10);
 });
 
-it("small transactions with lower tips don't starve a large one in slow blocks", async () => {
+it("small transactions with lower tips don't starve a large one in throttled blocks", async () => {
   await using rollup = await openRollup();
   const { node, records } = rollup;
   const gas = { gasLimit: 100_000n, maxFeePerGas: 10n ** 10n };

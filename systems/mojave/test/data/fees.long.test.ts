@@ -18,7 +18,7 @@ const SOON = { timeout: 30_000 };
 const FEE_RATE = 50;
 const to = `0x${"19".repeat(20)}`;
 
-it("a suggested tip is still enough after the lowest one has risen", () => {
+it("a suggested tip is still enough after the minimum tip has risen", () => {
   const current = tipFor(2, 100);
   expect(nextTip(current, tipFor(200, 100))).toBeLessThan((current * 5n) / 4n);
   expect(nextTip(current, tipFor(200, 100))).toBeGreaterThan(current);
@@ -26,7 +26,7 @@ it("a suggested tip is still enough after the lowest one has risen", () => {
 });
 
 it.runIf(load)(
-  "viem and ethers estimate fees that a node's leader accepts, and that cover the bytes",
+  "viem and ethers estimate fees that the leader accepts, and that cover the data's cost on Bitcoin",
   async () => {
     const bitcoin = Object.assign(new FakeBitcoin(), { fee: FEE_RATE });
     const tasks = () => [

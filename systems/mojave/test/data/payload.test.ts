@@ -38,13 +38,13 @@ const blocks = fc
   )
   .map((all) => all.map((block, n) => ({ ...block, timestamp: 1_800_000_000n + BigInt(n * n) })));
 
-describe("the blocks' data", () => {
+describe("the block data published on Bitcoin", () => {
   it("survives a round trip", async () => {
     const isKept = async (given) => void expect(await decodePayload(await payloadOf(given))).toEqual(given);
     await fc.assert(fc.asyncProperty(blocks, isKept), { numRuns: 40 });
   });
 
-  it("is read or refused, whatever is changed in it before or after compression", async () => {
+  it("is decoded or cleanly refused, however it is corrupted before or after compression", async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
     const outcomes = new Set<string>();
     const survives = async (given, changes, isInside) => {

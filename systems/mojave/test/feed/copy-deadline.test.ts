@@ -16,12 +16,12 @@ async function hourOfAbort(share: number, hours: number): Promise<number> {
   return Math.ceil(clock.now() / COPY_MS);
 }
 
-it("a copy may take as long as it moves fast enough, and ends within two hours once it stands still", async () => {
+it("a snapshot download runs as long as it keeps the minimum speed, and aborts within 2 hours of a stall", async () => {
   expect(await hourOfAbort(1, 10)).toBe(11);
   expect(await hourOfAbort(100, 10)).toBe(11);
 });
 
-it("a copy that trickles or never begins is cut off", async () => {
+it("a snapshot download that is too slow or never starts is aborted", async () => {
   expect(await hourOfAbort(0.1, 10)).toBe(2);
   expect(await hourOfAbort(0, 0)).toBe(1);
 });

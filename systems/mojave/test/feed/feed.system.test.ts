@@ -34,8 +34,8 @@ afterAll(async () => {
   rmSync(dir, { recursive: true });
 });
 
-describe("a feed", () => {
-  it("has sealed blocks from a height on, then those that come", async () => {
+describe("the block feed server", () => {
+  it("returns signed blocks from a given height, then new ones as they are produced", async () => {
     const { height, epoch, blocks } = await client.blocks(2n);
     expect([height, epoch, blocks.length]).toEqual([70n, 3, 64]);
     const { header } = decodeBlock(blocks[0].block);
@@ -48,11 +48,11 @@ describe("a feed", () => {
     expect((await coming).blocks.map(({ block }) => decodeBlock(block).header.number)).toEqual([71n]);
   });
 
-  it("says within a second that nothing has come", async () => {
+  it("returns an empty answer to a long poll when there is no new block", async () => {
     expect(await client.blocks(source.chain.head.number + 1n)).toMatchObject({ blocks: [], epoch: 3 });
   });
 
-  it("takes transactions, once each, and says why it refuses one", async () => {
+  it("accepts each transaction once, and says why it refuses one", async () => {
     const raw = payment(0n);
     const answers = await client.submit([raw, raw, Uint8Array.of(1)]);
     expect(answers.slice(0, 2)).toEqual([{ hash: keccak256(raw) }, { hash: keccak256(raw) }]);
@@ -73,7 +73,7 @@ describe("a feed", () => {
   });
 });
 
-describe("a client", () => {
+describe("the block feed client", () => {
   it("refuses answers that are invalid", async () => {
     const liar = createEndpoint({
       protocol: PROTOCOL,
@@ -90,7 +90,7 @@ describe("a client", () => {
     await liar.stop();
   });
 
-  it("says at once that nobody listens", async () => {
+  it("fails with `unreachable` if the connection is refused", async () => {
     const nobody = connectFeed({ host: "127.0.0.1", port: 1 }, network);
     await expect(nobody.submit([payment(0n)])).rejects.toMatchObject({ code: "unreachable" });
     await nobody.stop();

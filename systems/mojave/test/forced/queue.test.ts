@@ -17,7 +17,7 @@ const signed = (fields = {}) =>
   ).encoded;
 const witnessOf = (script: Uint8Array) => [new Uint8Array(64), script, new Uint8Array(33)];
 
-it("spam delays the deadlines of later transactions, and pushes none out", () => {
+it("spam delays the deadlines of later forced transactions, and evicts none", () => {
   const records = memoryRecords();
   for (const [height, count] of [
     [100, 300],
@@ -46,16 +46,16 @@ it.each([
   [{ gasLimit: 5_000_001n }, "gas limit"],
   [{ maxFeePerGas: 10n ** 8n - 1n }, "maxFeePerGas"],
   [{ data: new Uint8Array(16_384) }, "16384 bytes"],
-])("a forced transaction is bounded: %#", (fields, objection) => {
+])("a forced transaction's chain id, gas limit, fee cap and size are validated: %#", (fields, objection) => {
   expect(objectionTo(signed(fields), 7n)).toEqual(objection && expect.stringContaining(objection));
 });
 
-it("a script gives back its bytes", () => {
+it("a forced transaction survives a round trip through its Bitcoin script", () => {
   const holds = (raw) => void expect(forcedIn(witnessOf(forcedScript(raw, KEY)))).toEqual(raw);
   fc.assert(fc.property(fc.uint8Array({ minLength: 100, maxLength: 2_000, size: "max" }), holds), { numRuns: 30 });
 });
 
-it("no bytes on Bitcoin make a reader throw", () => {
+it("parsing forced transactions from arbitrary Bitcoin data never throws", () => {
   const script = forcedScript(signed(), KEY);
   const change = fc.tuple(fc.nat(script.length - 1), fc.nat(255));
   fc.assert(
@@ -67,14 +67,14 @@ it("no bytes on Bitcoin make a reader throw", () => {
   );
 });
 
-it("a block keeps its epoch beside what it says about Bitcoin", () => {
+it("a block's extraData round-trips the epoch with the Bitcoin height and the forced transaction's id", () => {
   for (const mark of [{ height: 900_000 }, { height: 0, claim: new Uint8Array(22).fill(1) }]) {
     const header = { number: 1n, extraData: epochData(300, mark) };
     expect([epochOf(header), markOf(header)]).toEqual([300, mark]);
   }
 });
 
-it("a notice counts once it is complete and valid, and nothing changes it afterwards", () => {
+it("the notice that enables validation against Bitcoin applies once complete and valid, and is immutable", () => {
   const checks = { chain: "main 00", start: 5, script: "0x51", from: 9, confirmations: 6, withdrawal: 0 };
   const read = (pieces) => {
     const records = memoryRecords();

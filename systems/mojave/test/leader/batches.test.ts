@@ -26,7 +26,7 @@ const batches = ({ records }) =>
     return [number, first, last].map(Number);
   });
 
-it("follow each other without a gap, whoever leads, and take no more blocks than a prover can", async () => {
+it("batches are contiguous across leader changes, and have no more blocks than a prover accepts", async () => {
   const limits = { blocks: 3, busyBlocks: 3, gas: 10n ** 9n, bytes: 1 << 20 };
   const producer = createBatchProducer({ batchMs: 10_000, limits });
   let term = testTerm(chain);
@@ -66,7 +66,7 @@ it("follow each other without a gap, whoever leads, and take no more blocks than
   await running;
 });
 
-it("end after their time however many empty blocks that takes, but after a few that are not empty", async () => {
+it("a batch of empty blocks closes at its time limit, and one of non-empty blocks at its block limit", async () => {
   const term = testTerm(chain);
   const { number: last, stateRoot, timestamp } = chain.head;
   const before = { number: 1n, first: 1n, last, parentHash: chain.genesisHash, hash: chain.headHash, stateRoot };

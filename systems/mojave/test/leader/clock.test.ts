@@ -43,36 +43,39 @@ function world({ others = async () => [] as number[], beginsAt = 0 } = {}) {
   };
 }
 
-it("gives each block the machine's time", async () => {
+it("the chain's clock gives each block the machine's time", async () => {
   const chain = world();
   expect(await chain.mine(5)).toBe(chain.now());
 });
 
-it.each([HOUR, -HOUR])("continues as before when the clock of one machine leaps by %i ms", async (leap) => {
+it.each([HOUR, -HOUR])("the chain's clock ignores a jump of one machine's clock by %i ms", async (leap) => {
   const chain = world({ others: async () => [chain.real()] });
   await chain.mine(3);
   chain.leap(leap);
   expect(await chain.mine(100)).toBe(chain.now());
 });
 
-it.each([HOUR, -HOUR])("keeps the chain's time when a leader takes over whose clock is off by %i ms", async (leap) => {
-  const chain = world({ others: async () => [chain.real()] });
-  chain.leap(leap);
-  chain.follow(10);
-  expect(await chain.mine(100)).toBe(chain.now());
-});
+it.each([HOUR, -HOUR])(
+  "the chain's clock keeps its time when a leader takes over whose clock is off by %i ms",
+  async (leap) => {
+    const chain = world({ others: async () => [chain.real()] });
+    chain.leap(leap);
+    chain.follow(10);
+    expect(await chain.mine(100)).toBe(chain.now());
+  },
+);
 
 it.each([
   ["the other sequencers do", (now) => [now + HOUR]],
   ["nobody can be asked", () => []],
-])("leaps along when %s", async (_, clocks) => {
+])("the chain's clock follows a jump of the machine's clock when %s", async (_, clocks) => {
   const chain = world({ others: async () => clocks(chain.real()) });
   await chain.mine(3);
   chain.leap(HOUR);
   expect(await chain.mine(3)).toBe(chain.now() + 3600n);
 });
 
-it("never goes back, whatever time the last block has", async () => {
+it("the chain's clock never goes back, whatever the last block's timestamp", async () => {
   const ahead = 2_000_000_000;
   const chain = world({ beginsAt: ahead });
   expect(await chain.mine(3)).toBe(BigInt(ahead + 3));

@@ -13,7 +13,7 @@ const well = {
 };
 const stalled = { ...well, sinceBlockMs: 11_000 };
 
-it("gives the lead up when no block comes, or a vital task continues failing", () => {
+it("a leader steps down when no block is produced, or a vital task keeps failing", () => {
   expect(judge(well)).toEqual({ isFit: true });
   expect(judge(stalled)).toEqual({ isFit: false, reason: "no block for 11 s", to: "b" });
   // With slow blocks, the leader may first miss ten of them.
@@ -23,11 +23,11 @@ it("gives the lead up when no block comes, or a vital task continues failing", (
   expect(judge({ ...well, failing: { ...failing, forMs: 1000 } })).toEqual({ isFit: true });
 });
 
-it("keeps the lead while no block is due", () => {
+it("a leader does not step down while no block is due", () => {
   expect(judge({ ...stalled, excuse: "paused" })).toEqual({ isFit: true });
 });
 
-it("is never handed back and forth between leaders that can't do their work", () => {
+it("leadership does not flap between unhealthy sequencers", () => {
   const seen = [];
   let givenUp: GivenUp | undefined;
   for (let leader = "a", left = 10; leader !== undefined && left > 0; left--) {

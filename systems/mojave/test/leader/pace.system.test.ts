@@ -27,7 +27,7 @@ describe("an idle rollup", () => {
     expect(pace.isIdle(1)).toBe(false);
   });
 
-  it("makes a block at once for a transaction, a credit or an operator, and otherwise none", async () => {
+  it("produces a block at once for a transaction, a deposit's credit or an operator, and otherwise none", async () => {
     await using rollup = await openRollup();
     const { chain, node, records } = rollup;
     const own = testTerm(chain, { key: KEY, records });
@@ -57,7 +57,7 @@ describe("an idle rollup", () => {
   });
 });
 
-it("the leader's settings become the rollup's once no older sequencer could take over", async () => {
+it("the leader's settings become the rollup's policy once no sequencer of an older version can take over", async () => {
   await using rollup = await openRollup(false);
   const term = testTerm(rollup.chain);
   const run = (wanted, isMixed = false, state: "streaming" | "connecting" = "streaming") => {

@@ -21,7 +21,7 @@ async function run(...argv: readonly string[]): Promise<readonly [code: number, 
   return [code, Buffer.concat((await text).flat()).toString()];
 }
 
-it("a node continues in the background until it is stopped", async () => {
+it("a node runs in the background until it is stopped", async () => {
   const ports = ["http", "authrpc", "p2p", "health"].flatMap((name) => [`--${name}.port`, "0"]);
   // Nobody answers at this address, but the node serves all the same.
   const [code, text] = await run("--bootnodes", "127.0.0.1:1", ...ports);

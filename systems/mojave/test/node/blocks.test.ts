@@ -50,14 +50,14 @@ afterAll(async () => {
 });
 
 describe("a node", () => {
-  it("adds signed blocks in order, once, and keeps their seals", () => {
+  it("adds signed blocks in order, once, and stores their signatures", () => {
     for (const height of [1n, 2n, 2n, 3n]) blocks.add(height, blockAt(source, height));
     expect([chain.head.number, blocks.next]).toEqual([3n, 4n]);
     expect(blocks.sealer).toEqual(sequencers!.address);
     expect(records.get(recordNames.seal(3n))).toEqual(source.records.get(recordNames.seal(3n)));
   });
 
-  it("asks again for blocks whose seals were lost", () => {
+  it("requests blocks again if their signatures were lost", () => {
     const known = blocks.sealer!;
     const lost = memoryRecords();
     lost.write([[recordNames.seal(1n), records.get(recordNames.seal(1n))]]);
@@ -93,7 +93,7 @@ describe("a node", () => {
     expect([chain.head.number, blocks.next]).toEqual([3n, 4n]);
   });
 
-  it("continues with the right one afterwards", () => {
+  it("accepts a valid block after refusing invalid ones", () => {
     blocks.add(4n, changed(blockAt(source, 4n), { extraData: Uint8Array.of(5) }));
     expect(chain.head.number).toBe(4n);
   });

@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
-it("a node continues with the next leader's blocks, and hands it what came meanwhile, once", async () => {
+it("after a failover, a node follows the new leader and forwards pending transactions to it once", async () => {
   const { privateKey: key } = payer!;
   // All other tests have the default rules.
   const network = await readNetwork("testnet:osaka");

@@ -103,7 +103,7 @@ const expectSame = () =>
 const sealOf = ({ records }: FeedSource) => toHex(records.get(recordNames.seal(12n)) ?? EMPTY);
 
 describe("nodes", () => {
-  it("begin with the sequencers' copy of a long chain, and others can follow them from its first block on", async () => {
+  it("start from the sequencers' snapshot of a long chain, and serve it to others from the first block", async () => {
     const copied = await follow("copied", [lying.port, second.port], 10);
     const server = await serve(copied.feed);
     const next = await follow("next", [server.port]);
@@ -120,7 +120,7 @@ describe("nodes", () => {
     expect(archive.node.chain.stateHistory).toEqual({ limit: Number.POSITIVE_INFINITY, oldest: 0n });
   });
 
-  it("follow the sequencers and each other, beside sources that lie or say nothing", async () => {
+  it("follow the sequencers and each other, despite peers that lie or don't answer", async () => {
     await expectSame();
     source.mine();
     await expectSame();
@@ -145,13 +145,13 @@ describe("nodes", () => {
     await expect.poll(() => left.lag, { timeout: 15_000 }).toMatch("the sequencers have signed another branch");
   });
 
-  it("continue when a source goes away", async () => {
+  it("keep syncing when a peer goes away", async () => {
     await first.stop();
     source.mine(2);
     await expectSame();
   });
 
-  it("hand a transaction to whoever leads, and try again until somebody does", async () => {
+  it("forward a transaction to the leader, and retry until there is one", async () => {
     failures = 3;
     const raw = payment(0n);
     const { pool } = follower.service;
@@ -167,7 +167,7 @@ describe("nodes", () => {
     expect(liar.node.pool.size.all).toBe(0);
   });
 
-  it("know of transactions that others were given", async () => {
+  it("learn of pending transactions that were sent to other nodes", async () => {
     const [first, second] = [payment(1n), payment(2n)];
     await node.service.pool.add(first);
     await expect.poll(() => follower.node.pool.nextNonce(payer.address)).toBe(2n);
@@ -175,7 +175,7 @@ describe("nodes", () => {
     await expect.poll(() => follower.node.pool.nextNonce(payer.address)).toBe(3n);
   });
 
-  it("tell in the sequencers' words why a transaction is refused", async () => {
+  it("pass on the sequencers' reason for refusing a transaction", async () => {
     await expect(follower.service.pool.add(payment(0n, new Uint8Array(20)))).rejects.toMatchObject({
       code: -32000,
       message: expect.stringContaining("nonce too low"),

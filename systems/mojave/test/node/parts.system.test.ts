@@ -4,7 +4,7 @@ import { firstAnswer } from "../../src/node/first-answer.ts";
 import { lagOf } from "../../src/node/lag.ts";
 
 describe("bootnodes", () => {
-  it("are enode URLs, or only where the feed is", () => {
+  it("are parsed from enode URLs or host:port", () => {
     const key = "ab".repeat(64);
     expect(parseBootnodes([`enode://${key}@sequencer-0.sequencer:30305?discport=0,10.0.0.1:1`, "[::1]:30303"])).toEqual(
       [
@@ -15,12 +15,12 @@ describe("bootnodes", () => {
     );
   });
 
-  it.each(["", "enr:-abc", "host", "host:0", "host:70000", "http://host:1", "a b:1"])("are not %j", (text) => {
+  it.each(["", "enr:-abc", "host", "host:0", "host:70000", "http://host:1", "a b:1"])("can't be %j", (text) => {
     expect(() => parseBootnodes([`${text} `.trim() || "x"])).toThrow("is not a bootnode");
   });
 });
 
-describe("a node follows its chain", () => {
+describe("a node counts as in sync", () => {
   const NOW = 1e12;
   const status = { height: 100n, time: NOW - 1000, highest: 100n, silentMs: 0, areSourcesDown: false };
 
@@ -53,10 +53,10 @@ describe("a node follows its chain", () => {
   });
 });
 
-describe("the first answer", () => {
+describe("hedged requests", () => {
   const never = new Promise<string>(() => undefined);
 
-  it("comes from the next one when one fails or says nothing", async () => {
+  it("use the next attempt's answer when one fails or hangs", async () => {
     const asked: string[] = [];
     const attempt = (name: string, answer: () => Promise<string>) => () => {
       asked.push(name);
@@ -68,7 +68,7 @@ describe("the first answer", () => {
     expect(asked).toEqual(["failing", "silent", "good"]);
   });
 
-  it("is the last failure when all fail", async () => {
+  it("reject with the last error when all attempts fail", async () => {
     const fail = (reason: string) => () => Promise.reject(new TypeError(reason));
     await expect(firstAnswer([fail("a"), fail("b")], 1000)).rejects.toThrow("b");
     await expect(firstAnswer([], 1000)).rejects.toThrow("no source to ask");

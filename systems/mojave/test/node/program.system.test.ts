@@ -76,11 +76,11 @@ const call = (port: number, headers = {}) =>
   });
 
 describe("mojave-node", { timeout: 60_000 }, () => {
-  it("reports which height has answered", async () => {
+  it("reports its block height in the x-block-height header", async () => {
     await expect.poll(async () => (await call(ports.http)).headers.get("x-block-height")).toBe("1");
   });
 
-  it("answers on authrpc only to callers with the secret, which it has generated", async () => {
+  it("serves authrpc only to callers with the JWT secret that it generated", async () => {
     expect((await call(ports.authrpc)).status).toBe(401);
     const file = join(dataDir, "jwt.hex");
     expect(statSync(file).mode & 0o077).toBe(0);
@@ -91,7 +91,7 @@ describe("mojave-node", { timeout: 60_000 }, () => {
     expect((await call(ports.authrpc, { authorization: `Bearer ${token}` })).status).toBe(200);
   });
 
-  it("refuses flags that it does not know, and a start without anybody to follow", async () => {
+  it("refuses unknown flags, and a start without a peer to follow", async () => {
     const end = async (...argv: readonly string[]) => {
       const child = run(...argv);
       const [[code], text] = await Promise.all([once(child, "exit"), child.stderr!.toArray()]);

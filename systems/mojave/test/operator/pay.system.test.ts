@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => sequencers?.[Symbol.asyncDispose]());
 
-it("come into a block, one after the other, on every sequencer", async () => {
+it("an operator's consecutive payments are included in order, and reach every sequencer", async () => {
   const leader = await sequencers.settled();
   // The account gets its first coins in block 1.
   await expect.poll(() => leader.node.chain.head.number).toBeGreaterThan(0n);
@@ -25,14 +25,14 @@ it("come into a block, one after the other, on every sequencer", async () => {
   await expect.poll(balance).toEqual([3n * 10n ** 18n, 3n * 10n ** 18n]);
 });
 
-it("that are made at the same time all come into blocks", async () => {
+it("an operator's concurrent payments are all included in blocks", async () => {
   const leader = await sequencers.settled();
   const receiver = `0x${"20".repeat(20)}`;
   await Promise.all(["1", "2", "3"].map((coins) => pay(leader, receiver, coins)));
   expect(leader.node.chain.state.account(fromHex(receiver))?.balance).toBe(6n * 10n ** 18n);
 });
 
-it("are refused with what is wrong", async () => {
+it("an operator's invalid payments are refused with the reason", async () => {
   const [sequencer] = sequencers.members;
   await expect(pay(sequencer, "0x12", "1")).rejects.toThrow('"0x12" is not an address');
   await expect(pay(sequencer, WALLET, "1,5")).rejects.toMatchObject({ code: "usage" });

@@ -33,14 +33,14 @@ async function lead(those, options = {}, term = site.term.next()) {
   await running;
 }
 
-it("has each batch executed once and records what is signed", async () => {
+it("the proof coordinator has each batch executed once, and records the signed proof", async () => {
   const one = await started();
   await lead([one]);
   expect(site.proven()).toEqual(all.map(() => one.name));
   expect(one.executed.sort()).toEqual(all);
 });
 
-it("continues where a leader has died, at whichever of its calls and records, and has nothing done twice", async () => {
+it("the proof coordinator resumes after a leader's crash at any step, and has no batch executed twice", async () => {
   const quick = { makeWitness: site.blocksAlone, dir: join(site.dir, "blocks") };
   let step = 0;
   for (let isOver = false; !isOver; step++) {
@@ -82,7 +82,7 @@ it("continues where a leader has died, at whichever of its calls and records, an
   expect(step).toBeGreaterThan(BATCHES * 3);
 }, 60_000);
 
-it("asks elsewhere when a prover lies, refuses, forgets or does not count", async () => {
+it("the proof coordinator tries another prover when one lies, refuses, loses the job or is not trusted", async () => {
   const stranger = await started();
   const others = [
     await started(() => "0x00"),

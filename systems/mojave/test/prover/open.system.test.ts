@@ -18,7 +18,7 @@ const asking = (address) => async (method, parameter?) => {
   return error ? error.code : result;
 };
 
-it("queues what it is sent, up to a limit, and nothing twice", async () => {
+it("a prover queues batches up to a limit, and none twice", async () => {
   const ends = [];
   const one = await prover(undefined, () => new Promise((_, reject) => void ends.push(reject)));
   const call = asking(one.address);
@@ -46,7 +46,7 @@ it("queues what it is sent, up to a limit, and nothing twice", async () => {
   await one.stop();
 });
 
-it("requires its token, if it has one", async () => {
+it("a prover requires its token, if it has one", async () => {
   const [{ privateKey: key }] = randomAccounts(1);
   const options = { host: "127.0.0.1", port: 0, capacity: 1, settled: () => undefined, chainId, config, key };
   const one = await openProver({ ...options, token: "open sesame" });

@@ -4,7 +4,7 @@ import { runProverProgram } from "../../src/cli/prover.ts";
 // that.
 import "../../src/prover/run.ts";
 
-it("reads the options behind the word init, which would else start one prover after the other in the background", async () => {
+it("mojave-prover parses the options that follow `init`", async () => {
   const options = ["--no-daemon", "--log.level", "error", "--prover.private_key", "11"];
   await expect(runProverProgram(["init", ...options])).rejects.toThrow("The private key is not valid");
 });

@@ -8,7 +8,7 @@ const resolve = async (host) => {
 };
 const of = (list) => new Provers(proverAddresses(list), resolve);
 
-it("finds every prover behind a name, and gives work to the one that has the least", async () => {
+it("the prover pool resolves every address of a host name, and picks the least loaded prover", async () => {
   const provers = of("http://several:3900, http://127.0.0.1:3901,http://nobody:1");
   const given = [];
   const ends = [];
@@ -27,7 +27,7 @@ it("finds every prover behind a name, and gives work to the one that has the lea
   for (const end of ends) end();
 });
 
-it("lets a prover rest after a failure, each time for longer", async () => {
+it("the prover pool backs off from a failing prover, longer each time", async () => {
   const provers = of("http://127.0.0.1:3900");
   const fail = (now) =>
     provers
@@ -44,7 +44,7 @@ it("lets a prover rest after a failure, each time for longer", async () => {
   expect(provers.isAnyKnown).toBe(true);
 });
 
-it("takes no other addresses than URLs of HTTP", () => {
+it("the prover pool accepts only HTTP URLs", () => {
   expect(() => proverAddresses("mojave-prover:3900")).toThrow("--prover.address");
   expect(proverAddresses("")).toEqual([]);
 });

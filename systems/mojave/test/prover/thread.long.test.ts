@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it("executes a batch, and the next one after one that can't be executed or was broken off", async () => {
+it("the prover's worker thread executes a batch, also after an invalid or aborted one", async () => {
   const thread = new ExecutionThread();
   const { signal } = new AbortController();
   const [[, expected]] = site.term.records.list("batch/");

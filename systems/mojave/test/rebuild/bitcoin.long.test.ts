@@ -72,8 +72,8 @@ const at = (head: bigint, settled: bigint, lag?: string) => ({
   lag: lag && expect.stringContaining(lag),
 });
 
-describe("a node that follows Bitcoin calls no block safe or finalized", () => {
-  it("whose span leads to another hash", async () => {
+describe("a node that syncs from Bitcoin marks no block as safe or finalized", () => {
+  it("whose committed range of blocks executes to another hash", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     await commit(rollup, bitcoin);
@@ -82,7 +82,7 @@ describe("a node that follows Bitcoin calls no block safe or finalized", () => {
     await expect.poll(await follow(bitcoin), SOON).toEqual(at(4n, 2n, "does not lead to the hash"));
   });
 
-  it("whose commitment Bitcoin has undone", async () => {
+  it("whose commitment a Bitcoin reorg has removed", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     await commit(rollup, bitcoin);
@@ -149,7 +149,7 @@ it("a rebuild includes a commitment that is mined while it runs", async () => {
   expect(settlementStatus(rollup.records).committed).toBe(2);
 });
 
-it("readers that know the first reveal ignore an earlier copy of it", async () => {
+it("readers given a rollup's first reveal transaction ignore an earlier copy of it", async () => {
   await using rollup = await openRollup();
   const bitcoin = funded();
   // The simulated chain runs no scripts, like Bitcoin for an output of an unknown witness version.

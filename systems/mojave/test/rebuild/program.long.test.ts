@@ -100,7 +100,9 @@ async function rebuilt(argv: readonly string[], more = {}): Promise<Buffer> {
   return (await promisify(execFile)(process.execPath, words, options)).stdout;
 }
 
-it("a rebuilt rollup has the same hashes, and pays each withdrawal once", { timeout: 240_000 }, async () => {
+it("a rollup rebuilt from Bitcoin has the same hashes, and pays each withdrawal once", {
+  timeout: 240_000,
+}, async () => {
   await node.ask("createwallet", "user");
   await node.mine(1, await node.ask("getnewaddress"));
   await node.mine(100);

@@ -14,7 +14,7 @@ it.each([
   ["speak TLS", undefined, false],
   ["speak plainly where told to", false, true],
 ])(
-  "sequencers %s",
+  "sequencers that replicate to each other %s",
   async (_, tls, isReadable) => {
     const proof = { secrets: () => ["what only members know"] };
     const group = await TestSequencers.create({ key: payer.privateKey, proof, ...(tls === false && { tls }) });

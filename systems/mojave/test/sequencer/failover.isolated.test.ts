@@ -20,7 +20,7 @@ function expectWhole({ node: { chain } }) {
   }
 }
 
-it("a leader that is killed is followed by the next block, and no transaction is lost or doubled", async () => {
+it("after the leader is killed, blocks continue and no transaction is lost or duplicated", async () => {
   group = await TestSequencers.create({ key: payer.privateKey });
   await group.start("sequencer-0");
   await group.start("sequencer-1");
@@ -47,7 +47,7 @@ it("a leader that is killed is followed by the next block, and no transaction is
   for (const hash of hashes) expect(other.node.chain.reader.position(hash)).toBeDefined();
 });
 
-it("a leader whose blocks stand still gives the lead to the other, and says so to all", async () => {
+it("a leader whose block production stalls hands over to the standby, and records that it gave up", async () => {
   let leap = 0;
   group = await TestSequencers.create({ key: payer.privateKey, now: () => performance.now() + leap });
   await group.start("sequencer-0");

@@ -32,7 +32,7 @@ async function pause(reason) {
 }
 const heightOf = ({ node }) => node.chain.head.number;
 
-it("all killed at once come back with the chain, its batches, and the transactions that waited", async () => {
+it("sequencers killed all at once recover the chain, its batches and the pending transactions", async () => {
   const before = await begin({
     tasks: () => [createBatchProducer({ batchMs: 2000, limits: batchLimits(2000, 1000) })],
   });
@@ -57,7 +57,7 @@ it("all killed at once come back with the chain, its batches, and the transactio
   expect(names).toEqual(names.map((_, index) => recordNames.batch(BigInt(index + 1))));
 });
 
-it("one whose disk was wiped copies everything before it leads", async () => {
+it("a sequencer whose disk was wiped resyncs fully before it leads", async () => {
   const leader = await begin();
   const { id } = group.members.find((member) => member.id !== leader.id);
   await group.kill(id);
@@ -75,7 +75,7 @@ it("one whose disk was wiped copies everything before it leads", async () => {
   expect(next.records.get(recordNames.seal(1n))).toHaveLength(65);
 });
 
-it("blocks continue while the Kubernetes API is unavailable, and a lone sequencer stops where that is wanted", async () => {
+it("blocks continue while the Kubernetes API is down, but stop with fewer than `minInSync` sequencers", async () => {
   const leader = await begin({ minInSync: 2 });
   group.isApiUnavailable = true;
   await new Promise((resolve) => setTimeout(resolve, LEASE_MS + 500));

@@ -27,7 +27,7 @@ it("a new rollup refuses more gas than EIP-7825 allows, and one that began witho
   expect(await send(1n, 150_000_000n)).toHaveLength(32);
 });
 
-it("a setting replaces the cap", async () => {
+it("a setting overrides the gas cap per transaction", async () => {
   await using group = await TestSequencers.create({ key: payer.privateKey, maxTransactionGas: 30_000_000 });
   const { send } = await begin(group);
   expect(await send(0n, 30_000_000n)).toHaveLength(32);

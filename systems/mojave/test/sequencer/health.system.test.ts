@@ -6,7 +6,7 @@ const judge = (status: object, backlog = 0) => {
   return readiness({ id: "b", log, state: { backlog } } as never)();
 };
 
-it("is ready as a standby once it could take over", () => {
+it("a standby sequencer is ready once it could take over", () => {
   expect(judge({ inSync: ["a"] })).toBe("not in sync with a yet");
   expect(judge({ inSync: ["a", "b"] })).toBeUndefined();
   expect(judge({ inSync: ["a", "b"], staleMs: 11_000 })).toBe("behind a: last in step 11 s ago");

@@ -14,7 +14,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 const live = (...peers) => ({ peers: () => peers, subscribe: () => () => undefined });
 const other = { id: "sequencer-1", host: "fd00::7", port: 30306 };
 
-it("a start finds the peers of the last time until it has news", async () => {
+it("a restarted sequencer uses its saved peers until discovery finds some", async () => {
   await (await rememberPeers(dir, live(other))).save();
   const again = await rememberPeers(dir, live());
   expect(again.directory.peers()).toEqual([other]);
@@ -26,7 +26,7 @@ it("a start finds the peers of the last time until it has news", async () => {
   expect((await rememberPeers(dir, live())).directory.peers()).toEqual([]);
 });
 
-it("node.key is any 32 bytes, those of a text with its line's end included", async () => {
+it("node.key may be any 32 bytes, even text with a trailing newline", async () => {
   const made = await nodeKeyIn(dir);
   expect(await nodeKeyIn(dir)).toEqual(made);
   expect(publicKeyOf(made)).toMatch(/^[0-9a-f]{128}$/);
@@ -36,7 +36,7 @@ it("node.key is any 32 bytes, those of a text with its line's end included", asy
   await expect(nodeKeyIn(dir)).rejects.toThrow("5 bytes");
 });
 
-it("there is no private key unless somebody gives one, and a wrong one is refused without being shown", () => {
+it("no private key is configured by default, and an invalid one is refused without being printed", () => {
   const key = "11".repeat(32);
   expect(configuredKey(undefined, {})).toBeUndefined();
   expect(configuredKey(undefined, { PRIVATE_KEY: "" })).toBeUndefined();

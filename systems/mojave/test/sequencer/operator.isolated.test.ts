@@ -31,7 +31,7 @@ const both = async () => {
 };
 const request = (id, call, given = {}) => callOperator(group.dirOf(id), call, given);
 
-it("a standby is ready, and says who leads", async () => {
+it("a standby sequencer is ready, and reports the leader", async () => {
   const { leader, standby } = await both();
   await expect.poll(readiness(standby), SOON).toBeUndefined();
   expect(await request(standby.id, "status")).toMatchObject({ role: "standby", leader: leader.id, problems: [] });
@@ -58,7 +58,7 @@ async function callLeader(call, givenBy = (_leader) => ({})) {
   }
 }
 
-it("a pause survives a hand-over, and ends on request", async () => {
+it("a pause of block production survives a switchover, and ends on request", async () => {
   await group.settled();
   expect((await callLeader("pause", () => ({ reason: "maintenance" }))).paused).toBe("maintenance");
   await group.settled();
@@ -77,7 +77,7 @@ it("a pause survives a hand-over, and ends on request", async () => {
   await expect.poll(async () => (await callLeader("status")).height, SOON).toBeGreaterThan(height);
 });
 
-it("hands over to the one that is named, and blocks continue", async () => {
+it("a switchover goes to the named sequencer, and blocks continue", async () => {
   await group.settled();
   const otherThan = ({ id }) => ({ to: group.members.find((member) => member.id !== id).id });
   const { from, to, pauseMs } = await callLeader("switchover", otherThan);

@@ -25,7 +25,7 @@ afterAll(() => {
   rmSync(dir, { recursive: true });
 });
 
-it("runs in the background with the options of earlier versions, stops, and continues where it was", async () => {
+it("mojave-sequencer runs in the background with earlier versions' options, stops, and resumes its chain", async () => {
   const key = "0x1111111111111111111111111111111111111111111111111111111111111111";
   const old = ["--private_key", key, "--discovery.port", "30305", "--authrpc.port", "18551"];
   expect(run("init", ...at, ...ports, ...old)).toMatchObject({ status: 0, stdout: expect.stringContaining("stop") });
@@ -49,7 +49,7 @@ it("runs in the background with the options of earlier versions, stops, and cont
   expect(log).not.toContain(key.slice(2, 20));
 });
 
-it("refuses what it does not know", () => {
+it("mojave-sequencer refuses unknown arguments", () => {
   expect(run("--block_tme", "1000")).toMatchObject({ status: 2, stderr: expect.stringContaining("--block_time") });
   expect(run("--block_time", "10").status).toBe(2);
   expect(run("--network", "nowhere", "--no-daemon", ...at, ...ports).status).toBe(2);

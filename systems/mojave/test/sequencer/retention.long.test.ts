@@ -52,7 +52,7 @@ function withdraw({ service }: TestSequencer) {
   return service.pool.add(signTransaction({ ...fields, ...fees }, payer.privateKey).encoded);
 }
 
-it("blocks go once they are proven and their withdrawals paid, and a restored sequencer can prove the rest", async () => {
+it("blocks are pruned once proven and their withdrawals paid; a restored sequencer can prove the rest", async () => {
   await using group = await TestSequencers.create({ key: payer.privateKey, blockMs: 10, retainedBlocks: 10 });
   const first = await group.start("a");
   const { node, records, state, log } = first;

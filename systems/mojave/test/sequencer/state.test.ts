@@ -75,7 +75,7 @@ const facts = ({ chain, records, node, state }) => ({
   applied: state.applied(),
 });
 
-it("reaches the same state from its own blocks as from replicated ones", async () => {
+it("a sequencer reaches the same state from its own blocks as from replicated ones", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const other = await store("other");
@@ -86,7 +86,7 @@ it("reaches the same state from its own blocks as from replicated ones", async (
   expect(leader.chain.state.account(payee.address)?.balance).toBe(2n);
 });
 
-it("catches up in turns, between which other work is done, unless it leads", async () => {
+it("a follower applies a backlog in slices that yield the event loop, and a leader all at once", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   let isLeading = false;
@@ -105,7 +105,7 @@ it("catches up in turns, between which other work is done, unless it leads", asy
   expect(other.state.apply(more)).toHaveLength(2);
 });
 
-it("begins again behind the last flush after a crash, whatever was stored since", async () => {
+it("after a crash, a sequencer replays the log from the last flush, whatever was stored since", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   for (const flushed of [0, 4, 9]) {
@@ -123,7 +123,7 @@ it("begins again behind the last flush after a crash, whatever was stored since"
   }
 });
 
-it("recovers if the disk lost blocks but kept the records", async () => {
+it("a sequencer recovers if its disk lost blocks but kept the key-value records", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const before = await store("lost");
@@ -139,7 +139,7 @@ it("recovers if the disk lost blocks but kept the records", async () => {
   expect(facts(after)).toEqual(facts(leader));
 });
 
-it("can be copied to an empty disk, whatever was left on it", async () => {
+it("a sequencer's snapshot installs on a new member, whatever files were left on its disk", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const other = await store("other");
@@ -156,7 +156,7 @@ it("can be copied to an empty disk, whatever was left on it", async () => {
   expect(entries).toHaveLength(10);
 });
 
-it("counts as empty when a copy breaks off", async () => {
+it("a sequencer's state counts as empty after an interrupted snapshot transfer", async () => {
   const leader = await store("leader");
   await write(leader);
   const other = await store("other");
@@ -171,7 +171,7 @@ it("counts as empty when a copy breaks off", async () => {
   expect(other.state.applied()).toEqual({ epoch: 0, index: 0 });
 });
 
-it("takes no block that does not build on the head or pays out what is not due", async () => {
+it("a sequencer refuses a block that does not extend the head, or that mints coins that are not due", async () => {
   const { node, state, records, chain } = await store("one");
   const stale = node.build({});
   const command = (candidate) => ({ kind: "block", block: encodeBlock(candidate.block), seal });
@@ -187,7 +187,7 @@ it("takes no block that does not build on the head or pays out what is not due",
   expect(toHex(hashHeader(chain.head))).toBe(toHex(chain.headHash));
 });
 
-it("stops at an entry that it does not know", async () => {
+it("a sequencer halts at an unknown log entry", async () => {
   const { state } = await store("one");
   const [known] = [encodeCommand({ kind: "records", changes: [] })];
   const newer = Uint8Array.from(known);

@@ -12,7 +12,7 @@ const control = (version = 0xc0, length = 33) => new Uint8Array(length).fill(ver
 const revealed = (script) => commitmentIn([signature, script, control()]);
 
 describe("a commitment", () => {
-  it.each([0, 1, 300, 400, 5000])("comes back whole with a proof of %i bytes", (size) => {
+  it.each([0, 1, 300, 400, 5000])("survives a round trip with a proof of %i bytes", (size) => {
     const commitment = { chainId: 1729n, batch: batchAt(7n), proof: new Uint8Array(size).fill(9) };
     expect(revealed(commitmentScript(commitment, publicKey, key))).toEqual({
       ...commitment,
@@ -25,7 +25,7 @@ describe("a commitment", () => {
     span: { after: 4n, first: 41n, parentHash: publicKey, part: { id: key, index: 1, count: 3, ...part }, ...others },
   });
 
-  it("to a span comes back whole, also if the script's last push has a single byte", () => {
+  it("to a range of batches survives a round trip, even if the script's last push is one byte", () => {
     const lengths = new Set<number>();
     for (let size = 222; size < 230; size++) {
       const commitment = spanWith({ data: new Uint8Array(size).fill(1) });
@@ -42,7 +42,7 @@ describe("a commitment", () => {
     ["a short hash", { id: key.subarray(1) }, {}],
     ["no batch", {}, { after: 7n }],
     ["no block", {}, { first: 71n }],
-  ])("to a span is invalid with %s", (_, part, others) => {
+  ])("to a range of batches is invalid with %s", (_, part, others) => {
     expect(revealed(commitmentScript(spanWith({ data: key, ...part }, others), publicKey, key))).toBeUndefined();
   });
 
@@ -59,7 +59,7 @@ describe("a commitment", () => {
     );
   });
 
-  it("is not found in what others write", () => {
+  it("is not found in unrelated scripts", () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (script) => revealed(script) === undefined));
     expect(revealed(Buffer.from("mojave"))).toBeUndefined();
     expect(commitmentIn([])).toBeUndefined();

@@ -70,7 +70,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     await lead(term, () => recorded(term, 1n) !== undefined);
   });
 
-  it("sends after a crash what was recorded before it, and nothing else", async () => {
+  it("sends after a crash exactly the transactions that were recorded before it", async () => {
     // The last leader may have ended before it sent anything, or after.
     const ids = idsOf(term, 1n);
     term = term.next();
@@ -80,7 +80,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     expect(await numbersOnBitcoin(term)).toEqual([1]);
   });
 
-  it("loses nothing when it ends while it records", async () => {
+  it("loses nothing if the leader stops while it records its transactions", async () => {
     term = term.next();
     await term.record(proven(2n));
     const { record } = term;
@@ -101,7 +101,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     expect((await waiting()).sort()).toEqual([...ids].sort());
   });
 
-  it("sends the reveal of a commit that stands alone on Bitcoin", async () => {
+  it("sends the missing reveal transaction of a mined commit transaction", async () => {
     const { commit, reveal } = pairOf(term, 2n);
     // Only the commit is mined, as if the last leader had ended before it sent the reveal.
     await node.ask("generateblock", `addr(${NOBODY})`, [commit.id]);
@@ -112,7 +112,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     expect(await numbersOnBitcoin(term)).toEqual([1, 2]);
   });
 
-  it("brings back what a reorganisation of ten blocks took away, once and in order", async () => {
+  it("resends the commitments that a ten-block reorg removed, once and in order", async () => {
     term = term.next();
     for (const batch of [3n, 4n, 5n]) {
       await term.record(proven(batch));
@@ -131,7 +131,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     expect(after.map(({ batch }) => Number(batch.number))).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("pays more when nobody mines it, and no more than it may", async () => {
+  it("bumps the fee while a commitment is not mined, up to the maximum fee rate", async () => {
     term = term.next();
     await term.record([...proven(6n), ...proven(7n)]);
     await lead(term, async () => (await waiting()).length === 4);
@@ -200,7 +200,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     }
   });
 
-  it("commits anew to batches that are others since an old backup was restored, and verify-l1 tells", async () => {
+  it("commits again to batches that differ after an old backup was restored, and verify-l1 reports it", async () => {
     term = term.next();
     const backup = [...term.records.list("")];
     await term.record([...proven(8n), ...proven(9n)]);
@@ -228,7 +228,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     }
   });
 
-  it("commits everything again after its test chain has begun anew, and verify-l1 fails until then", async () => {
+  it("commits everything again after its test chain was reset, and verify-l1 fails until then", async () => {
     const [wiped, served] = [await startBitcoin(), await serveBlocks(term.key)];
     try {
       await wiped.ask("createwallet", "miner");

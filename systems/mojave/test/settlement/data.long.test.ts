@@ -24,7 +24,7 @@ async function settle({ chain, records }: TestRollup): Promise<readonly string[]
   return ids;
 }
 
-it("fill the mempool's limit with standard transactions, and survive a commit whose script is lost", async () => {
+it("large commitments fill the mempool's limit with standard transactions, and survive a lost script", async () => {
   await node.mine(1, WALLET.address);
   await node.mine(100);
   await using lost = await openRollup();

@@ -8,7 +8,7 @@ import { memoryRecords } from "../support/records.ts";
 const hash = new Uint8Array(32);
 const link = { txid: "00".repeat(32), value: 1n, script: hash, fees: 0n };
 
-it("blocks count as settled up to the last batch whose commitment is deep enough", () => {
+it("blocks count as settled up to the last batch whose commitment has enough confirmations", () => {
   const records = memoryRecords();
   expect(settledHeight(records)).toBeUndefined();
   const batches = [1n, 2n].map((number) => {

@@ -45,7 +45,7 @@ const deriveAll = async ({ node }: TestRollup, bitcoin: FakeBitcoin) =>
   derive({ bitcoin, node }, await readCommitments(bitcoin, ROLLUP));
 
 describe("commitments", () => {
-  it("come once an hour while the rollup is idle, and at once for a transaction or an operator", async () => {
+  it("are made hourly while the rollup is idle, and at once for a transaction or an operator", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     await commit(rollup, bitcoin, { count: IDLE_AFTER_BLOCKS });
@@ -59,7 +59,7 @@ describe("commitments", () => {
     expect((await spansOn(bitcoin)).slice(3)).toEqual(["8-9 with data", "10-11 with data"]);
   });
 
-  it("of the first version continue, until spans and then the data are switched on", async () => {
+  it("keep the first format until batch ranges, and then block data, are enabled", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     rollup.records.write([[recordNames.policy, undefined]]);
@@ -81,7 +81,7 @@ describe("commitments", () => {
     expect(follower.chain.headHash).toEqual(rollup.chain.headHash);
   });
 
-  it("don't replace the blocks of a rollup whose sequencers have lost their disks", async () => {
+  it("are not made over a rollup's history on Bitcoin after its sequencers have lost their disks", async () => {
     const bitcoin = funded();
     await using lost = await openRollup();
     await commit(lost, bitcoin);
@@ -93,7 +93,7 @@ describe("commitments", () => {
     await expect(deriveAll(rollup, bitcoin)).rejects.toThrow(/^Block 1 is 0x\w+ on Bitcoin, but/);
   });
 
-  it("are not believed if their data leads to other blocks", async () => {
+  it("are rejected if their data executes to other blocks", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     rollup.send(randomBytes(100));

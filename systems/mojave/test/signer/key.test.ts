@@ -11,14 +11,14 @@ afterAll(() => rmSync(dir, { recursive: true }));
 const THREE = "3".padStart(64, "0");
 const PUBLIC = "f9308a019258c31049344f85f89d5229b531c845836f99b08601f113bce036f9";
 
-it("creates a key once, for its owner alone", async () => {
+it("a signer creates its key once, in a file that only its owner can read", async () => {
   const file = join(dir, "new", "signer.key");
   const { publicKey } = await readOrCreateKey(file);
   expect((await readOrCreateKey(file)).publicKey).toBe(publicKey);
   expect(statSync(file).mode & 0o777).toBe(0o600);
 });
 
-it("neither replaces nor quotes a file without a key", async () => {
+it("a signer neither overwrites nor prints a key file that has no valid key", async () => {
   const file = join(dir, "damaged");
   writeFileSync(file, "secret words");
   await expect(readOrCreateKey(file)).rejects.toMatchObject({
@@ -28,7 +28,7 @@ it("neither replaces nor quotes a file without a key", async () => {
   expect(readFileSync(file, "utf8")).toBe("secret words");
 });
 
-it("keeps the former key when it imports another", async () => {
+it("a signer keeps its former key when it imports another", async () => {
   const file = join(dir, "replaced");
   const former = await readOrCreateKey(file);
   const { formerFile } = await importKey(file, `0x${THREE}\n`);
@@ -37,7 +37,7 @@ it("keeps the former key when it imports another", async () => {
   expect(await importKey(file, THREE)).toEqual({ publicKey: PUBLIC });
 });
 
-it.each(["", "12", "0".repeat(64), "f".repeat(64)])("imports no %j", async (text) => {
+it.each(["", "12", "0".repeat(64), "f".repeat(64)])("a signer refuses to import the key %j", async (text) => {
   const file = join(dir, "never");
   await expect(importKey(file, text)).rejects.toMatchObject({ code: "usage" });
   expect(await readKey(file)).toBeUndefined();

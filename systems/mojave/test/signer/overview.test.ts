@@ -17,17 +17,17 @@ it.each([
   ["one has a problem", [signer(a), signer(b, { problem: "it is reading" })], 1],
   ["one has another vault", [signer(a), signer(b, { custody: `0;1:${b}` })], 1],
   ["one knows the next vault already", [signer(a), signer(b, { custody: further })], 2],
-])("counts the signers that can sign if %s", (_, signers, available) => {
+])("the custody overview counts the signers that can sign if %s", (_, signers, available) => {
   const overview = overviewOf(records, signers);
   expect([overview.available, overview.problem !== undefined]).toEqual([available, available < 2]);
 });
 
-it("counts only those that know the next vault while the coins move", () => {
+it("while coins move to a new vault, the custody overview counts only signers that know it", () => {
   const overview = overviewOf({ ...records, custody: further }, [signer(a), signer(b, { custody: further })]);
   expect(overview).toMatchObject({ available: 1, next: parseCustody(further, "regtest").vaults[1].address });
 });
 
-it("plans a vault after the present one", () => {
+it("a custody plan appends a new vault to the current one", () => {
   const signers = [signer(a), signer(b), signer(d)];
   expect(planCustody(records, [...signers, silent], { threshold: 2, keys: [a, b, d] })).toBe(further);
   const without = { ...records, custody: undefined };
@@ -39,10 +39,13 @@ it.each([
   ["all signers while one is silent", [signer(a), signer(b), silent], 2, [], "http://gone"],
   ["more signatures than keys", [signer(a), signer(b)], 3, [], "give 3 signatures"],
   ["the same vault again", [signer(a), signer(b), signer(c)], 2, [], "a vault twice"],
-])("plans no vault with %s", (_, signers, threshold, keys, reason) => {
+])("a custody plan is refused with %s", (_, signers, threshold, keys, reason) => {
   expect(() => planCustody(records, signers, { threshold, keys })).toThrow(reason);
 });
 
-it.each([null, {}, { key: `${a},${d}` }, { key: [a] }])("takes no key from the answer %j", (status) => {
-  expect(lineOf("http://signer", status)).toEqual({ url: "http://signer", problem: "no answer with a key" });
-});
+it.each([null, {}, { key: `${a},${d}` }, { key: [a] }])(
+  "the custody overview takes no key from a signer's malformed answer %j",
+  (status) => {
+    expect(lineOf("http://signer", status)).toEqual({ url: "http://signer", problem: "no answer with a key" });
+  },
+);

@@ -67,7 +67,7 @@ it.concurrent("two of three signers pay, also from a chain that was rebuilt from
   expect(audit).toMatchObject({ isClean: true, deposits: 1, withdrawals: 2 });
 });
 
-it.concurrent("an operator switches custody on, and replaces a signer", LONG, async ({ expect }) => {
+it.concurrent("an operator enables threshold custody, and replaces a signer", LONG, async ({ expect }) => {
   await using rollup = await startPrograms(3);
   const { signers, run, mineUntil } = rollup;
   const [a, b, c] = signers.map(({ key }) => key);

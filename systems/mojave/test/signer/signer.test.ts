@@ -4,7 +4,7 @@ import { custodyText, publicKeyOf } from "../../src/custody/vault.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { Signer } from "../../src/signer/signer.ts";
 
-it("signs nothing on the main network for a genesis with coins", async () => {
+it("a signer signs nothing on mainnet if the genesis allocates coins", async () => {
   const privateKey = new Uint8Array(32).fill(1);
   const key = { privateKey, publicKey: publicKeyOf(privateKey) };
   const network = await readNetwork("chain:4242");

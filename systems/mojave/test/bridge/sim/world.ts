@@ -159,7 +159,7 @@ class World implements BridgeWorld {
   }
 
   /**
-   * The second law also holds while fees stay high: a withdrawal that can pay them ends, although the payout of one that
+   * Liveness while fees stay high: a withdrawal that can pay them ends, although the payout of one that
    * can't was sent before it, leaders change, or a restore has erased that payout. Resolves with what is wrong.
    */
   async outlastHighFees(random: Random): Promise<readonly string[]> {
