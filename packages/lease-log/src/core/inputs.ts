@@ -1,0 +1,198 @@
+/** What the protocol does with each input and each message: a table for either. */
+import type { ArbiterRecord, Position } from "../types.ts";
+import { onBusy } from "./busy.ts";
+import { isOwnStart, noteReport } from "./candidacy.ts";
+import { acknowledge, advance, onAppend, onHeartbeat, onProbe, onSnapshotOffered } from "./follower.ts";
+import { noticeOverwritten, onRecorded, reviewInSync } from "./in-sync.ts";
+import {
+  advanceCommit,
+  becomeLeader,
+  beginHandover,
+  checkAuthority,
+  completeHandover,
+  propose,
+  reconcileReplicas,
+  resign,
+  takeDisk,
+  tickLeader,
+} from "./leader.ts";
+import type { Ack, Message, Refuse } from "./messages.ts";
+import type { Leading, Step } from "./node.ts";
+import { isBound } from "./promises.ts";
+import { learnFromReport, observeLease, rememberLease } from "./put-back.ts";
+import { readRecord } from "./record.ts";
+import { feed, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
+import { askOthers, reportEnd, reportOf } from "./reports.ts";
+import { punctualMs } from "./rest.ts";
+import type { Input } from "./types.ts";
+
+type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
+  readonly [T in U["type"]]: (step: Step, it: Extract<U, { readonly type: T }>, ...more: A) => void;
+};
+
+export const INPUTS: Handlers<Input, []> = {
+  tick: (step) => onTick(step),
+  propose: (step, { count }) => propose(step, count),
+  durable: (step, { index }) => onDurable(step, index),
+  message: (step, { from, message }) => MESSAGES[message.type](step, message as never, from),
+  fed: (step, fed) => ifLeading(step, (leading) => onFed(step, leading, fed)),
+  arbiter: (step, { observed, termEpoch }) => onArbiter(step, observed, termEpoch),
+  lease: (step, { observed, isKept }) => {
+    observeLease(step.node, observed, step.at.now);
+    if (isKept) rememberLease(step);
+  },
+  recorded: (step, { version, isWritten }) =>
+    ifLeading(step, (leading) => afterRecorded(step, leading, version, isWritten)),
+  peers: (step, { ids }) => {
+    step.node.peers = ids;
+    ifLeading(step, (leading) => reconcileReplicas(step, leading));
+  },
+  "peer-up": (step, { id }) => onPeerUp(step, id),
+  "peer-down": (step, { id }) => onPeerDown(step, id),
+  busy: (step, { id }) => onBusy(step, id),
+  "snapshot-sent": (step, { to, session, isTaken }) => onSnapshotSent(step, to, session, isTaken),
+  "snapshot-offered": (step, { from, epoch }) => onSnapshotOffered(step, from, epoch),
+  installed: (step, { at }) => onInstalled(step, at),
+  compacted: (step, { base }) => step.node.log.compactTo(base),
+  handover: (step, { to }) => beginHandover(step, to),
+  room: (step, { isFull }) => {
+    if (isFull !== step.node.isFull) step.node.progressAt = step.at.now;
+    step.node.isFull = isFull;
+    // Tell the primary at once: commits may be waiting for this disk.
+    acknowledge(step, 0);
+  },
+  leave: (step) => {
+    step.node.isLeaving = true;
+    rememberLease(step);
+    // Forget the set heard before: the primary may be adding this node right now.
+    if (step.node.following) step.node.following.inSync = undefined;
+    acknowledge(step, 0);
+  },
+  ended: (step, { epoch }) => reportEnd(step, epoch),
+};
+
+const MESSAGES: Handlers<Message, [from: string]> = {
+  append: (step, append, from) => onAppend(step, from, append),
+  heartbeat: (step, heartbeat, from) => onHeartbeat(step, from, heartbeat),
+  probe: (step, message, from) => onProbe(step, from, message),
+  ask: (step, _, from) => step.out.send(from, reportOf(step)),
+  report: (step, report, from) => {
+    noteReport(step, from, report);
+    step.node.endedEpoch = Math.max(step.node.endedEpoch, report.endedEpoch ?? 0);
+    learnFromReport(step.node, report);
+  },
+  refuse: (step, refusal, from) => onRefuse(step, from, refusal),
+  ack: (step, ack, from) => {
+    const { leading } = step.node;
+    if (leading?.epoch === ack.epoch) afterAck(step, leading, from, ack);
+  },
+  state: (step, state, from) => {
+    const { leading } = step.node;
+    const replica = leading?.replicas.get(from);
+    if (replica && leading?.epoch === state.epoch) onState(step, leading, replica, state);
+  },
+};
+
+function ifLeading(step: Step, task: (leading: Leading) => void): void {
+  if (step.node.leading) task(step.node.leading);
+}
+
+function onDurable(step: Step, index: number): void {
+  const { node } = step;
+  const durable = Math.min(index, node.log.last);
+  // While a snapshot is being installed, the log on disk is not the one that `node` describes.
+  if (durable <= node.durable || node.isInstalling) return;
+  node.durable = durable;
+  node.progressAt = step.at.now;
+  if (node.leading) {
+    takeDisk(step, node.leading);
+    advanceCommit(step, node.leading);
+  } else {
+    advance(step);
+    acknowledge(step, 0);
+  }
+}
+
+function onRefuse(step: Step, from: string, { reason, epoch }: Refuse): void {
+  const { leading } = step.node;
+  const replica = leading?.replicas.get(from);
+  if (!leading || !replica) return;
+  if (reason === "epoch" && epoch > leading.epoch) {
+    resign(step, `${from} has seen epoch ${epoch}`);
+    return;
+  }
+  if (reason === "foreign" && !replica.isForeign)
+    step.out.warnings.push(`${from} holds another cluster's data and is left out`);
+  replica.isForeign = reason === "foreign";
+  if (replica.state === "streaming") replica.state = "probing";
+}
+
+function afterAck(step: Step, leading: Leading, from: string, ack: Ack): void {
+  const replica = leading.replicas.get(from);
+  if (!replica || !onAck(step, leading, replica, ack)) {
+    if (ack.isLeaving) reviewInSync(step, leading);
+    return;
+  }
+  advanceCommit(step, leading);
+  if (step.node.leading !== leading) return;
+  if (leading.joining?.id === from) reviewInSync(step, leading);
+  completeHandover(step, leading);
+  if (step.node.leading === leading) feed(step, leading, replica);
+}
+
+function afterRecorded(step: Step, leading: Leading, version: number, isWritten: boolean): void {
+  onRecorded(step, leading, version, isWritten);
+  reconcileReplicas(step, leading);
+  advanceCommit(step, leading);
+  if (step.node.leading === leading) reviewInSync(step, leading);
+}
+
+function onTick(step: Step): void {
+  const { node, at } = step;
+  node.tickedAt = at.now;
+  if (node.leading) tickLeader(step, node.leading);
+  else if (node.isWaitingToLead) takeUpTerm(step);
+  const { timing } = node.config;
+  const quietMs = 2 * timing.heartbeatMs;
+  // A primary without a term asks the others, too: it has to take the Lease again, and may find an older one there.
+  const isAlone = node.leading
+    ? at.termLeftMs <= 0
+    : at.now - (node.following?.heardAt ?? -Infinity) > Math.max(quietMs, punctualMs(timing));
+  if (isAlone) askOthers(step, quietMs);
+}
+
+/** Takes up a term only once the observed Lease shows it, because the in-sync set is read from the same object. */
+function onArbiter(step: Step, observed: ArbiterRecord | undefined, termEpoch: number | undefined): void {
+  const { node } = step;
+  node.observed = observed;
+  const record = readRecord(observed, node.config.annotation);
+  observeLease(node, observed, step.at.now);
+  // A member that is left out may hear nothing more of the Lease. Remember it now, so that an older one is not believed
+  // later.
+  if (record && !record.members.includes(node.config.id)) rememberLease(step);
+  if (record && !isOwnStart(node, record)) node.hasSeenData = true;
+  if (record?.dataId !== undefined && record.dataId === node.meta.dataId) node.isForeign = false;
+  node.termEpoch = termEpoch;
+  checkAuthority(step);
+  ifLeading(step, (leading) => noticeOverwritten(step, leading));
+  takeUpTerm(step);
+}
+
+function takeUpTerm(step: Step): void {
+  const { node } = step;
+  const { termEpoch, observed } = node;
+  const isNew = termEpoch !== undefined && termEpoch !== node.leading?.epoch;
+  const isShown = observed?.epoch === termEpoch && observed?.holder === node.config.id;
+  const isDue = isNew && isShown && termEpoch > node.meta.epochSeen;
+  node.isWaitingToLead = isDue && isBound(step, termEpoch);
+  if (isDue && !node.isWaitingToLead) becomeLeader(step, termEpoch);
+}
+
+function onInstalled({ node, at: { now } }: Step, at: Position): void {
+  node.isInstalling = false;
+  node.log.reset(at);
+  node.durable = at.index;
+  node.progressAt = now;
+  node.commit = at.index;
+  node.applied = at.index;
+}
