@@ -61,12 +61,16 @@ export const virtualSize = (inputs: number, outputs: readonly { readonly script:
 
 const worthOf = ({ satoshis, mergeFees }: Claim): bigint => satoshis - mergeFees;
 
+/** A payment tells its withdrawal's script, and its amount to within `DUST`. `offset` gives the neighbouring amounts. */
+const likenessOf = (claim: Claim, offset = 0n): string =>
+  `${toHex(claim.script)}/${worthOf(claim) / (DUST + 1n) + offset}`;
+
 export function plan(request: PlanRequest): Plan {
   const prices = new Prices(request);
   const obstacles = new Map<Claim, Obstacle>();
   let merge: Planned | undefined;
   let batch: Batch | undefined;
-  // A payment is read as that of the first withdrawal which it fits. So none may pass another to the same script.
+  // A payment is read as that of the first withdrawal in the payout's range which it fits. So none may pass a like one.
   const passedOver = new Set<string>();
   for (const claim of request.claims) {
     const alone = claim.script.length > 0 ? prices.of([claim]) : undefined;
@@ -76,11 +80,9 @@ export function plan(request: PlanRequest): Plan {
       if (!own) obstacles.set(claim, "fee");
       merge ??= own;
     } else if (alone.share > worthOf(claim) - DUST) obstacles.set(claim, "fee");
-    else if (!passedOver.has(toHex(claim.script))) {
-      const larger = joined(batch, claim, alone, prices);
-      if (larger) batch = larger;
-      else passedOver.add(toHex(claim.script));
-    }
+    else if (![-1n, 0n, 1n].some((offset) => passedOver.has(likenessOf(claim, offset))))
+      batch = joined(batch, claim, alone, prices) ?? batch;
+    if (batch && batch.claims.at(-1) !== claim) passedOver.add(likenessOf(claim));
   }
   return { payout: batch && prices.payout(batch), merge, obstacles };
 }

@@ -45,14 +45,16 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
   expect(await reads(500)).toBe(await reads(1));
 });
 
-it("a payout that skips a withdrawal also skips later ones to the same address", () => {
-  const paidWith = (script) => {
-    const claims = [claimOf(60_000n, 0), claimOf(60_000n, 1), { ...claimOf(10_000n, 2), script }];
+it("a withdrawal does not pass a left-out one whose payment would look the same", () => {
+  const paidWith = (last) => {
+    const claims = [claimOf(60_000n, 0), claimOf(40_100n, 1), last];
     const request = { claims, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
     return plan(request).payout.claims.map(({ number }) => number);
   };
-  expect(paidWith(own)).toEqual([0n]);
-  expect(paidWith(Buffer.from([0, 20, ...Buffer.alloc(20, 1)]))).toEqual([0n, 2n]);
+  const script = Buffer.from([0, 20, ...Buffer.alloc(20, 1)]);
+  expect(paidWith(claimOf(39_900n, 2))).toEqual([0n]);
+  expect(paidWith({ ...claimOf(39_900n, 2), script })).toEqual([0n, 2n]);
+  expect(paidWith(claimOf(10_000n, 2))).toEqual([0n, 2n]);
 });
 
 it("the bridge forgets a spent UTXO once the spend is final", () => {
