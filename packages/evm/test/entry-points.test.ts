@@ -2,6 +2,7 @@ import { dirname, join } from "node:path";
 import { importsOf, readSources, type SourceFile } from "@coracle/testing";
 import { expect, it } from "vitest";
 import * as chain from "../src/chain/index.ts";
+import * as deprecated from "../src/deprecated.ts";
 import * as dev from "../src/dev/index.ts";
 import * as everything from "../src/index.ts";
 import * as machine from "../src/machine/index.ts";
@@ -28,8 +29,8 @@ const withoutTypes = (file: SourceFile): SourceFile => ({
 const lmdb = /^lmdb$/;
 const sockets = /^(ws|node:(net|tls|https?|http2|dgram)|@coracle\/base\/json-rpc)$/;
 
-it("each export of the package is in exactly one of the four entry points", () => {
-  const names = [machine, chain, rpc, dev].flatMap((entry) => Object.keys(entry));
+it("each export of the package is in exactly one of the four entry points, or deprecated", () => {
+  const names = [machine, chain, rpc, dev, deprecated].flatMap((entry) => Object.keys(entry));
   expect(names.sort()).toEqual(Object.keys(everything).sort());
 });
 

@@ -31,7 +31,6 @@ interface Wanted {
   readonly port: string;
 }
 
-/** Exported for tests. */
 function parseProxyName(text: string): Wanted {
   const parts = text.split(":");
   const [scheme, name = "", port = ""] = parts.length === 3 ? parts : ["", ...parts];
