@@ -10,6 +10,7 @@ import { renameDurably } from "@coracle/base/files";
 import { type Bytes, ChainNode, openChain } from "@coracle/evm";
 import { beginLog, type Position } from "@coracle/lease-log";
 import { privateFolder } from "@coracle/pod";
+import { type RecordedVaults, recordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import type { Network } from "../network/network.ts";
 import { openRecords } from "../records/store.ts";
@@ -41,8 +42,8 @@ export interface RestoreOptions {
   /** The name of the sequencer that will use the folder. This is its pod's name. */
   readonly id: string;
   readonly network: Network;
-  /** Called with the hash of the backup's newest block. */
-  readonly filled?: (hash: Bytes) => void;
+  /** Called with the hash of the backup's newest block, and with what its records say about the vaults. */
+  readonly filled?: (hash: Bytes, vaults: RecordedVaults) => void;
   /** Called with each folder in which `replaceByBackup` has kept former data, now or earlier. */
   readonly kept?: (dir: string) => void;
 }
@@ -96,7 +97,7 @@ async function fill({ dir, id, network, filled }: RestoreOptions, chunks: AsyncI
     await state.flush();
     // Create the log last: without one, the sequencer ignores everything else in the folder.
     await beginLog({ dir: logDirIn(dir), id, at: head });
-    filled?.(chain.headHash);
+    filled?.(chain.headHash, recordedVaults(records));
     return Number(chain.head.number);
   } finally {
     await records.close();

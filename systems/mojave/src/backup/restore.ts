@@ -13,7 +13,8 @@ import { isKubeError, type KubeObject, type Resource, resource, resources } from
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
-import { CONTAINER, CUSTODY_MAP, FILE, LEASE, SEQUENCERS } from "./context.ts";
+import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./context.ts";
+import { restoreCustody, savedCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import {
   ifThere,
@@ -29,8 +30,6 @@ import {
 
 const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
 const FIRST = `${SEQUENCERS}-0`;
-const SIGNERS_STOP =
-  "If Bitcoin has later blocks than the backup, the signers stop once these are replaced. Then delete their claims signer-datadir-*, and their pods.";
 
 export interface Restored {
   readonly height: number;
@@ -62,14 +61,17 @@ export async function restore(
       "refused",
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
+  const custody = await savedCustody(folder);
   const all = [sequencers, ...(await nodeWorkloads(context))];
   const resumeAll = () => Promise.all(all.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
   let last: LastBlock;
+  let advice: readonly string[];
   try {
     await Promise.all(all.map((workload) => stop(context, workload)));
     last = await fill(context, set, join(folder, FILE), disk);
     await Promise.all(all.map(({ object }) => removeClaims(context, object as StatefulSet)));
+    advice = await restoreCustody(context, custody, last.vaults);
     await leadAlone(context, sequencers);
   } catch (cause) {
     if (disk.mayBeReplaced) throw halfDone(cause);
@@ -83,9 +85,7 @@ export async function restore(
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
     ...keptIn.map((dir) => `${dir} on ${FIRST} may have another rollup's key. Delete it if that key holds no coins.`),
-    ...((await context.kube.get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace }).catch(ifThere))
-      ? [SIGNERS_STOP]
-      : []),
+    ...advice,
   ];
   return { height, text: lines.join("\n") };
 }

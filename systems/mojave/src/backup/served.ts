@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 import { type BackupContext, until } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { nameOf, podsOf, replicasOf, type Workload } from "./workloads.ts";
 
@@ -14,6 +15,8 @@ export interface LastBlock {
   readonly height: number;
   /** Sequencers of version 0.1.0 don't print it. */
   readonly hash?: string;
+  /** Nor these. */
+  readonly vaults?: RecordedVaults;
 }
 
 /** Prints the hash of a block. Its arguments are the port of JSON-RPC and the height. */

@@ -2,7 +2,7 @@
  * The main loop of the Bitcoin bridge, which the leader runs: it credits deposits and pays withdrawals. It is a single
  * loop, so that nothing else assigns numbers to credits.
  */
-import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
+import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import {
@@ -16,6 +16,7 @@ import {
   type Trail,
 } from "../bitcoin/follow.ts";
 import { MojaveError } from "../errors.ts";
+import { checksIn } from "../records/checks.ts";
 import { recordNames } from "../records/names.ts";
 import { announceChecks } from "./announce.ts";
 import { Arrivals } from "./arrivals.ts";
@@ -40,6 +41,9 @@ const MAX_BLOCKS = 10_000n;
 /** Allows for the times of Bitcoin's blocks, which may be wrong by hours, and for a sequencer's clock. */
 const START_MARGIN_SECONDS = 86_400;
 
+const NO_CHECKS =
+  "it has no address and credits nothing until the checks are on, because its signers require them. Set BITCOIN_CHECKS=true";
+
 export class Bridge {
   readonly #context: Context;
   readonly #confirmed: Source;
@@ -59,7 +63,11 @@ export class Bridge {
   async round(): Promise<boolean> {
     if (!totalsIn(this.#context.records).isCurrent) await upgradeRecords(this.#context);
     const trail = await this.#begin();
+    const lackedChecks = this.#lacksChecks;
     await announceChecks(this.#context);
+    await report(this.#context, "checks", this.#lacksChecks ? NO_CHECKS : undefined);
+    // Once the notice is recorded, the next round gives out the address.
+    if (lackedChecks) return !this.#lacksChecks || this.#rescan(trail[0]);
     // Payments on Bitcoin are matched with the withdrawals in the records, so those come first.
     while (await this.#indexWithdrawals());
     if (await this.#readBlock(trail)) return true;
@@ -68,6 +76,10 @@ export class Bridge {
     await this.#arrivals.update(trail[0]);
     if (!(await this.#awaitsUpgrade())) await this.#payer.pay();
     return this.#rescan(trail[0]);
+  }
+
+  get #lacksChecks(): boolean {
+    return this.#context.requiresChecks === true && !checksIn(this.#context.records);
   }
 
   /** Such a node has nothing new, and would call coins spent that it has not seen yet. */
@@ -105,10 +117,17 @@ export class Bridge {
   /** Records the address together with the place from which Bitcoin is read, so that no deposit comes before it. */
   async #begin(): Promise<Trail> {
     const { records, wallet, vaults } = this.#context;
+    // Records that were rebuilt from Bitcoin know the first vault only from the notice.
+    const announced = checksIn(records)?.script;
+    if (announced !== undefined && announced !== toHex(wallet.script))
+      throw new MojaveError(
+        "config",
+        `The bridge began with another vault, whose script is ${announced}. Set CUSTODY to the text that you kept with the signers' keys.`,
+      );
     const draft = new Draft(records);
     const own = ownScript(records, wallet.script);
     const address = areEqual(own, wallet.script) ? wallet.address : vaultWith(vaults?.list ?? [], own)?.address;
-    if (address === undefined) draft.delete(recordNames.bridgeAddress);
+    if (address === undefined || this.#lacksChecks) draft.delete(recordNames.bridgeAddress);
     else if (!areEqual(records.get(recordNames.bridgeAddress) ?? EMPTY, Buffer.from(address)))
       draft.set(recordNames.bridgeAddress, Buffer.from(address));
     if (!records.get(recordNames.bridgeTrail))

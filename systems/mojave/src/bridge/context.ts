@@ -16,6 +16,8 @@ export interface Context extends Pick<Term, "records" | "record" | "logger"> {
   readonly wallet: Wallet;
   /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
   readonly vaults?: Vaults | undefined;
+  /** Whether signers would take a credit from before the notice of the checks for minted coins. */
+  readonly requiresChecks?: boolean;
   readonly pause: Pause;
   /** The last block of the rollup whose withdrawals may be paid. */
   readonly settled: () => bigint | undefined;

@@ -10,6 +10,8 @@ const SUBJECTS = {
   /** The Bitcoin node lacks blocks that the bridge has read. */
   behind: "bridge",
   rescan: "bridge",
+  /** The signers require the checks, which are not on yet. */
+  checks: "bridge",
   /** The records were rebuilt, and have credits for deposits that the bridge has not read yet. */
   rebuilt: "bridge",
   /** The next payout does not get to Bitcoin. */

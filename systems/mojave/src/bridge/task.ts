@@ -41,6 +41,7 @@ export interface Held {
   readonly vaults: Vaults;
   readonly maxInputs: number;
   readonly startHeight: number;
+  readonly requiresChecks: boolean;
 }
 
 /** Converts deposits to credits, and pays withdrawals on Bitcoin. */

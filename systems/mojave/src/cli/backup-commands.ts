@@ -1,6 +1,7 @@
 /** `mojave-sequencer backup` and `restore`. */
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
+import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { readBackup } from "../operator/client.ts";
 import { addOptions } from "../options/table.ts";
@@ -39,15 +40,15 @@ export function addBackupCommands(root: Command): void {
       const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
       const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");
       const { readNetwork } = await import("../network/network.ts");
-      let hash = "";
-      const filled = (newest: Uint8Array) => {
-        hash = `0x${Buffer.from(newest).toString("hex")}`;
+      let found = {};
+      const filled = (newest: Uint8Array, vaults: RecordedVaults) => {
+        found = { hash: `0x${Buffer.from(newest).toString("hex")}`, vaults };
       };
       const keptIn: string[] = [];
       const kept = (dir: string) => keptIn.push(dir);
       const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network), filled, kept };
       const height = await (replace ? replaceByBackup : restoreBackup)(options, process.stdin);
-      process.stdout.write(`${JSON.stringify({ height, hash, ...(keptIn.length > 0 && { keptIn }) })}\n`);
+      process.stdout.write(`${JSON.stringify({ height, ...found, ...(keptIn.length > 0 && { keptIn }) })}\n`);
       // An open pipe would keep the program from ending.
       process.stdin.destroy();
     });

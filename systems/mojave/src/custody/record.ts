@@ -2,12 +2,14 @@
  * Stores the setting CUSTODY, which says who holds the bridge's coins, in the sequencers' replicated database. So they
  * agree on it, and never fall back to their own key.
  */
+import { toHex } from "@coracle/evm";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { laterScripts, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
+import { checksIn } from "../records/checks.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
-import { checkCustody, parseCustody } from "./vault.ts";
+import { checkCustody, parseCustody, scriptsOf } from "./vault.ts";
 
 const textIn = (records: Records, name: string): string | undefined => {
   const found = records.get(name);
@@ -16,6 +18,22 @@ const textIn = (records: Records, name: string): string | undefined => {
 
 /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
 export const custodyIn = (records: Records): string | undefined => textIn(records, recordNames.custody);
+
+/** What a restore must know to find the right `CUSTODY`. Scripts are in hex. */
+export interface RecordedVaults {
+  readonly custody: string | undefined;
+  /** The script with which the bridge began. Undefined if the records don't show that it has. */
+  readonly firstScript: string | undefined;
+  /** The script that the sequencers' key spends. */
+  readonly keyScript: string | undefined;
+}
+
+export function recordedVaults(records: Records): RecordedVaults {
+  const [key, custody] = [records.get(recordNames.key), custodyIn(records)];
+  const keyScript = key && toHex(taprootOf(bitcoinKey(key, "deposits"), "main").script);
+  const begunWith = records.get(recordNames.bridgeTrail) && (scriptsOf(custody)[0] ?? keyScript);
+  return { custody, firstScript: checksIn(records)?.script ?? begunWith, keyScript };
+}
 
 /**
  * Throws `config` if the text contradicts the bridge's past. `chain` is the name of Bitcoin's chain, by default from the
@@ -41,6 +59,13 @@ function requireSamePast(records: Records, text: string, chain: string): void {
     throw new MojaveError(
       "config",
       `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${known ?? `HEIGHT;${own}`};K:KEY,KEY,..."`,
+    );
+  // Records that were rebuilt from Bitcoin know the first vault only from the notice.
+  const announced = checksIn(records)?.script;
+  if (announced !== undefined && toHex(vaults[0].script) !== announced)
+    throw new MojaveError(
+      "config",
+      `CUSTODY is another rollup's: this one's bridge began with the script ${announced}. Set the text that you kept with the signers' keys, or none if there were no signers.`,
     );
   if (!vaults[0].quorum && vaults[0].address !== own)
     throw new MojaveError("config", `The address in CUSTODY must be that of the sequencers' key, ${own}.`);

@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { type BridgeOptions, createBridge, type Held } from "../bridge/task.ts";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
+import { policyIn, postsDataAfter } from "../records/policy.ts";
 import type { RemoteSigner } from "./protocol.ts";
 import { custodyChange, custodyIn } from "./record.ts";
 import { MAX_VAULT_INPUTS, parseCustody } from "./vault.ts";
@@ -20,6 +21,9 @@ export interface CustodyBridgeOptions extends Omit<BridgeOptions, "custody"> {
   readonly timeoutMs?: number;
 }
 
+const NO_DATA =
+  "CUSTODY needs the blocks' data on Bitcoin, since signers derive the rollup from it. The bridge waits: set BITCOIN_DATA=true";
+
 export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
   const { signers, wanted, hasOlderStandby, timeoutMs = 30_000, maxInputs = MAX_VAULT_INPUTS } = options;
   const opened = new WeakMap<Term, Held & { readonly text: string }>();
@@ -27,6 +31,8 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
   async function custody(term: Term, chain: string): Promise<Held | undefined> {
     const { records, record, key, signal, logger } = term;
     const next = await wanted?.(term);
+    if ((next ?? custodyIn(records)) !== undefined && !postsDataAfter(policyIn(records), term.chain.head.number))
+      throw new MojaveError("config", NO_DATA);
     if (next !== undefined && next !== custodyIn(records)) {
       // As a leader, it would give out the address of the sequencers' key again.
       if (hasOlderStandby?.())
@@ -40,7 +46,8 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
       const { fromHeight, vaults: list } = parseCustody(text, chain);
       const pause = () => setImmediate(undefined, { signal });
       const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs, pause, signal });
-      opened.set(term, { text, vaults, maxInputs, startHeight: fromHeight });
+      const requiresChecks = list[0].quorum !== undefined;
+      opened.set(term, { text, vaults, maxInputs, startHeight: fromHeight, requiresChecks });
     }
     return opened.get(term);
   }

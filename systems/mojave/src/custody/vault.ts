@@ -6,7 +6,7 @@
  * A vault's output is `tr(H, sortedmulti_a(K, KEY...))` of BIP 387. H is BIP 341's point without a known private key, so
  * the script is the only way to spend it.
  */
-import type { Bytes } from "@coracle/evm";
+import { type Bytes, toHex } from "@coracle/evm";
 import { p2tr, p2tr_ms, TaprootControlBlock, taprootNumsKey } from "@scure/btc-signer";
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
 import { networkOf } from "../bitcoin/keys.ts";
@@ -52,8 +52,21 @@ export function parseCustody(text: string, chain: string): Custody {
 
 /** Checks all that can be checked without knowing the chain of Bitcoin. Throws `config`. */
 export function checkCustody(text: string): void {
+  parseCustody(text, likelyChain(text));
+}
+
+/** The vaults' scripts in hex, which are the same on every chain. Empty unless the text is valid. */
+export function scriptsOf(text = ""): readonly string[] {
+  try {
+    return parseCustody(text, likelyChain(text)).vaults.map(({ script }) => toHex(script));
+  } catch {
+    return [];
+  }
+}
+
+function likelyChain(text: string): string {
   const prefix = /;\s*(bc|bcrt|cdev)1/.exec(text)?.[1];
-  parseCustody(text, { bc: "main", bcrt: "regtest", cdev: "devnet" }[prefix ?? ""] ?? "test");
+  return { bc: "main", bcrt: "regtest", cdev: "devnet" }[prefix ?? ""] ?? "test";
 }
 
 function keyVault(address: string, chain: string): Vault {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { LogStatus } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
-import { type Policy, policyChange, policyIn } from "../records/policy.ts";
+import { type Policy, policyChange, policyIn, postsDataAfter } from "../records/policy.ts";
 import type { LeaderTask } from "./task.ts";
 import { wait } from "./wait.ts";
 
@@ -29,6 +29,12 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
       throw new MojaveError(
         "refused",
         "the checks can't be switched off, since nodes would stop. Unset BITCOIN_CHECKS",
+      );
+    const stopsData = policy.dataFrom !== current.dataFrom && !postsDataAfter(policy, chain.head.number);
+    if (stopsData && records.get(recordNames.custody))
+      throw new MojaveError(
+        "refused",
+        "the blocks' data can't be switched off with CUSTODY, since signers would sign no payout. Unset BITCOIN_DATA",
       );
     if (!isDeepStrictEqual(policy, current)) {
       // As a leader, it would not find the new commitments, and would commit the same batches again.

@@ -26,4 +26,8 @@ export function policyIn(records: Records): Policy {
   return found ? { ...FIRST_VERSION_POLICY, ...JSON.parse(Buffer.from(found).toString()) } : FIRST_VERSION_POLICY;
 }
 
+/** Whether the data of all blocks after this height goes to Bitcoin. */
+export const postsDataAfter = ({ dataFrom }: Policy, height: bigint): boolean =>
+  dataFrom > 0 && dataFrom <= height + 1n;
+
 export const policyChange = (policy: Policy): RecordChange => [recordNames.policy, Buffer.from(JSON.stringify(policy))];

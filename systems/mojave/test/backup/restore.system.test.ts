@@ -3,9 +3,20 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
-import { afterAll, expect, it } from "vitest";
-import { CONTAINER, FILE, LEASE, NODES, SEQUENCERS } from "../../src/backup/context.ts";
+import { afterAll, describe, expect, it } from "vitest";
+import {
+  CONTAINER,
+  CUSTODY_FILE,
+  CUSTODY_MAP,
+  FILE,
+  LEASE,
+  NODES,
+  SEQUENCERS,
+  SIGNERS,
+} from "../../src/backup/context.ts";
 import { restore } from "../../src/backup/restore.ts";
+import { taprootOf } from "../../src/bitcoin/keys.ts";
+import { publicKeyOf, scriptsOf } from "../../src/custody/vault.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "mojave-restore-"));
 writeFileSync(join(folder, FILE), "");
@@ -18,7 +29,7 @@ const WORKLOADS = [
   ["deployments", "mojave-node-deployment", NODES, 1],
 ] as const;
 
-function cluster() {
+function cluster(isSlow = true) {
   const objects = new Map();
   for (const [plural, name, app, replicas] of WORKLOADS) {
     const containers = [{ name: app, ports: [{ name: "http", containerPort: 1 }] }];
@@ -38,7 +49,15 @@ function cluster() {
         status: { conditions: [{ type: "Ready", status: "True" }] },
       })),
     );
-  const world = { fill: "works", otherChainAt: "", replicas, seen: [] as string[] };
+  const world = {
+    fill: "works",
+    otherChainAt: "",
+    replicas,
+    objects,
+    vaults: {},
+    logged: [] as string[],
+    seen: [] as string[],
+  };
   /** The first sequencer is slow: it takes the Lease only after somebody has looked for that in vain. */
   const elect = () => {
     if (replicas()[0] > 0) objects.set(`leases/${LEASE}`, { spec: { holderIdentity: `${SEQUENCERS}-0` } });
@@ -51,6 +70,7 @@ function cluster() {
           : [...objects].filter(([key]) => key.startsWith(`${plural}/`)).map(([, object]) => object),
     }),
     get: async ({ plural }, name) => {
+      if (!isSlow && plural === "leases") elect();
       const found = objects.get(`${plural}/${name}`);
       if (found) return found;
       if (plural === "leases") elect();
@@ -60,10 +80,14 @@ function cluster() {
       const status = { containerStatuses: [{ state: { running: {} } }] };
       objects.set(`${plural}/${object.metadata.name}`, { ...object, status });
     },
-    patch: async ({ plural }, name, { metadata, spec }) => {
+    patch: async ({ plural }, name, { metadata, spec, data }) => {
       const annotations = Object.fromEntries(Object.entries(metadata.annotations).filter(([, value]) => value));
       const before = objects.get(`${plural}/${name}`);
-      objects.set(`${plural}/${name}`, { metadata: { name, annotations }, spec: { ...before.spec, ...spec } });
+      objects.set(`${plural}/${name}`, {
+        metadata: { name, annotations },
+        spec: { ...before.spec, ...spec },
+        data: { ...before.data, ...data },
+      });
       if (!objects.has(`leases/${LEASE}`)) world.seen.push(`without a Lease: ${replicas()}`);
     },
     delete: async ({ plural }, name) => objects.delete(`${plural}/${name}`),
@@ -74,10 +98,10 @@ function cluster() {
       output.write(name === world.otherChainAt ? "0xcd" : HASH);
     } else if (world.fill === "breaks") throw new Error("the connection broke");
     else if (world.fill === "refuses") return { code: 1, stderr: "the copy is damaged" };
-    else output.write(JSON.stringify({ height: 7, hash: HASH }));
+    else output.write(JSON.stringify({ height: 7, hash: HASH, vaults: world.vaults }));
     return { code: 0, stderr: "" };
   };
-  const site = { kube, namespace: "1sixtech", pipe, log: () => undefined } as never;
+  const site = { kube, namespace: "1sixtech", pipe, log: (line) => world.logged.push(line) } as never;
   return Object.assign(world, { restore: () => restore(site, { folder, only: undefined }) });
 }
 
@@ -111,4 +135,61 @@ it("a failed restore leaves all pods stopped while a disk may have the backup, u
   world.fill = "works";
   await world.restore();
   expect(world.replicas()).toEqual([2, 3, 1]);
+});
+
+describe("CUSTODY", () => {
+  const [a, b, c] = [1, 2, 3].map((byte) => `1:${publicKeyOf(new Uint8Array(32).fill(byte))}`);
+  const { address } = taprootOf(new Uint8Array(32).fill(4), "regtest");
+  const [fresh, ours, moved] = [`0;${a}`, `0;${b}`, `0;${address};${c}`];
+  const [[keyScript], [firstScript]] = [scriptsOf(moved), scriptsOf(ours)];
+  const [DATA, KEY] = ["datadir", "key"].map((kind) => `persistentvolumeclaims/signer-${kind}-${SIGNERS}-0`);
+
+  async function restored(current: string | undefined, file: string | undefined, vaults: object) {
+    const world = Object.assign(cluster(false), { vaults: { keyScript, ...vaults } });
+    const { objects } = world;
+    const settings = `configmaps/${CUSTODY_MAP}`;
+    if (current) objects.set(settings, { data: { CUSTODY: current, SIGNER_URLS: "http://signer" } });
+    const spec = { replicas: 3, selector: { matchLabels: { app: SIGNERS } }, template: {} };
+    const signers = { metadata: { name: SIGNERS }, spec };
+    objects.set(`statefulsets/${SIGNERS}`, signers);
+    for (const claim of [DATA, KEY]) objects.set(claim, { metadata: { name: claim.split("/")[1] } });
+    if (file) writeFileSync(join(folder, CUSTODY_FILE), `${file}\n`);
+    const { text } = await world.restore().finally(() => rmSync(join(folder, CUSTODY_FILE), { force: true }));
+    const after = objects.get(`statefulsets/${SIGNERS}`);
+    expect([after.spec.replicas, objects.has(KEY)]).toEqual([3, true]);
+    const custody = objects.get(settings)?.data.CUSTODY ?? undefined;
+    return { text, custody, logged: world.logged.join(), isRestarted: after !== signers, hasData: objects.has(DATA) };
+  }
+
+  it.each([
+    ["a backup with custody", ours, { custody: ours, firstScript }, ours, "import-key"],
+    ["a backup that has lost its file", undefined, { custody: ours, firstScript }, ours, "import-key"],
+    ["a backup without custody", undefined, { firstScript: keyScript }, undefined, "the sequencers' key holds"],
+    ["a backup whose bridge never ran", undefined, {}, undefined, "the sequencers' key holds"],
+    ["a rebuilt folder", undefined, { firstScript }, undefined, "waits until you set CUSTODY"],
+    ["a rebuilt folder with the file", ours, { firstScript }, ours, "import-key"],
+    ["a rebuilt folder with a wrong file", moved, { firstScript }, undefined, "was not used"],
+  ])("of a new cluster is printed and replaced by %s", async (_, file, vaults, custody, advice) => {
+    const found = await restored(fresh, file, vaults);
+    expect(found).toMatchObject({ custody, isRestarted: true, hasData: false, logged: expect.stringContaining(fresh) });
+    for (const part of [fresh, advice]) expect(found.text).toContain(part);
+  });
+
+  it.each([
+    ["is the backup's", ours, ours, { custody: ours, firstScript }],
+    ["has a later vault", `${ours};${c}`, ours, { custody: ours, firstScript }],
+    ["was switched on after the backup", moved, undefined, { firstScript: keyScript }],
+    ["is that of a rebuilt folder", ours, undefined, { firstScript }],
+  ])("stays if it %s", async (_, custody, file, vaults) => {
+    expect(await restored(custody, file, vaults)).toMatchObject({ custody, isRestarted: false, hasData: true });
+  });
+
+  it("is left to the operator if the sequencers know no signers", async () => {
+    const { text } = await restored(undefined, ours, { custody: ours, firstScript });
+    expect(text).toContain(`Set SIGNER_URLS and CUSTODY="${ours}"`);
+  });
+
+  it("refuses a damaged file", async () => {
+    await expect(restored(fresh, "0;1:", {})).rejects.toThrow("Nothing was changed");
+  });
 });

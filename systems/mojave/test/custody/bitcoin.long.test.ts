@@ -21,6 +21,7 @@ import { settledTransfers } from "../../src/custody/transfers.ts";
 import { parseCustody, publicKeyOf } from "../../src/custody/vault.ts";
 import { afterCredits, creditsDue, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { FIRST_VERSION_POLICY, policyChange } from "../../src/records/policy.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
 import { refusalsOf } from "../support/standard.ts";
 import { testChain, testTerm } from "../support/term.ts";
@@ -125,7 +126,7 @@ it("threshold signers take custody, pay withdrawals, are replaced, and refuse a 
   const bitcoin = { ...node.bitcoin, send, until: () => bitcoin };
   let custody: string | undefined;
   let signers: readonly RemoteSigner[] = [];
-  term.records.write([[recordNames.key, term.key]]);
+  term.records.write([[recordNames.key, term.key], policyChange({ ...FIRST_VERSION_POLICY, dataFrom: 1 })]);
   running = createCustodyBridge({
     ...{ bitcoin, confirmations: CONFIRMATIONS, everyMs: 10, maxInputs: MAX_INPUTS, startHeight: 100 },
     ...{ settled: () => chain.head.number, signers: () => signers, wanted: async () => custody },

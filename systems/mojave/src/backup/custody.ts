@@ -1,0 +1,103 @@
+/**
+ * Gives a restored rollup its own `CUSTODY`. The cluster's may be another rollup's: `coracle up` creates a new vault.
+ * No key is touched, and a text that is replaced is printed.
+ */
+import { join } from "node:path";
+import { readText } from "@coracle/base/text";
+import { type BackupContext, until } from "@coracle/drill";
+import { resource, resources } from "@coracle/kube";
+import type { RecordedVaults } from "../custody/record.ts";
+import { scriptsOf } from "../custody/vault.ts";
+import { codeOf, MojaveError } from "../errors.ts";
+import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "./context.ts";
+import { ifThere, isInRestore, nameOf, resume, stop, type Workload } from "./workloads.ts";
+
+const claims = resource("v1", "persistentvolumeclaims");
+/** The signers' copies of the chain. Their keys are on other claims. */
+const SIGNER_DATA = `signer-datadir-${SIGNERS}-`;
+const FORMER = "coracle.dev/custody-before-restore";
+const WHERE = `the ConfigMap ${CUSTODY_MAP}`;
+const RESTART = "then restart the signers and the sequencers";
+const IMPORT_KEYS =
+  "Withdrawals wait until the signers have the keys of this vault. Put each back with mojave-signer import-key, and delete its pod.";
+const SIGNERS_STOP =
+  "If Bitcoin has later blocks than the backup, the signers stop once these are replaced. Then delete their claims signer-datadir-*, and their pods.";
+
+/** Undefined if the folder has no such file. Rejects with `invalid` if the file is not a `CUSTODY`. */
+export async function savedCustody(folder: string): Promise<string | undefined> {
+  const file = join(folder, CUSTODY_FILE);
+  const text = await readText(file).catch((error: unknown) => {
+    if (codeOf(error) !== "ENOENT") throw error;
+  });
+  if (typeof text !== "string") return undefined;
+  if (scriptsOf(text).length > 0) return text.trim();
+  throw new MojaveError("invalid", `${file} must have the text of CUSTODY. Nothing was changed.`);
+}
+
+/** Call it while the sequencers are stopped. Resolves with the lines that the operator must read. */
+export async function restoreCustody(
+  context: BackupContext,
+  saved: string | undefined,
+  recorded: Partial<RecordedVaults> = {},
+): Promise<readonly string[]> {
+  const { kube, namespace } = context;
+  const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifThere);
+  const { CUSTODY: current, SIGNER_URLS: urls } = settings?.data ?? {};
+  const first = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
+  const fits = (text: string | undefined) => first !== undefined && scriptsOf(text)[0] === first;
+  // Vaults are only appended, and the coins may have moved on since the backup. So the longest text is right.
+  const [wanted] = [current, saved, recorded.custody]
+    .filter(fits)
+    .toSorted((a, b) => scriptsOf(b).length - scriptsOf(a).length);
+  // Sequencers don't start with CUSTODY alone.
+  const next = urls || wanted === current ? wanted : undefined;
+  const object = await kube.get(resources.statefulSets, SIGNERS, { namespace }).catch(ifThere);
+  const signers = object && ({ kind: resources.statefulSets, object } as Workload);
+  const isChanged = next !== current;
+  const former = isChanged && current ? [`CUSTODY was "${current}". Keep this text if its vault holds coins.`] : [];
+  if (isChanged) {
+    for (const line of former) context.log(line);
+    if (signers) await stop(context, signers);
+    if (current && !fits(current)) await removeSignerData(context);
+    const change = { metadata: { annotations: { [FORMER]: current ?? null } }, data: { CUSTODY: next ?? null } };
+    await kube.patch(resources.configMaps, CUSTODY_MAP, change, { namespace });
+  }
+  const wasInterrupted = signers !== undefined && isInRestore(signers);
+  if (signers && (isChanged || wasInterrupted)) await resume(context, signers);
+  const hasSigners = first !== recorded.keyScript;
+  return [
+    ...former,
+    ...(saved && !fits(saved) ? [`The file ${CUSTODY_FILE} was not used: this rollup began with another vault.`] : []),
+    ...adviceFor({ wanted, next, hasSigners, isChanged: isChanged || wasInterrupted }),
+  ];
+}
+
+interface Outcome {
+  /** The rollup's `CUSTODY`, if it is known. */
+  readonly wanted: string | undefined;
+  /** What the ConfigMap has now. */
+  readonly next: string | undefined;
+  /** Whether the bridge began with a vault of signers. */
+  readonly hasSigners: boolean;
+  readonly isChanged: boolean;
+}
+
+function adviceFor({ wanted, next, hasSigners, isChanged }: Outcome): readonly string[] {
+  if (next) return isChanged ? [`CUSTODY in ${WHERE} is now "${next}".`, IMPORT_KEYS, SIGNERS_STOP] : [SIGNERS_STOP];
+  if (wanted) return [`Set SIGNER_URLS and CUSTODY="${wanted}" in ${WHERE}, ${RESTART}.`, IMPORT_KEYS];
+  const setIt = `set CUSTODY in ${WHERE} to the text that you kept with their keys, ${RESTART}.`;
+  if (hasSigners) return [`Signers hold this rollup's coins. The bridge waits until you ${setIt}`, IMPORT_KEYS];
+  if (!isChanged) return [];
+  return [
+    `The backup has no CUSTODY, so it is gone from ${WHERE}: the sequencers' key holds the coins.`,
+    `If they have moved to signers, which a rebuilt folder does not show, ${setIt}`,
+  ];
+}
+
+/** They have followed another rollup, and derive this one from Bitcoin. */
+async function removeSignerData({ kube, namespace }: BackupContext): Promise<void> {
+  const names = async () =>
+    (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_DATA));
+  for (const name of await names()) await kube.delete(claims, name, { namespace }).catch(ifThere);
+  await until("the signers' data to be gone", async () => (await names()).length === 0);
+}

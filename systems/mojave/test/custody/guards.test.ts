@@ -1,0 +1,96 @@
+/** Settings with which the coins would be locked or forgotten. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { toHex } from "@coracle/evm";
+import { afterAll, expect, it } from "vitest";
+import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
+import { bridgeStatus } from "../../src/bridge/status.ts";
+import { custodyIn, recordedVaults } from "../../src/custody/record.ts";
+import { createCustodyBridge } from "../../src/custody/task.ts";
+import { custodyText, parseCustody, publicKeyOf } from "../../src/custody/vault.ts";
+import { createPolicyTask } from "../../src/leader/policy.ts";
+import { checksIn } from "../../src/records/checks.ts";
+import { decodeCredit, origins } from "../../src/records/credits.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { DEFAULT_POLICY, type Policy, policyChange, policyIn } from "../../src/records/policy.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { type TestTerm, testChain, testTerm } from "../support/term.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "mojave-guards-"));
+const chain = await testChain(dir);
+afterAll(async () => {
+  await chain.close();
+  rmSync(dir, { recursive: true });
+});
+
+const [ours, other] = [1, 2].map((byte) => custodyText(1, 1, [publicKeyOf(new Uint8Array(32).fill(byte))]));
+const [vault] = parseCustody(ours, "regtest").vaults;
+
+function rollup(policy: Partial<Policy> = {}, given: Partial<TestTerm> = {}) {
+  const term = testTerm(chain, given);
+  const { records } = term;
+  const bitcoin = new FakeBitcoin();
+  bitcoin.mine(3);
+  records.write([[recordNames.key, term.key], policyChange({ ...DEFAULT_POLICY, ...policy })]);
+  return {
+    ...{ bitcoin, records, key: term.key },
+    status: () => bridgeStatus(records, chain),
+    /** Runs the bridge until it has nothing to do. */
+    bridge(custody?: string) {
+      const next = term.next();
+      const options = { bitcoin, confirmations: 1, signers: () => [], wanted: async () => custody };
+      return createCustodyBridge(options).run(next, next.end);
+    },
+    set(wanted: Partial<Policy>) {
+      const next = term.next();
+      return createPolicyTask({ wanted, hasOlderStandby: () => false, standbys: () => [] }).run(next, next.end);
+    },
+  };
+}
+
+it.each([0, 500])("CUSTODY and BITCOIN_DATA=%i exclude each other, whichever comes first", async (dataFrom) => {
+  const { bridge, set, records } = rollup({ dataFrom });
+  await expect(bridge(ours)).rejects.toThrow("set BITCOIN_DATA=true");
+  expect(custodyIn(records)).toBeUndefined();
+  await set({ dataFrom: 1 });
+  await bridge(ours);
+  await expect(set({ dataFrom })).rejects.toThrow("Unset BITCOIN_DATA");
+  expect([custodyIn(records), policyIn(records).dataFrom]).toEqual([ours, 1]);
+});
+
+it("a first vault of signers has no address and no credit before the notice of the checks", async () => {
+  const { bridge, set, status, records, bitcoin } = rollup({ checksFrom: 0 });
+  const account = { satoshis: 0n, script: Buffer.from(`6a14${"09".repeat(20)}`, "hex") };
+  bitcoin.pay([{ satoshis: 50_000n, script: vault.script }, account]);
+  bitcoin.mine();
+  await bridge(ours);
+  expect(status().address).toBeUndefined();
+  expect(status()).toMatchObject({ creditsWaiting: 0, problem: expect.stringContaining("BITCOIN_CHECKS=true") });
+  await set({ checksFrom: 1 });
+  await bridge(ours);
+  expect([status().address, status().problem, checksIn(records)?.from]).toEqual([vault.address, undefined, 1]);
+  const credits = Array.from(records.list("credit/"), ([, credit]) => decodeCredit(credit).origin);
+  expect([...new Set(credits)]).toEqual([origins.notice, origins.bitcoin]);
+});
+
+it("rebuilt records take only the first vault that their notice names", async () => {
+  const lost = rollup();
+  await lost.bridge(ours);
+  const { bridge, status, records } = rollup({}, { key: lost.key });
+  records.write([[recordNames.checks, lost.records.get(recordNames.checks)]]);
+  expect(recordedVaults(records)).toMatchObject({ custody: undefined, firstScript: toHex(vault.script) });
+  await expect(bridge(other)).rejects.toThrow("CUSTODY is another rollup's");
+  await expect(bridge()).rejects.toThrow("The bridge began with another vault");
+  expect(status().address).toBeUndefined();
+  await bridge(ours);
+  expect(status().address).toBe(vault.address);
+});
+
+it("records without custody or checks name the sequencers' key, once the bridge has begun", async () => {
+  const { bridge, records, key } = rollup({ checksFrom: 0, dataFrom: 0 });
+  const keyScript = toHex(taprootOf(bitcoinKey(key, "deposits"), "regtest").script);
+  expect(recordedVaults(records)).toEqual({ keyScript });
+  await bridge();
+  expect(recordedVaults(records)).toEqual({ keyScript, firstScript: keyScript });
+});
