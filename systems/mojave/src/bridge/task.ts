@@ -2,6 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
+import { checksIn } from "../records/checks.ts";
 import type { Records } from "../records/records.ts";
 import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/committer.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
@@ -15,7 +16,7 @@ import { openWallet } from "./wallet.ts";
 
 export interface BridgeOptions extends Backing {
   readonly bitcoin: Bitcoin;
-  /** The number of confirmations on Bitcoin after which a payment counts. Default: 6. */
+  /** The number of confirmations on Bitcoin after which a payment counts, unless nodes check for more. Default: 6. */
   readonly confirmations?: number;
   /** How often Bitcoin is checked, in milliseconds. Default: 5 seconds. */
   readonly everyMs?: number;
@@ -49,9 +50,14 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
   name: "bridge",
   isVital: false,
   run: async (term, onWorking) => {
-    const { everyMs = 5_000, confirmations = DEFAULT_CONFIRMATIONS, settled = settledHeight } = options;
+    const { everyMs = 5_000, settled = settledHeight } = options;
     const { maxFeeRate = DEFAULT_MAX_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
+    // With fewer than the notice names, nodes would stop at each deposit.
+    const confirmations = Math.max(
+      options.confirmations ?? DEFAULT_CONFIRMATIONS,
+      checksIn(records)?.confirmations ?? 0,
+    );
     const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();
     await requireFit(term, chain, options);

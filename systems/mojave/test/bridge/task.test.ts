@@ -3,6 +3,8 @@ import { describe, expect } from "vitest";
 import { decodePayout } from "../../src/bridge/payout.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { sequencersKey } from "../../src/sequencer/bootstrap.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { testTerm } from "../support/term.ts";
@@ -21,6 +23,19 @@ describe("deposits", () => {
     fixture.bitcoin.mine(5);
     await fixture.nextRound();
     expect(fixture.credits).toHaveLength(1);
+  });
+
+  it("need the confirmations that nodes check for, even if the setting is lowered", async ({ fixture }) => {
+    fixture.term.records.write([policyChange(DEFAULT_POLICY)]);
+    await fixture.nextRound();
+    await fixture.succeed({ confirmations: 1 });
+    const id = fixture.deposit(50_000n);
+    const credit = () => fixture.term.records.get(recordNames.deposit(id));
+    fixture.bitcoin.mine(CONFIRMATIONS - 1);
+    await fixture.nextRound();
+    expect(credit()).toBeUndefined();
+    fixture.bitcoin.mine();
+    await expect.poll(credit).toBeDefined();
   });
 
   it("are not credited twice after a reorg deeper than the confirmation depth", async ({ fixture }) => {
