@@ -11,6 +11,7 @@ import { numberOf, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
 import { type Context, commit } from "./context.ts";
 import { Draft } from "./ledger.ts";
+import { problemIn } from "./problems.ts";
 import { nextIndexed } from "./progress.ts";
 import { isRescanning } from "./rescan.ts";
 
@@ -21,6 +22,8 @@ export async function announceChecks(context: Context): Promise<void> {
   if (checksFrom === 0 || rollup.head() + 1n < checksFrom || records.get(recordNames.checks)) return;
   // A rescan may still credit old deposits, which nodes would not count.
   if (isRescanning(records)) return;
+  // Deposits that have their credits lie ahead of the trail. Nodes would count them, and accept a second credit.
+  if (problemIn(records, "rebuilt")) return;
   const trail = decodeTrail(records.get(recordNames.bridgeTrail) as Bytes);
   const [due] = records.list("due/", { limit: 1 });
   const checks = {

@@ -79,6 +79,7 @@ export async function rebuild(
 ): Promise<void> {
   const { fromHeight = 0, log } = options;
   const { chain } = node;
+  const hasBackup = records.get(recordNames.key) !== undefined;
   const key = keyOf(options, records);
   const record = async (changes: readonly RecordChange[]) => records.write(changes);
   const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
@@ -95,11 +96,13 @@ export async function rebuild(
   const { epoch, index } = positionIn(records, ownRows.recorded);
   const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
   const policy = policyIn(records);
+  // The checks can't be switched off again, so the default for new rollups must not switch them on.
+  const checksFrom = hasBackup || records.get(recordNames.checks) ? policy.checksFrom : 0;
   records.write([
     [ownRows.recorded, position],
     [ownRows.flushed, position],
     // The backup may be from before the data was switched on.
-    policyChange({ ...policy, dataFrom: policy.dataFrom || 1 }),
+    policyChange({ ...policy, checksFrom, dataFrom: policy.dataFrom || 1 }),
   ]);
 }
 

@@ -12,6 +12,7 @@ import { rebuild } from "../../src/rebuild/backup.ts";
 import { noticePieces } from "../../src/records/checks.ts";
 import { encodeCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { policyIn } from "../../src/records/policy.ts";
 import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
@@ -135,6 +136,15 @@ it("neither a node nor a rebuild accepts a committed block that mints coins with
   await expect(rebuild({ bitcoin, network: NETWORK, key: KEY }, rebuilt.node, rebuilt.records)).rejects.toThrow(
     refusal,
   );
+});
+
+it("a rebuild from the key alone does not switch the checks on", async () => {
+  await using lost = await openRollup();
+  await using rollup = await openRollup(false);
+  const bitcoin = funded();
+  await commit(lost, bitcoin);
+  await rebuild({ bitcoin, network: NETWORK, key: KEY }, rollup.node, rollup.records);
+  expect(policyIn(rollup.records)).toMatchObject({ checksFrom: 0, dataFrom: 1 });
 });
 
 it("a rebuild includes a commitment that is mined while it runs", async () => {
