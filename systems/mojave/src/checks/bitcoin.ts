@@ -86,14 +86,16 @@ function enterTransaction(draft: Draft, transaction: BitcoinTransaction, before:
     if (coin) draft.delete(name);
     return coin ? [decodeJson<Coin>(coin)] : [];
   });
-  // Only those who hold the coins now can name their successor.
-  const own = (spent.some(({ script }) => script === toHex(before)) && moveIn(transaction)?.script) || before;
+  // Only those who hold the coins now can pay withdrawals, or name their successor.
+  const isOwn = spent.some(({ script }) => script === toHex(before));
+  const own = (isOwn && moveIn(transaction)?.script) || before;
   if (!areEqual(own, before)) draft.set(names.script, Uint8Array.from(own));
   const received = receivedIn(transaction, own);
   for (const { outpoint, satoshis } of received)
     draft.set(names.coin(outpoint), encodeJson({ satoshis, script: toHex(own) }));
-  if (spent.length > 0) enterPayments(draft, transaction, spent, own);
-  else if (received.length > 0 && isCounted) enterDeposit(draft, transaction, sumOf(received) * GWEI_PER_SATOSHI);
+  if (isOwn) enterPayments(draft, transaction, spent, own);
+  else if (spent.length === 0 && received.length > 0 && isCounted)
+    enterDeposit(draft, transaction, sumOf(received) * GWEI_PER_SATOSHI);
   return own;
 }
 
