@@ -11,7 +11,17 @@
  * and sequencers that were down for long go on by including what they have missed.
  */
 import { setImmediate } from "node:timers/promises";
-import { areEqual, type Block, type Bytes, type ChainNode, EMPTY, type Header, keccak256, toHex } from "@coracle/evm";
+import {
+  areEqual,
+  type Block,
+  type Bytes,
+  type ChainNode,
+  EMPTY,
+  EMPTY_ROOT,
+  type Header,
+  keccak256,
+  toHex,
+} from "@coracle/evm";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed, type Source } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
@@ -80,6 +90,8 @@ interface Progress {
 
 /** Blocks that change nothing in the books are noted only now and then. */
 const NOTED_EVERY = 256;
+/** If so many blocks have no notice, the rollup may well have none. More than a restart reads again. */
+const LONG_SEARCH = 2 * NOTED_EVERY;
 const READING = "it is reading Bitcoin's blocks";
 
 export class Checker {
@@ -108,8 +120,11 @@ export class Checker {
     this.#rules = { isRequired, testGwei: testCoins * 10n ** 9n, scriptOf: scripts };
   }
 
-  /** Enters the blocks that the chain has got without this checker. Call it before all else. */
-  async resume(): Promise<void> {
+  /**
+   * Enters the blocks that the chain has got without this checker. Call it before all else. It calls `mayFollow` if that
+   * takes long, and the checks seem to be off: the chain may then grow meanwhile, and those blocks are entered too.
+   */
+  async resume(mayFollow?: () => void): Promise<void> {
     const { chain } = this.#options.node;
     const found = this.#books.get(names.progress);
     if (found) this.#progress = decodeJson(found);
@@ -119,12 +134,24 @@ export class Checker {
     this.#checks = checksIn(this.#books);
     const first = Math.max(this.#progress.height + 1, Number(firstHeight(chain)));
     for (let height = BigInt(first); height <= chain.head.number; height++) {
-      const block = chain.reader.block(chain.reader.hashAt(height) ?? EMPTY);
-      if (block && markOf(block.header).claim) this.#progress = { ...this.#progress, trustedTo: Number(height) };
-      if (block) this.#enter(block, this.#draftOf(block));
+      // If pruning has overtaken this loop, the books would have a gap.
+      if (!this.#enterStored(height) && height < firstHeight(chain)) return this.resume();
+      if (Number(height) === first + LONG_SEARCH && !this.#checks && !this.#rules.isRequired) mayFollow?.();
       if (height % 64n === 0n) await this.#pause();
     }
     this.#compare();
+  }
+
+  /** Decodes only the header of a block without credits. Returns false if the chain lacks the block. */
+  #enterStored(height: bigint): boolean {
+    const { reader } = this.#options.node.chain;
+    const hash = reader.hashAt(height);
+    const header = hash && reader.header(hash);
+    if (!header) return false;
+    if (markOf(header).claim) this.#progress = { ...this.#progress, trustedTo: Number(height) };
+    const hasCredits = !areEqual(header.withdrawalsRoot ?? EMPTY_ROOT, EMPTY_ROOT);
+    this.#enter(header, this.#draftOf((hasCredits && reader.block(hash)) || {}));
+    return true;
   }
 
   /** Removes all of the checker's records. */
@@ -174,7 +201,7 @@ export class Checker {
     const draft = this.#draftOf(block);
     this.#held = this.#objectionTo(block, draft, options);
     if (this.#held) throw this.#held;
-    return () => this.#enter(block, draft);
+    return () => this.#enter(block.header, draft);
   }
 
   #objectionTo(block: Block, draft: Draft, options: AdmitOptions): BlockHeld | undefined {
@@ -229,13 +256,13 @@ export class Checker {
     return first.due <= height ? first : undefined;
   }
 
-  #draftOf({ withdrawals = [] }: Block): Draft {
+  #draftOf({ withdrawals = [] }: Pick<Block, "withdrawals">): Draft {
     const draft = new Draft(this.#books);
     for (const credit of withdrawals) enterCredit(draft, this.#rules, credit, this.#firstKnown);
     return draft;
   }
 
-  #enter({ header }: Block, draft: Draft): void {
+  #enter(header: Header, draft: Draft): void {
     const { reader } = this.#options.node.chain;
     for (const made of this.#rollup.withdrawalsAt(header.number)) enterWithdrawal(draft, this.#rules, made);
     const changes = [...draft.takePart(), ...(this.#checks ? afterClaim(header) : [])];

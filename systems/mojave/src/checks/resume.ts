@@ -6,11 +6,12 @@ import { Checker, type CheckerOptions } from "./checker.ts";
 export async function resumeChecker(
   options: CheckerOptions & { readonly bitcoin: Bitcoin },
   signal: AbortSignal,
+  mayFollow?: () => void,
 ): Promise<Checker | undefined> {
   const pause = () => setImmediate(undefined, { signal });
   const checker = new Checker({ ...options, bitcoin: options.bitcoin.until(signal), pause });
   try {
-    await checker.resume();
+    await checker.resume(mayFollow);
     return checker;
   } catch (error) {
     if (signal.aborted) return undefined;

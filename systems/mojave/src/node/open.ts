@@ -45,9 +45,14 @@ export interface NodeOptions
   readonly bootnodes: readonly FeedAddress[];
   /** Takes the blocks from Bitcoin instead. */
   readonly fromBitcoin?: ((node: ChainNode, records: RecordStore) => BitcoinFollower) | undefined;
-  /** Checks the blocks of other nodes against Bitcoin. Resolves with undefined if the signal aborts. */
+  /** Checks the blocks of other nodes against Bitcoin. Resolves with undefined if the signal aborts. See `Checker.resume`. */
   readonly openChecker?:
-    | ((node: ChainNode, records: RecordStore, signal: AbortSignal) => Promise<Checker | undefined>)
+    | ((
+        node: ChainNode,
+        records: RecordStore,
+        signal: AbortSignal,
+        mayFollow: () => void,
+      ) => Promise<Checker | undefined>)
     | undefined;
   /** The sequencers' account. Undefined: the account that sealed the first block is remembered. */
   readonly sealer?: Address | undefined;
@@ -217,15 +222,22 @@ export class MojaveNode {
   async #follow(signal: AbortSignal): Promise<void> {
     const { seals } = await begin({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
     this.#blocks.resume();
-    this.#blocks.checker = await this.#options.openChecker?.(this.node, this.#records, signal);
+    let checking: Promise<void> | undefined;
+    await new Promise<void>((mayFollow, reject) => {
+      checking = this.#check(signal, mayFollow);
+      checking.catch(reject);
+    });
     const sources = () => this.sources;
     const asking = [followFinality(this.node.chain, sources, signal), this.#tip.follow(sources, signal)];
-    await Promise.all([seals, this.#sources.run(signal), this.#readBitcoin(signal), ...asking]);
+    await Promise.all([seals, this.#sources.run(signal), checking, ...asking]);
     await Promise.all(this.#following);
   }
 
-  async #readBitcoin(signal: AbortSignal): Promise<void> {
-    const { checker } = this.#blocks;
+  async #check(signal: AbortSignal, mayFollow: () => void): Promise<void> {
+    // Nothing may pause between these two lines: the checker would miss a block that came meanwhile.
+    const checker = await this.#options.openChecker?.(this.node, this.#records, signal, mayFollow);
+    this.#blocks.checker = checker;
+    mayFollow();
     try {
       for (; checker && !signal.aborted; await wait(BITCOIN_POLL_MS, signal)) await checker.update();
     } catch (error) {

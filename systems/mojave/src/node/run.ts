@@ -124,7 +124,7 @@ async function checkerOf(settings: NodeSettings, checks: CheckSettings): Promise
   const { connectBitcoin } = await import("../bitcoin/client.ts");
   const { resumeChecker } = await import("../checks/resume.ts");
   const bitcoin = connectBitcoin(address);
-  return (node, records, signal) => resumeChecker({ ...checks, node, records, bitcoin }, signal);
+  return (node, records, signal, mayFollow) => resumeChecker({ ...checks, node, records, bitcoin }, signal, mayFollow);
 }
 
 function reportStatus(node: MojaveNode, health: HealthServer): void {

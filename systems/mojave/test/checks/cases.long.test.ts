@@ -4,16 +4,18 @@ import { Random } from "@coracle/sim";
 import { expect, it, onTestFinished } from "vitest";
 import { parseOutpoint } from "../../src/bitcoin/block.ts";
 import { MOVE, markerFields } from "../../src/bridge/marker.ts";
+import { adoptCredits } from "../../src/bridge/rebuilt.ts";
+import { Checker } from "../../src/checks/checker.ts";
 import { OtherBranch } from "../../src/errors.ts";
 import { firstForced } from "../../src/forced/queue.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { checksIn } from "../../src/records/checks.ts";
-import { nextCredit, origins } from "../../src/records/credits.ts";
+import { creditIn, nextCredit, origins } from "../../src/records/credits.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { encode, Network } from "../bridge/sim/bitcoin.ts";
 import { openRollup, USER_KEY } from "../support/rollup.ts";
 import { Reader } from "./sim/readers.ts";
-import { CONFIRMATIONS, force, named, OWN, Sequencer, sealed } from "./sim/sequencer.ts";
+import { CONFIRMATIONS, force, named, OWN, Sequencer, scriptOf, sealed } from "./sim/sequencer.ts";
 
 const USER = addressOfKey(USER_KEY);
 
@@ -92,6 +94,55 @@ it("after the bridge's coins move to a new script, nodes accept only deposits to
   expect((await after(11_000n))?.code).toBe("invalid");
   expect(await after(12_000n)).toBeUndefined();
   expect(node.checker.status.depositScript).toBe(toHex(next));
+});
+
+it("the keys of an earlier vault can't make a payment that counts", async () => {
+  const { network, step, confirm, deposit, reader, sequencer } = await fixture();
+  const [moved, left, home] = [deposit(50_000n), deposit(40_000n), fromHex(`0x0014${"11".repeat(20)}`)];
+  await step();
+  const spend = ({ id }, first: bigint, script: Uint8Array) => {
+    const { lockTime, sequence } = markerFields({ first, detail: 0 });
+    const inputs = [{ txid: Buffer.from(id, "hex"), index: 0, sequence }];
+    expect(network.send(encode({ inputs, outputs: [{ amount: 39_000n, script }], lockTime }))).toBeUndefined();
+    confirm();
+  };
+  spend(moved, MOVE, fromHex(`0x5120${"cc".repeat(32)}`));
+  spend(left, 0n, home);
+  const node = await reader();
+  expect(await node.follow(sequencer.blocks)).toBeUndefined();
+  expect([...node.rollup.records.list(`check/payment/${toHex(home)}`)]).toEqual([]);
+});
+
+it("after a rebuild, the checks begin behind the deposits that have their credits", async () => {
+  const { network, sequencer, step, deposit, reader, crediting } = await fixture(0);
+  deposit(50_000n);
+  await step();
+  const rebuilt = new Sequencer(await opened(true), network);
+  const { chain, records } = rebuilt.rollup;
+  for (const block of sequencer.blocks) chain.import(block);
+  records.write(adoptCredits(records, [{ ...creditIn(sequencer.rollup.records, 0n), number: 0n }]));
+  await rebuilt.work();
+  await rebuilt.work();
+  const blocks = [...sequencer.blocks, rebuilt.mine()];
+  const node = await reader();
+  expect(await node.follow(blocks)).toBeUndefined();
+  const again = rebuilt.build(crediting(50_000n)).block;
+  expect((await node.follow([...blocks, again]))?.message).toContain("50000 satoshis for");
+});
+
+it("a node may follow while it reads many blocks without a notice, unless it requires the checks", async () => {
+  const { sequencer, deposit, step, reader, crediting } = await fixture(0);
+  deposit(50_000n);
+  await step();
+  sequencer.rollup.mine({ count: 600 });
+  const { node, records } = sequencer.rollup;
+  const { bitcoin } = (await reader()).node;
+  const strict = new Checker({ node, records, bitcoin, scriptOf, isRequired: true });
+  await strict.resume(() => expect.unreachable());
+  await strict.forget();
+  const checker = new Checker({ node, records, bitcoin, scriptOf });
+  await checker.resume(() => sequencer.mine(crediting(7n)));
+  expect(checker.status).toMatchObject({ state: "off", uncheckedSatoshis: 50_007 });
 });
 
 it("a node that gains a Bitcoin node detects an earlier unbacked mint, and reports what it did not check", async () => {

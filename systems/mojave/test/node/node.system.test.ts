@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -181,4 +182,23 @@ describe("nodes", () => {
       message: expect.stringContaining("nonce too low"),
     });
   });
+});
+
+it("a node follows while its checker reads old blocks, if the checker allows it", async () => {
+  const stopping = new AbortController();
+  const openChecker = async (_node, _records, signal: AbortSignal, mayFollow: () => void) => {
+    mayFollow();
+    await once(signal, "abort");
+    return undefined;
+  };
+  const bootnodes = [{ host: HOST, port: (await serve(liar)).port }];
+  const reading = await openNode({ dir: join(dir, "reading"), network, bootnodes, openChecker, logger: silentLogger });
+  const running = reading.run(stopping.signal);
+  ends.push(async () => {
+    stopping.abort();
+    await running;
+    await reading.close();
+  });
+  await expect.poll(() => reading.node.chain.head.number, { timeout: 20_000 }).toBeGreaterThanOrEqual(20n);
+  expect(reading.checks.state).toBe("waiting");
 });
