@@ -3,8 +3,9 @@ import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
 import type { BridgeStatus } from "../bridge/status.ts";
 import type { Switchover } from "../operator/calls.ts";
-import { callOperator } from "../operator/client.ts";
+import { callOperator, textOf } from "../operator/client.ts";
 import type { Payment } from "../operator/pay.ts";
+import type { Rotation } from "../operator/rotate.ts";
 import type { SequencerStatus } from "../operator/status.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
@@ -18,6 +19,8 @@ interface Row {
   readonly arguments?: readonly (readonly [name: string, help: string])[];
   /** The name of the call. Default: the command's name. */
   readonly call?: string;
+  /** Whether the call gets standard input, as `input`. A secret among the arguments would show in `ps`. */
+  readonly readsInput?: boolean;
   readonly text: (answer: never) => string;
   readonly exitCode?: (answer: never) => number;
 }
@@ -89,6 +92,16 @@ const ROWS: readonly Row[] = [
     text: ({ from, to, pauseMs }: Switchover) => `${to} leads in place of ${from}; ${pauseMs} ms between their blocks`,
   },
   {
+    name: "rotate-key",
+    help: "replaces the sequencers' private key by the one on standard input",
+    readsInput: true,
+    text: ({ account, firstHeight, rollup }: Rotation) =>
+      [
+        `${account} seals from block ${firstHeight} on. Nodes and signers still name the rollup ${rollup}.`,
+        `Keep the old key until block ${firstHeight} is finalized. Then take a backup: older ones lack the new key.`,
+      ].join("\n"),
+  },
+  {
     name: "bridge",
     help: "shows how coins come from Bitcoin and return there",
     text: ({
@@ -122,14 +135,15 @@ const ROWS: readonly Row[] = [
 ];
 
 export function addOperatorCommands(root: Command): void {
-  for (const { name, help, options = [], arguments: words = [], call = name, text, exitCode } of ROWS) {
+  for (const { name, help, options = [], arguments: words = [], call = name, readsInput, text, exitCode } of ROWS) {
     const command = addOptions(root.command(name).description(help), [DATADIR]);
     for (const [flags, about] of options) command.option(flags, about);
     for (const [word, about] of words) command.argument(`<${word}>`, about);
     command.option("--json", "prints JSON").action(async () => {
       const { datadir, json, ...rest } = command.opts<{ datadir: string; json?: boolean }>();
       const given = { ...rest, ...Object.fromEntries(words.map(([word], n) => [word, command.args[n]])) };
-      const answer = await callOperator<never>(folderOf(root) ?? datadir, call, given);
+      const input = readsInput && !process.stdin.isTTY ? await textOf(process.stdin) : undefined;
+      const answer = await callOperator<never>(folderOf(root) ?? datadir, call, { ...given, input });
       process.stdout.write(`${json ? JSON.stringify(answer) : text(answer)}\n`);
       if (exitCode) process.exitCode = exitCode(answer);
     });

@@ -13,8 +13,8 @@ import { NETWORK } from "../sequencer/settings.ts";
 const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and writes a backup to standard output. Restore it like any other:
 the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.
 
-The sequencers' private key is not on Bitcoin. It comes from PRIVATE_KEY or PRIVATE_KEY_FILE, or from a backup of any age. The work needs
-as much room in TMPDIR as a sequencer's folder.
+The sequencers' private key is not on Bitcoin. It comes from PRIVATE_KEY or PRIVATE_KEY_FILE, or from a backup of any age. If it was
+rotated, the newest is needed. The work needs as much room in TMPDIR as a sequencer's folder.
 
   mojave-sequencer rebuild --bitcoin.url URL > rollup`;
 

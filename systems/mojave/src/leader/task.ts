@@ -25,7 +25,7 @@ export interface Term {
   readonly epoch: number;
   /** Aborts when the term ends, for whatever reason. */
   readonly signal: AbortSignal;
-  /** The sequencers' private key. */
+  /** The private key with which the sequencers began. For the one that seals now, see `sealingOf`. */
   readonly key: Bytes;
   /** The chain as every in-sync sequencer has it. Tasks must only read it: blocks are added through the log. */
   readonly chain: Chain;

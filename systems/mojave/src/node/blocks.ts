@@ -19,22 +19,13 @@ import type { Checker } from "../checks/checker.ts";
 import { type BlockHeld, MojaveError, OtherBranch } from "../errors.ts";
 import type { SealedBlock } from "../feed/protocol.ts";
 import { epochOf, markOf } from "../leader/epoch.ts";
-import { sealerOf } from "../leader/seal.ts";
+import type { Sealer } from "../leader/lineage.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
 import { Lookahead } from "./lookahead.ts";
-
-/** A record that only this node has: the account whose blocks it accepts. */
-export const SEALER = "node/sequencers-account";
-
-export interface BlockOptions {
-  readonly chain: Chain;
-  readonly records: RecordStore;
-  /** The sequencers' account. Undefined: the account that sealed the first block. */
-  readonly sealer?: Address | undefined;
-}
+import { type BlockOptions, rememberLineage, requireSealer, SEALER } from "./sealers.ts";
 
 export class SealedChain {
   readonly #chain: Chain;
@@ -116,15 +107,12 @@ export class SealedChain {
     this.#lookahead.require(number, hash);
     if (!present) this.#execute(number, encoded, highest);
     if (!this.#records.get(name)) this.#records.write([...oldSeals(this.#records, this.#chain), [name, seal]]);
-    if (!this.sealer) this.#records.write([[SEALER, sealer]]);
+    if (!this.sealer) this.#records.write([[SEALER, sealer.first]]);
+    rememberLineage(this.#records, sealer);
   }
 
-  #requireSealer(number: bigint, hash: Hash, seal: Bytes): Address {
-    const sealer = sealerOf(hash, this.#chain.reader.chainId, seal);
-    const known = this.sealer;
-    if (sealer && (!known || areEqual(sealer, known))) return sealer;
-    const signer = sealer ? `signed by ${toHex(sealer)}` : "not signed";
-    throw new MojaveError("invalid", `Block ${number} is ${signer}, and the sequencers are ${known && toHex(known)}.`);
+  #requireSealer(number: bigint, hash: Hash, seal: Bytes): Sealer {
+    return requireSealer({ chain: this.#chain, records: this.#records, sealer: this.#pinned }, number, hash, seal);
   }
 
   #execute(number: bigint, encoded: Bytes, highest: bigint): void {

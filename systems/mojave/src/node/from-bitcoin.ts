@@ -12,7 +12,7 @@ import { derive } from "../rebuild/derive.ts";
 import type { RecordStore } from "../records/records.ts";
 import { finalityOf, markFinality } from "../settlement/finality.ts";
 import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
-import { SEALER } from "./blocks.ts";
+import { SEALER } from "./sealers.ts";
 
 export interface BitcoinFollowerOptions {
   readonly bitcoin: Bitcoin;

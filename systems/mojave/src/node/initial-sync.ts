@@ -2,16 +2,17 @@
  * Starts a node with an empty disk. If there are few blocks, the node executes them all. Otherwise it begins with a
  * copy of a source's chain. A copy has only one state, so an archive takes one only if no source has the first block.
  */
-import { areEqual, type Chain } from "@coracle/evm";
+import { areEqual, EMPTY } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { CopyHead } from "../feed/protocol.ts";
-import { sealerOf } from "../leader/seal.ts";
+import type { Sealer } from "../leader/lineage.ts";
+import { openBlockSeal } from "../leader/seal.ts";
 import { wait } from "../leader/wait.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
-import { type BlockOptions, SEALER } from "./blocks.ts";
+import { type BlockOptions, rememberLineage, requireSealer, SEALER } from "./sealers.ts";
 
 export interface InitialSyncOptions extends BlockOptions {
   readonly bootnodes: readonly FeedAddress[];
@@ -58,10 +59,10 @@ export async function begin(options: InitialSyncOptions, signal: AbortSignal): P
     }
     try {
       await found?.client.copy((head, chunks) => {
-        requireSeal(options, head);
+        const sealer = requireSeal(options, head);
         hasBegun = true;
         logger.info("begins with a copy of the chain", { height: `${head.number}` });
-        return restore(options, head, chunks);
+        return restore(options, head, sealer, chunks);
       });
     } catch (error) {
       if (!signal.aborted) logger.warn("no copy of the chain came", { reason: messageOf(error) });
@@ -90,22 +91,25 @@ const anyHasFirstBlock = (clients: readonly FeedClient[]): Promise<boolean> =>
     }),
   ).catch(() => false);
 
-function requireSeal({ chain, sealer: pinned }: BlockOptions, { number, hash, seal }: CopyHead): void {
-  const sealer = sealerOf(hash, chain.reader.chainId, seal);
-  if (!sealer || (pinned && !areEqual(pinned, sealer)))
+function requireSeal({ chain, sealer: pinned }: BlockOptions, { number, hash, seal }: CopyHead): Sealer {
+  const sealer = openBlockSeal(hash, chain.reader.chainId, seal);
+  if (!sealer || (pinned && !areEqual(pinned, sealer.first)))
     throw new MojaveError("invalid", `Block ${number}, the newest of this copy, is not signed by the sequencers.`);
+  return sealer;
 }
 
 async function restore(
   { chain, records }: BlockOptions,
   { number, hash, seal }: CopyHead,
+  sealer: Sealer,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   await chain.restore(chunks, hash);
   records.write([
-    [SEALER, sealerOf(hash, chain.reader.chainId, seal)],
+    [SEALER, sealer.first],
     [recordNames.seal(number), seal],
   ]);
+  rememberLineage(records, sealer);
 }
 
 /**
@@ -113,14 +117,13 @@ async function restore(
  * they can follow it only from here on, which is no reason to stop.
  */
 async function takeSeals({ chain, records, logger }: InitialSyncOptions, client: FeedClient): Promise<void> {
-  const known = records.get(SEALER);
   let number = firstHeight(chain);
   try {
     while (number <= chain.head.number) {
       const seals = await client.seals(number);
       if (seals.length === 0) throw new MojaveError("missing", "The source does not have it.");
       const changes = seals.slice(0, Number(chain.head.number - number) + 1).map((seal) => {
-        if (!isSealed(chain, number, seal, known)) throw new MojaveError("invalid", "It is not the sequencers'.");
+        requireSealer({ chain, records }, number, chain.reader.hashAt(number) ?? EMPTY, seal);
         return [recordNames.seal(number++), seal] as const;
       });
       records.write(changes);
@@ -129,10 +132,4 @@ async function takeSeals({ chain, records, logger }: InitialSyncOptions, client:
   } catch (error) {
     logger.warn("a seal did not come with the copy", { height: `${number}`, reason: messageOf(error) });
   }
-}
-
-function isSealed({ reader }: Chain, number: bigint, seal: Uint8Array, known: Uint8Array | undefined): boolean {
-  const hash = reader.hashAt(number);
-  const sealer = hash && sealerOf(hash, reader.chainId, seal);
-  return sealer !== undefined && known !== undefined && areEqual(sealer, known);
 }

@@ -14,6 +14,7 @@ import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
 import { committerAddress, settlementStatus } from "../settlement/status.ts";
 import { pay } from "./pay.ts";
+import { rotateKey } from "./rotate.ts";
 import type { SequencerStatus } from "./status.ts";
 
 export interface OperatorSources {
@@ -63,6 +64,10 @@ export const calls: Readonly<Record<string, Call>> = {
     const height = sources.sequencer.node.chain.head.number + 1n;
     await record(sources, [[recordNames.batchWanted, fromInteger(height)]]);
     return { height: Number(height) };
+  },
+  "rotate-key": (sources, { input }) => {
+    requireLeader(sources);
+    return rotateKey(sources.sequencer, input);
   },
   switchover: (sources, { to }) => handOver(sources, to),
   pay: (sources, { to, coins }) => {

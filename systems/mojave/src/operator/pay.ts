@@ -4,8 +4,8 @@
 import { addressOfKey, type Chain, fromHex, type Hash, signTransaction, toHex } from "@coracle/evm";
 import { createSerialQueue } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
+import { newestKey } from "../leader/rotation.ts";
 import { wait } from "../leader/wait.ts";
-import { recordNames } from "../records/names.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { suggestedTip } from "../settlement/fees.ts";
 
@@ -31,7 +31,7 @@ const inTurn = createSerialQueue();
 /** Resolves once the payment is in a block. Rejects with `usage` if the address or the amount is invalid. */
 export async function pay({ node, records, service }: Sources, to = "", coins = ""): Promise<Payment> {
   const given = { to: addressOf(to), value: unitsOf(coins) };
-  const key = records.get(recordNames.key);
+  const key = newestKey(records);
   if (!key)
     throw new MojaveError(
       "refused",

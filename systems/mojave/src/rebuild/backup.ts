@@ -2,7 +2,7 @@
  * Makes a backup of a rollup from what is on Bitcoin. It is restored like any other, and the sequencers then go on after
  * the last commitment.
  */
-import { addressOfKey, areEqual, type Bytes, ChainNode, openChain, toChecksumAddress } from "@coracle/evm";
+import { addressOfKey, type Bytes, ChainNode, openChain, toChecksumAddress } from "@coracle/evm";
 import { readHead, writeBackup } from "../backup/copy.ts";
 import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -14,7 +14,9 @@ import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
 import { afterClaim } from "../forced/queue.ts";
 import { epochOf } from "../leader/epoch.ts";
+import { lineageIn, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
+import type { Term } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
 import { recordNames } from "../records/names.ts";
 import { policyChange, policyIn } from "../records/policy.ts";
@@ -24,11 +26,13 @@ import { firstRecords } from "../sequencer/bootstrap.ts";
 import { encodePosition, ownRows, positionIn } from "../sequencer/log-position.ts";
 import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
-import { committerWallet, DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
+import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
 import { decodeLedger, encodeLedger, follow, type Ledger } from "../settlement/ledger.ts";
-import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
+import { type CommitmentReader, type Committed, openReader, withoutReplaced } from "../settlement/reader.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
+import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
+import { adoptLineage } from "./keys.ts";
 
 /** How often to read Bitcoin. Lost sequencers have left only a few commitments to be mined. */
 const MAX_ROUNDS = 3;
@@ -42,7 +46,7 @@ export interface RebuildOptions {
   readonly fromHeight?: number | undefined;
   /** See `Rollup.firstReveal`. */
   readonly firstReveal?: string | undefined;
-  /** The sequencers' private key. Not needed with `backup`. */
+  /** The sequencers' newest private key. Not needed with a `backup` that has it. */
   readonly key?: Bytes | undefined;
   /** An earlier backup. Only the blocks after it are rebuilt. */
   readonly backup?: AsyncIterable<Bytes> | undefined;
@@ -80,13 +84,13 @@ export async function rebuild(
   const { fromHeight = 0, log } = options;
   const { chain } = node;
   const hasBackup = records.get(recordNames.key) !== undefined;
-  const key = keyOf(options, records);
+  requireKey(options, records);
   const record = async (changes: readonly RecordChange[]) => records.write(changes);
   const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
   log?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
   const checker = new Checker({ node, records, bitcoin, testCoins: options.network.testCoins });
   await checker.resume();
-  const ledger = await catchUp({ ...options, bitcoin, key, checker }, node, records);
+  const ledger = await catchUp({ ...options, bitcoin, checker }, node, records);
   const { state, reason } = checker.status;
   log?.(state === "checked" ? "Bitcoin backs the credits since the checks began" : `checks: ${reason}`);
   // Its records must not get into the backup.
@@ -111,18 +115,24 @@ export async function rebuild(
  * sequencers would replace a commitment that was mined meanwhile, so this repeats until there is no new one.
  */
 async function catchUp(
-  options: Omit<RebuildOptions, "dir" | "backup"> & { readonly key: Bytes; readonly checker: Checker },
+  options: Omit<RebuildOptions, "dir" | "backup"> & { readonly checker: Checker },
   node: ChainNode,
   records: RecordStore,
 ): Promise<Ledger> {
-  const { bitcoin, network, key, fromHeight = 0, firstReveal, log, checker } = options;
+  const { bitcoin, network, fromHeight = 0, firstReveal, log, checker } = options;
   const { chain } = node;
-  const sequencer = addressOfKey(key);
-  const reader = new CommitmentReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
-  const read = () => reader.update().then(() => withoutReplaced(reader.commitments()).commitments);
+  const keys = { records, key: records.get(recordNames.key) as Bytes };
+  const sequencer = lineageIn(records)?.first ?? addressOfKey(keys.key);
+  const reader = await openReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
+  const read = async () => {
+    await reader.update();
+    adoptLineage(records, reader.lineage, options.key);
+    return withoutReplaced(reader.commitments()).commitments;
+  };
   const before = chain.head.number;
   const added = ({ credits }: BlockData) => {
-    const seal = sealBlock(chain.headHash, network.chainId, key);
+    const { key, lineage } = sealingOf(keys);
+    const seal = sealBlock(chain.headHash, network.chainId, key, lineage);
     records.write([
       ...(credits.length > 0 ? adoptCredits(records, credits) : []),
       ...afterClaim(chain.head),
@@ -148,7 +158,7 @@ async function catchUp(
       throw new MojaveError("refused", `Bitcoin has undone the commitments after block ${height}. Run this again.`);
     log?.(`blocks ${before + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
     records.write(batchChanges(records, commitments));
-    const ledger = await ledgerOf(bitcoin, records, key, number, fromHeight);
+    const ledger = await ledgerOf(bitcoin, keys, reader, number, fromHeight);
     commitments = await read();
     if (commitments.at(-1)?.txid === last.txid) return ledger;
     log?.("Bitcoin's last commitment has changed meanwhile");
@@ -156,7 +166,7 @@ async function catchUp(
   throw new MojaveError("refused", "Bitcoin keeps getting new commitments. Stop all sequencers, and run this again.");
 }
 
-function keyOf({ key: given }: Pick<RebuildOptions, "key">, records: RecordStore): Bytes {
+function requireKey({ key: given }: Pick<RebuildOptions, "key">, records: RecordStore): void {
   const known = records.get(recordNames.key);
   const key = known ?? given;
   if (!key)
@@ -164,14 +174,12 @@ function keyOf({ key: given }: Pick<RebuildOptions, "key">, records: RecordStore
       "usage",
       "The sequencers' key is not on Bitcoin. Set PRIVATE_KEY_FILE, or name any --backup.",
     );
-  if (given && !areEqual(key, given)) throw new MojaveError("usage", "The backup has another key than the one given.");
   if (records.get(recordNames.bridgeTrail) && !totalsIn(records).isCurrent)
     throw new MojaveError(
       "refused",
       "The first version has led the bridge of this backup. Use one from after the upgrade.",
     );
   if (!known) records.write(firstRecords(key));
-  return key;
 }
 
 /** Bitcoin has only the last batch of each span. The sequencers need no others. */
@@ -188,20 +196,31 @@ function batchChanges(records: RecordStore, commitments: readonly Committed[]): 
 }
 
 /** A committer that did not find the end of its line would commit all batches again, or begin a line that nobody reads. */
-async function ledgerOf(bitcoin: Bitcoin, records: RecordStore, key: Bytes, last: bigint, fromHeight: number) {
+async function ledgerOf(
+  bitcoin: Bitcoin,
+  keys: Pick<Term, "key" | "records">,
+  reader: CommitmentReader,
+  last: bigint,
+  fromHeight: number,
+) {
+  const { records } = keys;
   const { chain } = await bitcoin.tip();
   const known = records.get(recordNames.settlement);
   const trail = await startTrail(bitcoin, fromHeight);
   let ledger: Ledger = known
     ? decodeLedger(known)
     : { chain, confirmations: DEFAULT_CONFIRMATIONS, trail, coins: [], links: [] };
-  const own = { wallet: committerWallet(key, chain).script, hasBatch: (batch: Batch) => hasBatch(records, batch) };
+  // The line begins in the wallet of the first key, which the operator may no longer have.
+  const wallet = walletOf(keys, chain);
+  const wallets = [...(wallet.former ?? []), wallet].map((each, index) => each?.script ?? reader.wallets[index]);
+  const own = { wallets, hasBatch: (batch: Batch) => hasBatch(records, batch) };
   for (;;) {
     const step = await nextBlocks(bitcoin, ledger.trail);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
     ledger = follow(ledger, step, own);
   }
-  if (ledger.links.at(-1)?.batch === last) return ledger;
+  const coins = ledger.coins.filter(({ generation }) => findWallet(wallet, generation));
+  if (ledger.links.at(-1)?.batch === last) return { ...ledger, coins };
   throw new MojaveError(
     "missing",
     `The committer's coins don't lead to batch ${last}. Run this again, with a --from-height before the committer got its first coins.`,

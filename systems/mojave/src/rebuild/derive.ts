@@ -18,6 +18,7 @@ import { blockOf } from "../data/blocks.ts";
 import { type BlockData, decodePayload } from "../data/payload.ts";
 import { BlockHeld, MojaveError, OtherBranch } from "../errors.ts";
 import { markOf } from "../leader/epoch.ts";
+import { accountAt } from "../leader/lineage.ts";
 import { spanOf } from "../settlement/commitment.ts";
 import { type Committed, readPayload } from "../settlement/reader.ts";
 
@@ -114,7 +115,7 @@ function requireOwn({ chain }: ChainNode, height: bigint, hash: Hash): void {
 async function deriveSpan(options: DeriveOptions, commitment: Committed, claims: Claims): Promise<void> {
   const { bitcoin, node, added, signal } = options;
   const { chain } = node;
-  const { batch, parts, txid, sequencer } = commitment;
+  const { batch, parts, txid, sequencer, lineage } = commitment;
   const { first, parentHash } = spanOf(commitment);
   const lacking = parts.length === 0 ? batch.last : first - 1n;
   if (lacking > chain.head.number)
@@ -134,7 +135,7 @@ async function deriveSpan(options: DeriveOptions, commitment: Committed, claims:
       requireSame(node, height, data);
       continue;
     }
-    const candidate = executed(data, node, sequencer, invalid);
+    const candidate = executed(data, node, lineage ? accountAt(lineage, height) : sequencer, invalid);
     if (height === batch.last && !areEqual(hashHeader(candidate.block.header), batch.hash))
       throw invalid(`its data does not lead to the hash that it names for block ${height}.`);
     const admitted = await admit(options, candidate.block, commitment, claims);

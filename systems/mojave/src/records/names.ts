@@ -12,6 +12,12 @@ const numbered =
 export const recordNames = {
   /** The sequencers' private key. The first leader creates it or reads it from its Secret. */
   key: "key",
+  /** The key that an operator has given the leader, until it takes over (`leader/rotation.ts`). */
+  nextKey: "next-key",
+  /** The key after this many rotations. The newest one seals in place of `key`. */
+  laterKey: numbered("later-key"),
+  /** The successions of the sequencers' accounts (`leader/lineage.ts`). Nodes keep it too. */
+  lineage: "lineage",
   /** The cap on a transaction's gas, recorded with the key. Rollups that began before there was one lack it. */
   maxTransactionGas: "max-transaction-gas",
   /** The settings of the whole rollup (`records/policy.ts`). */

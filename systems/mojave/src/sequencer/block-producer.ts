@@ -7,7 +7,9 @@ import { firstForced } from "../forced/queue.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
 import type { ChainClock } from "../leader/clock.ts";
 import { epochData } from "../leader/epoch.ts";
+import { accountAt } from "../leader/lineage.ts";
 import type { Pace } from "../leader/pace.ts";
+import { adoptNextKey, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
@@ -45,6 +47,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOp
       for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted; ) {
         const now = performance.now();
         if (now < due) await wait(due - now, term.signal);
+        else if (term.records.get(recordNames.nextKey)) await adoptNextKey(term);
         else if (term.records.get(recordNames.pause)) await term.news(blockMs);
         else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer)) await term.news(Math.max(1, idleLeftMs(term)));
         else {
@@ -83,11 +86,13 @@ async function produce(
   { node, addBlock }: BlockOptions["sequencer"],
   { buildMs, maxBytes, timestamp }: Bounds,
 ): Promise<Block> {
-  const { chain, records, key, logger } = term;
+  const { chain, records, logger } = term;
+  const { key, lineage } = sealingOf(term);
+  const miner = lineage ? accountAt(lineage, chain.head.number + 1n) : addressOfKey(key);
   const end = performance.now() + buildMs;
   const template = {
     ...(timestamp !== undefined && { timestamp }),
-    ...templateOf(chain.headHash, addressOfKey(key), epochData(term.epoch)),
+    ...templateOf(chain.headHash, miner, epochData(term.epoch)),
     withdrawals: creditsDue(records),
     isTimeUp: () => performance.now() > end,
   };
@@ -101,7 +106,8 @@ async function produce(
     candidate = node.build({ ...template, maxBytes: 0 });
   }
   const { block } = candidate;
-  await addBlock(candidate, encodeBlock(block), sealBlock(hashHeader(block.header), chain.forks.chainId, key));
+  const seal = sealBlock(hashHeader(block.header), chain.forks.chainId, key, lineage);
+  await addBlock(candidate, encodeBlock(block), seal);
   logger.info("block", {
     height: String(block.header.number),
     epoch: term.epoch,

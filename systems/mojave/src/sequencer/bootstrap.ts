@@ -1,6 +1,7 @@
 /** What the first leader records before anything else: the sequencers' key, the defaults, and a test network's coins. */
 import { addressOfKey, type Bytes, fromInteger, randomAccounts, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
+import { newestKey } from "../leader/rotation.ts";
 import { encodeCredit, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../records/policy.ts";
@@ -26,15 +27,16 @@ export interface BootstrapOptions {
 }
 
 /**
- * Resolves with the key by which all sequencers seal blocks. It never changes, since nodes identify the rollup by it.
+ * Resolves with the key by which all sequencers seal blocks until it is rotated. Nodes identify the rollup by it.
  */
 export async function sequencersKey(options: BootstrapOptions): Promise<Bytes> {
   const { records, record, configuredKey, testCoins, logger } = options;
   const known = records.get(recordNames.key);
   if (known) {
-    if (configuredKey && !Buffer.from(known).equals(configuredKey))
-      logger.warn("not using the private key in the Secret: this rollup began with another one, which nodes know", {
-        account: toHex(addressOfKey(known)),
+    const newest = newestKey(records) ?? known;
+    if (configuredKey && !Buffer.from(newest).equals(configuredKey))
+      logger.warn("not using the private key in the Secret: this rollup has another one, which nodes know", {
+        account: toHex(addressOfKey(newest)),
       });
     return known;
   }

@@ -11,24 +11,11 @@
  *     [chain id, batch, proof]                                               one batch
  *     [chain id, [batch, proof, after, first, parent hash, [part?]]]         a span of batches
  */
-import {
-  type Address,
-  type Bytes,
-  concat,
-  decodeRlp,
-  encodeRlp,
-  type Hash,
-  keccak256,
-  type Rlp,
-  recoverAddress,
-  sign,
-  toCanonicalInteger,
-  toInteger,
-  toWord,
-} from "@coracle/evm";
+import { type Address, type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toCanonicalInteger } from "@coracle/evm";
 import { Script } from "@scure/btc-signer";
 import { type Batch, decodeBatch, encodeBatch } from "../batch/batch.ts";
 import { MojaveError } from "../errors.ts";
+import { type Lineage, makeSeal, openSeal } from "../leader/lineage.ts";
 
 export interface Commitment {
   readonly chainId: bigint;
@@ -38,6 +25,8 @@ export interface Commitment {
   readonly proof: Bytes;
   /** Undefined in the form for one batch. */
   readonly span?: Span;
+  /** Undefined if the sequencers' key has never been rotated. It is part of the seal. */
+  readonly lineage?: Lineage;
 }
 
 export interface Span {
@@ -64,7 +53,7 @@ export const spanOf = ({ span, batch }: Commitment): Span =>
   span ?? { after: batch.number - 1n, first: batch.first, parentHash: batch.parentHash };
 
 export interface FoundCommitment extends Commitment {
-  /** The account that sealed it. */
+  /** The account that sealed it, or the first one of its lineage. */
   readonly sequencer: Address;
 }
 
@@ -80,8 +69,7 @@ const MAX_SCRIPT_BYTES = 400_000;
 const MAX_PARTS = 256;
 const RLP_LIMITS = { maxDepth: 3, maxItems: 16 };
 
-const sealed = (content: Bytes, key: Bytes): Hash =>
-  keccak256(encodeRlp([Buffer.from("mojave commitment"), key, content]));
+const sealed = (content: Bytes, key: Bytes) => [Buffer.from("mojave commitment"), key, content];
 
 /**
  * `key` is the committer's public key, and `sequencersKey` is the private one. Throws `invalid` if the proof is too
@@ -90,8 +78,7 @@ const sealed = (content: Bytes, key: Bytes): Hash =>
 export function commitmentScript(commitment: Commitment, key: Bytes, sequencersKey: Bytes): Bytes {
   const { batch } = commitment;
   const content = contentOf(commitment);
-  const { r, s, yParity } = sign(sealed(content, key), sequencersKey);
-  const data = encodeRlp([content, concat(toWord(r), toWord(s), Uint8Array.of(yParity))]);
+  const data = encodeRlp([content, makeSeal(sealed(content, key), sequencersKey, commitment.lineage)]);
   if (data.length > MAX_BYTES)
     throw new MojaveError("invalid", `The proof of batch ${batch.number} is too large for one Bitcoin transaction.`);
   const pieces = Array.from({ length: Math.ceil(data.length / PIECE_BYTES) }, (_, index) =>
@@ -138,9 +125,9 @@ function read(script: Bytes): FoundCommitment | undefined {
   if (!isOurs || !isBytes(key) || !isBytes(marker) || !Buffer.from(marker).equals(MARKER)) return undefined;
   const [content, seal] = listOf(decodeRlp(Buffer.concat(pieces.map(bytesOf)), RLP_LIMITS)).map(bytesOf);
   if (!content || !seal) return undefined;
-  const signature = { r: toInteger(seal.subarray(0, 32)), s: toInteger(seal.subarray(32, 64)), yParity: seal[64] ?? 2 };
-  const sequencer = recoverAddress(sealed(content, key), signature);
-  return sequencer && { ...readContent(new Uint8Array(content)), sequencer };
+  const commitment = readContent(new Uint8Array(content));
+  const sealer = openSeal(sealed(content, key), commitment.chainId, seal);
+  return sealer && { ...commitment, sequencer: sealer.first, ...(sealer.lineage && { lineage: sealer.lineage }) };
 }
 
 function readContent(content: Bytes): Commitment {

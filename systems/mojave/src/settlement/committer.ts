@@ -10,6 +10,8 @@ import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import { generationOf } from "../leader/lineage.ts";
+import { keyAt, sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { onSameChain } from "./same-chain.ts";
@@ -44,6 +46,17 @@ export function committerWallet(sequencersKey: Uint8Array, chain: string): Walle
   return { key, publicKey: pubSchnorr(key), ...taprootOf(key, chain) };
 }
 
+/** The wallet of the sequencers' newest key, with those of the earlier ones. */
+export function walletOf(term: Pick<Term, "key" | "records">, chain: string): Wallet {
+  const { key, lineage } = sealingOf(term);
+  const former: (Wallet | undefined)[] = [];
+  for (let generation = 0; generation < generationOf(lineage); generation++) {
+    const earlier = keyAt(term.records, generation);
+    former.push(earlier && { ...committerWallet(earlier, chain), former: [...former] });
+  }
+  return { ...committerWallet(key, chain), former };
+}
+
 export function createCommitter(options: CommitterOptions): LeaderTask {
   const { confirmations = DEFAULT_CONFIRMATIONS, maxFeeRate = DEFAULT_MAX_FEE_RATE, fromHeight } = options;
   const { pollMs = DEFAULT_POLL_MS } = options;
@@ -54,9 +67,11 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
       const bitcoin = onSameChain(options.bitcoin, term);
       let settling: Settling | undefined;
       const round = async (): Promise<string | undefined> => {
-        const wallet = settling ? undefined : committerWallet(term.key, (await bitcoin.tip()).chain);
-        if (wallet) settling = new Settling(term, bitcoin, wallet, { confirmations, maxFeeRate, fromHeight });
-        return settling?.round();
+        if (!settling?.isCurrent) {
+          const { chain } = await bitcoin.tip();
+          settling = new Settling(term, bitcoin, walletOf(term, chain), { confirmations, maxFeeRate, fromHeight });
+        }
+        return settling.round();
       };
       try {
         while (!term.signal.aborted) {

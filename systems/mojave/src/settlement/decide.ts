@@ -1,9 +1,19 @@
 /** Decides what the committer signs next. Pure: `settle.ts` records the decision first, and then sends it. */
 import { areEqual } from "@coracle/evm";
-import { isSame, type Ledger } from "./ledger.ts";
+import { generationOf } from "../leader/lineage.ts";
+import { isSame, type Ledger, usableCoins } from "./ledger.ts";
 import { type End, type Entry, hasRoom, type Line, newFunds, type Post, type Recorded, sizeOf } from "./line.ts";
 import type { Pair } from "./pair.ts";
-import { commitOutput, type Fee, type Funds, type Signed, signCommit, signReveal, type Wallet } from "./sign.ts";
+import {
+  commitOutput,
+  type Fee,
+  type Funds,
+  type Signed,
+  signCommit,
+  signReveal,
+  type Wallet,
+  walletAt,
+} from "./sign.ts";
 
 export interface Situation {
   readonly ledger: Ledger;
@@ -126,13 +136,13 @@ function wholePair(situation: Situation, slot: Slot, rate: number): Decision {
   const { from, post, pair } = slot;
   const before = pair?.commit?.inputs ?? [];
   // Spend the same coins as the earlier version, so that only one of the two can be confirmed.
-  const same = ledger.coins.filter((coin) => !coin.spentAt && before.some((input) => isSame(input, coin)));
+  const same = usableCoins(ledger, from).filter((coin) => !coin.spentAt && before.some((input) => isSame(input, coin)));
   if (!from && before.length > 0 && same.length === 0 && !isFundingLost)
     return {
       isFundingUnavailable: true,
       problem: `A reorganisation took back the payment ${before[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
     };
-  const others = newFunds(ledger, line).filter((coin) => !same.some((each) => isSame(each, coin)));
+  const others = newFunds(ledger, line, from).filter((coin) => !same.some((each) => isSame(each, coin)));
   const funds = [...(from ? [from] : []), ...same, ...others];
   const commit = funds.length > 0 ? signCommit(funds, post, wallet, atRate(rate)) : undefined;
   const committed = commit && { txid: commit.id, index: 0, value: commit.value };
@@ -148,7 +158,7 @@ function withReveal(
   committed: Funds,
   fee: Fee,
 ): Signing | undefined {
-  const reveal = signReveal(committed, post, wallet, fee);
+  const reveal = signReveal(committed, post, walletAt(wallet, generationOf(post.commitment.lineage)), fee);
   return reveal && { post, from, pair: { commit, reveal } };
 }
 
@@ -160,7 +170,7 @@ const commitOf = ({ inputs: [input], value, fee }: Signed): Funds => ({
 });
 
 function withoutCoins({ wallet, ledger }: Situation, slot: Slot): Decision {
-  const hint = ledger.coins.some(({ spentAt }) => !spentAt)
+  const hint = usableCoins(ledger, slot.from).some(({ spentAt }) => !spentAt)
     ? ` Those that came lately count after ${ledger.confirmations} blocks, or after 100 if they were mined.`
     : "";
   return {

@@ -25,6 +25,8 @@ export interface Coin extends Outpoint {
   readonly isCoinbase: boolean;
   /** The height of the block that spends it; 0 if it is unspent. */
   readonly spentAt: number;
+  /** The number of rotations before the key whose wallet has it. Default: 0. */
+  readonly generation?: number | undefined;
 }
 
 export interface Link extends Progress {
@@ -59,9 +61,16 @@ const MIN_SATOSHIS = 1000n;
 
 export const heightOf = ({ trail }: Ledger): number => trail[0].height;
 
+/**
+ * The coins that may be added to the line after this point. Once it has left a wallet, that wallet's coins are ignored:
+ * a thief of the old key could hold up commitments by spending them.
+ */
+export const usableCoins = ({ coins }: Ledger, after: Progress | undefined): readonly Coin[] =>
+  coins.filter(({ generation = 0 }) => generation >= (after?.generation ?? 0));
+
 export interface Own {
-  /** The script that pays the committer. */
-  readonly wallet: Bytes;
+  /** The scripts that pay the committer, by generation. Undefined if one is not known. */
+  readonly wallets: readonly (Bytes | undefined)[];
   /**
    * Returns false for a batch that the rollup no longer has because an old backup was restored. Its number is then
    * committed again.
@@ -87,7 +96,9 @@ const withoutBlocksAbove = ({ coins, links, ...ledger }: Ledger, height: number)
 
 function withBlock(ledger: Ledger, block: BitcoinBlock, own: Own): Ledger {
   const spendable = [...ledger.coins, ...ledger.links.slice(-1)];
-  const isOfInterest = mentions(block, own.wallet) || spendable.some(({ txid }) => mentions(block, mentionOf(txid)));
+  const isOfInterest =
+    own.wallets.some((script) => script && mentions(block, script)) ||
+    spendable.some(({ txid }) => mentions(block, mentionOf(txid)));
   if (!isOfInterest) return ledger;
   return transactionsOf(block).reduce(
     (known, transaction, position) => withTransaction(known, transaction, { ...block, position }, own),
@@ -105,10 +116,11 @@ function withTransaction(
   const spends = (coin: Coin) => !coin.spentAt && inputs.some((input) => isSame(input, coin));
   const spent = ledger.coins.filter(spends);
   const link = nextLink(ledger, transaction, spent, height, own);
-  const paid = outputs
-    .map(({ value, script }, index) => ({ txid: id, index, value, script }))
-    .filter(({ index, value, script }) => (index > 0 || !link) && value >= MIN_SATOSHIS && isEqual(script, own.wallet))
-    .map(({ txid, index, value }) => ({ txid, index, value, height, isCoinbase: position === 0, spentAt: 0 }));
+  const paid = outputs.flatMap(({ value, script }, index) => {
+    const generation = own.wallets.findIndex((wallet) => wallet && isEqual(script, wallet));
+    const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
+    return (index > 0 || !link) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
+  });
   if (!link && spent.length === 0 && paid.length === 0) return ledger;
   return {
     ...ledger,
@@ -155,7 +167,9 @@ const isEqual = (one: Bytes, other: Bytes): boolean => Buffer.from(one).equals(o
 
 function withoutTheOld({ coins, links, ...ledger }: Ledger): Ledger {
   const since = ledger.trail[0].height - KEPT_BLOCKS;
-  const unspent = coins.filter(({ spentAt }) => !spentAt).sort((one, other) => Number(other.value - one.value));
+  const unspent = coins
+    .filter(({ spentAt }) => !spentAt)
+    .sort((one, other) => (other.generation ?? 0) - (one.generation ?? 0) || Number(other.value - one.value));
   // Keep the last of the old transactions, because it has the totals of all before it.
   const firstKept = Math.max(
     0,
@@ -182,24 +196,31 @@ export const encodeLedger = ({ chain, confirmations, trail, coins, links }: Ledg
       coin.height,
       Number(coin.isCoinbase),
       coin.spentAt,
+      ...(coin.generation ? [coin.generation] : []),
     ]),
     links.map(linkFields),
   ]);
 
 /** The first version reads only the first six. */
-const linkFields = ({ txid, height, value, script, batch, fees, leaf, posts, hasData, upload }: Link) => [
+const linkFields = ({ txid, height, value, script, batch, fees, leaf, posts, hasData, upload, generation }: Link) => [
   ...[fromId(txid), height, value, script, batch, fees, leaf ?? EMPTY, posts ?? 0, hasData ? 1 : 0],
   ...(upload ? [upload.id, upload.last, upload.count, upload.done] : []),
+  ...(generation ? [generation] : []),
 ];
 
 const number = (value: Bytes) => Number(toInteger(value));
 
-const spanFields = ([leaf = EMPTY, posts = EMPTY, hasData = EMPTY, id, last, count, done]: readonly Bytes[]) => ({
-  leaf: leaf.length > 0 ? leaf : undefined,
-  posts: number(posts),
-  hasData: hasData.length > 0,
-  upload: id && last && count && done && { id, last: toInteger(last), count: number(count), done: number(done) },
-});
+/** After the first three come four fields of an upload, if there is one, and the generation, unless it is 0. */
+function spanFields([leaf = EMPTY, posts = EMPTY, hasData = EMPTY, ...rest]: readonly Bytes[]) {
+  const [id, last, count, done] = rest;
+  return {
+    leaf: leaf.length > 0 ? leaf : undefined,
+    posts: number(posts),
+    hasData: hasData.length > 0,
+    upload: id && last && count && done && { id, last: toInteger(last), count: number(count), done: number(done) },
+    generation: number(rest[done ? 4 : 0] ?? EMPTY),
+  };
+}
 
 type Row = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, ...Bytes[]];
 
@@ -212,13 +233,14 @@ export function decodeLedger(bytes: Bytes): Ledger {
     chain: Buffer.from(chain).toString(),
     confirmations: number(confirmations),
     trail: decodeTrail(trail),
-    coins: coins.map(([txid, index, value, height, isCoinbase, spentAt]) => ({
+    coins: coins.map(([txid, index, value, height, isCoinbase, spentAt, generation = EMPTY]) => ({
       txid: id(txid),
       index: number(index),
       value: toInteger(value),
       height: number(height),
       isCoinbase: isCoinbase.length > 0,
       spentAt: number(spentAt),
+      generation: number(generation),
     })),
     links: links.map(([txid, height, value, script, batch, fees, ...rest]) => ({
       ...spanFields(rest),

@@ -2,14 +2,13 @@
  * Finds the recorded transactions that continue the line in Bitcoin's blocks. Other recorded ones are obsolete and will
  * be signed again when their turn comes.
  */
-import type { Bytes } from "@coracle/evm";
 import type { Outpoint } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import type { Commitment } from "./commitment.ts";
-import { type Coin, heightOf, isSame, type Ledger } from "./ledger.ts";
+import { type Coin, heightOf, isSame, type Ledger, usableCoins } from "./ledger.ts";
 import type { Pair } from "./pair.ts";
 import { advance, NO_PROGRESS, type Progress, progressOf } from "./progress.ts";
-import type { Envelope, Funds, Signed } from "./sign.ts";
+import { type Envelope, type Funds, type Signed, type Wallet, walletAt } from "./sign.ts";
 
 /** The output that the next transaction spends. If it belongs to a commit, `commits` is its script. */
 export interface End extends Funds, Progress {}
@@ -57,11 +56,11 @@ export const namesAfter = ({ batch, posts = 0 }: Progress = NO_PROGRESS) => ({
   span: recordNames.post(BigInt(posts + 1)),
 });
 
-/** `recordedAfter` returns what those records have, and `wallet` is the committer's script. */
+/** `recordedAfter` returns what those records have. */
 export function lineOf(
   ledger: Ledger,
   recordedAfter: (end: End | undefined) => readonly Recorded[],
-  wallet: Bytes,
+  wallet: Wallet,
 ): Line {
   const entries: Entry[] = [];
   for (let end = endOf(ledger, wallet); ; ) {
@@ -77,11 +76,11 @@ export function lineOf(
   }
 }
 
-function endOf({ links }: Ledger, wallet: Bytes): End | undefined {
+function endOf({ links }: Ledger, wallet: Wallet): End | undefined {
   const last = links.at(-1);
   if (!last) return undefined;
   const { txid, value, script, leaf } = last;
-  const isCommit = !Buffer.from(script).equals(wallet);
+  const isCommit = !Buffer.from(script).equals(walletAt(wallet, last.generation).script);
   return { txid, index: 0, value, ...progressOf(last), ...(isCommit && { commits: script, leaf }) };
 }
 
@@ -102,11 +101,11 @@ const MATURITY = 100;
 const MAX_AT_ONCE = 20;
 
 /** The coins that the next commit can spend: those with enough confirmations that no recorded transaction spends. */
-export function newFunds(ledger: Ledger, { entries }: Line): readonly Funds[] {
+export function newFunds(ledger: Ledger, { entries }: Line, from: End | undefined): readonly Funds[] {
   const taken = entries.flatMap(({ waiting }) => waiting.flatMap(({ inputs }) => inputs));
   const isDeep = ({ height, isCoinbase }: Coin) =>
     heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
-  return ledger.coins
+  return usableCoins(ledger, from)
     .filter((coin) => !coin.spentAt && isDeep(coin) && !taken.some((input) => isSame(input, coin)))
     .slice(0, MAX_AT_ONCE);
 }

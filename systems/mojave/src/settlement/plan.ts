@@ -15,7 +15,9 @@ import { lastProven } from "../batch/proof.ts";
 import { dataOf } from "../data/blocks.ts";
 import { PayloadWriter } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
+import { generationOf } from "../leader/lineage.ts";
 import { IDLE_AFTER_BLOCKS, isEmpty } from "../leader/pace.ts";
+import { lineageIn, sealingOf } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { numberOf, recordNames } from "../records/names.ts";
@@ -23,6 +25,7 @@ import { policyIn } from "../records/policy.ts";
 import { type Commitment, commitmentScript, type Part } from "./commitment.ts";
 import type { Post } from "./line.ts";
 import type { Progress, Upload } from "./progress.ts";
+import { type Wallet, walletAt } from "./sign.ts";
 
 /** Four such parts, with their commits, fit into the chain of unconfirmed transactions that Bitcoin Core accepts. */
 export const MAX_PART_BYTES = 96_000;
@@ -41,17 +44,16 @@ interface Gathered {
 
 export class Planner {
   readonly #term: Term;
-  readonly #publicKey: Bytes;
+  readonly #wallet: Wallet;
   readonly #maxPartBytes: number;
   /** The last answer, with all that it depends on. */
   #known: { readonly situation: string; readonly post: Post | undefined } | undefined;
   /** The span of the last post. */
   #current: Gathered | undefined;
 
-  /** `publicKey` is the committer's. */
-  constructor(term: Term, publicKey: Bytes, maxPartBytes = MAX_PART_BYTES) {
+  constructor(term: Term, wallet: Wallet, maxPartBytes = MAX_PART_BYTES) {
     this.#term = term;
-    this.#publicKey = publicKey;
+    this.#wallet = wallet;
     this.#maxPartBytes = maxPartBytes;
   }
 
@@ -62,34 +64,35 @@ export class Planner {
     if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.posts) return this.single(end);
     const wanted = records.get(recordNames.batchWanted);
     const facts = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), wanted];
-    const situation = [...facts, ...Object.values(policy)].join(" ");
+    const generations = [end.generation ?? 0, generationOf(lineageIn(records))];
+    const situation = [...facts, ...generations, ...Object.values(policy)].join(" ");
     if (this.#known?.situation !== situation) this.#known = { situation, post: await this.#plan(end, isWaiting) };
     return this.#known.post;
   }
 
   /** The commitment to the next batch alone, as the first version makes it. Undefined while there is no proof. */
-  single({ batch: before }: Progress): Post | undefined {
-    const { records } = this.#term;
+  single(end: Progress): Post | undefined {
+    const [{ records }, before] = [this.#term, end.batch];
     const batch = records.get(recordNames.proof(before + 1n)) && batchOf(records, before + 1n);
-    return batch && this.#postOf(batch);
+    return batch && this.#postOf(end, batch);
   }
 
-  async #plan({ batch: after, upload }: Progress, isWaiting: boolean): Promise<Post | undefined> {
-    const rest = upload && (await this.#resume(after, upload));
+  async #plan(end: Progress, isWaiting: boolean): Promise<Post | undefined> {
+    const rest = end.upload && (await this.#resume(end, end.upload));
     if (rest) return rest;
-    const span = await this.#gather(after);
+    const span = await this.#gather(end.batch);
     if (!span) return undefined;
     // The last reveal pays for raising the fees of all before it, and a small one can't.
     const isDue = isWaiting ? (span.payload?.length ?? 0) >= this.#maxPartBytes / 2 : await this.#isDue(span);
-    return isDue ? this.#partOf(span, 0) : undefined;
+    return isDue ? this.#partOf(end, span, 0) : undefined;
   }
 
   /** The next part. Undefined unless this rollup has exactly the data of the earlier ones. */
-  async #resume(after: bigint, { id, last, count, done }: Upload): Promise<Post | undefined> {
-    const known = this.#current;
+  async #resume(end: Progress, { id, last, count, done }: Upload): Promise<Post | undefined> {
+    const [after, known] = [end.batch, this.#current];
     const span = known?.after === after && known.batch.number === last ? known : await this.#gather(after, last);
     if (span?.batch.number !== last || !span.payload || !areEqual(keccak256(span.payload), id)) return undefined;
-    return this.#countOf(span.payload) === count ? this.#partOf(span, done) : undefined;
+    return this.#countOf(span.payload) === count ? this.#partOf(end, span, done) : undefined;
   }
 
   /** The span after this batch, up to `last` at most. Undefined if no further batch has a proof. */
@@ -163,10 +166,10 @@ export class Planner {
   }
 
   /** The parts have the same size, so that none is small. */
-  #partOf(gathered: Gathered, index: number): Post {
+  #partOf(end: Progress, gathered: Gathered, index: number): Post {
     const { batch, payload, ...span } = gathered;
     this.#current = gathered;
-    if (!payload) return this.#postOf(batch, span);
+    if (!payload) return this.#postOf(end, batch, span);
     const count = this.#countOf(payload);
     const size = Math.ceil(payload.length / count);
     const part: Part = {
@@ -175,13 +178,22 @@ export class Planner {
       count,
       data: payload.subarray(index * size, (index + 1) * size),
     };
-    return this.#postOf(batch, { ...span, part });
+    return this.#postOf(end, batch, { ...span, part });
   }
 
-  #postOf(batch: Batch, span?: Commitment["span"]): Post {
-    const { records, chain, key } = this.#term;
+  /** The newest key seals it, but the wallet that has the line's end publishes it. */
+  #postOf(end: Progress, batch: Batch, span?: Commitment["span"]): Post {
+    const { records, chain } = this.#term;
+    const { key, lineage } = sealingOf(this.#term);
+    const { publicKey } = walletAt(this.#wallet, end.generation);
     const proof = records.get(recordNames.proof(batch.number)) as Bytes;
-    const commitment = { chainId: chain.reader.chainId, batch, proof, ...(span && { span }) };
-    return { commitment, script: commitmentScript(commitment, this.#publicKey, key), isSpan: span !== undefined };
+    const commitment = {
+      chainId: chain.reader.chainId,
+      batch,
+      proof,
+      ...(span && { span }),
+      ...(lineage && { lineage }),
+    };
+    return { commitment, script: commitmentScript(commitment, publicKey, key), isSpan: span !== undefined };
   }
 }

@@ -1,6 +1,7 @@
 /** What the reveals on the committer's line amount to. The committer and all readers of Bitcoin count them alike. */
 import { areEqual, type Hash } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
+import { generationOf } from "../leader/lineage.ts";
 import { type Commitment, spanOf } from "./commitment.ts";
 
 export interface Progress {
@@ -11,6 +12,8 @@ export interface Progress {
   /** Whether any commitment so far has had its blocks' data. */
   readonly hasData?: boolean | undefined;
   readonly upload?: Upload | undefined;
+  /** How many rotations of the key the last reveal names. It paid to that key's wallet. Default: 0. */
+  readonly generation?: number | undefined;
 }
 
 /** A commitment of which some parts are still missing. */
@@ -25,11 +28,12 @@ export interface Upload {
 
 export const NO_PROGRESS: Progress = { batch: 0n };
 
-export const progressOf = ({ batch, posts, hasData, upload }: Progress): Progress => ({
+export const progressOf = ({ batch, posts, hasData, upload, generation }: Progress): Progress => ({
   batch,
   posts,
   hasData,
   upload,
+  generation,
 });
 
 /**
@@ -56,5 +60,6 @@ export function advance(before: Progress, commitment: Commitment, hasBatch: (bat
     posts: (before.posts ?? 0) + (span ? 1 : 0),
     hasData: before.hasData || (isComplete && span?.part !== undefined),
     upload,
+    generation: generationOf(commitment.lineage),
   };
 }

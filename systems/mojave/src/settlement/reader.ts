@@ -3,6 +3,7 @@
  *
  * The line begins with the earliest reveal that the sequencers have sealed for the rollup's first batch. After that, each
  * transaction must spend the first output of the previous one. Anything else that looks like a commitment is ignored.
+ * So is one by a key that an earlier reveal has replaced.
  */
 import { type Address, areEqual, type Bytes, EMPTY, type Hash, keccak256 } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, mentionOf, mentions } from "../bitcoin/block.ts";
@@ -10,6 +11,7 @@ import type { BlockRef } from "../bitcoin/client.ts";
 import { nextBlocks, type Source, startTrail, type Trail } from "../bitcoin/follow.ts";
 import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
+import { accountAt, continues, generationOf, type Lineage } from "../leader/lineage.ts";
 import { commitmentIn, type FoundCommitment, MARKER, spanOf } from "./commitment.ts";
 import { isSame } from "./ledger.ts";
 import { type Upload, withReveal } from "./progress.ts";
@@ -27,7 +29,7 @@ export interface Committed extends FoundCommitment, Mined {
 
 export interface Rollup {
   readonly chainId: bigint;
-  /** The account whose commitments count. Undefined: the first one that has published a span after `genesisHash`. */
+  /** The sequencers' first account. Undefined: the first one that has published a span after `genesisHash`. */
   readonly sequencer: Address | undefined;
   readonly genesisHash?: Hash;
   /** The id of the transaction with which the line begins. Needed only if a miner has put a copy of it before it. */
@@ -36,6 +38,8 @@ export interface Rollup {
 
 interface Link extends Mined {
   readonly commitment: FoundCommitment | undefined;
+  /** That of the last commitment so far. */
+  readonly lineage: Lineage | undefined;
 }
 
 /** Keeps a few hundred bytes for each commitment, and none of the data. */
@@ -45,6 +49,8 @@ export class CommitmentReader {
   readonly #fromHeight: number;
   #trail: Trail | undefined;
   #line: Link[] = [];
+  /** The scripts that reveals have paid to, by the number of rotations before them. */
+  readonly wallets: (Bytes | undefined)[] = [];
 
   constructor(bitcoin: Source, rollup: Rollup, fromHeight = 0) {
     this.#bitcoin = bitcoin;
@@ -69,13 +75,19 @@ export class CommitmentReader {
     return this.#trail?.[0];
   }
 
+  /** The rotations of the sequencers' key that any reveal on the line has published. */
+  get lineage(): Lineage | undefined {
+    return this.#line.at(-1)?.lineage;
+  }
+
   /** All complete commitments, in Bitcoin's order. */
   commitments(): readonly Committed[] {
     const complete: Committed[] = [];
     const reveals: Mined[] = [];
     let upload: Upload | undefined;
-    for (const { commitment, ...mined } of this.#line) {
+    for (const { commitment, txid, height, hash } of this.#line) {
       if (!commitment) continue;
+      const mined = { txid, height, hash };
       const next = withReveal(upload, commitment);
       upload = next.upload;
       reveals.push(mined);
@@ -91,18 +103,20 @@ export class CommitmentReader {
       for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
   }
 
-  #extend({ id: txid, inputs: [input] }: BitcoinTransaction, { height, hash }: BlockRef): void {
+  #extend({ id: txid, inputs: [input], outputs: [output] }: BitcoinTransaction, { height, hash }: BlockRef): void {
     const last = this.#line.at(-1);
     if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return;
     if (!last && txid !== (this.#rollup.firstReveal ?? txid)) return;
     const found = commitmentIn(input.witness);
     const commitment = found && this.#isOurs(found) ? withoutData(found) : undefined;
-    if (last || (commitment && spanOf(commitment).after === 0n)) this.#line.push({ txid, height, hash, commitment });
+    if (!last && !(commitment && spanOf(commitment).after === 0n)) return;
+    this.#line.push({ txid, height, hash, commitment, lineage: commitment?.lineage ?? last?.lineage });
+    if (commitment && output) this.wallets[generationOf(commitment.lineage)] = Uint8Array.from(output.script);
   }
 
-  #isOurs({ chainId, sequencer, span }: FoundCommitment): boolean {
+  #isOurs({ chainId, sequencer, span, lineage }: FoundCommitment): boolean {
     const known = this.#rollup.sequencer ?? this.#line[0]?.commitment?.sequencer;
-    if (chainId !== this.#rollup.chainId) return false;
+    if (chainId !== this.#rollup.chainId || !continues(lineage, this.lineage)) return false;
     if (known) return areEqual(sequencer, known);
     return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
   }
@@ -117,6 +131,36 @@ export async function readCommitments(bitcoin: Source, rollup: Rollup, fromHeigh
   const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
   await reader.update();
   return reader.commitments();
+}
+
+/**
+ * The first account of the rollup in which this one has succeeded another; undefined if there is none. Only the account's
+ * own seal counts, since anybody can name it as his successor.
+ */
+async function firstAccountOf(bitcoin: Source, chainId: bigint, account: Address, fromHeight = 0) {
+  for (let trail = await startTrail(bitcoin, fromHeight); ; ) {
+    const step = await nextBlocks(bitcoin, trail);
+    if (step.blocks.length === 0 && step.undoneAbove === undefined) return undefined;
+    for (const block of step.blocks.filter((each) => mentions(each, MARKER)))
+      for (const { inputs } of eachTransaction(block)) {
+        const found = commitmentIn(inputs[0]?.witness ?? []);
+        if (found?.chainId === chainId && found.lineage && areEqual(accountAt(found.lineage), account))
+          return found.sequencer;
+      }
+    trail = step.trail;
+  }
+}
+
+/** A reader that has read up to Bitcoin's tip. `rollup.sequencer` may also be a later account of the rollup. */
+export async function openReader(bitcoin: Source, rollup: Rollup & { readonly sequencer: Address }, fromHeight = 0) {
+  const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
+  await reader.update();
+  if (reader.commitments().length > 0) return reader;
+  const sequencer = await firstAccountOf(bitcoin, rollup.chainId, rollup.sequencer, fromHeight);
+  if (!sequencer) return reader;
+  const fromFirst = new CommitmentReader(bitcoin, { ...rollup, sequencer }, fromHeight);
+  await fromFirst.update();
+  return fromFirst;
 }
 
 /** A new commitment to a batch replaces the earlier one, and everything after that. */

@@ -1,11 +1,13 @@
 /**
  * Carries out what `plan.ts` and `decide.ts` decide: follows Bitcoin, records the decisions and sends the recorded
- * transactions. Lives for one term.
+ * transactions. Lives for one term, or until the key is rotated.
  */
 import type { Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
+import { generationOf } from "../leader/lineage.ts";
+import { lineageIn } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { commitmentOf } from "./commitment.ts";
@@ -15,7 +17,7 @@ import { type End, type Line, lineOf, namesAfter, type Post, type Recorded } fro
 import { decodePair, encodePair, scriptIn } from "./pair.ts";
 import { Planner } from "./plan.ts";
 import { NO_PROGRESS } from "./progress.ts";
-import type { Wallet } from "./sign.ts";
+import { findWallet, type Wallet } from "./sign.ts";
 
 export interface SettleOptions {
   readonly confirmations: number;
@@ -38,6 +40,10 @@ const POST_KEPT_BLOCKS = 100;
 const FORMER_ROLLUP =
   "Bitcoin has the blocks of an earlier rollup with this key, which a commitment of this one would replace. " +
   "To go on with that rollup, see mojave-sequencer rebuild --help. To begin another, use a new key.";
+
+const OTHER_KEY =
+  "The committer's coins are with a key that this rollup lacks. If the key was rotated after the backup that was " +
+  "restored, see mojave-sequencer rebuild --help.";
 
 export class Settling {
   readonly #term: Term;
@@ -64,16 +70,23 @@ export class Settling {
     this.#bitcoin = bitcoin;
     this.#wallet = wallet;
     this.#options = options;
-    this.#planner = new Planner(term, wallet.publicKey, options.maxPartBytes);
-    this.#own = { wallet: wallet.script, hasBatch: (batch) => hasBatch(term.records, batch) };
+    this.#planner = new Planner(term, wallet, options.maxPartBytes);
+    const wallets = [...(wallet.former ?? []), wallet].map((each) => each?.script);
+    this.#own = { wallets, hasBatch: (batch) => hasBatch(term.records, batch) };
+  }
+
+  /** Whether its wallet is that of the sequencers' newest key. Otherwise it signs nothing more. */
+  get isCurrent(): boolean {
+    return generationOf(lineageIn(this.#term.records)) === (this.#wallet.former?.length ?? 0);
   }
 
   /** Does everything that is possible now. Resolves with the problem that prevents more, if there is one. */
   async round(): Promise<string | undefined> {
     const ledger = await this.#follow();
     if (this.#isFormerRollup(ledger)) return FORMER_ROLLUP;
+    if (!findWallet(this.#wallet, ledger.links.at(-1)?.generation)) return OTHER_KEY;
     for (let count = 0; count < MAX_DECISIONS; count++) {
-      const line = lineOf(ledger, this.#recordedAfter, this.#wallet.script);
+      const line = lineOf(ledger, this.#recordedAfter, this.#wallet);
       const refused = await this.#send(line);
       // The node may have forgotten the transaction that this one spends, so send all again in the next round.
       if (refused) this.#accepted.clear();
@@ -153,7 +166,7 @@ export class Settling {
     if (this.#first.id !== first) this.#first = { id: first, height };
     const isStuck = height - this.#first.height >= SOON_BLOCKS;
     const next = refused || line.hasMore ? undefined : await this.#next(line);
-    if (!refused && !isStuck && !next) return undefined;
+    if (!this.isCurrent || (!refused && !isStuck && !next)) return undefined;
     const decision = decide({
       ...{ ledger, line, refused, isStuck, next, maxFeeRate, wallet: this.#wallet },
       feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),

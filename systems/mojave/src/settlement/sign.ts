@@ -9,12 +9,15 @@
 import { areEqual, type Bytes, concat } from "@coracle/evm";
 import { p2tr, Transaction } from "@scure/btc-signer";
 import type { BitcoinOutput, Outpoint } from "../bitcoin/block.ts";
+import { MojaveError } from "../errors.ts";
 
 export interface Funds extends Outpoint {
   readonly value: bigint;
   /** For the output of a span's commit: its script, and the hash that the commit names. */
   readonly commits?: Bytes | undefined;
   readonly leaf?: Bytes | undefined;
+  /** Whose they are; see `walletAt`. */
+  readonly generation?: number | undefined;
 }
 
 /** What a reveal publishes. */
@@ -40,6 +43,18 @@ export interface Wallet {
   readonly address: string;
   /** The address's script. */
   readonly script: Bytes;
+  /** The wallets of the sequencers' earlier keys, oldest first. A rollup that was rebuilt may lack some. */
+  readonly former?: readonly (Wallet | undefined)[];
+}
+
+/** The wallet after this many rotations of the sequencers' key. Undefined if this rollup lacks that key. */
+export const findWallet = (wallet: Wallet, generation = 0): Wallet | undefined =>
+  [...(wallet.former ?? []), wallet][generation];
+
+export function walletAt(wallet: Wallet, generation = 0): Wallet {
+  const found = findWallet(wallet, generation);
+  if (!found) throw new MojaveError("missing", `The records lack the sequencers' key number ${generation + 1}.`);
+  return found;
 }
 
 /** Returns the fee in satoshis for a transaction of this many virtual bytes. */
@@ -56,8 +71,17 @@ const MIN_OUTPUT = 330n;
 /** OP_RETURN and a push of 32 bytes. */
 const LEAF_PREFIX = Uint8Array.of(0x6a, 32);
 
-const committedTo = ({ script, isSpan }: Envelope, { publicKey }: Wallet) =>
-  p2tr(isSpan ? publicKey : undefined, { script }, undefined, true);
+/** The wallet whose key the script begins with. In the pair that moves the coins to a new wallet, it is the old one. */
+const holderOf = ({ script }: Envelope, wallet: Wallet): Wallet =>
+  wallet.former?.find((each) => each && areEqual(each.publicKey, script.subarray(1, 33))) ?? wallet;
+
+const committedTo = (envelope: Envelope, wallet: Wallet) =>
+  p2tr(
+    envelope.isSpan ? holderOf(envelope, wallet).publicKey : undefined,
+    { script: envelope.script },
+    undefined,
+    true,
+  );
 
 export const commitOutput = (envelope: Envelope, wallet: Wallet): Bytes => committedTo(envelope, wallet).script;
 
@@ -70,25 +94,27 @@ export function leafIn([, second]: readonly BitcoinOutput[]): Bytes | undefined 
 /** Undefined if the coins are not sufficient. */
 export function signCommit(funds: readonly Funds[], envelope: Envelope, wallet: Wallet, fee: Fee): Signed | undefined {
   const { script, tapMerkleRoot } = committedTo(envelope, wallet);
-  const spent = funds.map(({ commits, leaf, ...coin }) => ({
-    ...coin,
-    script: commits ?? wallet.script,
-    how: { tapInternalKey: wallet.publicKey, ...(leaf && { tapMerkleRoot: leaf }) },
-  }));
+  const spent = funds.map(({ commits, leaf, ...coin }) => {
+    const { script, publicKey, key } = walletAt(wallet, coin.generation);
+    const how = { tapInternalKey: publicKey, ...(leaf && { tapMerkleRoot: leaf }) };
+    return { ...coin, script: commits ?? script, how, key };
+  });
   const scripts = [script, ...(envelope.isSpan ? [concat(LEAF_PREFIX, tapMerkleRoot)] : [])];
-  return signed(spent, [SIGNATURE], scripts, wallet.key, fee);
+  return signed(spent, [SIGNATURE], scripts, fee);
 }
 
 export function signReveal(commit: Funds, envelope: Envelope, wallet: Wallet, fee: Fee): Signed | undefined {
   const { script, tapLeafScript } = committedTo(envelope, wallet);
   const witness = [SIGNATURE, envelope.script, CONTROL_BLOCK];
-  return signed([{ ...commit, script, how: { tapLeafScript } }], witness, [wallet.script], wallet.key, fee);
+  const { key } = holderOf(envelope, wallet);
+  return signed([{ ...commit, script, how: { tapLeafScript }, key }], witness, [wallet.script], fee);
 }
 
 interface Spent extends Funds {
   readonly script: Bytes;
   /** How it is locked. */
   readonly how: Input;
+  readonly key: Bytes;
 }
 
 /**
@@ -99,7 +125,6 @@ function signed(
   funds: readonly Spent[],
   witness: readonly Bytes[],
   scripts: readonly Bytes[],
-  key: Bytes,
   feeFor: Fee,
 ): Signed | undefined {
   const total = funds.reduce((sum, { value }) => sum + value, 0n);
@@ -119,7 +144,7 @@ function signed(
   const value = total - fee;
   if (value < MIN_OUTPUT) return undefined;
   const transaction = build(value);
-  transaction.sign(key);
+  for (const [index, { key }] of funds.entries()) transaction.signIdx(key, index);
   transaction.finalize();
   const inputs = funds.map(({ txid, index }) => ({ txid, index }));
   return { raw: transaction.toBytes(true, true), id: transaction.id, inputs, value, fee, size };

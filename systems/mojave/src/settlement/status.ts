@@ -1,11 +1,12 @@
 /** The state of the settlement on Bitcoin, from the records that every sequencer has. */
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
+import { newestKey } from "../leader/rotation.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { committerWallet } from "./committer.ts";
 import type { Finality } from "./finality.ts";
-import { decodeLedger, heightOf, type Ledger } from "./ledger.ts";
+import { decodeLedger, heightOf, type Ledger, usableCoins } from "./ledger.ts";
 
 export interface SettlementStatus {
   /** Bitcoin's height when the committer last checked; 0 if it never has. */
@@ -54,7 +55,7 @@ export function settlementStatus(records: Records): SettlementStatus {
   const ledger = recordedLedger(records);
   const problem = records.get(recordNames.settlementProblem);
   const end = ledger?.links.at(-1);
-  const coins = ledger?.coins.filter(({ spentAt }) => !spentAt) ?? [];
+  const coins = ledger ? usableCoins(ledger, end).filter(({ spentAt }) => !spentAt) : [];
   return {
     bitcoinHeight: ledger ? heightOf(ledger) : 0,
     proven: Number(lastProven(records)),
@@ -69,7 +70,7 @@ export function settlementStatus(records: Records): SettlementStatus {
 /** The address to which coins for more commitments can be sent. */
 export function committerAddress(records: Records): string | undefined {
   const chain = recordedLedger(records)?.chain;
-  const key = records.get(recordNames.key);
+  const key = newestKey(records);
   return chain && key && committerWallet(key, chain).address;
 }
 

@@ -5,6 +5,7 @@
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { type BitcoinAddress, type Call, rpcOf } from "../bitcoin/rpc.ts";
+import { sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
@@ -49,8 +50,9 @@ async function lacksCoins(call: Call, { records, signal }: Term): Promise<boolea
   }
 }
 
-async function fund(call: Call, { key, signal, record, logger }: Term): Promise<void> {
-  const { address } = taprootOf(bitcoinKey(key, "commitments"), "regtest");
+async function fund(call: Call, term: Term): Promise<void> {
+  const { signal, record, logger } = term;
+  const { address } = taprootOf(bitcoinKey(sealingOf(term).key, "commitments"), "regtest");
   const id = (await call("sendtoaddress", [address, COINS], signal)) as string;
   await record([[recordNames.testCoins, Buffer.from(id, "hex")]]);
   logger.info("the committer gets coins for tests", { address, transaction: id });

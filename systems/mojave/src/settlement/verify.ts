@@ -3,7 +3,7 @@ import { type Address, fromHex, toHex } from "@coracle/evm";
 import { decodeProof, proverOf } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { spanOf } from "./commitment.ts";
-import { type Committed, readCommitments, withoutReplaced } from "./reader.ts";
+import { type Committed, openReader, withoutReplaced } from "./reader.ts";
 
 /** A block in the form that Ethereum's JSON-RPC returns. */
 export interface NodeBlock {
@@ -66,12 +66,12 @@ export async function verifyCommitments(options: VerifyOptions): Promise<Verific
   const sequencer = options.sequencer ?? fromHex((await node.block(await oldest()))?.miner ?? toHex(NOBODY));
   const finalized = (await node.finalized?.()) ?? 0n;
   const rollup = { chainId, sequencer, firstReveal };
-  const { commitments, replaced } = withoutReplaced(await readCommitments(bitcoin, rollup, fromHeight));
+  const { commitments, replaced } = withoutReplaced((await openReader(bitcoin, rollup, fromHeight)).commitments());
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
   const firstHeight = await oldest();
   return {
     firstHeight,
-    sequencer,
+    sequencer: commitments[0]?.sequencer ?? sequencer,
     provers: [...provers.values()],
     commitments,
     replaced,

@@ -1,15 +1,20 @@
 /**
  * The product's committer and rebuild, on a real chain whose data needs several reveals. Leaders end at any call, and all
- * disks get lost. Bitcoin reorganises, raises its fees, forgets transactions, and mines only some of them.
+ * disks get lost. Bitcoin reorganises, raises its fees, forgets transactions, and mines only some of them. In some
+ * runs the key is rotated.
  */
 import { areEqual } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { lastBatch } from "../../../src/batch/batch.ts";
+import { generationOf } from "../../../src/leader/lineage.ts";
+import { adoptNextKey, lineageIn } from "../../../src/leader/rotation.ts";
 import { rebuild } from "../../../src/rebuild/backup.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
 import { origins } from "../../../src/records/credits.ts";
+import { recordNames } from "../../../src/records/names.ts";
 import { spanOf } from "../../../src/settlement/commitment.ts";
-import { readCommitments, readPayload, withoutReplaced } from "../../../src/settlement/reader.ts";
+import { walletOf } from "../../../src/settlement/committer.ts";
+import { CommitmentReader, readCommitments, readPayload, withoutReplaced } from "../../../src/settlement/reader.ts";
 import { Settling } from "../../../src/settlement/settle.ts";
 import { settlementStatus } from "../../../src/settlement/status.ts";
 import { FakeBitcoin } from "../../support/bitcoin.ts";
@@ -34,6 +39,8 @@ class World {
   rebuilds = 0;
   #leader: { readonly term: TestTerm; readonly settling: Settling } | undefined;
   #crashChance = 0.02;
+  /** The operator's keys, oldest first. */
+  readonly #keys = [KEY];
 
   constructor(random: Random, rollup: TestRollup) {
     this.#random = random;
@@ -65,9 +72,18 @@ class World {
     rollup.prove();
   }
 
+  async rotate(): Promise<void> {
+    const { chain, records } = this.rollup;
+    if (settlementStatus(records).settled === 0) return;
+    const key = new Uint8Array(32).fill(20 + this.#keys.length);
+    this.#keys.splice(generationOf(lineageIn(records)) + 1, Number.POSITIVE_INFINITY, key);
+    records.write([[recordNames.nextKey, key]]);
+    await adoptNextKey(testTerm(chain, { key: KEY, records }));
+  }
+
   /** Resolves with the committer's problem. */
   async settle(): Promise<string | undefined> {
-    if (this.#random.chance(0.5)) this.#leader = undefined;
+    if (this.#random.chance(0.5) || !this.#leader?.settling.isCurrent) this.#leader = undefined;
     this.#leader ??= this.#elect();
     const { term, settling } = this.#leader;
     try {
@@ -102,7 +118,10 @@ class World {
     const [random, chance] = [this.#random, this.#crashChance];
     const term = testTerm(this.rollup.chain, { key: KEY, records: this.rollup.records });
     const bitcoin = faulty(this.bitcoin, random, term, chance);
-    return { term, settling: new Settling(faulty(term, random, term, chance), bitcoin, WALLET, OPTIONS) };
+    return {
+      term,
+      settling: new Settling(faulty(term, random, term, chance), bitcoin, walletOf(term, "regtest"), OPTIONS),
+    };
   }
 
   /** What the lost sequencers have sent may be mined in part, later, or never. */
@@ -111,9 +130,18 @@ class World {
     if (random.chance(0.5)) this.bitcoin.forget();
     const last = (await this.#read()).commitments.at(-1);
     if (!last) return;
+    const reader = new CommitmentReader(this.bitcoin, ROLLUP);
+    await reader.update();
+    const generation = generationOf(reader.lineage);
+    // A rotation that is mined after the rebuild would call for another one.
+    if (generation < this.#keys.length - 1) this.bitcoin.forget();
     await this.rollup[Symbol.asyncDispose]();
-    this.rollup = await openRollup(false);
-    await rebuild({ bitcoin: this.bitcoin, network: NETWORK, key: KEY }, this.rollup.node, this.rollup.records);
+    this.rollup = await openRollup(generation > 0);
+    // A reorganisation may give the coins back to an earlier key, so the backup has those.
+    for (let earlier = 1; earlier < generation; earlier++)
+      this.rollup.records.write([[recordNames.laterKey(BigInt(earlier)), this.#keys[earlier]]]);
+    const options = { bitcoin: this.bitcoin, network: NETWORK, key: this.#keys[generation] };
+    await rebuild(options, this.rollup.node, this.rollup.records);
     check(areEqual(this.rollup.chain.headHash, last.batch.hash), "the rebuilt chain has another hash");
     this.rebuilds++;
     this.#leader = undefined;
@@ -138,13 +166,14 @@ class World {
   }
 }
 
-export async function run(seed: number) {
+export async function run(seed: number, rotationChance = 0) {
   const random = new Random(seed);
   const world = new World(random.fork(), await openRollup());
   let problem: string | undefined;
   try {
     for (let step = 0; step < STEPS; step++) {
       if (random.chance(0.4)) world.grow();
+      if (rotationChance > 0 && random.chance(rotationChance)) await world.rotate();
       await world.settle();
       await random.pick(world.happenings)(random);
     }
@@ -154,5 +183,6 @@ export async function run(seed: number) {
   }
   await world.rollup[Symbol.asyncDispose]();
   const commitments = await readCommitments(world.bitcoin, ROLLUP);
-  return { problem, rebuilds: world.rebuilds, maxParts: Math.max(...commitments.map(({ parts }) => parts.length)) };
+  const maxParts = Math.max(...commitments.map(({ parts }) => parts.length));
+  return { problem, rebuilds: world.rebuilds, maxParts, rotations: generationOf(commitments.at(-1)?.lineage) };
 }

@@ -1,0 +1,39 @@
+/** Whose seals a node accepts: those of the rollup's first account, and of the accounts that have succeeded it. */
+import { type Address, areEqual, type Bytes, type Chain, type Hash, toHex } from "@coracle/evm";
+import { MojaveError } from "../errors.ts";
+import { accountAt, generationOf, maySeal, type Sealer } from "../leader/lineage.ts";
+import { lineageIn } from "../leader/rotation.ts";
+import { openBlockSeal } from "../leader/seal.ts";
+import { recordNames } from "../records/names.ts";
+import type { RecordStore } from "../records/records.ts";
+
+/** A record that only this node has: the first account of the rollup whose blocks it accepts. */
+export const SEALER = "node/sequencers-account";
+
+export interface BlockOptions {
+  readonly chain: Chain;
+  readonly records: RecordStore;
+  /** The sequencers' first account. Undefined: the one that the first seal names. */
+  readonly sealer?: Address | undefined;
+}
+
+/** Throws `invalid` unless the seal counts for a block of this height. */
+export function requireSealer(options: BlockOptions, number: bigint, hash: Hash, seal: Bytes): Sealer {
+  const { chain, records } = options;
+  const found = openBlockSeal(hash, chain.reader.chainId, seal);
+  const [first, known] = [options.sealer ?? records.get(SEALER), lineageIn(records)];
+  if (found && areEqual(found.first, first ?? found.first) && maySeal(found.lineage, number, known)) return found;
+  const signer = found ? `signed by ${toHex(found.signer)}` : "not signed";
+  const origin = found?.lineage ? `, whose rollup began with ${toHex(found.first)}` : "";
+  const expected = known ? accountAt(known, number) : first;
+  throw new MojaveError(
+    "invalid",
+    `Block ${number} is ${signer}${origin}, and the sequencers are ${expected && toHex(expected)}.`,
+  );
+}
+
+/** Keeps the successions of a seal that `requireSealer` has accepted. */
+export function rememberLineage(records: RecordStore, { lineage }: Sealer): void {
+  if (lineage && generationOf(lineage) > generationOf(lineageIn(records)))
+    records.write([[recordNames.lineage, lineage.encoded]]);
+}

@@ -1,0 +1,70 @@
+/** Gives the leader a new key for the sequencers. `leader/rotation.ts` takes it from there. */
+import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
+import { laterScripts } from "../bridge/vaults.ts";
+import { custodyIn } from "../custody/record.ts";
+import { parseCustody } from "../custody/vault.ts";
+import { MojaveError } from "../errors.ts";
+import { lineageIn, whyNotNext } from "../leader/rotation.ts";
+import { wait } from "../leader/wait.ts";
+import { configuredKey } from "../options/private-key.ts";
+import { recordNames } from "../records/names.ts";
+import { policyIn } from "../records/policy.ts";
+import type { Records } from "../records/records.ts";
+import { SEQUENCER_VERSION } from "../sequencer/command.ts";
+import type { Sequencer } from "../sequencer/open.ts";
+import { propose } from "../sequencer/propose.ts";
+import { settledHeight } from "../settlement/status.ts";
+
+export interface Rotation {
+  readonly account: string;
+  readonly firstHeight: number;
+  /** The rollup's first account. */
+  readonly rollup: string;
+}
+
+type Sources = Pick<Sequencer, "log" | "records" | "state">;
+
+const TIMEOUT_MS = 20_000;
+
+/** Resolves once all sequencers that are in sync have the succession. It may be repeated with the same key. */
+export async function rotateKey(sources: Sources, text = ""): Promise<Rotation> {
+  const { log, records, state } = sources;
+  const key = configuredKey(text, {});
+  if (!key) throw new MojaveError("usage", "Give the new private key on standard input, as 32 bytes in hex.");
+  const done = rotationTo(records, key);
+  if (done) return done;
+  const reason = whyNotNext(records, addressOfKey(key)) ?? whyNotNow(sources);
+  if (reason) throw new MojaveError("refused", reason);
+  await propose(log, { kind: "records", changes: [[recordNames.nextKey, key]] });
+  for (const signal = AbortSignal.timeout(TIMEOUT_MS); !signal.aborted; ) {
+    const rotation = rotationTo(records, key);
+    if (rotation) return rotation;
+    await wait(TIMEOUT_MS, signal, (wake) => state.subscribe(wake));
+  }
+  throw new MojaveError("unreachable", "No leader has taken the key yet, but one may. Keep it, and run this again.");
+}
+
+function rotationTo(records: Records, key: Bytes): Rotation | undefined {
+  const lineage = lineageIn(records);
+  const last = lineage?.successions.at(-1);
+  if (!lineage || !last || !areEqual(last.account, addressOfKey(key))) return undefined;
+  const [account, rollup] = [toChecksumAddress(last.account), toChecksumAddress(lineage.first)];
+  return { account, firstHeight: Number(last.firstHeight), rollup };
+}
+
+function whyNotNow({ log, records }: Sources): string | undefined {
+  if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
+  if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
+  if (!settledHeight(records))
+    return "The key can be rotated once a commitment is settled. See: mojave-sequencer settlement";
+  return haveSignersTheDeposits(records)
+    ? undefined
+    : "The old key would still hold the deposits. Set CUSTODY first, and wait until the signers have them.";
+}
+
+function haveSignersTheDeposits(records: Records): boolean {
+  const [text, chain] = [custodyIn(records), records.get(recordNames.bitcoinChain)];
+  if (!text || !chain) return false;
+  const [name = ""] = Buffer.from(chain).toString().split(" ");
+  return parseCustody(text, name).vaults[0].quorum !== undefined || laterScripts(records).length > 0;
+}

@@ -1,0 +1,27 @@
+/** Finds out which key a rebuilt rollup goes on with: the newest that its backup or Bitcoin knows of. */
+import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
+import { MojaveError } from "../errors.ts";
+import { accountAt, continues, type Lineage } from "../leader/lineage.ts";
+import { lineageChanges, lineageIn, newestKey } from "../leader/rotation.ts";
+import { recordNames } from "../records/names.ts";
+import type { RecordStore } from "../records/records.ts";
+
+/** Records the rotations that Bitcoin has and the records lack. `given` is the operator's key. */
+export function adoptLineage(records: RecordStore, onBitcoin: Lineage | undefined, given: Bytes | undefined): void {
+  const known = lineageIn(records);
+  if (!onBitcoin || continues(known, onBitcoin)) {
+    const own = [newestKey(records), records.get(recordNames.key)];
+    if (given && !own.some((key) => key && areEqual(key, given)))
+      throw new MojaveError("usage", "The backup has another key than the one given.");
+    return;
+  }
+  const account = toChecksumAddress(accountAt(onBitcoin));
+  if (!continues(onBitcoin, known))
+    throw new MojaveError("refused", `On Bitcoin the key was rotated to ${account}, and in the backup to another.`);
+  if (!given || !areEqual(addressOfKey(given), accountAt(onBitcoin)))
+    throw new MojaveError(
+      "usage",
+      `The sequencers' key has been rotated. Set PRIVATE_KEY_FILE to that of ${account}, or name a newer --backup.`,
+    );
+  records.write(lineageChanges(onBitcoin, given));
+}

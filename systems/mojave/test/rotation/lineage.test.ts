@@ -1,0 +1,59 @@
+import { addressOfKey, concat } from "@coracle/evm";
+import { describe, expect, it } from "vitest";
+import { accountAt, decodeLineage, MAX_SUCCESSIONS, maySeal, withSuccession } from "../../src/leader/lineage.ts";
+import { openBlockSeal, sealBlock } from "../../src/leader/seal.ts";
+
+const keyOf = (byte: number) => new Uint8Array(32).fill(byte);
+const [a, b, c, thief] = [1, 2, 3, 4].map(keyOf);
+const HASH = keyOf(7);
+const to = (key: Uint8Array, firstHeight: bigint) => ({ account: addressOfKey(key), firstHeight });
+const ab = withSuccession(undefined, to(b, 10n), 1n, a);
+const abc = withSuccession(ab, to(c, 20n), 1n, b);
+const opened = (key, lineage, chainId = 1n) => openBlockSeal(HASH, chainId, sealBlock(HASH, chainId, key, lineage));
+
+describe("a seal", () => {
+  it("has only its signature until the key is rotated", () => {
+    expect(sealBlock(HASH, 1n, a)).toHaveLength(65);
+    expect(opened(a, undefined)).toEqual({ first: addressOfKey(a), signer: addressOfKey(a) });
+  });
+
+  it("leads from the first account to its signer", () => {
+    expect(opened(c, abc)).toMatchObject({ first: addressOfKey(a), signer: addressOfKey(c) });
+    const { successions } = decodeLineage(abc.encoded);
+    expect(successions).toEqual([to(b, 10n), to(c, 20n)]);
+    expect([9n, 10n, 19n, 20n].map((height) => accountAt(abc, height))).toEqual([a, b, b, c].map(addressOfKey));
+  });
+
+  it.each([
+    ["by a key that its own lineage has replaced", () => opened(b, abc)],
+    ["whose succession an earlier key has signed", () => opened(thief, withSuccession(ab, to(thief, 20n), 1n, a))],
+    ["whose succession is for another chain", () => opened(b, ab, 2n)],
+    ["whose heights go down", () => opened(c, withSuccession(ab, to(c, 9n), 1n, b))],
+    ["whose lineage is cut short", () => opened(b, { ...ab, encoded: ab.encoded.subarray(0, -1) })],
+    [
+      "that somebody has given another past",
+      () => {
+        const { encoded } = withSuccession(undefined, to(b, 10n), 1n, thief);
+        return openBlockSeal(HASH, 1n, concat(sealBlock(HASH, 1n, b, ab).subarray(0, 65), encoded));
+      },
+    ],
+    [
+      "with too many successions",
+      () => {
+        let lineage = ab;
+        for (let count = 0; count < MAX_SUCCESSIONS; count++) lineage = withSuccession(lineage, to(b, 10n), 1n, b);
+        return opened(b, lineage);
+      },
+    ],
+  ])("is invalid %s", (_, open) => expect(open()).toBeUndefined());
+});
+
+it("a key seals only below its successor's first height, and names no second successor", () => {
+  const rival = withSuccession(undefined, to(thief, 30n), 1n, a);
+  const allowed = (lineage, known) => [9n, 10n, 19n, 20n].filter((height) => maySeal(lineage, height, known));
+  expect(allowed(undefined, abc)).toEqual([9n]);
+  expect(allowed(ab, abc)).toEqual([9n, 10n, 19n]);
+  // A rebuild seals all blocks again with the newest key.
+  expect(allowed(abc, ab)).toEqual([9n, 10n, 19n, 20n]);
+  expect(allowed(rival, ab)).toEqual([]);
+});
