@@ -67,7 +67,7 @@ export async function restoreBackup(options: RestoreOptions, chunks: AsyncIterab
 
 /**
  * As `restoreBackup`, for a folder with data that no sequencer is using. That data stays until the whole backup has
- * been checked. If it may be another rollup's, it is kept beside the folder, because of its key.
+ * been checked. If it may have a key that the backup lacks, it is kept beside the folder.
  */
 export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { dir } = options;

@@ -1,19 +1,31 @@
-/** Finds out whether a restore would destroy the key of another rollup, which may hold coins on Bitcoin. */
+/** Finds out whether a restore would destroy a key that the backup lacks, and that may hold coins on Bitcoin. */
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
+import { generationOf } from "../leader/lineage.ts";
+import { keyAt, lineageIn } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import { openRecords } from "../records/store.ts";
 import { recordsDirIn } from "../sequencer/open.ts";
 
-/** Whether the folder `old` has records without the key of the folder `restored`. */
+/** Whether the folder `old` may have a key that the folder `restored` lacks: another rollup's, or one from a rotation. */
 export async function mayHaveOtherKey(old: string, restored: string): Promise<boolean> {
   const file = join(recordsDirIn(old), "data.mdb");
   if (!existsSync(file)) return false;
   const records = openRecords(recordsDirIn(restored), { isReadOnly: true });
-  const key = records.get(recordNames.key);
+  // One more than the backup knows of, for a rotation after it.
+  const length = generationOf(lineageIn(records)) + 2;
+  const keys = Array.from({ length }, (_, generation) => keyAt(records, generation));
   await records.close();
   // The file is searched and not opened as a database: it may be damaged, which is often why a backup is restored.
-  return !key || !(await contains(file, key).catch(() => false));
+  return hasOtherThan(file, keys).catch(() => true);
+}
+
+async function hasOtherThan(file: string, keys: readonly (Uint8Array | undefined)[]): Promise<boolean> {
+  for (const [generation, key] of keys.entries()) {
+    const hasOne = generation === 0 || (await contains(file, Buffer.from(recordNames.laterKey(BigInt(generation)))));
+    if (hasOne && !(key && (await contains(file, key)))) return true;
+  }
+  return false;
 }
 
 async function contains(file: string, wanted: Uint8Array): Promise<boolean> {

@@ -84,7 +84,9 @@ export async function restore(
   const { height, keptIn = [] } = last;
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
-    ...keptIn.map((dir) => `${dir} on ${FIRST} may have another rollup's key. Delete it if that key holds no coins.`),
+    ...keptIn.map(
+      (dir) => `${dir} on ${FIRST} may have a key that the backup lacks. Delete it if that key holds no coins.`,
+    ),
     ...advice,
   ];
   return { height, text: lines.join("\n") };

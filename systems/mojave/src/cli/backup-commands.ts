@@ -35,7 +35,7 @@ export function addBackupCommands(root: Command): void {
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
   addOptions(restore, [DATADIR, NETWORK])
     .option("--id <pod>", "name of the sequencer that will run on the folder", "standalone")
-    .option("--replace", "replaces the folder; one with another rollup's key is kept beside it")
+    .option("--replace", "replaces the folder; one with a key that the backup lacks is kept beside it")
     .action(async () => {
       const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
       const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");

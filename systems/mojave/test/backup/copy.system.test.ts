@@ -54,6 +54,17 @@ it("a restore preserves another rollup's data folder, whose key may hold coins, 
   await former.close();
 });
 
+it("a restore preserves a folder whose key was rotated after the backup", async () => {
+  const kept: string[] = [];
+  const options = { dir: join(work, "later"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
+  await replaceByBackup(options, stream(chunks));
+  const records = openRecords(join(options.dir, "records"));
+  records.write([[recordNames.laterKey(1n), new Uint8Array(32).fill(7)]]);
+  await records.close();
+  await replaceByBackup(options, stream(chunks));
+  expect(kept).toHaveLength(1);
+});
+
 it("a sequencer restored from a backup leads a new group, and a member with an empty disk syncs from it", async () => {
   await using second = await TestSequencers.create();
   const options = { dir: second.dirOf("a"), id: "a", network: await readNetwork() };
