@@ -87,7 +87,9 @@ describe("pipelines", () => {
     expect(await send(Buffer.concat(Array(10).fill(script)))).toBe("+OK\r\n".repeat(11));
     expect(solo.log.entries).toBe(10);
     const many = resp("EVAL", "for i = 1, 5000 do redis.call('SET', KEYS[1], i) end", "1", "a");
-    await send(Buffer.concat(Array(4).fill(many)));
+    // On a busy machine, the scripts behind the first would otherwise be refused with BUSY.
+    await send(resp("CONFIG", "SET", "busy-reply-threshold", "100000"));
+    expect(await send(Buffer.concat(Array(4).fill(many)))).toBe(`${"$-1\r\n".repeat(4)}+OK\r\n`);
     expect(solo.log.entries).toBe(14);
   });
 
