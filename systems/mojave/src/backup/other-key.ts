@@ -1,8 +1,8 @@
 /** Finds out whether a restore would destroy a key that the backup lacks, and that may hold coins on Bitcoin. */
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
-import { generationOf } from "../leader/lineage.ts";
-import { keyAt, lineageIn } from "../leader/rotation.ts";
+import { MAX_SUCCESSIONS } from "../leader/lineage.ts";
+import { keyAt } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import { openRecords } from "../records/store.ts";
 import { recordsDirIn } from "../sequencer/open.ts";
@@ -12,16 +12,16 @@ export async function mayHaveOtherKey(old: string, restored: string): Promise<bo
   const file = join(recordsDirIn(old), "data.mdb");
   if (!existsSync(file)) return false;
   const records = openRecords(recordsDirIn(restored), { isReadOnly: true });
-  // One more than the backup knows of, for a rotation after it.
-  const length = generationOf(lineageIn(records)) + 2;
-  const keys = Array.from({ length }, (_, generation) => keyAt(records, generation));
+  const keys = Array.from({ length: MAX_SUCCESSIONS + 1 }, (_, generation) => keyAt(records, generation));
   await records.close();
   // The file is searched and not opened as a database: it may be damaged, which is often why a backup is restored.
   return hasOtherThan(file, keys).catch(() => true);
 }
 
 async function hasOtherThan(file: string, keys: readonly (Uint8Array | undefined)[]): Promise<boolean> {
-  for (const [generation, key] of keys.entries()) {
+  // A rebuilt folder may lack the keys between its first and its last.
+  const isRotated = await contains(file, Buffer.from(recordNames.laterKey(0n).replace(/\d+$/, "")));
+  for (const [generation, key] of (isRotated ? keys : keys.slice(0, 1)).entries()) {
     const hasOne = generation === 0 || (await contains(file, Buffer.from(recordNames.laterKey(BigInt(generation)))));
     if (hasOne && !(key && (await contains(file, key)))) return true;
   }

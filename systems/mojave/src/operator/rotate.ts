@@ -4,6 +4,7 @@ import { laterScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
+import { generationOf } from "../leader/lineage.ts";
 import { lineageIn, whyNotNext } from "../leader/rotation.ts";
 import { wait } from "../leader/wait.ts";
 import { configuredKey } from "../options/private-key.ts";
@@ -13,7 +14,7 @@ import type { Records } from "../records/records.ts";
 import { SEQUENCER_VERSION } from "../sequencer/command.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
-import { settledHeight } from "../settlement/status.ts";
+import { recordedLedger, settledHeight } from "../settlement/status.ts";
 
 export interface Rotation {
   readonly account: string;
@@ -54,6 +55,9 @@ function rotationTo(records: Records, key: Bytes): Rotation | undefined {
 
 function whyNotNow({ log, records }: Sources): string | undefined {
   if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
+  // A second succession from the same key would count here, but for no reader of Bitcoin.
+  if ((recordedLedger(records)?.links.at(-1)?.generation ?? 0) > generationOf(lineageIn(records)))
+    return "Bitcoin has a rotation that this rollup lacks. Restore what `rebuild --backup` makes with the new key.";
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
   if (!settledHeight(records))
     return "The key can be rotated once a commitment is settled. See: mojave-sequencer settlement";

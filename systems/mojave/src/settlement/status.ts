@@ -28,7 +28,7 @@ export interface SettlementStatus {
 
 const SATOSHIS = 1e8;
 
-function recordedLedger(records: Records): Ledger | undefined {
+export function recordedLedger(records: Records): Ledger | undefined {
   const recorded = records.get(recordNames.settlement);
   return recorded && decodeLedger(recorded);
 }

@@ -59,7 +59,7 @@ it("a restore preserves a folder whose key was rotated after the backup", async 
   const options = { dir: join(work, "later"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
   await replaceByBackup(options, stream(chunks));
   const records = openRecords(join(options.dir, "records"));
-  records.write([[recordNames.laterKey(1n), new Uint8Array(32).fill(7)]]);
+  records.write([[recordNames.laterKey(2n), new Uint8Array(32).fill(7)]]);
   await records.close();
   await replaceByBackup(options, stream(chunks));
   expect(kept).toHaveLength(1);
