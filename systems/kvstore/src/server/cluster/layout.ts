@@ -6,7 +6,7 @@ import type { Backend } from "../backend.ts";
 
 export interface ShardLayout extends ShardGroup {
   readonly slots: SlotRanges;
-  /** That of its latest slots. */
+  /** The highest configuration epoch of its slots. */
   readonly epoch: number;
 }
 
