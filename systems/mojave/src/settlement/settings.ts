@@ -45,7 +45,7 @@ export const SETTLEMENT_OPTIONS: readonly OptionRow[] = [
     parse: fromHeight,
   },
   {
-    flags: "--bitcoin.checks <true|false|height>",
+    flags: "--bitcoin.checks <boolean|height>",
     env: "BITCOIN_CHECKS",
     help: "let nodes check deposits and forced transactions: from now on, or from a height on; can't be undone (default: as the rollup has it; a new one true)",
     parse: fromHeight,
