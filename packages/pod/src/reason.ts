@@ -44,9 +44,18 @@ function holderOf(port: number): string {
 function hasOpen(pid: string, files: readonly string[]): boolean {
   try {
     const folder = `/proc/${pid}/fd`;
-    return readdirSync(folder).some((name) => files.includes(readlinkSync(`${folder}/${name}`)));
+    return readdirSync(folder).some((name) => files.includes(targetOf(`${folder}/${name}`)));
   } catch {
     // The process has ended, or belongs to another user.
     return false;
+  }
+}
+
+/** Empty if the descriptor was closed after it was listed. */
+function targetOf(descriptor: string): string {
+  try {
+    return readlinkSync(descriptor);
+  } catch {
+    return "";
   }
 }

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, it } from "vitest";
 import { PodError } from "../src/errors.ts";
@@ -6,7 +7,10 @@ import { reasonOf } from "../src/reason.ts";
 
 it("reasonOf names the process that holds a port in use, and says what to do", async () => {
   const [first, second] = [createServer(), createServer()];
+  // Leaves a free descriptor below the socket's. Listing the descriptors uses it, and closes it before it is looked at.
+  const spare = openSync("/dev/null", "r");
   await once(first.listen(0, "127.0.0.1"), "listening");
+  closeSync(spare);
   try {
     const { port } = first.address() as AddressInfo;
     const [error] = await once(second.listen(port, "127.0.0.1"), "listening").then(
