@@ -1,8 +1,8 @@
 /** One shard of kvstore-shards.ts, with one member. Its parent sends it the wanted number of shards, and gets a report. */
 import { loadConfig, silentLogger } from "@coracle/pod";
 import { SETTINGS, startReplica } from "../../systems/kvstore/dist/index.js";
-import { createLocalArbiter } from "../../systems/kvstore/dist/node/local-arbiter.js";
-import type { Claim, Progress } from "../../systems/kvstore/dist/shards/types.js";
+import { createLocalElection } from "../../systems/kvstore/dist/node/local-election.js";
+import type { ReshardProgress, SlotClaim } from "../../systems/kvstore/dist/shards/types.js";
 
 export interface Setup {
   readonly shard: number;
@@ -12,8 +12,8 @@ export interface Setup {
 }
 
 export interface Report {
-  readonly progress: Progress;
-  readonly claims: readonly Claim[];
+  readonly progress: ReshardProgress;
+  readonly claims: readonly SlotClaim[];
 }
 
 const host = "127.0.0.1";
@@ -28,7 +28,7 @@ const listeners = new Set<() => void>();
 let wanted: number | undefined;
 
 const argv = ["--data-dir", dir, "--port", `${ports[shard]?.[0]}`, "--bus-port", `${ports[shard]?.[1]}`];
-const arbiter = createLocalArbiter(id);
+const arbiter = createLocalElection(id);
 const { log, shards } = await startReplica({
   ...{ id, host, arbiter, peers: undefined, logger: silentLogger, clientAddress: () => undefined },
   settings: loadConfig(SETTINGS, { argv, env: {} }),

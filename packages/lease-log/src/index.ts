@@ -11,20 +11,21 @@
  * ```
  */
 
-export { type BeginLogOptions, beginLog } from "./begin.ts";
+export { type BeginLogOptions, beginLog } from "./bootstrap.ts";
+export type { Arbiter, ArbiterRecord, EarlyRules } from "./deprecated.ts";
 export { LeaseLogError, type LeaseLogErrorCode } from "./errors.ts";
 export { dataIdIn, inSyncOf } from "./inspect.ts";
 export { openReplicatedLog } from "./open.ts";
 export type { LogClock, LogLimits, LogMetrics, LogSink, LogTiming, ReplicatedLogOptions } from "./options.ts";
 export type {
-  Arbiter,
-  ArbiterRecord,
   Candidacy,
-  EarlyRules,
+  EarlyTakeoverRules,
   Entry,
+  LeaderElection,
   LeaderTerm,
   LogStatus,
-  LongEntries,
+  LongEntryPreparer,
+  ObservedLease,
   OpenReplicatedLog,
   PeerDirectory,
   Position,

@@ -1,6 +1,6 @@
 /** Reads a data folder's cluster id, or a Lease's in-sync set, without opening a replicated log. */
 import { join } from "node:path";
-import { readRecord } from "./core/record.ts";
+import { readRecord } from "./core/in-sync-record.ts";
 import { readMeta } from "./driver/meta-file.ts";
 import { DEFAULT_ANNOTATION } from "./driver/settings.ts";
 

@@ -1,6 +1,6 @@
 import { Core } from "./core/core.ts";
+import { DiskFullTracker } from "./driver/disk-full.ts";
 import { LogDriver } from "./driver/replicated-log.ts";
-import { Room } from "./driver/room.ts";
 import { resolveSettings, type Settings } from "./driver/settings.ts";
 import { Storage } from "./driver/storage.ts";
 import type { ReplicatedLogOptions } from "./options.ts";
@@ -13,12 +13,12 @@ import type { OpenReplicatedLog } from "./types.ts";
  */
 export async function openReplicatedLog(options: ReplicatedLogOptions): Promise<OpenReplicatedLog> {
   const settings = resolveSettings(options);
-  const room = new Room(settings.dir, settings.clock, settings.logger);
-  const storage = await Storage.open(settings.dir, settings.limits, room.note);
+  const diskFull = new DiskFullTracker(settings.dir, settings.clock, settings.logger);
+  const storage = await Storage.open(settings.dir, settings.limits, diskFull.setWaiting);
   try {
     const { restored, warning } = await storage.recover(settings.stateMachine.applied(), freshDataId(settings.random));
     if (warning !== undefined) settings.logger.warn({}, warning);
-    return new LogDriver(settings, storage, room, createCore(settings, restored), restored.meta);
+    return new LogDriver(settings, storage, diskFull, createCore(settings, restored), restored.meta);
   } catch (error) {
     await storage.close();
     throw error;

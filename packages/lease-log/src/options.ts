@@ -1,7 +1,14 @@
 /** The options of `openReplicatedLog`: timing, limits, logging and metrics. */
 import type { WireLimits, WireProof, WireTls } from "@coracle/wire";
 import { LeaseLogError } from "./errors.ts";
-import type { Arbiter, LongEntries, PeerDirectory, Position, ReplicationMode, StateMachine } from "./types.ts";
+import type {
+  LeaderElection,
+  LongEntryPreparer,
+  PeerDirectory,
+  Position,
+  ReplicationMode,
+  StateMachine,
+} from "./types.ts";
 
 /** Structured log lines; a pino logger fits. */
 export interface LogSink {
@@ -96,7 +103,7 @@ export interface ReplicatedLogOptions {
   readonly id: string;
   /** Folder of the log and the meta file; created if missing. Only one process may use it at a time. */
   readonly dir: string;
-  readonly arbiter: Arbiter;
+  readonly arbiter: LeaderElection;
   readonly peers: PeerDirectory;
   readonly stateMachine: StateMachine;
   readonly mode: ReplicationMode;
@@ -117,7 +124,7 @@ export interface ReplicatedLogOptions {
   readonly tls?: WireTls | false | undefined;
   /** Secrets that peers must prove to know. Without this, anyone who reaches the port can take part. */
   readonly proof?: WireProof | undefined;
-  /** Keep leading while the Kubernetes API is away, as long as every in-sync replica confirms; default true. */
+  /** Keep leading while the Kubernetes API is unavailable, as long as every in-sync replica confirms; default true. */
   readonly failsafe?: boolean | undefined;
   /**
    * In `sync`: replace a silent primary about ten heartbeats after it was last heard, however long its Lease lasts;
@@ -148,7 +155,7 @@ export interface ReplicatedLogOptions {
    */
   readonly commandsVersion?: number | undefined;
   /** Without this, every entry is applied as soon as it is committed. A primary always does that. */
-  readonly longEntries?: LongEntries | undefined;
+  readonly longEntries?: LongEntryPreparer | undefined;
   readonly clock?: LogClock | undefined;
   /** Returns a random number x, 0 <= x < 1. */
   readonly random?: (() => number) | undefined;

@@ -51,7 +51,7 @@ export interface StateMachine {
  * Keeps a replica's event loop free while it works out what a long entry does. Preparing changes no state, and `apply`
  * must have the same result without it: the log may apply an entry unprepared, even while `prepare` is under way.
  */
-export interface LongEntries {
+export interface LongEntryPreparer {
   /** Asked for every entry, so it must be cheap. */
   isLong(command: Uint8Array): boolean;
   /** Called once the entries before it are applied. The log applies it when this settles, in either way. */
@@ -70,7 +70,7 @@ export interface LeaderTerm {
 }
 
 /** The Lease as last observed; `@coracle/pod`'s LeaseRecord satisfies it. */
-export interface ArbiterRecord {
+export interface ObservedLease {
   readonly holder: string | undefined;
   readonly epoch: number;
   /**
@@ -87,9 +87,9 @@ export type Candidacy =
   | { readonly abstain: string; readonly retryMs?: number };
 
 /** With fast failover, a Lease may be taken before it ends. */
-export interface EarlyRules {
+export interface EarlyTakeoverRules {
   /** Whether the Lease, as it was just read, may be taken from its holder now. `candidacy` is still asked, too. */
-  mayTake(record: ArbiterRecord): boolean;
+  mayTake(record: ObservedLease): boolean;
   /**
    * Asked by a holder that finds an older copy in the Lease's place: whether nobody can have taken the Lease since the
    * holder sent its last write, `sinceMs` ago.
@@ -102,21 +102,21 @@ export interface EarlyRules {
  * `ReplicatedLog.candidacy(record)` before it takes the Lease and writes the annotations that come back in the same
  * PUT.
  */
-export interface Arbiter {
-  readonly observed: ArbiterRecord | undefined;
+export interface LeaderElection {
+  readonly observed: ObservedLease | undefined;
   readonly term: LeaderTerm | undefined;
   /** The clock that terms are measured by, in milliseconds. The log then uses it, too. */
   now?(): number;
   stepDown(reason: string, handTo?: string): Promise<void>;
   annotate(
     change: (annotations: Readonly<Record<string, string>>) => Readonly<Record<string, string | null>>,
-  ): Promise<ArbiterRecord>;
+  ): Promise<ObservedLease>;
   /**
    * Looks at the Lease now, and follows these rules from then on. An election without this method has no fast failover.
    */
-  takeEarly?(rules: EarlyRules): void;
+  takeEarly?(rules: EarlyTakeoverRules): void;
   subscribe(
-    listener: (state: { readonly observed: ArbiterRecord | undefined; readonly term: LeaderTerm | undefined }) => void,
+    listener: (state: { readonly observed: ObservedLease | undefined; readonly term: LeaderTerm | undefined }) => void,
   ): () => void;
 }
 
@@ -190,7 +190,7 @@ export interface ReplicatedLog {
    */
   commandsVersion(): number;
   /** The election must call this before it takes the Lease. */
-  candidacy(record: ArbiterRecord | undefined): Candidacy;
+  candidacy(record: ObservedLease | undefined): Candidacy;
   /**
    * Catches `to` up, pauses writes, and hands the Lease over. Rejects if that can't be done safely; nothing has changed
    * then.

@@ -1,21 +1,21 @@
 /** Tests who may take the Lease, case by case. */
 import { describe, expect, it } from "vitest";
-import { noteReport } from "../src/core/candidacy.ts";
+import { storeReport } from "../src/core/candidacy.ts";
 import { Core } from "../src/core/core.ts";
-import type { Report } from "../src/core/messages.ts";
+import type { StatusReport } from "../src/core/messages.ts";
 import type { CoreConfig, Meta } from "../src/core/types.ts";
-import type { ArbiterRecord, Candidacy, Position } from "../src/index.ts";
+import type { Candidacy, ObservedLease, Position } from "../src/index.ts";
 import { DEFAULT_TIMING } from "../src/options.ts";
 import { CONFIG, META, recordOf, Stepper, setOf } from "./support/core.ts";
 
 const BLANK: Meta = { dataId: undefined, freshDataId: "F", epochSeen: 0, isComplete: false, inSync: undefined };
 
-function record(members: readonly string[], more: { dataId?: string; holder?: string } = {}): ArbiterRecord {
+function record(members: readonly string[], more: { dataId?: string; holder?: string } = {}): ObservedLease {
   const text = JSON.stringify({ dataId: more.dataId ?? "D", epoch: 4, version: 0, members });
   return { holder: more.holder, epoch: 4, annotations: { "in-sync": text } };
 }
 
-function report(more: Partial<Report>): Report {
+function report(more: Partial<StatusReport>): StatusReport {
   const last: Position = { epoch: 4, index: 10 };
   return {
     type: "report",
@@ -33,12 +33,12 @@ interface Case {
   readonly meta?: Meta;
   readonly config?: Partial<CoreConfig>;
   readonly peers?: readonly string[];
-  readonly reports?: Readonly<Record<string, Report>>;
+  readonly reports?: Readonly<Record<string, StatusReport>>;
   readonly now?: number;
 }
 
 function ask(
-  observed: ArbiterRecord | undefined,
+  observed: ObservedLease | undefined,
   { meta = META, config, peers = ["a", "b"], reports = {}, now = 1000 }: Case = {},
 ): Candidacy {
   const last = meta.dataId === undefined ? 0 : 10;
@@ -61,7 +61,7 @@ const abstains = (why: RegExp) => ({ abstain: expect.stringMatching(why) });
 it("the status reports of members that have left are discarded", () => {
   const node = { reports: new Map() };
   for (let member = 0; member < 1000; member++)
-    noteReport({ node, at: { now: member * 100 } }, `m${member}`, report({}));
+    storeReport({ node, at: { now: member * 100 } }, `m${member}`, report({}));
   expect(node.reports.size).toBeLessThan(30);
   expect(node.reports.has("m999")).toBe(true);
 });
@@ -71,7 +71,7 @@ describe("with an in-sync set in the Lease", () => {
     expect(ask(record(["a", "b"]))).toEqual({ epochAbove: 4 });
   });
 
-  it.each<[string, ArbiterRecord, Case, RegExp]>([
+  it.each<[string, ObservedLease, Case, RegExp]>([
     ["who is not named", record(["b", "c"]), {}, /not in sync/],
     ["whose disk is empty", record(["a", "b"]), { meta: BLANK }, /disk is empty/],
     ["whose disk is incomplete", record(["a", "b"]), { meta: { ...META, isComplete: false } }, /not hold all/],
@@ -104,7 +104,7 @@ describe("without an in-sync set in the Lease", () => {
     expect(ask(undefined, { meta: BLANK, reports: { b: report({}) } })).toMatchObject(abstains(/b holds data/));
   });
 
-  it.each<[string, Record<string, Report>, RegExp]>([
+  it.each<[string, Record<string, StatusReport>, RegExp]>([
     ["a member does not answer", {}, /b, which was in sync, does not answer/],
     ["a member has lost its data", { b: report({ isComplete: false }) }, /has lost its data/],
     ["a member holds more", { b: report({ last: { epoch: 5, index: 3 } }) }, /b holds more/],
@@ -141,7 +141,7 @@ describe("without an in-sync set in the Lease", () => {
   it("an empty member that has seen a Lease with data starts no new cluster when the Lease is deleted", () => {
     const node = new Stepper({ meta: BLANK });
     node.now = DEFAULT_TIMING.bootstrapWaitMs + 1;
-    node.step({ type: "arbiter", observed: record(["b"], { holder: "b" }), termEpoch: undefined });
+    node.step({ type: "election", observed: record(["b"], { holder: "b" }), termEpoch: undefined });
     expect(node.core.candidacy(undefined, node.now)).toMatchObject(abstains(/the Lease was deleted/));
   });
 
@@ -153,23 +153,23 @@ describe("without an in-sync set in the Lease", () => {
 
 it("a deleted Lease is rebuilt only from peer reports received after the deletion", () => {
   const node = new Stepper();
-  node.step({ type: "arbiter", observed: recordOf(4, ["a", "b"], "b"), termEpoch: undefined });
+  node.step({ type: "election", observed: recordOf(4, ["a", "b"], "b"), termEpoch: undefined });
   node.receive("b", report({}));
   node.now += 100;
-  node.step({ type: "arbiter", observed: undefined, termEpoch: undefined });
+  node.step({ type: "election", observed: undefined, termEpoch: undefined });
   expect(node.core.candidacy(undefined, node.now)).toMatchObject(abstains(/does not answer/));
   node.receive("b", report({}));
   expect(node.core.candidacy(undefined, node.now)).toMatchObject({ epochAbove: 4 });
 });
 
 describe("a Lease that was rolled back to an older state", () => {
-  const leaseAt = (renewal: number, members = ["a", "b"], epoch = 4): ArbiterRecord => ({
+  const leaseAt = (renewal: number, members = ["a", "b"], epoch = 4): ObservedLease => ({
     ...recordOf(epoch, members, "b"),
     renewal,
   });
   const seen = { lease: { epoch: 4, renewal: 7 } };
 
-  it.each<[string, Partial<Meta>, Record<string, Report>]>([
+  it.each<[string, Partial<Meta>, Record<string, StatusReport>]>([
     ["this disk has seen a newer state", seen, {}],
     ["this disk has seen a newer epoch", { epochSeen: 5 }, {}],
     ["another's disk has seen a newer state", {}, { c: report(seen) }],
@@ -221,13 +221,13 @@ describe("a Lease that was rolled back to an older state", () => {
 
   it("is detectable: the newest Lease is persisted periodically, and at once if it excludes this node", () => {
     const node = new Stepper();
-    expect(node.step({ type: "lease", observed: leaseAt(8), isKept: false }).note).toBeUndefined();
-    expect(node.step({ type: "lease", observed: leaseAt(9), isKept: true }).note?.lease).toEqual({
+    expect(node.step({ type: "lease", observed: leaseAt(8), isKept: false }).backgroundMeta).toBeUndefined();
+    expect(node.step({ type: "lease", observed: leaseAt(9), isKept: true }).backgroundMeta?.lease).toEqual({
       epoch: 4,
       renewal: 9,
     });
-    const without = node.step({ type: "arbiter", observed: leaseAt(10, ["b"]), termEpoch: undefined });
-    expect(without.note?.lease).toEqual({ epoch: 4, renewal: 10 });
+    const without = node.step({ type: "election", observed: leaseAt(10, ["b"]), termEpoch: undefined });
+    expect(without.backgroundMeta?.lease).toEqual({ epoch: 4, renewal: 10 });
   });
 });
 
@@ -235,7 +235,7 @@ it("a replica persists the Lease's epoch and renewal together with each new in-s
   const node = new Stepper();
   node.probe("b", 5);
   const heartbeat = { type: "heartbeat", epoch: 5, commit: 0, openIndex: 0, echo: 0, confirm: { forMs: 0, until: 0 } };
-  const { note } = node.receive("b", {
+  const { backgroundMeta: note } = node.receive("b", {
     ...heartbeat,
     inSync: setOf(5, ["a", "b"], 2),
     lease: { epoch: 5, renewal: 9 },

@@ -1,10 +1,10 @@
 import { ManualClock } from "@coracle/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import type { Feed } from "../src/core/types.ts";
+import type { FeedRequest } from "../src/core/types.ts";
 import { EntryCache } from "../src/driver/cache.ts";
 import { decodeMessage } from "../src/driver/codec.ts";
 import { encodeBlock } from "../src/driver/entries.ts";
-import { type Fed, Feeder } from "../src/driver/feeder.ts";
+import { Feeder, type FeedResult } from "../src/driver/feeder.ts";
 import { DEFAULT_LIMITS, DEFAULT_TIMING, type LogClock } from "../src/options.ts";
 import type { ReplicationMode } from "../src/types.ts";
 
@@ -13,7 +13,7 @@ const EPOCH = 3;
 let clock: ManualClock & LogClock;
 let leadingEpoch: number | undefined;
 let sent: string[];
-let fed: Fed[];
+let fed: FeedResult[];
 
 beforeEach(() => {
   clock = Object.assign(new ManualClock(0), { every: () => () => {} });
@@ -43,7 +43,7 @@ function feederIn(mode: ReplicationMode): Feeder {
   return new Feeder(core, storage, endpoint, settings, (it) => fed.push(it));
 }
 
-const feed = (to: string, after: number, through: number): Feed => ({
+const feed = (to: string, after: number, through: number): FeedRequest => ({
   to,
   session: 1,
   epoch: EPOCH,

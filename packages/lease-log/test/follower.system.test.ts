@@ -53,7 +53,7 @@ describe("another cluster's primary", () => {
     ["the own cluster's primary is heard", (node) => node.probe("c", 5)],
     [
       "the Lease names the own data",
-      (node) => node.step({ type: "arbiter", observed: recordOf(5, ["a", "c"], "c"), termEpoch: undefined }),
+      (node) => node.step({ type: "election", observed: recordOf(5, ["a", "c"], "c"), termEpoch: undefined }),
     ],
   ])("does not keep this node from leading once %s again", (_, happen) => {
     const node = new Stepper();

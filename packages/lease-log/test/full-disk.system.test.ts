@@ -11,7 +11,7 @@ import { Group } from "./support/group.ts";
 function behind({ members = ["b", "c"], isFull = true } = {}) {
   const node = new Stepper();
   node.probe("b", 5);
-  node.step({ type: "room", isFull });
+  node.step({ type: "disk", isFull });
   const heartbeat = () => {
     const confirm = { until: 0, forMs: 0 };
     const inSync = setOf(5, members);
@@ -116,7 +116,7 @@ describe("a group", () => {
 
   it("installs a snapshot on a replica once it fits its disk, and logs one error until then", async () => {
     const errors: string[] = [];
-    let room = 10;
+    let diskFull = 10;
     const nothing = () => {};
     const logger = {
       debug: nothing,
@@ -125,7 +125,7 @@ describe("a group", () => {
       error: (_: object, text: string) => errors.push(text),
     };
     group = await Group.open(["a"], (id) =>
-      id === "a" ? { isShort: () => true } : { hasRoomFor: (sizeBytes) => sizeBytes <= room, logger },
+      id === "a" ? { isShort: () => true } : { hasRoomFor: (sizeBytes) => sizeBytes <= diskFull, logger },
     );
     const { log, machine } = await group.primaryWith(1);
     const snapshot = machine.snapshot.bind(machine);
@@ -141,7 +141,7 @@ describe("a group", () => {
     await until(() => offers === 3, "three offers");
     expect(replica.machine.list).toEqual([]);
     expect(errors).toEqual([expect.stringMatching(/too small for the primary's data: enlarge it, or remove data/)]);
-    room = 11;
+    diskFull = 11;
     await group.primaryWith(2);
     expect(replica.machine.list).toEqual(machine.list);
     expect(errors).toHaveLength(1);

@@ -45,8 +45,8 @@ describe("a group of three in sync mode", () => {
     "fails over at once when a %s primary stops and the API refuses to release its Lease",
     async (mode) => {
       group = await Group.open(["a", "b", "c"], { mode });
-      const { id, arbiter } = await group.primaryWith(3);
-      arbiter.isRefused = true;
+      const { id, election } = await group.primaryWith(3);
+      election.isRefused = true;
       group.lease.expiresAt = Number.POSITIVE_INFINITY;
       await group.leave(id);
       const next = await group.primaryWith(2);
@@ -111,7 +111,7 @@ describe("a group of three in sync mode", () => {
     group = await Group.open(["a", "b", "c"]);
     const primary = await group.primaryWith(3);
     group.lease.isAway = true;
-    await until(() => primary.arbiter.term === undefined, "the end of the term");
+    await until(() => primary.election.term === undefined, "the end of the term");
     for (let i = 0; i < 20; i++) await primary.log.propose(bytes(`w${i}`));
     await primary.log.readBarrier();
     expect(group.primary).toBe(primary);
@@ -225,7 +225,7 @@ describe("durability and recovery", () => {
     await group.crash(primary.id);
     await group.wipe(primary.id);
     const wiped = await group.start(primary.id);
-    await until(() => /disk is empty/.test(wiped.arbiter.lastAbstention ?? ""), "the empty one to abstain");
+    await until(() => /disk is empty/.test(wiped.election.lastAbstention ?? ""), "the empty one to abstain");
     expect(group.primary).toBeUndefined();
     await group.start(other);
     await group.primaryWith(2);
@@ -258,7 +258,7 @@ describe("durability and recovery", () => {
     await group.crash(other);
     group.lease.record = undefined;
     const alone = await group.start(other);
-    await until(() => /no record/.test(alone.arbiter.lastAbstention ?? ""), "the lone one to abstain");
+    await until(() => /no record/.test(alone.election.lastAbstention ?? ""), "the lone one to abstain");
     await group.start(primary.id);
     const next = await group.primaryWith(2);
     expect(next.machine.list).toEqual(["kept"]);

@@ -85,7 +85,7 @@ describe("a first boot", () => {
     return new Core(CONFIG, restored, 1);
   };
   const lead = (core: Core, epoch: number) =>
-    core.step({ type: "arbiter", observed: recordOf(epoch, ["a"]), termEpoch: epoch }, at);
+    core.step({ type: "election", observed: recordOf(epoch, ["a"]), termEpoch: epoch }, at);
 
   it("stores the cluster id only once its first entry is durable, and starts over after an earlier crash", () => {
     const { meta } = lead(boot(blank, 0), 1);
@@ -130,16 +130,16 @@ describe("a primary's leadership", () => {
   it("begins only once the observed Lease shows this holder and this epoch", () => {
     const node = new Stepper();
     node.termLeftMs = 5000;
-    node.step({ type: "arbiter", observed: recordOf(5, ["a"], "b"), termEpoch: 5 });
-    node.step({ type: "arbiter", observed: recordOf(4, ["a"]), termEpoch: 5 });
+    node.step({ type: "election", observed: recordOf(5, ["a"], "b"), termEpoch: 5 });
+    node.step({ type: "election", observed: recordOf(4, ["a"]), termEpoch: 5 });
     expect(node.core.isLeading).toBe(false);
-    node.step({ type: "arbiter", observed: recordOf(5, ["a"]), termEpoch: 5 });
+    node.step({ type: "election", observed: recordOf(5, ["a"]), termEpoch: 5 });
     expect(node.core.isLeading).toBe(true);
   });
 
   it("does not carry over to a later term, since another member may have led in between", () => {
     const node = opened();
-    const { lost } = node.step({ type: "arbiter", observed: recordOf(7, ["a"]), termEpoch: 7 });
+    const { lost } = node.step({ type: "election", observed: recordOf(7, ["a"]), termEpoch: 7 });
     expect(lost).toBe("the term ended");
   });
 
@@ -155,7 +155,7 @@ describe("a primary's leadership", () => {
     const canRead = (ms: number) => node.core.canRead({ now: now + ms, termLeftMs: 0 }, 11);
     expect([0, 1599, 1600].map(canRead)).toEqual([true, true, false]);
     node.termLeftMs = 0;
-    node.step({ type: "arbiter", observed: recordOf(6, ["a", "b"], "b"), termEpoch: undefined });
+    node.step({ type: "election", observed: recordOf(6, ["a", "b"], "b"), termEpoch: undefined });
     expect(node.core.isLeading).toBe(false);
   });
 
@@ -204,7 +204,7 @@ describe("a primary's leadership", () => {
   it("ends with the term once the primary releases the Lease, despite the replicas' confirmations", () => {
     const node = opened();
     for (const id of ["b", "c"]) node.ack(id, 5, 11, { confirms: node.now + 1600 });
-    node.core.letGo();
+    node.core.beginLeaseRelease();
     expect(node.core.canRead({ now: node.now, termLeftMs: 1 }, 11)).toBe(true);
     expect(node.core.canRead({ now: node.now, termLeftMs: 0 }, 11)).toBe(false);
   });
@@ -353,7 +353,7 @@ describe("the in-sync set", () => {
     node.step({ type: "propose", count: 1 });
     node.step({ type: "durable", index: 12 });
     node.now += 300;
-    const { record, note } = node.step({ type: "tick" });
+    const { record, backgroundMeta: note } = node.step({ type: "tick" });
     expect(record).toMatchObject({ members: ["a", "b"] });
     // A member that finds no record asks the last known members. Until the write is done, these are the members of both
     // sets.
@@ -380,7 +380,7 @@ describe("the in-sync set", () => {
   it("is written to the Lease again if somebody replaces it with an older one, or removes it", () => {
     const { node, version } = shrinking();
     const see = (annotations: Readonly<Record<string, string>>) => {
-      node.step({ type: "arbiter", observed: { holder: "a", epoch: 5, annotations }, termEpoch: 5 });
+      node.step({ type: "election", observed: { holder: "a", epoch: 5, annotations }, termEpoch: 5 });
       return node.step({ type: "tick" }).record;
     };
     const members = ["a", "b"];

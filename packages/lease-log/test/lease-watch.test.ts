@@ -2,16 +2,16 @@ import { expect, it } from "vitest";
 import { LeaseWatch } from "../src/driver/lease-watch.ts";
 
 it("LeaseWatch reports each renewal of the Lease once, and marks one for persisting every 30 seconds", () => {
-  const arbiter = { observed: undefined };
+  const election = { observed: undefined };
   const told = [];
   let now = 0;
   const core = { isPrimarySilent: () => false, mayTakeEarly: () => false, isUndisputed: () => true };
   const submit = ({ observed, isKept }) => told.push([observed.renewal, isKept]);
-  const watch = new LeaseWatch(arbiter, { now: () => now }, submit, core);
+  const watch = new LeaseWatch(election, { now: () => now }, submit, core);
   watch.check();
   expect(told).toEqual([]);
   for (let renewal = 1; renewal <= 5; renewal++, now += 10_000) {
-    arbiter.observed = { holder: "a", epoch: 1, renewal, annotations: {} };
+    election.observed = { holder: "a", epoch: 1, renewal, annotations: {} };
     watch.check();
     watch.check();
   }

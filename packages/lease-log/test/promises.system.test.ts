@@ -3,7 +3,7 @@
  * ends.
  */
 import { describe, expect, it } from "vitest";
-import type { ArbiterRecord } from "../src/index.ts";
+import type { ObservedLease } from "../src/index.ts";
 import { META, recordOf, Stepper, setOf } from "./support/core.ts";
 
 const FAST = { fastFailover: true, timing: { ...timingOf(), heartbeatMs: 100 } };
@@ -14,7 +14,7 @@ function timingOf() {
 }
 
 /** The Lease of epoch 5, held by `b`, with a record that says that all members have promised. */
-function promised(members: readonly string[], more: Partial<ArbiterRecord> = {}): ArbiterRecord {
+function promised(members: readonly string[], more: Partial<ObservedLease> = {}): ObservedLease {
   const text = JSON.stringify({ dataId: "D", epoch: 5, version: 1, members, isPromised: true });
   return { holder: "b", epoch: 5, annotations: { "in-sync": text }, ...more };
 }
@@ -66,12 +66,12 @@ describe("a replica whose primary is silent", () => {
     expect(node.core.candidacy(promised(["a", "b"]), node.now)).toEqual({ epochAbove: 5 });
   });
 
-  it.each<[string, ArbiterRecord]>([
+  it.each<[string, ObservedLease]>([
     ["that does not say that all have promised", recordOf(5, ["a", "b"], "b")],
     ["that an earlier epoch has left", { ...promised(["a", "b"]), epoch: 6 }],
     ["of a primary that it has not followed", promised(["a", "b"], { holder: "c" })],
     ["that does not name it", promised(["b", "c"])],
-    ["that was let go", promised(["a", "b"], { holder: undefined })],
+    ["that was released", promised(["a", "b"], { holder: undefined })],
   ])("waits for the expiry of a Lease %s", (_, lease) => {
     const node = follower();
     pass(node, 5000);
@@ -152,9 +152,9 @@ describe("a primary that has stepped down but can't release the Lease", () => {
     const told = () => node.step({ type: "ended", epoch: 5 }).sends.map(({ to, message }) => [to, message]);
     node.lead(5, ["a", "b"]);
     expect(told()).toEqual([]);
-    node.core.letGo();
+    node.core.beginLeaseRelease();
     node.termLeftMs = 0;
-    node.step({ type: "arbiter", observed: recordOf(5, ["a", "b"], "a"), termEpoch: undefined });
+    node.step({ type: "election", observed: recordOf(5, ["a", "b"], "a"), termEpoch: undefined });
     expect(told()).toEqual(["b", "c"].map((to) => [to, expect.objectContaining({ type: "report", endedEpoch: 5 })]));
   });
 });
@@ -190,7 +190,7 @@ describe("a replica's promise not to take the Lease", () => {
     node.now += PROMISE_MS / 2;
     expect(ask()).toEqual([77]);
     node.termLeftMs = 5000;
-    const won = { type: "arbiter", observed: promised(["a", "b"], { holder: "a", epoch: 6 }), termEpoch: 6 } as const;
+    const won = { type: "election", observed: promised(["a", "b"], { holder: "a", epoch: 6 }), termEpoch: 6 } as const;
     node.step(won);
     expect(node.core.isLeading).toBe(false);
     expect(ask()).toEqual([0]);
@@ -274,7 +274,7 @@ describe("a primary with fast failover", () => {
     const node = primary(true);
     const lease = { ...recordOf(5, ["a", "b"]), renewal: 7 };
     node.step({ type: "lease", observed: lease, isKept: false });
-    node.step({ type: "arbiter", observed: { ...lease, renewal: 3 }, termEpoch: undefined });
+    node.step({ type: "election", observed: { ...lease, renewal: 3 }, termEpoch: undefined });
     node.termLeftMs = 0;
     expect(node.core.candidacy({ ...lease, renewal: 3 }, node.now)).toHaveProperty("abstain");
     node.now += 200;

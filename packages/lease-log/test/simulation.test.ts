@@ -93,7 +93,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
       ],
     ],
     ["follows a primary of an older epoch", [change("follower.ts", "probe.epoch < node.meta.epochSeen", "false")]],
-    ["believes a Lease that was put back", [change("candidacy.ts", "if (isOld) return", "if (false) return")]],
+    ["believes a Lease that was rolled back", [change("candidacy.ts", "if (isOld) return", "if (false) return")]],
   ])("%s", { timeout: 120_000 }, async (_, changes, from = 1) => {
     const broken = await load(changes);
     const found = Array.from({ length: 2000 }, (_, i) => from + i).find(
@@ -118,16 +118,19 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     ["takes a busy replica for a dead one", change("busy.ts", "Math.max(heardAt, busyAt)", "heardAt")],
     [
       "takes the Lease that a busy primary did not renew",
-      change("candidacy.ts", "isHeldByBusy(node, observed, now))", "false)"),
+      change("candidacy.ts", "isHeldByBusyPrimary(node, observed, now))", "false)"),
     ],
     ["blames replicas for the time that it was busy itself", change("busy.ts", "lostMs > 0", "false")],
     [
       "waits longer for a dead primary that was busy before",
-      change("follower.ts", "aliveAt(node.following)", "node.following.heardAt"),
+      change("follower.ts", "lastAliveAt(node.following)", "node.following.heardAt"),
     ],
-    ["gives up fast failover after a replica was busy", change("lapses.ts", "now - lastAt < BURST_MS", "false")],
+    [
+      "gives up fast failover after a replica was busy",
+      change("promise-lapses.ts", "now - lastAt < BURST_MS", "false"),
+    ],
     ["goes on leading with a disk that hangs", change("leader.ts", "if (successor)", "if (false)")],
-    ["waits for ever for a replica whose disk hangs", change("in-sync.ts", "!holdsUpWrites(step, replica)", "true")],
+    ["waits for ever for a replica whose disk hangs", change("in-sync.ts", "!isDelayingWrites(step, replica)", "true")],
   ])("long work: %s", { timeout: 120_000 }, async (_, brokenBy) => {
     const broken = await load([brokenBy]);
     const found = Array.from({ length: 300 }, (_, i) => 1 + i).find(
@@ -176,7 +179,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     ["who has promised takes no Lease", { seed: 576, ...DISPUTED }, "isFreed ? 0 : promise.until - now", "0"],
     ["who has promised begins no term that it won late", { seed: 144, ...DISPUTED }, "at.now < promise.until", "false"],
     [
-      "a Lease that was let go frees from the promises of its epoch alone",
+      "a released Lease frees from the promises of its epoch alone",
       { seed: 518, ...DISPUTED },
       "(!config.fastFailover || observed.epoch === promise.epoch)",
       "true",

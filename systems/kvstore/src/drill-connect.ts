@@ -1,7 +1,7 @@
 /** Finds and connects to the primary for fault-injection runs (`coracle drill`). */
 import type { Access, Member } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
-import { Client, show, type Target } from "./client/client.ts";
+import { Client, formatReply, type Target } from "./client/client.ts";
 import { KvStoreError } from "./errors.ts";
 import { SECRET_FILES } from "./tls/policy.ts";
 
@@ -20,7 +20,7 @@ export async function targetOf(access: Access, { host, port }: Member): Promise<
 
 export async function statusOf(access: Access, member: Member): Promise<LogStatus & { readonly pid: number }> {
   await using client = await Client.open(await targetOf(access, member));
-  return JSON.parse(show(await client.call("STATUS")));
+  return JSON.parse(formatReply(await client.call("STATUS")));
 }
 
 /**
@@ -30,7 +30,7 @@ export async function statusOf(access: Access, member: Member): Promise<LogStatu
 export async function openPrimary(access: Access, member: Member, timeoutMs = TIMEOUT_MS): Promise<Client> {
   const client = await Client.open({ ...(await targetOf(access, member)), timeoutMs });
   try {
-    const { role, primary }: LogStatus = JSON.parse(show(await client.call("STATUS")));
+    const { role, primary }: LogStatus = JSON.parse(formatReply(await client.call("STATUS")));
     if (role === "primary") return client;
     throw new KvStoreError("connection", `MOVED 0 ${primary ?? ""}`);
   } catch (error) {

@@ -1,7 +1,7 @@
 /** The workload that checks keys and counters while slots migrate, for `coracle drill kvstore --fault reshard`. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Access, DrillError, type Increment, type Member, type ShardsPlugin } from "@coracle/drill";
-import { show } from "./client/client.ts";
+import { formatReply } from "./client/client.ts";
 import { RoutingClient } from "./drill-client.ts";
 import { openPrimary } from "./drill-connect.ts";
 import { MAX_MEMBERS_PER_SHARD, MAX_SHARDS } from "./node/sharding/layout.ts";
@@ -50,7 +50,7 @@ async function fill(access: Access, prefix: string): Promise<() => Promise<strin
   await sendAll(access, batches, (keys) => ["MSET", ...keys.flatMap((key) => [key, key])]);
   return async () => {
     const values = (await sendAll(access, batches, (keys) => ["MGET", ...keys])).flatMap((reply) => reply as Reply[]);
-    const wrong = batches.flat().filter((key, n) => show(values[n] ?? null) !== key);
+    const wrong = batches.flat().filter((key, n) => formatReply(values[n] ?? null) !== key);
     if (wrong.length > 0)
       return `${wrong.length} keys that were written before are lost or changed, such as ${wrong[0]}.`;
     await sendAll(access, batches, (keys) => ["DEL", ...keys]);

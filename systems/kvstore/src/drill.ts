@@ -12,13 +12,13 @@ import {
   registers,
   unreachable,
 } from "@coracle/drill";
-import { callOnce, following, show } from "./client/client.ts";
+import { callOnce, followRedirects, formatReply } from "./client/client.ts";
 import { RoutingClient } from "./drill-client.ts";
 import { statusOf, targetOf } from "./drill-connect.ts";
 import { heavyWork } from "./drill-heavy.ts";
 import { shards } from "./drill-shards.ts";
 import type { Reply } from "./reply.ts";
-import type { Progress } from "./shards/types.ts";
+import type { ReshardProgress } from "./shards/types.ts";
 
 const PORT = 5555;
 const HEAVY_MS = 120_000;
@@ -35,7 +35,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   processId: async (access, member) => (await statusOf(access, member)).pid,
   heavy: (access, leader, prefix) =>
     heavyWork(leader.shard === undefined ? prefix : prefix + FIRST_SLOT, async (work) =>
-      following({ ...(await targetOf(access, leader)), timeoutMs: HEAVY_MS }, work),
+      followRedirects({ ...(await targetOf(access, leader)), timeoutMs: HEAVY_MS }, work),
     ),
   async unsettled(access, members) {
     const found = access.members();
@@ -55,7 +55,7 @@ async function unservedSlots(access: Access): Promise<string | undefined> {
   const reply = await callOnce(await targetOf(access, member), "CLUSTER", "PROGRESS").catch((cause: unknown) => {
     throw unreachable(member.name, cause);
   });
-  const { slotsUnavailable }: Progress = JSON.parse(show(reply));
+  const { slotsUnavailable }: ReshardProgress = JSON.parse(formatReply(reply));
   return slotsUnavailable > 0 ? `${slotsUnavailable} slots to be served` : undefined;
 }
 
@@ -89,5 +89,5 @@ function wordsOf(key: string, input: RegisterInput): readonly string[] {
 
 function outputOf(input: RegisterInput, reply: Reply): RegisterOutput {
   if (input.op === "delete") return Number(reply);
-  return reply === null ? null : show(reply);
+  return reply === null ? null : formatReply(reply);
 }

@@ -3,17 +3,17 @@
  * integer, bytes, null, or a list of replies. A string is text that the server has made, and is encoded like bytes.
  */
 export type Reply =
-  | Status
+  | SimpleString
   | ReplyError
   | ReplyMap
   | ReplyPairs
   | ReplyByKey
   | ReplySet
-  | Decimal
-  | Push
-  | Several
-  | Report
-  | Encoded
+  | ReplyDouble
+  | PushMessage
+  | MultipleReplies
+  | VerbatimString
+  | EncodedReply
   | number
   | bigint
   | string
@@ -26,7 +26,7 @@ export type Reply =
 export const NO_LIST = Symbol("no list");
 
 /** A short word such as OK or PONG. */
-export class Status {
+export class SimpleString {
   readonly text: string;
 
   constructor(text: string) {
@@ -44,7 +44,7 @@ export class ReplyError {
 }
 
 /** Text for people, which RESP3 marks as such. */
-export class Report {
+export class VerbatimString {
   readonly text: string;
 
   constructor(text: string) {
@@ -53,7 +53,7 @@ export class Report {
 }
 
 /** A reply that another thread has already encoded for its client. */
-export class Encoded {
+export class EncodedReply {
   readonly bytes: Uint8Array;
 
   constructor(bytes: Uint8Array) {
@@ -98,7 +98,7 @@ export class ReplySet {
 }
 
 /** A number as text, such as a score. RESP3 marks it as a number. */
-export class Decimal {
+export class ReplyDouble {
   readonly text: string;
 
   constructor(text: string) {
@@ -107,7 +107,7 @@ export class Decimal {
 }
 
 /** A message that the client has not asked for. RESP3 marks it as such. */
-export class Push {
+export class PushMessage {
   readonly items: readonly Reply[];
 
   constructor(items: readonly Reply[]) {
@@ -116,7 +116,7 @@ export class Push {
 }
 
 /** Several replies to one command, sent one after another: SUBSCRIBE returns one for each channel. */
-export class Several {
+export class MultipleReplies {
   readonly replies: readonly Reply[];
 
   constructor(replies: readonly Reply[]) {
@@ -124,8 +124,8 @@ export class Several {
   }
 }
 
-export const OK = new Status("OK");
-export const QUEUED = new Status("QUEUED");
+export const OK = new SimpleString("OK");
+export const QUEUED = new SimpleString("QUEUED");
 
 export const wrongArity = (command: string): ReplyError =>
   new ReplyError(`ERR wrong number of arguments for '${command}' command`);
@@ -144,7 +144,7 @@ export const TOO_LARGE_A_REPLY = new ReplyError(
 /** The approximate size of an encoded reply. */
 export function replyBytes(reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === "string") return reply.length + 16;
-  if (reply instanceof Encoded) return reply.bytes.length;
+  if (reply instanceof EncodedReply) return reply.bytes.length;
   const items = itemsOf(reply);
   let sum = 16;
   for (const item of items) sum += replyBytes(item);
@@ -157,8 +157,8 @@ const NO_ITEMS: readonly Reply[] = [];
 export function itemsOf(reply: Reply): readonly Reply[] {
   if (reply === null || typeof reply !== "object") return NO_ITEMS;
   if (Array.isArray(reply)) return reply;
-  if (reply instanceof ReplySet || reply instanceof Push) return reply.items;
-  if (reply instanceof Several) return reply.replies;
+  if (reply instanceof ReplySet || reply instanceof PushMessage) return reply.items;
+  if (reply instanceof MultipleReplies) return reply.replies;
   return reply instanceof ReplyMap || reply instanceof ReplyPairs || reply instanceof ReplyByKey
     ? reply.pairs.flat()
     : NO_ITEMS;

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { encodeEntry } from "../src/store/entry.ts";
 import { metadataArguments } from "../src/store/metadata.ts";
 import { operationOn } from "../src/store/operations.ts";
-import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 let solo: SoloServer;
 beforeAll(async () => {
@@ -17,8 +17,8 @@ const deniedCommand = (user: string, name: string) =>
   `-NOPERM User ${user} has no permissions to run the '${name}' command`;
 
 /** Opens a connection of the administrator, and one of a user with these rights. */
-async function withUser(name: string, rules: string): Promise<{ admin: Line; user: Line }> {
-  const [admin, user] = [await Line.open(solo.server.port), await Line.open(solo.server.port)];
+async function withUser(name: string, rules: string): Promise<{ admin: TestConnection; user: TestConnection }> {
+  const [admin, user] = [await TestConnection.open(solo.server.port), await TestConnection.open(solo.server.port)];
   expect(await admin.sendLine(`acl setuser ${name} reset on >secret +ping ${rules}`)).toEqual(["+OK"]);
   expect(await user.sendLine(`auth ${name} secret`)).toEqual(["+OK"]);
   return { admin, user };
@@ -106,7 +106,7 @@ it("ACL SETUSER applies to the user's next command on an open connection", async
   expect(await user.sendLine("set x 2")).toEqual([deniedCommand("worker", "set")]);
   expect((await admin.sendLine("acl log 1"))[0]).toMatch(/command.*toplevel.*\$3 set.*worker/);
   await admin.sendLine("acl setuser worker off");
-  using other = await Line.open(solo.server.port);
+  using other = await TestConnection.open(solo.server.port);
   expect((await other.sendLine("auth worker secret"))[0]).toContain("-WRONGPASS");
 });
 
@@ -122,7 +122,7 @@ it("a blocked BLPOP pops nothing if its user lost access to the key while it wai
 it("an ACL user stored by an earlier version keeps its flags, and a new one gets those of Redis 7.4", async () => {
   const stored = metadataArguments("users", Buffer.from("mark"), [["old", Buffer.from('["on"]')]]);
   await solo.log.propose(encodeEntry(Date.now(), [operationOn("edit", [Buffer.from("note"), ...stored])]));
-  const admin = await Line.open(solo.server.port);
+  const admin = await TestConnection.open(solo.server.port);
   await admin.sendLine("acl setuser new on");
   expect(String(await admin.sendLine("acl getuser new"))).toContain("sanitize-payload");
   const old = String(await admin.sendLine("acl getuser old"));

@@ -3,7 +3,7 @@
  * server.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { received, send, type Words, wordsOf } from "./support/beside.ts";
+import { received, send, type Words, wordsOf } from "./support/conversation.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 

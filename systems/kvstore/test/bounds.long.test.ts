@@ -1,18 +1,18 @@
 /**
- * Walks the table of commands: each row must have a bound, and keep it. What a call costs is counted here at the tree,
+ * Walks the table of commands: each row must have a bound, and keep it. What a call costs is counted here at LMDB,
  * apart from the server's own meter.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { COMMANDS } from "../src/server/commands/commands.ts";
-import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
-import { send, wordsOf } from "./support/beside.ts";
+import { LmdbTable } from "../src/store/lmdb-table.ts";
 import * as calls from "./support/bounded-calls.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const LIMITS = { maxBytes: 128 * 1024, maxSteps: 400 };
 const BIG_BYTES = 500_000;
 const MEMBERS = 4000;
-/** A long string can't be read in parts, and a command may read it for its estimate and for its trial. */
+/** A long string can't be read in parts, and a command may read it for its estimate and for its dry run. */
 const MAX_READ_BYTES = 3 * BIG_BYTES + 100_000;
 const REFUSAL = /^-ERR the command needs more than .*(MAX_COMMAND_MIB|steps of work)/;
 
@@ -53,18 +53,18 @@ afterAll(async () => {
 });
 
 function countReads(): void {
-  const { get, find, rows } = TreeKeyspace.prototype;
-  vi.spyOn(TreeKeyspace.prototype, "get").mockImplementation(function (this: TreeKeyspace, ...args) {
+  const { get, find, rows } = LmdbTable.prototype;
+  vi.spyOn(LmdbTable.prototype, "get").mockImplementation(function (this: LmdbTable, ...args) {
     const stored = get.apply(this, args);
     readBytes += stored?.length ?? 0;
     return stored;
   });
-  vi.spyOn(TreeKeyspace.prototype, "find").mockImplementation(function (this: TreeKeyspace, ...args) {
+  vi.spyOn(LmdbTable.prototype, "find").mockImplementation(function (this: LmdbTable, ...args) {
     const span = find.apply(this, args);
     readBytes += span ? span.end - span.start : 0;
     return span;
   });
-  vi.spyOn(TreeKeyspace.prototype, "rows").mockImplementation(function* (this: TreeKeyspace, query) {
+  vi.spyOn(LmdbTable.prototype, "rows").mockImplementation(function* (this: LmdbTable, query) {
     for (const row of rows.call(this, query)) {
       readBytes += row.key.length + row.stored.length;
       yield row;

@@ -3,7 +3,7 @@ import { until } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { slotOf } from "../src/shards/slot.ts";
 import type { Route, Shards } from "../src/shards/types.ts";
-import { send, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const SLOT = slotOf(Buffer.from("a"));

@@ -1,6 +1,6 @@
 /** What clients are told while a shard is in trouble, and by which address. */
 import { afterEach, expect, it, vi } from "vitest";
-import { Handovers, MAX_WAIT_MS } from "../src/server/cluster/handovers.ts";
+import { HandoverWaiters, MAX_WAIT_MS } from "../src/server/cluster/handovers.ts";
 import { layoutOf } from "../src/server/cluster/layout.ts";
 import { infoText, nodeLine, nodesOf } from "../src/server/cluster/reports.ts";
 import type { Session } from "../src/server/session/session.ts";
@@ -56,7 +56,7 @@ it("a shard without a primary keeps a node for its slots, and counts as failed",
 it("commands stop waiting for a slot handover after MAX_WAIT_MS, but wait again for the next one", async () => {
   vi.useFakeTimers();
   let [isOver, onChange] = [false, (): void => {}];
-  const handovers = new Handovers({
+  const handovers = new HandoverWaiters({
     subscribe: (listener) => {
       onChange = listener;
       return () => {};

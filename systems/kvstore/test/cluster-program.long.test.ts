@@ -7,14 +7,14 @@ import { backup } from "../src/cli/backup.ts";
 import { checkBackup, findBackup } from "../src/cli/backup-file.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { restore } from "../src/cli/restore.ts";
-import { type Owns, replaceInShards, withHeldShards } from "../src/cli/restore-shards.ts";
-import { Client, callOnce, show, type Target } from "../src/client/client.ts";
-import { Sharded, shardsOf } from "./support/shards.ts";
+import { type OwnsKey, replaceInShards, withMovesPaused } from "../src/cli/restore-shards.ts";
+import { Client, callOnce, formatReply, type Target } from "../src/client/client.ts";
+import { ShardedStore, shardsOf } from "./support/shards.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
-let sharded: Sharded;
+let sharded: ShardedStore;
 let target: Target;
 let dir: string;
 
@@ -30,7 +30,7 @@ async function resize(shards: number): Promise<void> {
 const flush = () => Promise.all([0, 1, 2].map(async (shard) => callOnce(await primaryOf(shard), "FLUSHALL")));
 
 beforeAll(async () => {
-  sharded = await Sharded.create({ shards: 3, wanted: 2 });
+  sharded = await ShardedStore.create({ shards: 3, wanted: 2 });
   target = await primaryOf(0);
 });
 beforeEach(async () => {
@@ -73,9 +73,9 @@ async function expectFilled(at: Target): Promise<void> {
     expect(await callOnce(at, "HLEN", `{${name}}new`)).toBe(500);
     await callOnce(at, "DEL", `{${name}}new`);
     expect((await callOnce(at, "HGETALL", name)) as unknown[]).toHaveLength(1000);
-    expect(show(await callOnce(at, "HGET", name, `${name}998`))).toBe(`${name}999`);
-    expect(show(await callOnce(at, "LINDEX", `{${name}}list`, "700"))).toBe(name.repeat(50) + 700);
-    expect(show(await callOnce(at, "GET", `${name}:text`))).toBe(name.repeat(150_000));
+    expect(formatReply(await callOnce(at, "HGET", name, `${name}998`))).toBe(`${name}999`);
+    expect(formatReply(await callOnce(at, "LINDEX", `{${name}}list`, "700"))).toBe(name.repeat(50) + 700);
+    expect(formatReply(await callOnce(at, "GET", `${name}:text`))).toBe(name.repeat(150_000));
     expect(Number(await callOnce(at, "TTL", `${name}:text`))).toBeGreaterThan(90_000);
   }
 }
@@ -160,10 +160,10 @@ it("a restore that completes on only one shard reports the state of each shard",
   const owner = await sharded.ownerOf("a");
   await using rival = await Client.open(targetAt(owner.replica.server.port));
   // Another restore begins in that shard, which ends this one there.
-  const sendOf = (owns: Owns) => async (): Promise<void> => {
+  const sendOf = (owns: OwnsKey) => async (): Promise<void> => {
     if (owns(Buffer.from("a"))) for (const word of ["HOLD", "BEGIN"]) await rival.call("REPLACEMENT", word);
   };
-  const restored = withHeldShards(target, (shards) => replaceInShards(shards, sendOf, { target, dir }));
+  const restored = withMovesPaused(target, (shards) => replaceInShards(shards, sendOf, { target, dir }));
   const states = [0, 1].map((n) => `shard ${n} ${n === shardsOf(owner).topology.shard ? "unchanged" : "restored"}`);
   await expect(restored).rejects.toThrow(new RegExp(`${states.join(", ")}.* A copy of what was there before is`));
   expect(await callOnce(target, "EXISTS", "a")).toBe(1);
@@ -177,7 +177,7 @@ it("CLUSTER COUNTKEYSINSLOT counts a slot with 20,000 keys", async () => {
 });
 
 it("with a shard lost, a backup needs --allow-missing-slots and does not count as the latest", async () => {
-  await using damaged = await Sharded.create({ shards: 2, wanted: 2 });
+  await using damaged = await ShardedStore.create({ shards: 2, wanted: 2 });
   await damaged.balanced();
   const left = targetAt((await damaged.primary(0)).replica.server.port);
   for (const key of ["a", "b"]) await callOnce(left, "SET", key, key);

@@ -7,10 +7,10 @@ import { Cluster } from "ioredis";
 import { expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { switchover } from "../src/cli/switchover.ts";
-import { send, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import type { Member } from "./support/group.ts";
-import { Line } from "./support/line.ts";
-import { Sharded } from "./support/shards.ts";
+import { ShardedStore } from "./support/shards.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 const HOST = "127.0.0.1";
 const TIMEOUT_MS = 240_000;
@@ -19,7 +19,7 @@ const portOf = ({ replica }: Member): number => replica.server.port;
 const run = (member: Member, ...lines: string[]): Promise<string[]> => send(portOf(member), ...lines.map(wordsOf));
 
 it("ioredis counts every write once while the store grows and shrinks", { timeout: TIMEOUT_MS }, async () => {
-  await using sharded = await Sharded.create({ shards: 3, wanted: 1 });
+  await using sharded = await ShardedStore.create({ shards: 3, wanted: 1 });
   await sharded.balanced();
   const client = new Cluster([{ host: HOST, port: portOf(await sharded.primary(0)) }], { maxRedirections: 1000 });
   const writes: readonly ((key: string) => Promise<unknown>)[] = [
@@ -53,11 +53,11 @@ it("ioredis counts every write once while the store grows and shrinks", { timeou
 it("clients that block, watch, track or subscribe learn that their slot has moved", {
   timeout: TIMEOUT_MS,
 }, async () => {
-  await using sharded = await Sharded.create({ shards: 2, wanted: 1 });
+  await using sharded = await ShardedStore.create({ shards: 2, wanted: 1 });
   await sharded.balanced();
   const [source, target] = [await sharded.primary(0), await sharded.primary(1)];
-  using listener = await Line.open(portOf(source));
-  using watcher = await Line.open(portOf(source));
+  using listener = await TestConnection.open(portOf(source));
+  using watcher = await TestConnection.open(portOf(source));
   await listener.sendLine("ssubscribe a");
   await listener.sendLine("ssubscribe b");
   for (const line of ["hello 3", "client tracking on", "get a", "watch a"]) await watcher.sendLine(line);
@@ -76,7 +76,7 @@ it("clients that block, watch, track or subscribe learn that their slot has move
 it("a replica redirects by slot, reads after READONLY, is backed up, and can be made the primary", {
   timeout: TIMEOUT_MS,
 }, async () => {
-  await using sharded = await Sharded.create({
+  await using sharded = await ShardedStore.create({
     shards: 2,
     members: 2,
     wanted: 2,
@@ -101,7 +101,7 @@ it("a replica redirects by slot, reads after READONLY, is backed up, and can be 
   );
   expect([keys, copied.mock.calls.length > 0]).toEqual([1, true]);
 
-  using listener = await Line.open(portOf(replica));
+  using listener = await TestConnection.open(portOf(replica));
   for (const line of ["subscribe news", "ssubscribe a"]) await listener.sendLine(line);
   await Promise.all([run(other, "publish news x"), run(primary, "spublish a y")]);
   const heard: string[] = [];

@@ -4,19 +4,19 @@ import { promisify } from "node:util";
 import { program, until } from "@coracle/testing";
 import { Cluster } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { send, wordsOf } from "./support/beside.ts";
-import { Line } from "./support/line.ts";
-import { Sharded } from "./support/shards.ts";
+import { send, wordsOf } from "./support/conversation.ts";
+import { ShardedStore } from "./support/shards.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 const HOST = "127.0.0.1";
 const CROSSSLOT = "-CROSSSLOT Keys in request don't hash to the same slot";
 
-let sharded: Sharded;
+let sharded: ShardedStore;
 /** The first has the keys `b` (slot 3300) and `c` (7365), the second `a` (15495). */
 let ports: [number, number];
 
 beforeAll(async () => {
-  sharded = await Sharded.create({ shards: 2, wanted: 2 });
+  sharded = await ShardedStore.create({ shards: 2, wanted: 2 });
   await sharded.balanced();
   ports = [(await sharded.primary(0)).replica.server.port, (await sharded.primary(1)).replica.server.port];
 }, 120_000);
@@ -149,8 +149,8 @@ describe("CLUSTER", () => {
 });
 
 it("PUBLISH reaches the subscribers of all shards, and SPUBLISH only those of the channel's shard", async () => {
-  using here = await Line.open(ports[0]);
-  using there = await Line.open(ports[1]);
+  using here = await TestConnection.open(ports[0]);
+  using there = await TestConnection.open(ports[1]);
   await here.sendLine("ssubscribe b");
   await there.sendLine("psubscribe *");
   expect(await runCommands("spublish b first", "publish b second")).toEqual([":1", ":0"]);

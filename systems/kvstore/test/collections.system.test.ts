@@ -10,9 +10,9 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Reply } from "../src/reply.ts";
 import { readMembers } from "../src/store/collections/members.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
+import { openLmdb } from "../src/store/lmdb-file.ts";
 import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { openTree } from "../src/store/tree.ts";
 import { storedValue } from "../src/store/value.ts";
 
 const START = 1_700_000_000_000;
@@ -149,9 +149,9 @@ describe("a large hash", () => {
     const store = await open("a");
     const format = async () => {
       await store.flush();
-      const tree = openTree(join(dir, "a"));
-      const found = tree.facts.getBinary(Buffer.from("applied"))?.[12];
-      await tree.close();
+      const lmdb = openLmdb(join(dir, "a"));
+      const found = lmdb.meta.getBinary(Buffer.from("applied"))?.[12];
+      await lmdb.close();
       return found;
     };
     run(store, operation("put", "s", storedValue(Buffer.from("1"))));

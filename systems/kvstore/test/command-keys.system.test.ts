@@ -1,7 +1,7 @@
 /** Cluster clients, users' rights and the router all depend on which arguments of a command are its keys. */
 import { expect, it } from "vitest";
-import { received, send, wordsOf } from "./support/beside.ts";
 import * as calls from "./support/bounded-calls.ts";
+import { received, send, wordsOf } from "./support/conversation.ts";
 import { redis74, startRedis74 } from "./support/redis-server.ts";
 import { startSolo } from "./support/solo-server.ts";
 

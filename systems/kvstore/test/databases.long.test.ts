@@ -9,14 +9,14 @@ import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
+import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { operation, operationOn } from "../src/store/operations.ts";
-import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
 import { storedValue } from "../src/store/value.ts";
-import { KNOWS_DATABASES } from "../src/store/versions.ts";
-import { send, wordsOf } from "./support/beside.ts";
-import { Line } from "./support/line.ts";
+import { DATABASES_VERSION } from "../src/store/versions.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
 const run = (port: number, text: string) => send(port, ...linesIn(text).map(wordsOf));
@@ -90,8 +90,8 @@ describe.skipIf(!redis74())("commands on several databases reply as Redis does:"
   afterAll(() => redis[Symbol.asyncDispose]());
 
   async function transcript(port: number, text: string): Promise<string[]> {
-    using a = await Line.open(port);
-    using b = await Line.open(port);
+    using a = await TestConnection.open(port);
+    using b = await TestConnection.open(port);
     const heard: string[] = [];
     for (const line of linesIn(text)) {
       const [client, command] = line.startsWith("b: ") ? [b, line.slice(3)] : [a, line];
@@ -116,7 +116,7 @@ describe.skipIf(!redis74())("commands on several databases reply as Redis does:"
 
 it("expired keys are removed in every database, with keyspace notifications", async () => {
   await using own = await startSolo();
-  using listener = await Line.open(own.server.port);
+  using listener = await TestConnection.open(own.server.port);
   await run(
     own.server.port,
     "config set notify-keyspace-events Ex | set k v ex 1000 | select 3 | set k v ex 500 | set l v",
@@ -169,7 +169,7 @@ describe("while a member may be of an older version", () => {
   ];
 
   it.each([
-    ["streaming", KNOWS_DATABASES - 1, /^-ERR older version: other/],
+    ["streaming", DATABASES_VERSION - 1, /^-ERR older version: other/],
     ["connecting", 0, /^-TRYAGAIN other must be running/],
   ] as const)("writes to databases other than 0 are refused (the member is %s)", async (state, version, refusal) => {
     await using own = await startSolo();
@@ -194,7 +194,7 @@ describe("while a member may be of an older version", () => {
 it("DBSIZE and INFO do not look up 20,000 unflushed keys on the main thread", async () => {
   await using own = await startSolo();
   const pairs = Array.from({ length: 20_000 }, (_, n) => [Buffer.from(`k${n}`), storedValue(Buffer.of(1))]);
-  const peek = vi.spyOn(TreeKeyspace.prototype, "peek");
+  const peek = vi.spyOn(LmdbTable.prototype, "peek");
   onTestFinished(() => peek.mockRestore());
   await own.log.propose(encodeEntry(1, [operationOn("put", pairs.flat())]));
   expect((await run(own.server.port, "info keyspace | status | dbsize")).at(-1)).toBe(":20000");

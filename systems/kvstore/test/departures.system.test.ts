@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { expect, it } from "vitest";
-import { send } from "./support/beside.ts";
+import { send } from "./support/conversation.ts";
 import { resp } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readStatus } from "../src/cli/status.ts";
-import { Client, show } from "../src/client/client.ts";
+import { Client, formatReply } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { type ServerProcess, startProcess } from "./support/server-process.ts";
 
@@ -42,7 +42,7 @@ const empty = () => rm(join(disk, "filler"));
  * machine, the log takes much of the disk for a moment. So only a refusal that lasts counts.
  */
 async function writeUntilRefused(client: Client): Promise<{ readonly count: number; readonly refusal: string }> {
-  const write = (count: number) => client.call("SET", `key:${count}`, "x".repeat(50_000)).then(show, String);
+  const write = (count: number) => client.call("SET", `key:${count}`, "x".repeat(50_000)).then(formatReply, String);
   for (let count = 0; ; count++) {
     if ((await write(count)) === "OK") continue;
     await delay(2000);
@@ -69,12 +69,12 @@ it("a disk that kvstore filled still accepts deletes, also after a crash, and th
   );
   expect(new Set(await client.callAll(removals))).toEqual(new Set([1]));
   expect(await client.call("DBSIZE")).toBe(0);
-  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
   // About as much fits as before. The data file never shrinks, but its free pages are used again.
   const again = await writeUntilRefused(client);
   expect(again.count).toBeGreaterThan(count * 0.8);
-  expect(await client.call("FLUSHALL").then(show)).toBe("OK");
-  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  expect(await client.call("FLUSHALL").then(formatReply)).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
 });
 
 it("a disk that is nearly filled by a data file with free pages keeps accepting writes", {
@@ -84,7 +84,7 @@ it("a disk that is nearly filled by a data file with free pages keeps accepting 
   server = await startProcess(join(disk, "data"));
   const client = await open(server.port);
   const accepted = (key: string) =>
-    expect.poll(() => client.call("SET", key, "x".repeat(50_000)).then(show, String), SOON).toBe("OK");
+    expect.poll(() => client.call("SET", key, "x".repeat(50_000)).then(formatReply, String), SOON).toBe("OK");
   for (let i = 0; i < 350; i++) await accepted(`old:${i}`);
   for (let i = 0; i < 350; i++) await client.call("DEL", `old:${i}`);
   // The freed pages can be reused two transactions later.
@@ -113,15 +113,15 @@ it("a disk that fills without warning makes writes wait or fail, never get lost,
   // This write needs more room than the log has reserved, so it waits. If the data file has met the full disk before,
   // it is refused.
   const waiting = await open(port);
-  const held = waiting.call("SET", "held", "v".repeat(2_000_000)).then(show, String);
+  const held = waiting.call("SET", "held", "v".repeat(2_000_000)).then(formatReply, String);
   await expect.poll(async () => (await readStatus(target(port))).blocked, SOON).toMatch(/full/);
-  expect(await client.call("SET", "refused", "1").then(show, String)).toMatch(/MISCONF.*disk.*full/);
-  expect(show(await client.call("GET", "before7"))).toBe("v".repeat(1000));
+  expect(await client.call("SET", "refused", "1").then(formatReply, String)).toMatch(/MISCONF.*disk.*full/);
+  expect(formatReply(await client.call("GET", "before7"))).toBe("v".repeat(1000));
   await empty();
   const outcome = await held;
   expect(outcome).toMatch(/^OK$|MISCONF.*full/);
   if (outcome === "OK") acknowledged.push("held");
-  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
   await server.kill("SIGKILL");
   server = await startProcess(join(disk, "data"), "--disk-reserve-mib", "0");
   const again = await open(server.port);
@@ -140,10 +140,10 @@ it("if the data file hits the full disk first, the status gives that as the reas
   await client.call("SET", "before", "1");
   fill();
   // The log still has room for this one.
-  expect(await client.call("SET", "small", "1").then(show, String)).toBe("OK");
+  expect(await client.call("SET", "small", "1").then(formatReply, String)).toBe("OK");
   await expect.poll(async () => (await readStatus(target(port))).blocked, SOON).toMatch(/data.*full/);
   await empty();
-  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
   expect((await readStatus(target(port))).blocked).toBeUndefined();
 });
 
@@ -166,7 +166,7 @@ it("a full disk under one of three members drops it from the in-sync set, writes
       const holder = await group.holder();
       if (!holder) return "none";
       await using client = await open(holder.port);
-      return await client.call("SET", key, "v".repeat(100_000)).then(show, String);
+      return await client.call("SET", key, "v".repeat(100_000)).then(formatReply, String);
     };
     await expect.poll(() => written("while-full"), SOON).toBe("OK");
     expect((await group.status())?.primary).not.toBe("kvstore-0");
@@ -197,7 +197,8 @@ it("a member with a much smaller disk rejoins by itself once the data fits again
     const holder = await group.holder();
     const client = await open(holder?.port ?? 0);
     const keys = Array.from({ length: 400 }, (_, i) => `key:${i}`);
-    for (const key of keys) expect(await client.call("SET", key, "v".repeat(100_000)).then(show, String)).toBe("OK");
+    for (const key of keys)
+      expect(await client.call("SET", key, "v".repeat(100_000)).then(formatReply, String)).toBe("OK");
     await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(2);
     const tooSmall = () => lines.filter((line) => line.includes("too small for the primary's data")).length;
     // As long as the primary's log has what the member lacks, the member waits for room to append that.

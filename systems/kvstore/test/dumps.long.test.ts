@@ -9,8 +9,8 @@ import { backup } from "../src/cli/backup.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { type RestoreOptions, restore } from "../src/cli/restore.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
-import { received, send, type Words, wordsOf } from "./support/beside.ts";
-import { ASKED, MADE, many } from "./support/every-type.ts";
+import { received, send, type Words, wordsOf } from "./support/conversation.ts";
+import { many, READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
 import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -51,7 +51,7 @@ async function fill({ port }: RedisServer, commands: readonly Words[]): Promise<
 const LATER = Date.now() + 86_400_000;
 const LAST_ID = "18446744073709551615-18446744073709551615";
 const MORE_MADE: readonly Words[] = [
-  ...MADE,
+  ...SETUP_COMMANDS,
   ["hset", "session", "a", "1", "b", "2", "c", "3"],
   ["hpexpireat", "session", `${LATER}`, "fields", "2", "a", "c"],
   ["hset", "sessions", ...many(600, (i) => [`f${i}`, `v${i}`])],
@@ -112,7 +112,7 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
     await fill(redis, MORE_MADE);
     const expectAll = async (port: number): Promise<void> => {
       // The form of these answers differs between versions.
-      const commands = ASKED.filter(([name = ""]) => !["xinfo", "function", "zrange"].includes(name));
+      const commands = READ_COMMANDS.filter(([name = ""]) => !["xinfo", "function", "zrange"].includes(name));
       await expectSame(port, redis, [...commands, ...MORE_ASKED]);
       expect(await groupsIn(port)).toEqual(await groupsIn(redis.port));
     };

@@ -3,15 +3,15 @@ import { until } from "@coracle/testing";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { Client } from "../src/client/client.ts";
-import { Accesses } from "../src/server/eviction/accesses.ts";
-import { Sampler } from "../src/server/eviction/sampler.ts";
+import { AccessTracker } from "../src/server/eviction/access-tracker.ts";
+import { KeySampler } from "../src/server/eviction/sampler.ts";
 import { NO_EVICTION } from "../src/server/eviction/settings.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { applyChange, type ShardRecord } from "../src/shards/record.ts";
 import { slotOf } from "../src/shards/slot.ts";
+import { ROW_BYTES, SizeCounter } from "../src/store/size-counter.ts";
 import type { Store } from "../src/store/store.ts";
-import { ROW_BYTES, Tally } from "../src/store/tally.ts";
-import { send, type Words, wordsOf } from "./support/beside.ts";
+import { send, type Words, wordsOf } from "./support/conversation.ts";
 import { Group } from "./support/group.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -27,8 +27,8 @@ const MOVE = { id: "m", from: 0, to: 1, slots: [[0, 8191]], epoch: 2, source: "a
 const HANDING_OVER: ShardRecord = { ...JOINED, outgoing: { move: MOVE, stage: "frozen" } };
 
 /** Reads all rows. */
-function bytesIn({ fence }: Store): number {
-  const rows = [...fence.keys.rows({}), ...fence.space.parts.rows({})];
+function bytesIn({ ownership }: Store): number {
+  const rows = [...ownership.keys.rows({}), ...ownership.space.parts.rows({})];
   return rows.reduce((sum, { key, stored }) => sum + ROW_BYTES + key.length + stored.length, 0);
 }
 
@@ -58,16 +58,16 @@ describe("the byte count for maxmemory", () => {
 
   it("is exact after random writes, including long ones and those during the initial scan", async () => {
     await using solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 5000 } });
-    const { keys, space } = solo.store.fence;
+    const { keys, space } = solo.store.ownership;
     for (const commands of fc.sample(fc.array(changes, { minLength: 20, maxLength: 20 }), 6)) {
-      const tallies = [new Tally(keys), new Tally(space.parts)] as const;
-      [keys.tally, space.parts.tally] = tallies;
+      const tallies = [new SizeCounter(keys), new SizeCounter(space.parts)] as const;
+      [keys.sizeCounter, space.parts.sizeCounter] = tallies;
       for (const [i, words] of commands.entries()) {
         await send(solo.server.port, words);
         if (i % 7 === 0) await solo.store.flush();
-        for (const tally of tallies) tally.advance(tally === keys.tally ? 1 : 100);
+        for (const sizeCounter of tallies) sizeCounter.advance(sizeCounter === keys.sizeCounter ? 1 : 100);
       }
-      for (const tally of tallies) tally.advance(Number.POSITIVE_INFINITY);
+      for (const sizeCounter of tallies) sizeCounter.advance(Number.POSITIVE_INFINITY);
       expect(tallies[0].bytes + tallies[1].bytes).toBe(bytesIn(solo.store));
     }
   });
@@ -75,7 +75,7 @@ describe("the byte count for maxmemory", () => {
 
 describe("the table of key accesses for LRU and LFU", () => {
   it("stays within its memory limit, and forgets the least recently used keys", () => {
-    const accesses = new Accesses(256 * KIB, () => 1000);
+    const accesses = new AccessTracker(256 * KIB, () => 1000);
     const idOf = (i: number): number => Math.imul(i, 0x9e3779b1);
     for (let i = 0; i < 100_000; i++) accesses.set(idOf(i));
     expect(accesses.sizeBytes).toBeLessThanOrEqual(256 * KIB);
@@ -85,7 +85,7 @@ describe("the table of key accesses for LRU and LFU", () => {
 
   it("lets a frequency fall by one in each idle minute", () => {
     let now = 60_000;
-    const accesses = new Accesses(KIB, () => now);
+    const accesses = new AccessTracker(KIB, () => now);
     accesses.set(1, { frequency: 20 });
     now += 3 * 60_000;
     expect(accesses.of(1)).toEqual({ idleMs: 180_000, frequency: 17 });
@@ -111,7 +111,7 @@ describe("eviction", () => {
     // Each write of 15 times the others' size needs as many evictions.
     await send(port, ...many(20, (i) => ["set", `wide:${i}`, "v".repeat(2000)]));
     expect(await send(port, ["exists", ...hot])).toEqual([":200"]);
-    // The bound, and one round of writes.
+    // The bound, and one batch of writes.
     expect(peakBytes).toBeLessThan((512 + 128) * KIB);
     await until(() => usedBy(solo) <= 512 * KIB);
     expect(usedBy(solo)).toBeGreaterThan(500 * KIB);
@@ -164,8 +164,8 @@ describe("eviction", () => {
     const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
     await run(...many(2200, (i) => [`hset ${i} f v`, `hexpire ${i} 5000 fields 1 f`]).flat());
     // The sample misses the key, as it mostly does in a large store.
-    using _drawn = vi.spyOn(Sampler.prototype, "draw").mockReturnValue([]);
-    using _first = vi.spyOn(Sampler.prototype, "first").mockReturnValue([]);
+    using _drawn = vi.spyOn(KeySampler.prototype, "draw").mockReturnValue([]);
+    using _first = vi.spyOn(KeySampler.prototype, "first").mockReturnValue([]);
     await run("set late v ex 9000", "config set maxmemory 1 maxmemory-policy volatile-ttl");
     const full = () => until(() => solo.server.eviction.evictor?.isFull);
     await full();
@@ -180,13 +180,13 @@ describe("eviction", () => {
     await using solo = await startSolo();
     const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
     await run(...many(4200, (i) => `set {b}${i} v ex 5000`), "set {a} v ex 9000");
-    solo.store.fence.write(HANDING_OVER);
+    solo.store.ownership.write(HANDING_OVER);
     await run("config set maxmemory 1 maxmemory-policy volatile-ttl");
     await until(() => solo.server.eviction.evictor?.isFull);
-    expect([await run("exists {a}"), solo.store.fence.keys.size]).toEqual([[":0"], 4200]);
-    solo.store.fence.write(JOINED);
+    expect([await run("exists {a}"), solo.store.ownership.keys.size]).toEqual([[":0"], 4200]);
+    solo.store.ownership.write(JOINED);
     await run("del {a}");
-    await until(() => solo.store.fence.keys.size < 4200);
+    await until(() => solo.store.ownership.keys.size < 4200);
   });
 
   it("recounts the used bytes after a restore, which maxmemory does not block", async () => {
@@ -204,18 +204,18 @@ describe("eviction", () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const keys = many(200, (i) => `key:${i}`);
     await send(solo.server.port, ...keys.map((key) => ["set", key, "v"]));
-    solo.store.fence.write(HANDING_OVER);
+    solo.store.ownership.write(HANDING_OVER);
     await send(solo.server.port, wordsOf("config set maxmemory 1"));
     await until(() => solo.server.eviction.evictor?.isFull);
-    const left = [...solo.store.fence.keys.rows({})].map(({ key }) => String(key));
+    const left = [...solo.store.ownership.keys.rows({})].map(({ key }) => String(key));
     expect(left).toEqual(keys.filter((key) => slotOf(Buffer.from(key)) <= 8191).sort());
-    expect(solo.store.fence.record?.outgoing?.stage).toBe("frozen");
+    expect(solo.store.ownership.record?.outgoing?.stage).toBe("frozen");
   });
 
   it("does not answer OOM for a key of another shard", async () => {
     await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 1 } });
     const joined = applyChange(undefined, { type: "join", storeId: "s", shard: 1, incarnation: "a" });
-    solo.store.fence.write(joined as ShardRecord);
+    solo.store.ownership.write(joined as ShardRecord);
     expect(solo.server.eviction.evictor?.isFull).toBe(true);
     expect(await send(solo.server.port, ["set", "key", "v"])).toEqual([
       expect.stringContaining("is not served by this"),
@@ -226,7 +226,7 @@ describe("eviction", () => {
     await using group = await Group.create("--maxmemory", "64kb", "--maxmemory-policy", "allkeys-lru");
     group.leaseMs = 30_000;
     for (const id of ["kv-0", "kv-1", "kv-2"]) await group.start(id);
-    const keysOf = ({ fence }: Store): string => [...fence.keys.rows({})].map(({ key }) => key).join();
+    const keysOf = ({ ownership }: Store): string => [...ownership.keys.rows({})].map(({ key }) => key).join();
     for (const prefix of ["first", "second"]) {
       const primary = await group.primary();
       const { log, store, server } = primary.replica;

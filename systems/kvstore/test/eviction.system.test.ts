@@ -1,9 +1,9 @@
 /** `maxmemory`: what is counted, which keys go, and what is refused. */
 import { until } from "@coracle/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { send, type Words, wordsOf } from "./support/beside.ts";
-import { Line } from "./support/line.ts";
+import { send, type Words, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.";
 const VALUE = "v".repeat(100);
@@ -58,7 +58,7 @@ describe("the maxmemory settings", () => {
 
   it("count a key, its value and 17 bytes of overhead, and nothing while maxmemory is unset", async () => {
     await run("set key value");
-    expect([await info("used_memory_dataset"), solo.store.fence.keys.tally]).toEqual([Number.NaN, undefined]);
+    expect([await info("used_memory_dataset"), solo.store.ownership.keys.sizeCounter]).toEqual([Number.NaN, undefined]);
     expect((await run("object freq key"))[0]).toMatch(/only while maxmemory is set/);
     await run("config set maxmemory 1mb", "set other 12", "append key s");
     expect(await info("used_memory_dataset")).toBe(3 + 6 + 17 + (5 + 2 + 17));
@@ -118,7 +118,7 @@ describe("the eviction policy", () => {
   it.each(["allkeys-lru", "volatile-ttl"])(
     "%s evicts in all databases, and publishes `evicted` notifications",
     async (policy) => {
-      using listener = await Line.open(solo.server.port);
+      using listener = await TestConnection.open(solo.server.port);
       await listener.sendLine("psubscribe __keyevent@*__:*");
       await run(`config set maxmemory 1gb maxmemory-policy ${policy}`);
       await run("select 15", `set old ${VALUE.repeat(10)} ex 1000`, "select 0", "set new v ex 2000", "set gone v");

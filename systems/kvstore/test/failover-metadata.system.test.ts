@@ -1,8 +1,8 @@
 /** After a failover, functions and users are still there, and clients that cache what they read are disconnected. */
 import { expect, it } from "vitest";
-import { send } from "./support/beside.ts";
+import { send } from "./support/conversation.ts";
 import { Group, type Member } from "./support/group.ts";
-import { Line } from "./support/line.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 const portOf = ({ replica }: Member): number => replica.server.port;
 const LIBRARY = "#!lua name=lib\nredis.register_function('double', function(_, args) return args[1] * 2 end)";
@@ -22,7 +22,7 @@ it("functions and ACL users survive a failover, and CLIENT TRACKING clients are 
   // A member that joins later copies them with the data.
   await group.start("kvstore-2");
   await group.settled();
-  using reader = await Line.open(portOf(primary));
+  using reader = await TestConnection.open(portOf(primary));
   await reader.sendLine("hello 3");
   await reader.sendLine("client tracking on");
   await reader.sendLine("get x");

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { Client, show } from "../src/client/client.ts";
+import { Client, formatReply } from "../src/client/client.ts";
 import { type MemberProcess, ProcessGroup } from "../src/testing/process-group.ts";
 
 const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
@@ -42,6 +42,6 @@ it.each(["SIGKILL", "SIGSTOP"] as const)(
     first.child.kill(signal);
     await expect.poll(async () => (await group.status())?.id ?? first.id, SOON).not.toBe(first.id);
     await using reader = await open((await group.holder()) as MemberProcess);
-    expect(show(await reader.call("DBSIZE"))).toBe("20");
+    expect(formatReply(await reader.call("DBSIZE"))).toBe("20");
   },
 );

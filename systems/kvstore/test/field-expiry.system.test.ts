@@ -10,14 +10,14 @@ import { testSeed } from "@coracle/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
-import { hasNoOwner } from "../src/store/collections/spread.ts";
+import { isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { decodeSnapshot } from "../src/store/snapshot.ts";
-import { KNOWS_DATABASES } from "../src/store/versions.ts";
-import { send, wordsOf } from "./support/beside.ts";
-import { Line } from "./support/line.ts";
+import { DATABASES_VERSION } from "../src/store/versions.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 let solo: SoloServer;
 let now = 4_000_000_000_000;
@@ -79,7 +79,7 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
 
   it("expired fields cause notifications and invalidations, also after MOVE and SWAPDB", async () => {
     await run(`hset h a 1 b ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b | move h 3 | swapdb 3 5`);
-    using line = await Line.open(solo.server.port);
+    using line = await TestConnection.open(solo.server.port);
     for (const text of ["hello 3", "select 5", "client tracking on", "hlen h", "psubscribe __keyevent@5*"])
       await line.sendLine(text);
     await line.sendLine("config set notify-keyspace-events EA");
@@ -99,7 +99,7 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
 
   it("WATCH notices each field that expires, before it is removed", async () => {
     await run(`hset h a 1 b 1 c ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
-    using line = await Line.open(solo.server.port);
+    using line = await TestConnection.open(solo.server.port);
     const outcomes: unknown[] = [];
     for (const ms of [9, 1, 9, 1]) {
       for (const text of ["watch h", "multi", "set k 1"]) await line.sendLine(text);
@@ -125,7 +125,7 @@ it("one log entry deletes a limited number of expired fields, and later ones del
   await reap(300);
   expect(await run("hlen h | dbsize | info stats")).toEqual([":1", ":1", expect.stringContaining("subkeys:1001\r")]);
   await reapAll();
-  expect([...solo.store.reader().parts.range({})].filter(({ key }) => !hasNoOwner(key))).toHaveLength(1);
+  expect([...solo.store.reader().parts.range({})].filter(({ key }) => !isSystemRow(key))).toHaveLength(1);
   expect([solo.store.nextReap(), await run("hkeys h")]).toEqual([undefined, ["*1 [$5 stays]"]]);
 });
 
@@ -249,7 +249,7 @@ it.each([
     await using own = await startSolo();
     await run("select 1 | hset h a 1", own);
     const lag = { durableIndex: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 };
-    own.log.become({ replicas: [{ id: "other", state, commandsVersion: KNOWS_DATABASES, ...lag }] });
+    own.log.become({ replicas: [{ id: "other", state, commandsVersion: DATABASES_VERSION, ...lag }] });
     const { entries } = own.log;
     const answers = await run("select 1 | hexpire h 9 fields 1 a | hpersist h fields 1 a | httl h fields 1 a", own);
     expect(answers.slice(1)).toEqual([expect.stringMatching(refusal), expect.stringMatching(refusal), "*1 [:-1]"]);

@@ -5,8 +5,8 @@ import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
-import { received, send } from "./support/beside.ts";
-import { ASKED, MADE } from "./support/every-type.ts";
+import { received, send } from "./support/conversation.ts";
+import { READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
 import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -21,7 +21,7 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
   let solo: SoloServer;
   beforeAll(async () => {
     [redis, solo] = await Promise.all([startRedisAt(redis74() as string), startSolo()]);
-    await send(redis.port, ...MADE);
+    await send(redis.port, ...SETUP_COMMANDS);
   });
   afterAll(async () => {
     await redis[Symbol.asyncDispose]();
@@ -36,8 +36,8 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
     expect([keys, verified]).toEqual([15, 15]);
     for (const again of [false, true]) {
       if (again) await restore({ ...options, path: file, from: "latest" });
-      const [ours, theirs] = [await send(solo.server.port, ...ASKED), await send(redis.port, ...ASKED)];
-      expect(received(ASKED, ours)).toEqual(received(ASKED, theirs));
+      const [ours, theirs] = [await send(solo.server.port, ...READ_COMMANDS), await send(redis.port, ...READ_COMMANDS)];
+      expect(received(READ_COMMANDS, ours)).toEqual(received(READ_COMMANDS, theirs));
       expect(Number((await send(solo.server.port, ["pttl", "later"]))[0]?.slice(1))).toBeGreaterThan(90_000_000);
     }
   });
@@ -48,20 +48,20 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
     const { file, keys } = await backup({ target, dir, keep: 2, format: "rdb" });
     expect(keys).toBe(15);
     await using other = await startRedisAt(redis74() as string, "--dir", dir, "--dbfilename", basename(file));
-    const [before, after] = [await send(redis.port, ...ASKED), await send(other.port, ...ASKED)];
+    const [before, after] = [await send(redis.port, ...READ_COMMANDS), await send(other.port, ...READ_COMMANDS)];
     // Every Redis since version 5 can read this version of dumps, but it doesn't contain the count of entries read.
     const shown = (answers: string[]) =>
-      received(ASKED, answers).map((line) => line.replace(/(entries-read|lag), [^,\]]+/g, "$1"));
+      received(READ_COMMANDS, answers).map((line) => line.replace(/(entries-read|lag), [^,\]]+/g, "$1"));
     expect(shown(after)).toEqual(shown(before));
   });
 
   it("are copied in both directions by DUMP and RESTORE", async () => {
-    const keys = MADE.flatMap(([, key = ""]) => (["create", "group", "load"].includes(key) ? [] : [key]));
+    const keys = SETUP_COMMANDS.flatMap(([, key = ""]) => (["create", "group", "load"].includes(key) ? [] : [key]));
     for (const [from, to] of [
       [redis.port, solo.server.port],
       [solo.server.port, redis.port],
     ] as const) {
-      const before = await send(from, ...ASKED);
+      const before = await send(from, ...READ_COMMANDS);
       const dumps = (await send(from, ...keys.map((key) => ["dump", key]))).map((answer) =>
         answer.replace(/^\$\d+ /, ""),
       );
@@ -69,7 +69,7 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
       expect(new Set(await send(to, ["flushall"], ...restored, ["pexpire", "later", "100000000"]))).toEqual(
         new Set(["+OK", ":1"]),
       );
-      expect(received(ASKED, await send(to, ...ASKED))).toEqual(received(ASKED, before));
+      expect(received(READ_COMMANDS, await send(to, ...READ_COMMANDS))).toEqual(received(READ_COMMANDS, before));
     }
     const busy = [
       ["restore", "text", "0", "x"],

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";
-import { received, send, type Words } from "./support/beside.ts";
+import { received, send, type Words } from "./support/conversation.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 

@@ -33,8 +33,8 @@ describe("a group commit", () => {
 
   it("backs off from waiting while clients do not return in time, and waits again once they do", () => {
     const delay = new GroupCommitDelay();
-    const waitsAfter = (rounds: number) =>
-      Array.from({ length: rounds }, () => {
+    const waitsAfter = (batches: number) =>
+      Array.from({ length: batches }, () => {
         delay.ended(50, 1000, 1004);
         return delay.leftMs(1, 1004) > 0;
       });
@@ -53,12 +53,12 @@ describe("a group commit", () => {
 describe("the writes of several clients", () => {
   const write = (sizeBytes: number) => [operation("append", "key", Buffer.alloc(sizeBytes))];
 
-  /** A server whose last round answered three clients after 8 ms. `rounds` has the number of writes in each round. */
+  /** A server whose last batch answered three clients after 8 ms. `batches` has the number of writes in each batch. */
   async function afterRound() {
-    const rounds: number[] = [];
+    const batches: number[] = [];
     let finish: (replies: unknown) => void = () => {};
     const propose = (entry: Uint8Array) => {
-      rounds.push(decodeEntry(Buffer.from(entry)).operations.length);
+      batches.push(decodeEntry(Buffer.from(entry)).operations.length);
       return new Promise((resolve) => {
         finish = resolve;
       });
@@ -67,7 +67,7 @@ describe("the writes of several clients", () => {
       fill: 0,
       maxOperations: 1000,
       reader: () => ({ get: () => undefined }),
-      holdTime: () => {},
+      freezeClock: () => {},
       scratch: () => expect.fail("nothing is planned"),
     };
     const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS, {
@@ -79,25 +79,25 @@ describe("the writes of several clients", () => {
     await vi.advanceTimersByTimeAsync(8);
     finish([]);
     await vi.advanceTimersByTimeAsync(0);
-    return { rounds, send };
+    return { batches, send };
   }
 
   beforeEach(() => void vi.useFakeTimers({ toFake: ["performance", "setImmediate", "setTimeout", "clearTimeout"] }));
   afterEach(() => void vi.useRealTimers());
 
   it("are held for a group commit, which starts even if some clients do not write again", async () => {
-    const { rounds, send } = await afterRound();
+    const { batches, send } = await afterRound();
     send(1);
     await vi.advanceTimersByTimeAsync(1);
-    expect(rounds).toEqual([3]);
+    expect(batches).toEqual([3]);
     await vi.advanceTimersByTimeAsync(5);
-    expect(rounds).toEqual([3, 1]);
+    expect(batches).toEqual([3, 1]);
   });
 
   it("do not wait for other clients once they fill a batch", async () => {
-    const { rounds, send } = await afterRound();
+    const { batches, send } = await afterRound();
     send(300_000);
     await vi.advanceTimersByTimeAsync(1);
-    expect(rounds).toEqual([3, 1]);
+    expect(batches).toEqual([3, 1]);
   });
 });

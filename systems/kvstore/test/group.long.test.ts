@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { callOnce, show } from "../src/client/client.ts";
+import { callOnce, formatReply } from "../src/client/client.ts";
 import { messageOf } from "../src/errors.ts";
 import { Group, type Member } from "./support/group.ts";
 
@@ -43,15 +43,15 @@ function keepWriting(): { stop(): Promise<readonly string[]> } {
 async function expectAll(keys: readonly string[]): Promise<void> {
   const primary = await group.settled();
   const values = (await send(primary, "MGET", ...keys)) as readonly Uint8Array[];
-  expect(values.map((value) => value && show(value))).toEqual(keys);
+  expect(values.map((value) => value && formatReply(value))).toEqual(keys);
 }
 
 describe("a group of three", () => {
   it("redirects writes from a replica to the primary, and replicates them to every member", async () => {
     const primary = await group.settled();
     const replica = group.members.find(({ id }) => id !== primary.id) as Member;
-    expect(show(await send(replica, "SET", "a", "1"))).toBe("OK");
-    expect(show(await send(replica, "GET", "a"))).toBe("1");
+    expect(formatReply(await send(replica, "SET", "a", "1"))).toBe("OK");
+    expect(formatReply(await send(replica, "GET", "a"))).toBe("1");
     await expect
       .poll(() => group.members.map(({ replica: { store } }) => store.reader().get(Buffer.from("a"))?.toString()))
       .toEqual(["\0" + "1", "\0" + "1", "\0" + "1"]);
@@ -79,7 +79,7 @@ describe("a group of three", () => {
     // A successor that is too busy leaves the Lease to the third member. That one is then asked to hand over.
     const handOver = async () => {
       const leader = await group.primary();
-      return leader.id === to ? "OK" : send(leader, "FAILOVER", "TO", to).then(show, messageOf);
+      return leader.id === to ? "OK" : send(leader, "FAILOVER", "TO", to).then(formatReply, messageOf);
     };
     await expect.poll(handOver, SOON).toBe("OK");
     await expect.poll(async () => (await group.primary()).id, SOON).toBe(to);
@@ -88,10 +88,10 @@ describe("a group of three", () => {
 
   it("keeps loaded scripts when the primary changes, until they are flushed", async () => {
     const first = await group.settled();
-    const sha = show(await send(first, "SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])"));
+    const sha = formatReply(await send(first, "SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])"));
     await first.stop();
     const second = await group.primary();
-    expect(show(await send(second, "EVALSHA", sha, "1", "n"))).toBe("1");
+    expect(formatReply(await send(second, "EVALSHA", sha, "1", "n"))).toBe("1");
     await send(second, "SCRIPT", "FLUSH");
     await group.start(first.id);
     await group.settled();

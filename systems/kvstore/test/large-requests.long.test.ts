@@ -1,9 +1,9 @@
 /** What costs too much together is refused as a whole or spread over entries, and long reads let others go on. */
 import { describe, expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
-import { sealedPayload } from "../src/rdb/payload.ts";
+import { withFooter } from "../src/rdb/payload.ts";
 import { commandBytesFor } from "../src/server/work-limits.ts";
-import { send } from "./support/beside.ts";
+import { send } from "./support/conversation.ts";
 import { resp, talk } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -83,7 +83,7 @@ describe("writes", () => {
     await solo.store.flush();
     const [first = "", ...others] = keys;
     const removals = others.slice(1).map((key) => ["del", key]);
-    // The read gives the transaction a trial, in which the steps of the removals count.
+    // The read gives the transaction a dry run, in which the steps of the removals count.
     const replies = await send(solo.server.port, ["multi"], ...removals, ["set", first, "v"], ["dbsize"], ["exec"]);
     expect(replies.at(-1)).toMatch(/(:1, ){8}\+OK, :2/);
     await solo.store.flush();
@@ -110,7 +110,7 @@ describe("writes", () => {
   it("by RESTORE of an oversized payload are refused before it is decompressed", async () => {
     await using solo = await startSolo({ workLimits });
     // A compressed string of one byte, which claims to hold 256 MiB.
-    const payload = sealedPayload(Buffer.from([0, 0xc3, 1, 0x80, 0x10, 0, 0, 0, 0]), 10);
+    const payload = withFooter(Buffer.from([0, 0xc3, 1, 0x80, 0x10, 0, 0, 0, 0]), 10);
     expect(await send(solo.server.port, ["restore", "k", "0", payload.toString("latin1")])).toEqual([REFUSED]);
   });
 

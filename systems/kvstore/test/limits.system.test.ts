@@ -98,12 +98,12 @@ describe("the memory limit for all clients' input", () => {
   it("never disconnects the only client, and forgets clients that have left", () => {
     const inputBudget = new InputBudget(100);
     const [alone, second] = [holder(1000), holder(1)];
-    expect(inputBudget.review(alone)).toBeUndefined();
+    expect(inputBudget.update(alone)).toBeUndefined();
     inputBudget.forget(alone);
-    expect(inputBudget.review(second)).toBeUndefined();
-    expect(inputBudget.review(holder(98))).toBeUndefined();
+    expect(inputBudget.update(second)).toBeUndefined();
+    expect(inputBudget.update(holder(98))).toBeUndefined();
     const third = holder(2);
-    expect(inputBudget.review(third)?.heldBytes).toBe(98);
+    expect(inputBudget.update(third)?.heldBytes).toBe(98);
     expect(second.destroy).not.toHaveBeenCalled();
     expect(third.destroy).not.toHaveBeenCalled();
   });

@@ -7,10 +7,10 @@ import { LongReads } from "../src/server/reads/long-reads.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { isLongEntry } from "../src/store/prepared.ts";
-import { send, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/conversation.ts";
 import { Group } from "./support/group.ts";
-import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 let solo: SoloServer;
 const run = (...commands: Words[]) => send(solo.server.port, ...commands);
@@ -113,7 +113,7 @@ it("a long write over the work limit is refused, and the pipeline continues", as
 
 it("a long transaction's writes to a watched key abort other transactions, but not itself", async () => {
   await run(["sadd", "set", ...keys(600)]);
-  using other = await Line.open(solo.server.port);
+  using other = await TestConnection.open(solo.server.port);
   const held = holdNext();
   const undone = [
     ["set", "watched", "1"],
@@ -204,7 +204,7 @@ it("every member precomputes a long write, and a primary whose worker thread han
   group.leaseMs = 15_000;
   for (const id of ["a", "b"]) await group.start(id);
   const { replica } = await group.settled();
-  const kept = group.members.map((member) => vi.spyOn(member.replica.store, "keep"));
+  const kept = group.members.map((member) => vi.spyOn(member.replica.store, "setPrepared"));
   expect(await send(replica.server.port, ["mset", ...pairs("v", 17_000)], ["del", "k0"])).toEqual(["+OK", ":1"]);
   await until(() => group.members.every((member) => member.replica.store.reader().size === 16_999), "equal data");
   expect(kept.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);

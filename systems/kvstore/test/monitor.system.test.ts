@@ -2,10 +2,10 @@
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withoutSecrets } from "../src/server/activity/secrets.ts";
-import { send, wordsOf } from "./support/beside.ts";
-import { Line } from "./support/line.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import { redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 let solo: SoloServer;
 beforeAll(async () => {
@@ -32,7 +32,7 @@ const ASKED = [
 
 /** What a client that monitors the server is shown of this conversation. */
 async function shownBy(port: number): Promise<string[]> {
-  using monitor = await Line.open(port);
+  using monitor = await TestConnection.open(port);
   await monitor.sendLine("monitor");
   await send(
     port,
@@ -56,7 +56,7 @@ describe("MONITOR", () => {
   });
 
   it("truncates a long command", async () => {
-    using monitor = await Line.open(solo.server.port);
+    using monitor = await TestConnection.open(solo.server.port);
     await monitor.sendLine("monitor");
     await send(solo.server.port, ["set", "long", "\x01".repeat(20_000)], ["get", "long"]);
     const [long, next] = (await monitor.sendLine("echo end")).filter((line) => line.includes('"long'));

@@ -4,17 +4,17 @@ import { expect, it } from "vitest";
 import { messageOf } from "../src/errors.ts";
 import type { ShardRecord } from "../src/shards/record.ts";
 import type { Group, Member } from "./support/group.ts";
-import { askOf, connectTo, Sharded, shardsOf } from "./support/shards.ts";
+import { callOn, connectTo, ShardedStore, shardsOf } from "./support/shards.ts";
 
 /** In slots of both shards. */
 const COUNTERS = ["{a}count", "{b}count"];
 const KEYS = 9000;
 
 /** Raises a counter until it is told to stop. Returns the lowest and the highest value that it may have by then. */
-async function raise(store: Sharded, key: string, stop: AbortSignal): Promise<readonly [number, number]> {
+async function raise(store: ShardedStore, key: string, stop: AbortSignal): Promise<readonly [number, number]> {
   let [lowest, highest] = [0, 0];
   while (!stop.aborted) {
-    const reply = await askOf(await store.ownerOf(key), "INCR", key).catch(messageOf);
+    const reply = await callOn(await store.ownerOf(key), "INCR", key).catch(messageOf);
     if (typeof reply === "string") highest += /^(TRYAGAIN|MOVED|CLUSTERDOWN)/.test(reply) ? 0 : 1;
     else {
       expect(Number(reply)).toBeGreaterThan(lowest);
@@ -26,7 +26,7 @@ async function raise(store: Sharded, key: string, stop: AbortSignal): Promise<re
 }
 
 /** Stops the primary as soon as it has applied such a record, and starts it again once another leads. */
-async function replaceAt(store: Sharded, shard: number, isDue: (record: ShardRecord) => boolean): Promise<void> {
+async function replaceAt(store: ShardedStore, shard: number, isDue: (record: ShardRecord) => boolean): Promise<void> {
   const group = store.groups[shard] as Group;
   const primary = await group.settled();
   const { store: data } = primary.replica;
@@ -34,7 +34,7 @@ async function replaceAt(store: Sharded, shard: number, isDue: (record: ShardRec
   await new Promise<void>((resolve) => {
     data.onRecord = () => {
       onRecord?.();
-      if (!isDue(data.fence.record as ShardRecord)) return;
+      if (!isDue(data.ownership.record as ShardRecord)) return;
       data.onRecord = onRecord;
       resolve(primary.stop());
     };
@@ -51,7 +51,7 @@ const STEPS: readonly (readonly [role: "source" | "target", isDue: (record: Shar
 ];
 
 it("a slot migration loses no write if a primary is replaced in any of its four phases", async () => {
-  await using store = await Sharded.create({ shards: 2, members: 2, wanted: 1 });
+  await using store = await ShardedStore.create({ shards: 2, members: 2, wanted: 1 });
   await store.balanced();
   await using client = await connectTo(await store.primary(0));
   await client.callAll(Array.from({ length: KEYS }, (_, i) => ["SET", `key-${i}`, "v"]));
@@ -67,7 +67,7 @@ it("a slot migration loses no write if a primary is replaced in any of its four 
   }
   stop.abort();
   for (const [i, [lowest, highest]] of (await raised).entries()) {
-    const value = Number(await askOf(await store.primary(0), "GET", COUNTERS[i] as string));
+    const value = Number(await callOn(await store.primary(0), "GET", COUNTERS[i] as string));
     expect([value > 0, value >= lowest, value <= highest]).toEqual([true, true, true]);
   }
   const sizes = (): number[] => store.groups.flatMap(({ members }) => members.map(storedKeys));
@@ -75,29 +75,29 @@ it("a slot migration loses no write if a primary is replaced in any of its four 
 }, 240_000);
 
 it("a slot migration moves no more keys to a shard than its maxmemory allows under noeviction", async () => {
-  await using store = await Sharded.create({ shards: 2, wanted: 1 });
+  await using store = await ShardedStore.create({ shards: 2, wanted: 1 });
   await store.balanced();
   const [source, target] = [await store.primary(0), await store.primary(1)];
-  await askOf(source, "SET", "{a}long", Buffer.alloc(200_000));
-  await askOf(target, "CONFIG", "SET", "maxmemory", "100000");
+  await callOn(source, "SET", "{a}long", Buffer.alloc(200_000));
+  await callOn(target, "CONFIG", "SET", "maxmemory", "100000");
   store.want(2);
   await until(() => /gave up its last move: .* maxmemory/.test(shardsOf(source).progress().waitsFor.join()));
   expect(shardsOf(target).ownedSlots).toBe(0);
-  await askOf(target, "CONFIG", "SET", "maxmemory", "1000000");
+  await callOn(target, "CONFIG", "SET", "maxmemory", "1000000");
   await store.balanced();
 });
 
-const storedKeys = ({ replica }: Member): number => replica.store.fence.keys.size;
+const storedKeys = ({ replica }: Member): number => replica.store.ownership.keys.size;
 
 it("a slot migration is aborted, reported and cleaned up when the target's disk fills", async () => {
-  await using store = await Sharded.create({ shards: 2, wanted: 1 });
+  await using store = await ShardedStore.create({ shards: 2, wanted: 1 });
   await store.balanced();
   const [source, target] = [await store.primary(0), await store.primary(1)];
-  await askOf(source, "SET", "{a}long", Buffer.alloc(3_000_000));
-  await askOf(source, "SET", "{a}first", "v");
+  await callOn(source, "SET", "{a}long", Buffer.alloc(3_000_000));
+  await callOn(source, "SET", "{a}first", "v");
   let isFull = false;
   const refusal = (): string | undefined => {
-    isFull ||= (target.replica.store.fence.record?.incoming?.batches ?? 0) >= 2;
+    isFull ||= (target.replica.store.ownership.record?.incoming?.batches ?? 0) >= 2;
     return isFull ? "the disk is full" : undefined;
   };
   Object.assign(target.replica.disk, { refusal });
@@ -109,7 +109,7 @@ it("a slot migration is aborted, reported and cleaned up when the target's disk 
       .progress()
       .shards.every(({ isBusy }) => !isBusy),
   );
-  const { parts } = target.replica.store.fence.space;
+  const { parts } = target.replica.store.ownership.space;
   expect([storedKeys(target), [...parts.rows({})].filter(({ stored }) => stored.length > 1000)]).toEqual([0, []]);
-  expect(await askOf(source, "STRLEN", "{a}long")).toBe(3_000_000);
+  expect(await callOn(source, "STRLEN", "{a}long")).toBe(3_000_000);
 });

@@ -2,7 +2,7 @@
 import { until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import type { Group, Member } from "./support/group.ts";
-import { askOf, connectTo, Sharded, shardsOf } from "./support/shards.ts";
+import { callOn, connectTo, ShardedStore, shardsOf } from "./support/shards.ts";
 
 const KEYS = Array.from({ length: 300 }, (_, i) => `key-${i}`);
 const LIBRARY = "#!lua name=lib\nredis.register_function('answer', function() return 42 end)";
@@ -16,7 +16,7 @@ const logsEventually = (member: Member, sentence: RegExp): Promise<void> =>
   until(() => sentence.test(shardsOf(member).progress().waitsFor.join("\n")), String(sentence));
 
 it("a running store scales out to three shards and back, with its keys, ACL users and functions", async () => {
-  await using store = await Sharded.create({ shards: 1 });
+  await using store = await ShardedStore.create({ shards: 1 });
   const first = await store.primary(0);
   await using client = await connectTo(first);
   await client.callAll(KEYS.map((key) => ["SET", key, key]));
@@ -31,12 +31,12 @@ it("a running store scales out to three shards and back, with its keys, ACL user
   expect(slotsOf(first)).toEqual([5462, 5461, 5461]);
   const third = await store.primary(2);
   expect(shardsOf(third).map()).toEqual(shardsOf(first).map());
-  expect(await askOf(third, "FCALL", "answer", "0")).toBe(42);
-  expect(await askOf(third, "EVALSHA", sha, "0")).toBe(7);
-  expect(String(await askOf(third, "ACL", "USERS"))).toBe("ann,default");
-  const sizes = await Promise.all([0, 1, 2].map(async (shard) => askOf(await store.primary(shard), "DBSIZE")));
+  expect(await callOn(third, "FCALL", "answer", "0")).toBe(42);
+  expect(await callOn(third, "EVALSHA", sha, "0")).toBe(7);
+  expect(String(await callOn(third, "ACL", "USERS"))).toBe("ann,default");
+  const sizes = await Promise.all([0, 1, 2].map(async (shard) => callOn(await store.primary(shard), "DBSIZE")));
   expect((sizes as number[]).reduce((sum, size) => sum + size)).toBe(KEYS.length);
-  for (const key of KEYS.slice(0, 12)) expect(String(await askOf(await store.ownerOf(key), "GET", key))).toBe(key);
+  for (const key of KEYS.slice(0, 12)) expect(String(await callOn(await store.ownerOf(key), "GET", key))).toBe(key);
 
   const left: unknown[] = [];
   shardsOf(third).onSlotsLeft((slots) => left.push(...slots));
@@ -48,22 +48,22 @@ it("a running store scales out to three shards and back, with its keys, ACL user
   expect([slotsOf(third), left]).toEqual([[16_384, 0, 0], [[from, last]]]);
   expect(shardsOf(third).route(from, false)).toEqual({ kind: "moved", shard: 0 });
   expect((await client.callAll(KEYS.map((key) => ["GET", key]))).map(String)).toEqual(KEYS);
-  expect(third.replica.store.fence.keys.size).toBe(0);
+  expect(third.replica.store.ownership.keys.size).toBe(0);
 });
 
 it("a shard 0 that has lost its disks claims no slots", async () => {
-  await using store = await Sharded.create({ shards: 2, wanted: 2 });
+  await using store = await ShardedStore.create({ shards: 2, wanted: 2 });
   await store.balanced();
   await (store.groups[0] as Group)[Symbol.asyncDispose]();
   await store.addShard(0);
   const emptied = await store.primary(0);
   await logsEventually(emptied, /shard 0 has lost its data/);
-  expect(emptied.replica.store.fence.record).toBeUndefined();
+  expect(emptied.replica.store.ownership.record).toBeUndefined();
   expect([0, 16_383].map((slot) => shardsOf(emptied).route(slot, true).kind)).toEqual(["unknown", "moved"]);
 });
 
 it("no slots migrate in async mode, and the reason is reported", async () => {
-  await using store = await Sharded.create({ shards: 2, wanted: 2, argv: ["--replication-mode", "async"] });
+  await using store = await ShardedStore.create({ shards: 2, wanted: 2, argv: ["--replication-mode", "async"] });
   const first = await store.primary(0);
   await logsEventually(first, /shard 1 moves no slots: REPLICATION_MODE is async/);
   await until(() => slotsOf(first)[0] === 16_384);
@@ -71,7 +71,7 @@ it("no slots migrate in async mode, and the reason is reported", async () => {
 });
 
 it("a store stays unsharded while a database other than 0 has keys, and gives the reason", async () => {
-  await using store = await Sharded.create({ shards: 1 });
+  await using store = await ShardedStore.create({ shards: 1 });
   const first = await store.primary(0);
   await using client = await connectTo(first);
   await client.callAll([
@@ -87,7 +87,7 @@ it("a store stays unsharded while a database other than 0 has keys, and gives th
 });
 
 it("no slots migrate to a full disk or during a backup, and migration resumes afterwards", async () => {
-  await using store = await Sharded.create({ shards: 1, wanted: 1 });
+  await using store = await ShardedStore.create({ shards: 1, wanted: 1 });
   const first = await store.primary(0);
   const full = await store.addShard(1);
   Object.assign((await full.primary()).replica.disk, { refusal: () => "the disk is full" });

@@ -2,9 +2,9 @@
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
-import { Estimate } from "../src/store/estimate.ts";
+import { CostEstimate } from "../src/store/estimate.ts";
 import { operation } from "../src/store/operations.ts";
-import { send, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -31,7 +31,7 @@ it.each([
 
 it("the cost estimate adds up an entry's writes, and rates those to small collections as cheap", () => {
   const areCheap = (...writes: string[][]): boolean => {
-    const estimate = new Estimate(solo.store.reader(), 2 ** 21);
+    const estimate = new CostEstimate(solo.store.reader(), 2 ** 21);
     return writes.every((words) => estimate.add(operation("edit", ...words)));
   };
   const few = (key: string): string[] => ["hset", key, ...times(5, "a", "1")];

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { passwordsFrom } from "../src/server/passwords.ts";
-import { send } from "./support/beside.ts";
+import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 it("a password is rotated by allowing both for a while, and the store stays protected if the file disappears", async () => {

@@ -1,8 +1,8 @@
 import { LeaseLogError } from "@coracle/lease-log";
 import { silentLogger } from "@coracle/pod";
 import { describe, expect, it } from "vitest";
-import { HEAD_START_MS, HONOURED_ANNOTATION, headStart, nextPreferredStep } from "../src/node/preferred.ts";
 import { PreferredPrimary } from "../src/node/preferred-primary.ts";
+import { HEAD_START_MS, HONOURED_ANNOTATION, headStart, nextPreferredStep } from "../src/node/preferred-rules.ts";
 import { createDiskGuard } from "../src/store/disk-guard.ts";
 
 const state = { wanted: 1, honoured: "0", id: "kvstore-0", set: "kvstore", inSync: ["kvstore-0", "kvstore-1"] };

@@ -12,7 +12,7 @@ import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { decodeEntry, encodeEntry, type Operation } from "../src/store/entry.ts";
 import { OPERATIONS, operation } from "../src/store/operations.ts";
 import { openStore } from "../src/store/store.ts";
-import { send, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/conversation.ts";
 import { conversation } from "./support/random-commands.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -30,9 +30,17 @@ async function open() {
   });
   const received: unknown[] = [];
   store.tellsNew = true;
-  store.onChange = (key, stored, doing, isNew, database) => {
-    const args = doing?.code === OPERATIONS.edit.code ? doing.args.join() : "";
-    received.push([String(key), stored?.toString("hex", 0, 8), doing?.code, doing?.event, args, isNew, database]);
+  store.onChange = (key, stored, operation, isNew, database) => {
+    const args = operation?.code === OPERATIONS.edit.code ? operation.args.join() : "";
+    received.push([
+      String(key),
+      stored?.toString("hex", 0, 8),
+      operation?.code,
+      operation?.event,
+      args,
+      isNew,
+      database,
+    ]);
   };
   const apply = (command: Uint8Array) => store.apply([{ epoch: 1, index: store.applied().index + 1, command }])[0];
   apply(new Uint8Array(0));
@@ -83,7 +91,7 @@ it("an entry precomputed on a worker thread gives the same replies, events and r
     const isLong = random.chance(0.7);
     const taken = operations.splice(0, random.pick([1, 3, 9]));
     const command = encodeEntry(timeMs, isLong ? taken : [...taken, operation("reap", "5")]);
-    // The changes may reach the tree at any moment of the preparation.
+    // The changes may reach LMDB at any moment of the preparation.
     const flushed = random.chance(0.15) ? prepared.store.flush() : undefined;
     if (isLong) await prepared.longWrites.attempt(command);
     prepared.ran.mockClear();

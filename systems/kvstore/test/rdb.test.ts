@@ -3,22 +3,22 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { KvStoreError } from "../src/errors.ts";
 import { listpackOf } from "../src/rdb/packed.ts";
-import { piecesOf } from "../src/rdb/reader.ts";
-import type { Piece, RdbKey, RdbValue } from "../src/rdb/types.ts";
+import { elementsOf } from "../src/rdb/reader.ts";
+import type { RdbElement, RdbKey, RdbValue } from "../src/rdb/types.ts";
 import { dumpOf, type RdbTarget } from "../src/rdb/writer.ts";
 
 async function* streamOf<T>(items: Iterable<T>): AsyncGenerator<T> {
   yield* items;
 }
 
-async function read(chunks: Iterable<Buffer>): Promise<Piece[]> {
-  const pieces: Piece[] = [];
-  for await (const some of piecesOf(streamOf(chunks))) pieces.push(...some);
-  return pieces;
+async function read(chunks: Iterable<Buffer>): Promise<RdbElement[]> {
+  const elements: RdbElement[] = [];
+  for await (const some of elementsOf(streamOf(chunks))) elements.push(...some);
+  return elements;
 }
 
 const linesOf = async (bytes: Buffer): Promise<string[]> =>
-  (await read([...bytes].map((byte) => Buffer.of(byte)))).map((piece) => Object.values(piece).join(" ").trim());
+  (await read([...bytes].map((byte) => Buffer.of(byte)))).map((element) => Object.values(element).join(" ").trim());
 
 type Part = string | Buffer | number;
 
@@ -129,8 +129,8 @@ describe("an RDB dump", () => {
       for (;;) yield bytesOf("item");
     };
     let count = 0;
-    for await (const pieces of piecesOf(streamOf(endless()))) {
-      count += pieces.length;
+    for await (const elements of elementsOf(streamOf(endless()))) {
+      count += elements.length;
       if (count > 100) break;
     }
     expect(count).toBe(101);
@@ -165,7 +165,7 @@ describe("an RDB dump", () => {
       const bytes = Buffer.from(start);
       for (const [at, byte] of changed) bytes[9 + (at % (bytes.length - 17))] = byte;
       const halves = [bytes.subarray(0, cut % bytes.length), bytes.subarray(cut % bytes.length)];
-      const outcome = (chunks: Buffer[]) => read(chunks).then((pieces) => pieces.length, refusal);
+      const outcome = (chunks: Buffer[]) => read(chunks).then((elements) => elements.length, refusal);
       return (await outcome(halves)) === (await outcome([bytes]));
     });
     await fc.assert(property, { numRuns: 600 });

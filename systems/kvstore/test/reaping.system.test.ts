@@ -1,12 +1,12 @@
 /** What it costs to remove expired fields, counted in rows. */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { hasNoOwner } from "../src/store/collections/spread.ts";
+import { isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry } from "../src/store/entry.ts";
+import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { operation } from "../src/store/operations.ts";
 import { Overlay } from "../src/store/overlay.ts";
 import { RowLog } from "../src/store/row-log.ts";
-import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
-import { send, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -15,9 +15,9 @@ let now = 4_000_000_000_000;
 const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const names = (count: number, prefix = "f"): string[] => Array.from({ length: count }, (_, n) => `${prefix}${n}`);
 const reap = (limit: number) => solo.log.propose(encodeEntry(now, [operation("reap", String(limit))]));
-const partsLeft = () => [...solo.store.reader().parts.range({})].filter(({ key }) => !hasNoOwner(key));
+const partsLeft = () => [...solo.store.reader().parts.range({})].filter(({ key }) => !isSystemRow(key));
 
-/** Writes hashes with these fields to the tree, and lets the `due` ones expire. */
+/** Writes hashes with these fields to LMDB, and lets the `due` ones expire. */
 async function expired(keys: string[], fields: string[], due = fields): Promise<void> {
   now += 1000;
   const pairs = fields.flatMap((field) => [field, "v".repeat(64)]);
@@ -58,8 +58,8 @@ it.each([
   await expired(["h"], names(600), names(count));
   const stored = partsLeft().length;
   let passed = 0;
-  const { rows } = TreeKeyspace.prototype;
-  vi.spyOn(TreeKeyspace.prototype, "rows").mockImplementation(function* (this: TreeKeyspace, query) {
+  const { rows } = LmdbTable.prototype;
+  vi.spyOn(LmdbTable.prototype, "rows").mockImplementation(function* (this: LmdbTable, query) {
     for (const row of rows.call(this, query)) {
       passed++;
       yield row;
@@ -82,7 +82,7 @@ it("no row is left behind when a half-deleted hash's id is reused after FLUSHALL
 it("one batch of field expiry reads at most one small hash beyond its budget", async () => {
   // Each counts as two fields: one that is due, and 1 KiB.
   await expired(names(40, "h"), names(20), ["f0"]);
-  const read = vi.spyOn(TreeKeyspace.prototype, "outline");
+  const read = vi.spyOn(LmdbTable.prototype, "getHeader");
   await reap(40);
   expect(new Set(read.mock.calls.map(([key]) => String(key))).size).toBe(21);
   await reapAll(40);

@@ -2,7 +2,7 @@
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { differences } from "./support/alike.ts";
+import { differences } from "./support/compare-replies.ts";
 import { framesIn } from "./support/frames.ts";
 import { conversation, type Words } from "./support/random-commands.ts";
 import { resp, talk } from "./support/raw.ts";

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { hashOf } from "../src/store/key-hash.ts";
+import { openLmdb } from "../src/store/lmdb-file.ts";
+import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { RowCache } from "../src/store/row-cache.ts";
 import { newestRows } from "../src/store/row-format.ts";
 import { RowLog } from "../src/store/row-log.ts";
-import { openTree } from "../src/store/tree.ts";
-import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
 import { storedValue } from "../src/store/value.ts";
 
 const bytes = Buffer.from;
@@ -103,7 +103,7 @@ describe("rows whose length changes in place", () => {
       const position = log.positionOf(key, hash);
       const changed = position < 0 ? undefined : log.splice(position, from, to, added.length);
       if (changed) changed.bytes.set(added, changed.start + from);
-      else log.elastic(key, next.length, hash).set(next);
+      else log.resizable(key, next.length, hash).set(next);
       wanted.set(name, next);
       expect(log.storedAt(log.positionOf(key, hash), 1)?.equals(next)).toBe(true);
     }
@@ -117,18 +117,18 @@ describe("rows whose length changes in place", () => {
 describe("the LMDB table behind the row cache", () => {
   it("returns the current value after each kind of change, and after a failed transaction", async () => {
     const dir = await mkdtemp(join(tmpdir(), "kvstore-rows-"));
-    const tree = openTree(dir);
+    const lmdb = openLmdb(dir);
     try {
-      const space = new TreeKeyspace(tree, 0);
+      const space = new LmdbTable(lmdb, 0);
       const key = bytes("key");
       const put = (text: string, expiresAt?: number) => space.put(key, storedValue(bytes(text), expiresAt));
       const value = () => space.get(key)?.subarray(-1).toString();
-      tree.transact(() => put("1"));
+      lmdb.transact(() => put("1"));
       expect(value()).toBe("1");
-      tree.transact(() => put("2", 5000));
+      lmdb.transact(() => put("2", 5000));
       expect(value()).toBe("2");
       expect(() =>
-        tree.transact(() => {
+        lmdb.transact(() => {
           put("3");
           space.remove(key);
           put("4", 6000);
@@ -137,14 +137,14 @@ describe("the LMDB table behind the row cache", () => {
       ).toThrow();
       space.recount();
       expect(value()).toBe("2");
-      tree.transact(() => space.remove(key));
+      lmdb.transact(() => space.remove(key));
       expect(value()).toBeUndefined();
-      tree.transact(() => put("5"));
+      lmdb.transact(() => put("5"));
       expect(value()).toBe("5");
-      tree.transact(() => space.clear());
+      lmdb.transact(() => space.clear());
       expect(value()).toBeUndefined();
     } finally {
-      await tree.close();
+      await lmdb.close();
       await rm(dir, { recursive: true });
     }
   });

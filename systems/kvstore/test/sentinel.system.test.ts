@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
-import { Client, show } from "../src/client/client.ts";
+import { Client, formatReply } from "../src/client/client.ts";
 import { locateInCluster } from "../src/node/addresses.ts";
 import { itemsOf, type Reply } from "../src/reply.ts";
 import type { Group } from "../src/sentinel/group.ts";
@@ -16,7 +16,7 @@ import { soloLog } from "./support/solo-log.ts";
 const HOST = "127.0.0.1";
 const ADDRESS = ["SENTINEL", "get-master-addr-by-name", "mymaster"];
 
-const textOf = (reply: Reply): string => (Array.isArray(reply) ? reply.map(textOf).join(" ") : show(reply));
+const textOf = (reply: Reply): string => (Array.isArray(reply) ? reply.map(textOf).join(" ") : formatReply(reply));
 
 async function start(options: Partial<SentinelOptions> = {}, group: Partial<Group> = {}) {
   const log = soloLog({ applied: () => ({ epoch: 1, index: 0 }) } as never);
@@ -57,7 +57,7 @@ it("Sentinel lists the primary, replicas and sentinels, with the first five fiel
   );
   const rows = async (what: string) =>
     itemsOf(await member.client.call("SENTINEL", what, "mymaster")).map((row) =>
-      [3, 5, 9].map((i) => show(row?.[i])).join(),
+      [3, 5, 9].map((i) => formatReply(row?.[i])).join(),
     );
   member.state.peers[2].ready = false;
   member.state.changed();

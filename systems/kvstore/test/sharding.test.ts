@@ -4,20 +4,20 @@ import type { Peer } from "@coracle/pod";
 import { describe, expect, it } from "vitest";
 import { shards as drilled } from "../src/drill-shards.ts";
 import { annotationsOf } from "../src/node/sharding/layout.ts";
-import { type LayoutFacts, neededReplicas, nextLayout } from "../src/node/sharding/next-layout.ts";
-import { type PlacementFacts, placeMember } from "../src/node/sharding/placement.ts";
+import { type LayoutInputs, neededReplicas, nextLayout } from "../src/node/sharding/next-layout.ts";
+import { type PlacementInputs, placeMember } from "../src/node/sharding/placement.ts";
 import { PodTopology } from "../src/node/sharding/pod-topology.ts";
 import { reportOf } from "../src/node/sharding/report.ts";
 import { parseShardSettings } from "../src/node/sharding/shard-settings.ts";
-import type { Progress } from "../src/shards/types.ts";
-import { KNOWS_SHARDS } from "../src/store/versions.ts";
+import type { ReshardProgress } from "../src/shards/types.ts";
+import { SHARDS_VERSION } from "../src/store/versions.ts";
 
 const pods = (...ordinals: number[]): string[] => ordinals.map((n) => `kv-${n}`);
 const layout = { membersPerShard: 3, shards: 2 };
 
 describe("a pod starts", () => {
   const data = (...inSync: number[]) => ({ dataId: "ours", members: pods(...inSync) });
-  const placed = (facts: Partial<PlacementFacts>) =>
+  const placed = (inputs: Partial<PlacementInputs>) =>
     placeMember({
       set: "kv",
       ordinal: 3,
@@ -26,7 +26,7 @@ describe("a pod starts", () => {
       dataId: undefined,
       lease: { layout, data: data(0, 1, 2) },
       isRenewed: true,
-      ...facts,
+      ...inputs,
     });
   const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
   const unsharded = { layout: undefined, data: data(0, 1, 2) };
@@ -51,10 +51,10 @@ describe("a pod starts", () => {
   });
 
   it("a new shard 0 as sharded from the beginning, since it may replace a lost one", () => {
-    const facts = { ordinal: 0, settings: { shards: 2 } };
+    const inputs = { ordinal: 0, settings: { shards: 2 } };
     const none = { layout: undefined, data: undefined };
-    expect(placed({ ...facts, lease: none })).toEqual({ kind: "start", shard: 0, layout });
-    expect(placed({ ...facts, lease: undefined })).toEqual(waits("can't be read"));
+    expect(placed({ ...inputs, lease: none })).toEqual({ kind: "start", shard: 0, layout });
+    expect(placed({ ...inputs, lease: undefined })).toEqual(waits("can't be read"));
   });
 
   it("by deleting its copy of shard 0's data only if all members of shard 0 are in sync", () => {
@@ -78,7 +78,7 @@ describe("a pod starts", () => {
 
 describe("the shard layout follows the settings", () => {
   const log = { mode: "sync", inSync: pods(0, 1, 2), replicas: [] } as const;
-  const next = (facts: Partial<LayoutFacts>) =>
+  const next = (inputs: Partial<LayoutInputs>) =>
     nextLayout({
       set: "kv",
       settings: { shards: 2 },
@@ -88,7 +88,7 @@ describe("the shard layout follows the settings", () => {
       isReplicated: true,
       whyNotData: () => undefined,
       ready: new Set(),
-      ...facts,
+      ...inputs,
     });
 
   it("with one shard at first, and with more once all their pods are ready", () => {
@@ -102,15 +102,18 @@ describe("the shard layout follows the settings", () => {
     expect(next({ layout, settings: { shards: 1 } })).toEqual({ layout: one });
   });
 
-  it.each<[string, Partial<LayoutFacts>]>([
+  it.each<[string, Partial<LayoutInputs>]>([
     ["kv-2 in sync first", { log: { ...log, inSync: pods(0, 1, 4) } }],
-    ["kv-1 must run this version", { log: { ...log, replicas: [{ id: "kv-1", commandsVersion: KNOWS_SHARDS - 1 }] } }],
+    [
+      "kv-1 must run this version",
+      { log: { ...log, replicas: [{ id: "kv-1", commandsVersion: SHARDS_VERSION - 1 }] } },
+    ],
     ["async", { log: { ...log, mode: "async" } }],
     ["database 3", { whyNotData: () => "database 3 has keys" }],
     ["MIN_IN_SYNC is 4", { minInSync: 4 }],
     ["REPLICATION_ENABLED", { isReplicated: false }],
-  ])("except while it reports the obstacle: %s", (reason, facts) => {
-    expect(next(facts)).toEqual({ layout: undefined, waitsFor: expect.stringContaining(reason) });
+  ])("except while it reports what blocks it: %s", (reason, inputs) => {
+    expect(next(inputs)).toEqual({ layout: undefined, waitsFor: expect.stringContaining(reason) });
   });
 
   it("without waiting for pods of later shards, which themselves wait for the layout", () => {
@@ -132,7 +135,8 @@ describe("the shard layout follows the settings", () => {
 });
 
 it("the minimum replica count includes draining shards until the slots are balanced", () => {
-  const progress = (facts: object) => ({ wanted: 2, isBalanced: false, shards: [], ...facts }) as unknown as Progress;
+  const progress = (inputs: object) =>
+    ({ wanted: 2, isBalanced: false, shards: [], ...inputs }) as unknown as ReshardProgress;
   expect(neededReplicas(layout, 12, progress({}))).toBe(12);
   expect(neededReplicas(layout, 12, progress({ isBalanced: true, wanted: 4 }))).toBe(12);
   expect(neededReplicas(layout, 12, progress({ isBalanced: true }))).toBe(6);
@@ -141,16 +145,16 @@ it("the minimum replica count includes draining shards until the slots are balan
 it("a recreated Lease gets no minimum replica count until all slots are accounted for", () => {
   const needed = (...slots: number[]) => {
     const shards = slots.map((count, shard) => ({ shard, slots: count }));
-    return neededReplicas(layout, undefined, { wanted: 2, isBalanced: false, shards } as unknown as Progress);
+    return neededReplicas(layout, undefined, { wanted: 2, isBalanced: false, shards } as unknown as ReshardProgress);
   };
   expect([needed(), needed(8000, 8000), needed(8000, 8000, 384)]).toEqual([undefined, undefined, 9]);
   expect(annotationsOf(layout)).not.toHaveProperty(["coracle.dev/min-replicas"]);
 });
 
 it("the shard report lists missing pods and ignored settings", () => {
-  const facts = { set: "kv", layout, isCoordinator: true, minReplicas: 6, groups: [] };
+  const inputs = { set: "kv", layout, isCoordinator: true, minReplicas: 6, groups: [] };
   const problemsOf = (shards: string, members: string) =>
-    reportOf({ ...facts, settings: parseShardSettings(shards, members), waitsFor: undefined, progress: undefined })
+    reportOf({ ...inputs, settings: parseShardSettings(shards, members), waitsFor: undefined, progress: undefined })
       .problems;
   const missing = expect.stringContaining("kubectl scale statefulset kv --replicas=6");
   expect(problemsOf("2", "5")).toEqual([expect.stringContaining("Set it back to 3"), missing]);

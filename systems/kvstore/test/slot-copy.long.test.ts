@@ -4,10 +4,10 @@ import { testSeed, until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
-import type { Change, Move } from "../src/shards/record.ts";
+import type { Move, RecordChange } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
-import { spreadIdIn } from "../src/store/collections/head.ts";
-import { hasNoOwner, idBytes, ownerOf } from "../src/store/collections/spread.ts";
+import { collectionIdIn } from "../src/store/collections/head.ts";
+import { collectionIdOf, idBytes, isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
@@ -24,16 +24,16 @@ const count = (length: number, prefix: string): string[] => Array.from({ length 
 async function startShard(shard: number, longSteps = 100_000) {
   const solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps } });
   const client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
-  const { fence } = solo.store;
+  const { ownership } = solo.store;
   const run = async (one: Operation, now = Date.now()) =>
     ((await solo.log.propose(encodeEntry(now, [one]))) as unknown[])[0];
-  const change = async (wanted: Change, rows: Uint8Array = Buffer.alloc(0)) =>
+  const change = async (wanted: RecordChange, rows: Uint8Array = Buffer.alloc(0)) =>
     run(operation("slots", JSON.stringify(wanted), rows));
   await change({ type: "join", storeId: "store", shard, incarnation: `shard-${shard}` });
   const sweep = async () => {
-    for (const next = startSweep(fence); fence.record?.hasLeftovers; ) {
+    for (const next = startSweep(ownership); ownership.record?.hasLeftovers; ) {
       const { keys, isLast } = next();
-      await change({ type: "sweep", version: fence.record.version, isLast }, keys);
+      await change({ type: "sweep", version: ownership.record.version, isLast }, keys);
     }
     while (solo.store.nextReap() === 0) await run(operation("reap", "5000"));
   };
@@ -41,16 +41,16 @@ async function startShard(shard: number, longSteps = 100_000) {
     await client[Symbol.asyncDispose]();
     await solo[Symbol.asyncDispose]();
   };
-  return { ...solo, fence, client, run, change, sweep, [Symbol.asyncDispose]: stop };
+  return { ...solo, ownership, client, run, change, sweep, [Symbol.asyncDispose]: stop };
 }
 
 type Shard = Awaited<ReturnType<typeof startShard>>;
 
 async function begin(source: Shard, target: Shard) {
-  const version = source.fence.record?.version ?? 0;
+  const version = source.ownership.record?.version ?? 0;
   await source.change({ type: "begin", id: "m", version, count: SLOTS / 2, to: 1, target: "shard-1" });
-  const move = source.fence.record?.outgoing?.move as Move;
-  const copy = new SlotCopy(source.fence, move.slots, true);
+  const move = source.ownership.record?.outgoing?.move as Move;
+  const copy = new SlotCopy(source.ownership, move.slots, true);
   let batch = 0;
   const send = async (isFrozen = false) => {
     const rows = copy.next(isFrozen);
@@ -60,15 +60,15 @@ async function begin(source: Shard, target: Shard) {
   const seal = async () => {
     while (!copy.isCaughtUp) await send();
     await source.change({ type: "freeze", id: "m" });
-    while (!target.fence.record?.incoming?.isSealed) await send(true);
+    while (!target.ownership.record?.incoming?.isSealed) await send(true);
     copy.stop();
   };
   const release = () =>
     source.change({
       type: "release",
       id: "m",
-      keys: target.fence.record?.hiddenKeys ?? 0,
-      bytes: target.fence.record?.hiddenBytes ?? 0,
+      keys: target.ownership.record?.hiddenKeys ?? 0,
+      bytes: target.ownership.record?.hiddenBytes ?? 0,
     });
   const handOver = async () => {
     await release();
@@ -79,15 +79,15 @@ async function begin(source: Shard, target: Shard) {
 }
 
 /** The stored rows of the keys that move, without the ids of collections. */
-function rowsOf({ fence }: Shard): Map<string, string> {
+function rowsOf({ ownership }: Shard): Map<string, string> {
   const found = new Map<string, string>();
-  for (const { key, stored } of fence.keys.rows({})) {
+  for (const { key, stored } of ownership.keys.rows({})) {
     if (!moves(String(key))) continue;
-    const id = spreadIdIn(stored);
+    const id = collectionIdIn(stored);
     const hex = stored.toString("hex");
     if (id === undefined) found.set(String(key), hex);
     else {
-      const parts = fence.space.parts.rows({ start: idBytes(id), end: idBytes(id + 1) });
+      const parts = ownership.space.parts.rows({ start: idBytes(id), end: idBytes(id + 1) });
       const texts = Array.from(parts, (part) => part.key.toString("hex", 6) + part.stored.toString("hex"));
       found.set(
         String(key),
@@ -98,9 +98,10 @@ function rowsOf({ fence }: Shard): Map<string, string> {
   return found;
 }
 
-function orphansIn({ fence }: Shard): number {
-  const ids = new Set(Array.from(fence.keys.rows({}), ({ stored }) => spreadIdIn(stored)));
-  return [...fence.space.parts.rows({})].filter(({ key }) => !hasNoOwner(key) && !ids.has(ownerOf(key))).length;
+function orphansIn({ ownership }: Shard): number {
+  const ids = new Set(Array.from(ownership.keys.rows({}), ({ stored }) => collectionIdIn(stored)));
+  return [...ownership.space.parts.rows({})].filter(({ key }) => !isSystemRow(key) && !ids.has(collectionIdOf(key)))
+    .length;
 }
 
 function randomWrite(random: Random): string[] {
@@ -184,7 +185,7 @@ async function backupOf({ store }: Shard) {
   for await (const part of decodeSnapshot((await store.backup()).chunks)) {
     if ("header" in part) found.claims = part.header.slots?.claims;
     if ("rows" in part) found.keys.push(...part.rows.map(({ key }) => String(key)));
-    if ("parts" in part) for (const { key } of part.parts) if (!hasNoOwner(key)) found.owners.add(ownerOf(key));
+    if ("parts" in part) for (const { key } of part.parts) if (!isSystemRow(key)) found.owners.add(collectionIdOf(key));
   }
   return { ...found, owners: found.owners.size };
 }
@@ -225,7 +226,7 @@ it("a migrating key is visible only in the shard that owns its slot", async () =
   ])
     await expect(source.client.call(...words)).rejects.toThrow(/^TRYAGAIN slot 15495/);
   await source.sweep();
-  expect([changed, source.fence.keys.size]).toEqual([[], 1]);
+  expect([changed, source.ownership.keys.size]).toEqual([[], 1]);
 });
 
 it("the target does not expire a migrating key, whose TTL the source may have removed", async () => {
@@ -249,7 +250,7 @@ it("a slot migration is aborted if a write reaches a frozen slot", async () => {
   const move = await begin(source, target);
   await move.seal();
   await source.client.call("SET", STAYING, "other slots go on");
-  expect(source.fence.record?.outgoing?.stage).toBe("frozen");
+  expect(source.ownership.record?.outgoing?.stage).toBe("frozen");
   await source.client.call("SET", LEAVING, "kept");
   expect(await move.release()).toBe(0);
   expect(String(await source.client.call("GET", LEAVING))).toBe("kept");
@@ -282,7 +283,7 @@ it("incoming keys of a migration cause no eviction, and do not hide the target's
   await target.client.call("CONFIG", "SET", "maxmemory", "20000");
   await target.client.call("SET", `${LEAVING}newer`, "v");
   await until(async () => ((await target.client.call("DBSIZE")) as number) < 800, "eviction");
-  expect(target.fence.record?.hiddenKeys).toBe(4200);
+  expect(target.ownership.record?.hiddenKeys).toBe(4200);
 });
 
 async function restore({ client }: Shard, ...keys: string[]): Promise<void> {
@@ -302,10 +303,10 @@ it.each([
   await first.send();
   await Promise.all([wipe(source), wipe(target)]);
   first.copy.stop();
-  expect([source.fence.record?.outgoing, target.fence.record?.incoming]).toEqual([undefined, undefined]);
+  expect([source.ownership.record?.outgoing, target.ownership.record?.incoming]).toEqual([undefined, undefined]);
   expect(String(await target.client.call("KEYS", "*"))).toBe("");
   await Promise.all([source.sweep(), target.sweep()]);
-  expect(target.fence.keys.size).toBe(0);
+  expect(target.ownership.keys.size).toBe(0);
   await source.client.call("SET", LEAVING, "again");
   const second = await begin(source, target);
   await second.seal();

@@ -1,13 +1,13 @@
 /** Hash slots, and single decisions about them. */
 import { expect, it } from "vitest";
 import { latestClaims } from "../src/shards/map.ts";
-import { Mover, type MoverPorts } from "../src/shards/mover.ts";
+import { type MoverPorts, SlotMover } from "../src/shards/mover.ts";
 import { quotaOf } from "../src/shards/plan.ts";
 import { progressOf } from "../src/shards/progress.ts";
 import { applyChange, type Move, type ShardRecord } from "../src/shards/record.ts";
-import { MAX_FROZEN_MS, Sender } from "../src/shards/sender.ts";
+import { MAX_FROZEN_MS, MoveSender } from "../src/shards/sender.ts";
 import { highestSlots, SLOTS, slotOf, without } from "../src/shards/slot.ts";
-import { type Status, Statuses } from "../src/shards/status.ts";
+import { type ShardStatus, StatusTable } from "../src/shards/status.ts";
 
 const slot = (key: string): number => slotOf(Buffer.from(key));
 
@@ -63,7 +63,7 @@ it.each([1, 3, 100])("the quotas of %i shards add up to all slots", (wanted) => 
   expect([quotas.reduce((sum, quota) => sum + quota), quotas.at(-1)]).toEqual([SLOTS, 0]);
 });
 
-const statusOf = (shard: number, record: ShardRecord | undefined): Status => ({
+const statusOf = (shard: number, record: ShardRecord | undefined): ShardStatus => ({
   ...{ shard, record, member: "m", term: "t", heardTerm: undefined },
   ...{ keys: 0, keysCopied: 0, failure: undefined, pausesMs: [] },
 });
@@ -75,7 +75,7 @@ it("a slot freeze times out after MAX_FROZEN_MS, even if the target keeps storin
   const begun = applyChange(joined(0), { type: "begin", id: "m", version: 1, count: 10, to: 1, target: "1" });
   const endless = { isCaughtUp: true, isDrained: false, isBehind: false, isTooLarge: false, keys: 0 };
   let target = joined(1);
-  const sender = new Sender(
+  const sender = new MoveSender(
     begun?.outgoing?.move as Move,
     { ...endless, next: () => Buffer.alloc(0), stop() {} },
     (message) => {
@@ -102,7 +102,7 @@ function startMove() {
 it("the sender keeps two batches in flight, resends both, and freezes slots only once all are stored", () => {
   const { move, copy } = startMove();
   const sent: number[] = [];
-  const sender = new Sender(move, copy, (message) => message.type === "stage" && sent.push(message.batch));
+  const sender = new MoveSender(move, copy, (message) => message.type === "stage" && sent.push(message.batch));
   const step = (batches: number, now: number) => {
     const incoming = batches === 0 ? undefined : { move, batches, isSealed: false };
     return [sender.step("copying", statusOf(1, { ...joined(1), incoming }), now).kind, ...sent.splice(0)].join(" ");
@@ -119,12 +119,12 @@ it("the sender keeps two batches in flight, resends both, and freezes slots only
 
 it("a backlogged target defers incoming batches until the source has frozen its slots", () => {
   const { source, move } = startMove();
-  const statuses = new Statuses(() => 0);
+  const statuses = new StatusTable(() => 0);
   const record = applyChange(joined(1), { type: "stage", move, batch: 0, isLast: false });
   const committed: string[] = [];
-  const mover = new Mover({
+  const mover = new SlotMover({
     ...{ shard: 1, statuses, now: () => 0, isCurrent: () => true, record: () => record, broadcast() {} },
-    ...{ obstacles: () => ({}), isBacklogged: () => true, countKeys: () => 0 },
+    ...{ blockers: () => ({}), isBacklogged: () => true, countKeys: () => 0 },
     commit: ({ type }) => void committed.push(type),
   } as Partial<MoverPorts> as MoverPorts);
   statuses.hear(statusOf(0, source));
@@ -136,7 +136,7 @@ it("a backlogged target defers incoming batches until the source has frozen its 
 });
 
 it("shard 0 is reported to have lost its data only if another shard has already joined", () => {
-  const statuses = new Statuses(() => 0);
+  const statuses = new StatusTable(() => 0);
   statuses.hear(statusOf(0, undefined));
   expect(progressOf("store", statuses, 1, [0]).waitsFor).toEqual([]);
   statuses.hear(statusOf(1, joined(1)));

@@ -160,8 +160,8 @@ describe("a reopened store", () => {
     await store.flush();
     apply(set("10-in memory", "v"));
     const walk = (reusesBuffers: boolean) =>
-      Array.from(store.fence.keys.rows({ reusesBuffers }), ({ key, stored }) => {
-        store.fence.keys.bytesOf(Buffer.from("0-"));
+      Array.from(store.ownership.keys.rows({ reusesBuffers }), ({ key, stored }) => {
+        store.ownership.keys.bytesOf(Buffer.from("0-"));
         return `${key} ${stored}`;
       });
     expect(walk(true)).toEqual(walk(false));
@@ -184,7 +184,7 @@ describe("a reopened store", () => {
     const damaged = { code: "damaged", message: expect.stringMatching(/wrong checksum.*move this member's/) };
     expect(() => read("key123")).toThrow(expect.objectContaining(damaged));
     expect(() => keys()).toThrow(expect.objectContaining(damaged));
-    expect(() => [...store.fence.keys.rows({ reusesBuffers: true })]).toThrow(expect.objectContaining(damaged));
+    expect(() => [...store.ownership.keys.rows({ reusesBuffers: true })]).toThrow(expect.objectContaining(damaged));
     expect(read("key124")).toBe("value-124-".repeat(8));
     const { chunks } = await store.snapshot();
     const drain = async () => {

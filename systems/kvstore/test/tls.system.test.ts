@@ -12,10 +12,10 @@ import { loadConfig, silentLogger } from "@coracle/pod";
 import { makeCertificate, program, until } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { Client, callOnce, show } from "../src/client/client.ts";
+import { Client, callOnce, formatReply } from "../src/client/client.ts";
 import { type TlsTarget, tlsTargetOf } from "../src/client/tls-target.ts";
 import { SETTINGS } from "../src/node/settings.ts";
-import { type GateLimits, TlsGate } from "../src/server/tls-gate.ts";
+import { type HandshakeLimits, TlsTerminator } from "../src/server/tls-terminator.ts";
 import { type TlsPolicy, tlsPolicyOf } from "../src/tls/policy.ts";
 import { ServerCertificate } from "../src/tls/server-certificate.ts";
 import { resp, talk } from "./support/raw.ts";
@@ -41,16 +41,16 @@ function secret(name?: string) {
   return { path, write, fill };
 }
 
-async function serve(path: string, env: Record<string, string> = {}, limits: Partial<GateLimits> = {}) {
+async function serve(path: string, env: Record<string, string> = {}, limits: Partial<HandshakeLimits> = {}) {
   const logger = { ...silentLogger, info: vi.fn(), warn: vi.fn() };
   const certificate = new ServerCertificate(policyOf({ KVSTORE_TLS_DIR: path, ...env }) as TlsPolicy, logger, 10);
-  const gate = new TlsGate(certificate, logger, limits);
+  const gate = new TlsTerminator(certificate, logger, limits);
   const solo = await startSolo({ gate });
   const { port } = solo.server;
   const target = (tls?: TlsTarget) => ({ host: HOST, port, timeoutMs: 30_000, tls });
   return {
     ...{ gate, certificate, logger, port, target, server: solo.server },
-    ping: async (tls?: TlsTarget) => show(await callOnce(target(tls), "PING")),
+    ping: async (tls?: TlsTarget) => formatReply(await callOnce(target(tls), "PING")),
     [Symbol.asyncDispose]: async () => {
       certificate.stop();
       await solo[Symbol.asyncDispose]();
@@ -138,7 +138,7 @@ describe.runIf(program("openssl"))("a server with TLS certificates", () => {
     files.fill("first");
     await until(() => running.certificate.credentials);
     expect(await running.ping(trusting)).toBe("PONG");
-    expect(show(await early.call("PING"))).toBe("PONG");
+    expect(formatReply(await early.call("PING"))).toBe("PONG");
     expect(running.logger.warn).not.toHaveBeenCalled();
   });
 
@@ -166,7 +166,7 @@ describe.runIf(program("openssl"))("a server with TLS certificates", () => {
     await until(() => running.certificate.problem === undefined);
     expect(await subjectAt(running.port)).toBe("second");
     expect(running.certificate.expiresAtMs).toBeLessThan(firstExpiry);
-    expect(show(await early.call("PING"))).toBe("PONG");
+    expect(formatReply(await early.call("PING"))).toBe("PONG");
   });
 
   it("does not start if the files are invalid, or missing where they are required", async () => {

@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Line } from "./support/line.ts";
 import { resp, talk } from "./support/raw.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 let solo: SoloServer;
 beforeAll(async () => {
@@ -36,8 +36,8 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
 };
 
 async function run(port: number, script: string): Promise<string[]> {
-  using a = await Line.open(port);
-  using b = await Line.open(port);
+  using a = await TestConnection.open(port);
+  using b = await TestConnection.open(port);
   await b.sendLine("flushall");
   const heard: string[] = [];
   for (const step of script.split("|").map((line) => line.trim())) {
@@ -81,9 +81,9 @@ describe.skipIf(!redis74())("CLIENT commands, compared with a real Redis", () =>
 
   it("REDIRECT sends invalidations to another client, as long as that is connected", async () => {
     const heard = async (port: number): Promise<string[]> => {
-      using reader = await Line.open(port);
-      using writer = await Line.open(port);
-      const listener = await Line.open(port);
+      using reader = await TestConnection.open(port);
+      using writer = await TestConnection.open(port);
+      const listener = await TestConnection.open(port);
       const [id] = await listener.sendLine("client id");
       const number = (id ?? "").slice(1);
       const output = [await listener.sendLine("subscribe __redis__:invalidate"), await reader.sendLine("hello 3")].map(
@@ -107,7 +107,7 @@ describe.skipIf(!redis74())("CLIENT commands, compared with a real Redis", () =>
 });
 
 it("a client that said QUIT is gone, even if it keeps its side of the connection open", async () => {
-  using reader = await Line.open(solo.server.port);
+  using reader = await TestConnection.open(solo.server.port);
   const listener = connect({ port: solo.server.port, host: "127.0.0.1", allowHalfOpen: true });
   listener.write("client id\r\n");
   const [answer] = (await once(listener, "data")) as [Buffer];
@@ -124,7 +124,7 @@ it("a client that said QUIT is gone, even if it keeps its side of the connection
 
 describe("the keys that CLIENT TRACKING remembers", () => {
   it("are limited by the setting; clients that read the dropped ones get an invalidation", async () => {
-    using reader = await Line.open(solo.server.port);
+    using reader = await TestConnection.open(solo.server.port);
     await reader.sendLine("config set tracking-table-max-keys 2");
     await reader.sendLine("hello 3");
     await reader.sendLine("client tracking on");
@@ -139,13 +139,13 @@ describe("the keys that CLIENT TRACKING remembers", () => {
 
 describe("CLIENT PAUSE", () => {
   it("WRITE holds writes until UNPAUSE, but not reads", async () => {
-    using client = await Line.open(solo.server.port);
-    using other = await Line.open(solo.server.port);
+    using client = await TestConnection.open(solo.server.port);
+    using other = await TestConnection.open(solo.server.port);
     await client.sendLine("set x old");
     await client.sendLine("client pause 100000 write");
     other.send("set x new");
     other.send("get x");
-    using loader = await Line.open(solo.server.port);
+    using loader = await TestConnection.open(solo.server.port);
     loader.send(`script load "return 'paused'"`);
     expect(await client.sendLine("get x")).toEqual(["$3 old"]);
     await expect.poll(() => client.sendLine("info clients")).toEqual([expect.stringContaining("blocked_clients:2\r")]);
@@ -155,8 +155,8 @@ describe("CLIENT PAUSE", () => {
   });
 
   it("WRITE lets read-only scripts and functions run", async () => {
-    using client = await Line.open(solo.server.port);
-    using other = await Line.open(solo.server.port);
+    using client = await TestConnection.open(solo.server.port);
+    using other = await TestConnection.open(solo.server.port);
     await client.sendLine(
       `function load replace "#!lua name=f\nredis.register_function{function_name='f', callback=function() return 8 end, flags={'no-writes'}}"`,
     );
@@ -173,14 +173,14 @@ describe("CLIENT PAUSE", () => {
   });
 
   it("ALL ends after its timeout", async () => {
-    using client = await Line.open(solo.server.port);
+    using client = await TestConnection.open(solo.server.port);
     expect(await client.sendLine("client pause 20")).toEqual(["+OK"]);
     expect(await client.sendLine("client unpause")).toEqual(["+OK"]);
   });
 
   it("does not keep a client connected when the primary changes", async () => {
     await using server = await startSolo();
-    using client = await Line.open(server.server.port);
+    using client = await TestConnection.open(server.server.port);
     await client.sendLine("client pause 100000 write");
     client.send("set x 1");
     server.server.retireClients();

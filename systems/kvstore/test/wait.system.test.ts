@@ -1,8 +1,8 @@
 /** WAIT and WAITAOF count the replicas that have all acknowledged writes on their disks. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { send, wordsOf } from "./support/beside.ts";
-import { Line } from "./support/line.ts";
+import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 let solo: SoloServer;
 beforeAll(async () => {
@@ -28,7 +28,7 @@ it("WAIT and WAITAOF return the replica count on timeout, and at once in transac
 
 it("WAITAOF blocks until enough replicas have caught up", async () => {
   withReplicasAt(7, 6);
-  using line = await Line.open(solo.server.port);
+  using line = await TestConnection.open(solo.server.port);
   const { commands } = solo.server.stats;
   const answer = line.sendLine("waitaof 1 2 0");
   await expect.poll(() => solo.server.stats.commands).toBeGreaterThan(commands);

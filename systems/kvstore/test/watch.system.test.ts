@@ -1,7 +1,7 @@
 /** WATCH notices every write to its keys, even one that is undone before EXEC. */
 import { describe, expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
-import { send } from "./support/beside.ts";
+import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const SET = ["set", "k", "changing"];

@@ -1,9 +1,9 @@
-/** The thread that writes to the tree gives way to the one that serves clients, except after a long write. */
+/** The thread that writes to LMDB gives way to the one that serves clients, except after a long write. */
 import { readdirSync } from "node:fs";
 import { getPriority } from "node:os";
 import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
-import { send } from "./support/beside.ts";
+import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 afterEach(() => void vi.restoreAllMocks());

@@ -9,20 +9,20 @@
  * Safety does not rest on any of this. The signal gives no promise, extends no term and acknowledges no entry: it only
  * puts off steps that are safe at any time. So a signal that is lost, late or false costs time, never data.
  */
-import type { ArbiterRecord } from "../types.ts";
-import { HEARD, listensSince } from "./failover-timeout.ts";
-import type { Leading, Node, Step } from "./node.ts";
+import type { ObservedLease } from "../types.ts";
+import { listeningSince, RECENT_HEARTBEATS } from "./failover-timeout.ts";
+import type { LeaderState, NodeState, Step } from "./node.ts";
 
 /** In heartbeats: how long one signal keeps replicas from taking the Lease. As long as a promise lasts. */
-const SIGNAL = 10;
+const BUSY_SIGNAL_HEARTBEATS = 10;
 
-interface Heard {
+interface LastContact {
   readonly heardAt: number;
   readonly busyAt: number;
 }
 
 /** When a member was last known to be alive. */
-export const aliveAt = ({ heardAt, busyAt }: Heard): number => Math.max(heardAt, busyAt);
+export const lastAliveAt = ({ heardAt, busyAt }: LastContact): number => Math.max(heardAt, busyAt);
 
 export function onBusy({ node, at }: Step, from: string): void {
   const member = node.following?.leader === from ? node.following : node.leading?.replicas.get(from);
@@ -30,20 +30,20 @@ export function onBusy({ node, at }: Step, from: string): void {
 }
 
 /** Whether the primary that this node follows has just said that it is busy. */
-export function isPrimaryBusy({ following, config, endedEpoch }: Node, now: number): boolean {
+export function isPrimaryBusy({ following, config, endedEpoch }: NodeState, now: number): boolean {
   if (!following || following.epoch === endedEpoch) return false;
-  return now - following.busyAt < SIGNAL * config.timing.heartbeatMs;
+  return now - following.busyAt < BUSY_SIGNAL_HEARTBEATS * config.timing.heartbeatMs;
 }
 
 /**
  * Whether this may be a busy primary's Lease. A short one may have ended, because a busy primary does not renew it. A
  * node that was busy too has not read the signals yet, and listens first.
  */
-export function isHeldByBusy(node: Node, observed: ArbiterRecord | undefined, now: number): boolean {
+export function isHeldByBusyPrimary(node: NodeState, observed: ObservedLease | undefined, now: number): boolean {
   const { following, config, endedEpoch } = node;
   if (!following || following.epoch === endedEpoch || observed?.holder !== following.leader) return false;
   const { heartbeatMs, maxBusyMs } = config.timing;
-  const hasJustWoken = now - listensSince(node, now) < HEARD * heartbeatMs;
+  const hasJustWoken = now - listeningSince(node, now) < RECENT_HEARTBEATS * heartbeatMs;
   return isPrimaryBusy(node, now) || (hasJustWoken && now - following.heardAt < maxBusyMs);
 }
 
@@ -51,17 +51,17 @@ export function isHeldByBusy(node: Node, observed: ArbiterRecord | undefined, no
  * Runs before each step. A long gap since the last tick means that this process was busy or got no CPU time. It has
  * read nothing meanwhile, so a primary does not hold that time against its replicas or its disk.
  */
-export function noteAwake({ node, at }: Step): void {
+export function compensateForPause({ node, at }: Step): void {
   const { heartbeatMs } = node.config.timing;
-  if (at.now - node.tickedAt <= HEARD * heartbeatMs) return;
+  if (at.now - node.tickedAt <= RECENT_HEARTBEATS * heartbeatMs) return;
   // A little of each gap counts, so that a primary that is always busy still removes a dead replica.
   const lostMs = at.now - Math.max(node.tickedAt, node.awakeSince) - heartbeatMs / 2;
   node.awakeSince = at.now;
-  if (node.leading && lostMs > 0) putOffTimeouts(node, node.leading, lostMs, at.now);
+  if (node.leading && lostMs > 0) postponeTimeouts(node, node.leading, lostMs, at.now);
 }
 
 /** Promises and the term are not touched: they end by the clock, whatever this process did meanwhile. */
-function putOffTimeouts(node: Node, { replicas }: Leading, lostMs: number, now: number): void {
+function postponeTimeouts(node: NodeState, { replicas }: LeaderState, lostMs: number, now: number): void {
   const later = (time: number): number => Math.min(now, time + lostMs);
   node.progressAt = later(node.progressAt);
   for (const replica of replicas.values()) {

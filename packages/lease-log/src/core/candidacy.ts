@@ -2,15 +2,15 @@
  * Decides whether this member may take the Lease and become primary, by the in-sync set in the Lease's annotation (the
  * "record"). The election asks right before its compare-and-swap of that same Lease, so the answer can't be stale.
  */
-import type { ArbiterRecord, Candidacy } from "../types.ts";
-import { isHeldByBusy } from "./busy.ts";
-import { comparePositions } from "./log-shape.ts";
-import type { InSyncSet, Report } from "./messages.ts";
-import type { Node } from "./node.ts";
-import { boundMs, isConfirmed, withoutHolder } from "./promises.ts";
-import { isPutBack, observeLease } from "./put-back.ts";
-import { type DataRecord, formatRecord, isNewer, readRecord } from "./record.ts";
-import type { Instant } from "./types.ts";
+import type { Candidacy, ObservedLease } from "../types.ts";
+import { isHeldByBusyPrimary } from "./busy.ts";
+import { formatRecord, type InSyncRecord, isNewer, readRecord } from "./in-sync-record.ts";
+import { isRolledBack, observeLease } from "./lease-rollback.ts";
+import { comparePositions } from "./log-index.ts";
+import type { InSyncSet, StatusReport } from "./messages.ts";
+import type { NodeState } from "./node.ts";
+import { isConfirmed, promiseLeftMs, recordWithoutHolder } from "./promises.ts";
+import type { StepTime } from "./types.ts";
 
 /** Reports older than this are ignored. Replicas without a primary are asked several times within it. */
 const REPORT_MS = 2000;
@@ -31,7 +31,7 @@ const LISTEN_MS = 800;
 const RECENT_MS = 1500;
 
 /** Decides, and remembers the Lease as it was just read, the consent given, and the reason if this node abstains. */
-export function decideCandidacy(node: Node, observed: ArbiterRecord | undefined, now: number): Candidacy {
+export function decideCandidacy(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
   observeLease(node, observed, now);
   const answer = answerFor(node, observed, now);
   const abstains = "abstain" in answer;
@@ -44,35 +44,36 @@ export function decideCandidacy(node: Node, observed: ArbiterRecord | undefined,
   return answer;
 }
 
-function answerFor(node: Node, observed: ArbiterRecord | undefined, now: number): Candidacy {
-  const isOld = isPutBack(node, observed);
-  const promisedMs = boundMs(node, observed, now);
+function answerFor(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
+  const isOld = isRolledBack(node, observed);
+  const promisedMs = promiseLeftMs(node, observed, now);
   if (promisedMs > 0) return { abstain: "this replica promised the primary to wait", retryMs: promisedMs };
-  if (!isOld && isHeldByBusy(node, observed, now)) return { abstain: "the primary may only be busy", retryMs: BUSY_MS };
-  const unready = unfit(node);
+  if (!isOld && isHeldByBusyPrimary(node, observed, now))
+    return { abstain: "the primary may only be busy", retryMs: BUSY_MS };
+  const unready = whyIneligible(node);
   if (unready !== undefined) return { abstain: unready };
   const record = readRecord(observed, node.config.annotation);
   const lacking = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
   if (!record) return withoutRecord(node, lacking, now);
   const believed = { epochAbove: node.meta.epochSeen };
   if (isOwnStart(node, record)) return believed;
-  const unfitHere = unfitDisk(node, record);
+  const unfitHere = whyDiskIneligible(node, record);
   if (unfitHere !== undefined) return { abstain: unfitHere };
   if (isOld) return withoutRecord(node, lacking, now);
-  const unnamed = unfitMember(node, record, now);
+  const unnamed = whyMemberIneligible(node, record, now);
   if (unnamed !== undefined) return { abstain: unnamed };
   const unheard = node.config.mode === "sync" ? unheardOf(node, record.members, now) : [];
   if (unheard.length === 0) return { ...believed, ...takenOver(node, observed, record) };
   return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: ANSWER_MS };
 }
 
-function takenOver(node: Node, observed: ArbiterRecord | undefined, record: DataRecord): Candidacy {
-  const text = observed && withoutHolder(node, observed, record);
+function takenOver(node: NodeState, observed: ObservedLease | undefined, record: InSyncRecord): Candidacy {
+  const text = observed && recordWithoutHolder(node, observed, record);
   return text === undefined ? {} : { annotations: { [node.config.annotation]: text } };
 }
 
 /** Members whose disks may know of a newer Lease, and that have not had time to say so. */
-function unheardOf(node: Node, members: readonly string[], now: number): readonly string[] {
+function unheardOf(node: NodeState, members: readonly string[], now: number): readonly string[] {
   const { following, leading, peers, config } = node;
   const isNamed = leading !== undefined || now - (following?.heardAt ?? -Infinity) < RECENT_MS;
   if (isNamed || now - node.askingSince >= LISTEN_MS) return [];
@@ -81,19 +82,19 @@ function unheardOf(node: Node, members: readonly string[], now: number): readonl
 }
 
 /** Why there is no usable record. */
-interface Lacking {
-  readonly observed: ArbiterRecord | undefined;
+interface MissingRecord {
+  readonly observed: ObservedLease | undefined;
   readonly why: string;
 }
 
-function unfit(node: Node): string | undefined {
+function whyIneligible(node: NodeState): string | undefined {
   if (node.isLeaving) return "this node is stopping";
   if (node.isInstalling) return "a snapshot is being taken in";
   if (node.isForeign) return `the data here is of another cluster (${node.meta.dataId})`;
   return undefined;
 }
 
-function unfitDisk(node: Node, record: DataRecord): string | undefined {
+function whyDiskIneligible(node: NodeState, record: InSyncRecord): string | undefined {
   const { meta } = node;
   if (meta.dataId === undefined)
     return "this disk is empty, and the record names data: it is copied first. If all disks are lost for good, delete the Lease to start empty";
@@ -103,7 +104,7 @@ function unfitDisk(node: Node, record: DataRecord): string | undefined {
   return undefined;
 }
 
-function unfitMember(node: Node, record: DataRecord, now: number): string | undefined {
+function whyMemberIneligible(node: NodeState, record: InSyncRecord, now: number): string | undefined {
   const { config } = node;
   if (!record.members.includes(config.id)) return `not in sync (in sync: ${record.members.join(", ")})`;
   return config.mode === "async" ? fresherOf(node, record.members, now) : undefined;
@@ -113,33 +114,33 @@ function unfitMember(node: Node, record: DataRecord, now: number): string | unde
  * Whether this node wrote the record to start an empty cluster and got no further than the opening entry. Then no write
  * to that data has been acknowledged, whatever this log may hold.
  */
-export function isOwnStart({ meta, config }: Pick<Node, "meta" | "config">, record: DataRecord): boolean {
+export function isOwnStart({ meta, config }: Pick<NodeState, "meta" | "config">, record: InSyncRecord): boolean {
   const isAlone = record.members.length === 1 && record.members[0] === config.id;
   return meta.dataId === undefined && record.dataId === meta.freshDataId && isAlone;
 }
 
 /** In `async`, members hold different amounts of the log, and the one with the most leads. */
-function fresherOf(node: Node, members: readonly string[], now: number): string | undefined {
+function fresherOf(node: NodeState, members: readonly string[], now: number): string | undefined {
   for (const [id, report] of recentReports(node, now)) {
     if (members.includes(id) && isFresher(report, node)) return `${id} holds more`;
   }
   return undefined;
 }
 
-function isFresher(report: Report, node: Node): boolean {
+function isFresher(report: StatusReport, node: NodeState): boolean {
   return holdsData(node, report) && comparePositions(report.last, node.log.lastPosition) > 0;
 }
 
 /**
  * Decides when the record is missing or can't be believed: at the first boot, or when there is data but the Lease was
- * deleted or put back to an older state.
+ * deleted or rolled back to an older state.
  *
  * If this disk holds data, find the newest in-sync set that any reachable member knows. All of its members must be
  * reachable, and the one that holds the most leads. Why that is enough: a primary makes each set durable on its own
  * disk before it writes it into the record. So from any old member, a chain of "who could have come after you" leads to
  * the newest set. A gap in the chain shows as a member that does not answer, and then nobody leads.
  */
-function withoutRecord(node: Node, lacking: Lacking, now: number): Candidacy {
+function withoutRecord(node: NodeState, lacking: MissingRecord, now: number): Candidacy {
   const reports = recentReports(node, now);
   const { leading: own, meta } = node;
   // If all members have promised a primary to wait, nobody has taken over from it. This does not hold with fast
@@ -152,7 +153,7 @@ function withoutRecord(node: Node, lacking: Lacking, now: number): Candidacy {
   if (leading) return { abstain: `${lacking.why}, but ${leading[0]} is the primary` };
   return node.meta.dataId === undefined
     ? firstBoot(node, reports, now)
-    : recovery(node, lacking, recentReports(node, now, node.gone?.since));
+    : recovery(node, lacking, recentReports(node, now, node.recordLost?.since));
 }
 
 /**
@@ -160,12 +161,12 @@ function withoutRecord(node: Node, lacking: Lacking, now: number): Candidacy {
  * It can't have removed anyone since, because that takes a write of the Lease. So this disk holds everything
  * acknowledged, just as if a record named this node.
  */
-function setNamedSince({ following, gone, lease, meta, config }: Node): InSyncSet | undefined {
+function setNamedSince({ following, recordLost: gone, lease, meta, config }: NodeState): InSyncSet | undefined {
   if (config.mode !== "sync" || !following || !gone || !meta.isComplete) return undefined;
   return following.epoch >= lease.epoch && following.namedAt >= gone.since ? following.inSync : undefined;
 }
 
-function firstBoot(node: Node, reports: ReadonlyMap<string, Report>, now: number): Candidacy {
+function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {
   const { config } = node;
   if (node.hasSeenData)
     return { abstain: "the Lease was deleted, and this disk is empty: to start anew, restart all members" };
@@ -181,7 +182,11 @@ function firstBoot(node: Node, reports: ReadonlyMap<string, Report>, now: number
   };
 }
 
-function recovery(node: Node, { observed, why }: Lacking, reports: ReadonlyMap<string, Report>): Candidacy {
+function recovery(
+  node: NodeState,
+  { observed, why }: MissingRecord,
+  reports: ReadonlyMap<string, StatusReport>,
+): Candidacy {
   const { meta, config } = node;
   const givenUpKey = `${config.annotation}-without`;
   const givenUp = observed?.annotations[givenUpKey]?.split(",") ?? [];
@@ -221,14 +226,14 @@ function recovery(node: Node, { observed, why }: Lacking, reports: ReadonlyMap<s
   };
 }
 
-const holdsData = ({ meta }: Node, report: Report | undefined): boolean =>
+const holdsData = ({ meta }: NodeState, report: StatusReport | undefined): boolean =>
   report?.isComplete === true && report.dataId === meta.dataId;
 
 /**
  * Considers members with the same data only. If two sets are equally new, returns their union, because one may be a
  * change of the other that is still being written.
  */
-function newestKnown(node: Node, reports: ReadonlyMap<string, Report>): InSyncSet {
+function newestKnown(node: NodeState, reports: ReadonlyMap<string, StatusReport>): InSyncSet {
   let newest = node.meta.inSync as InSyncSet;
   for (const { dataId, inSync } of reports.values()) {
     if (!inSync || dataId !== node.meta.dataId || isNewer(newest, inSync)) continue;
@@ -239,27 +244,27 @@ function newestKnown(node: Node, reports: ReadonlyMap<string, Report>): InSyncSe
   return newest;
 }
 
-function rebuilt(node: Node, dataId: string, set: InSyncSet): Record<string, string> {
+function rebuilt(node: NodeState, dataId: string, set: InSyncSet): Record<string, string> {
   return { [node.config.annotation]: formatRecord(dataId, node.config.mode, set) };
 }
 
-function epochAbove(node: Node, reports: ReadonlyMap<string, Report>): number {
+function epochAbove(node: NodeState, reports: ReadonlyMap<string, StatusReport>): number {
   return Math.max(node.meta.epochSeen, node.lease.epoch, ...[...reports.values()].map((report) => report.epochSeen));
 }
 
 /** Also deletes expired reports, so that nothing is kept about members that left. */
-export function noteReport({ node, at }: ReportStep, from: string, report: Report): void {
+export function storeReport({ node, at }: ReportStep, from: string, report: StatusReport): void {
   for (const [id, { at: heardAt }] of node.reports) if (at.now - heardAt > REPORT_MS) node.reports.delete(id);
   node.reports.set(from, { report, at: at.now });
 }
 
 interface ReportStep {
-  readonly node: Pick<Node, "reports">;
-  readonly at: Pick<Instant, "now">;
+  readonly node: Pick<NodeState, "reports">;
+  readonly at: Pick<StepTime, "now">;
 }
 
-function recentReports(node: Node, now: number, since = -Infinity): Map<string, Report> {
-  const recent = new Map<string, Report>();
+function recentReports(node: NodeState, now: number, since = -Infinity): Map<string, StatusReport> {
+  const recent = new Map<string, StatusReport>();
   for (const [id, { report, at }] of node.reports) if (at >= since && now - at <= REPORT_MS) recent.set(id, report);
   return recent;
 }

@@ -1,37 +1,37 @@
 /**
  * The primary-replica replication protocol as a pure state machine: a function of state, input and time.
  *
- * `step` takes one input and returns everything to be done about it as one Batch. There is no clock, socket, disk,
- * timer or randomness in here. The driver (`../driver`) and the simulator (`../../test`) each perform batches in their
- * own way. The core knows entries by epoch and index only; their commands never pass through it.
+ * `step` takes one input and returns everything to be done about it as one `EffectBatch`. There is no clock, socket,
+ * disk, timer or randomness in here. The driver (`../driver`) and the simulator (`../../test`) each perform batches in
+ * their own way. The core knows entries by epoch and index only; their commands never pass through it.
  *
  * Where to read on: `inputs.ts` says what each input does, `candidacy.ts` who may take the Lease, `in-sync.ts` how the
  * in-sync set changes, `leader.ts` when an entry is committed, `follower.ts` what a replica accepts, `replicas.ts` how
  * the primary brings a replica up to date, `promises.ts` when reads are answered and when the Lease may be taken early,
  * and `busy.ts` how long a busy member is waited for.
  */
-import type { ArbiterRecord, Candidacy, LogStatus, Position } from "../types.ts";
-import { noteAwake } from "./busy.ts";
+import type { Candidacy, LogStatus, ObservedLease, Position } from "../types.ts";
+import { compensateForPause } from "./busy.ts";
 import { decideCandidacy } from "./candidacy.ts";
+import { tickDelayMs } from "./idle.ts";
 import { INPUTS } from "./inputs.ts";
-import { checkAuthority, hasAuthority, isAlone } from "./leader.ts";
-import { LogIndex } from "./log-shape.ts";
-import { type Node, Out, type Step } from "./node.ts";
+import { checkAuthority, hasAuthority, isSoleLeader } from "./leader.ts";
+import { leaseVersionOnDisk } from "./lease-rollback.ts";
+import { LogIndex } from "./log-index.ts";
+import { EffectCollector, type NodeState, type Step } from "./node.ts";
 import { isPrimarySilent, isUndisputed, mayTakeEarly } from "./promises.ts";
-import { markOnDisk } from "./put-back.ts";
 import { isConnected, neededAfter } from "./replicas.ts";
-import { restMs } from "./rest.ts";
 import { type RoleStatus, roleOf, statusOf } from "./status.ts";
-import type { Batch, CoreConfig, Input, Instant, Restored } from "./types.ts";
+import type { CoreConfig, EffectBatch, Input, RecoveredState, StepTime } from "./types.ts";
 
 /** For questions about the state, which have no effects. Each read asks one, so don't make a new object each time. */
-const NO_EFFECTS = new Out();
+const NO_EFFECTS = new EffectCollector();
 
 export class Core {
-  readonly #node: Node;
+  readonly #node: NodeState;
 
-  /** `restored` is what the disk holds; see `Restored`. */
-  constructor(config: CoreConfig, restored: Restored, now: number) {
+  /** `restored` is what the disk holds; see `RecoveredState`. */
+  constructor(config: CoreConfig, restored: RecoveredState, now: number) {
     this.#node = {
       config,
       log: new LogIndex(restored),
@@ -42,7 +42,7 @@ export class Core {
       applied: restored.applied,
       leading: undefined,
       following: undefined,
-      former: undefined,
+      formerPrimary: undefined,
       observed: undefined,
       termEpoch: undefined,
       peers: [],
@@ -50,8 +50,8 @@ export class Core {
       askedAt: -Infinity,
       askingSince: now,
       abstention: undefined,
-      gone: undefined,
-      lease: markOnDisk(restored.meta),
+      recordLost: undefined,
+      lease: leaseVersionOnDisk(restored.meta),
       isInstalling: false,
       isLeaving: false,
       isFull: false,
@@ -68,16 +68,16 @@ export class Core {
     };
   }
 
-  step(input: Input, at: Instant): Batch {
-    const out = new Out();
+  step(input: Input, at: StepTime): EffectBatch {
+    const out = new EffectCollector();
     const step: Step = { node: this.#node, out, at };
-    noteAwake(step);
+    compensateForPause(step);
     checkAuthority(step);
     INPUTS[input.type](step, input as never);
     return out;
   }
 
-  candidacy(record: ArbiterRecord | undefined, now: number): Candidacy {
+  candidacy(record: ObservedLease | undefined, now: number): Candidacy {
     return decideCandidacy(this.#node, record, now);
   }
 
@@ -86,20 +86,20 @@ export class Core {
    * acknowledge more. `applied` is how far the state machine has really got. That may be less than batches have asked
    * for while one of them waits for the disk.
    */
-  canRead(at: Instant, applied: number): boolean {
+  canRead(at: StepTime, applied: number): boolean {
     const { leading } = this.#node;
     if (applied < this.#node.applied) return false;
-    return leading?.hasOpened === true && isAlone({ node: this.#node, out: NO_EFFECTS, at }, leading);
+    return leading?.hasOpened === true && isSoleLeader({ node: this.#node, out: NO_EFFECTS, at }, leading);
   }
 
   /** Whether this node may act as the primary now. */
-  hasAuthority(at: Instant): boolean {
+  hasAuthority(at: StepTime): boolean {
     const { leading } = this.#node;
     return leading !== undefined && hasAuthority({ node: this.#node, out: NO_EFFECTS, at }, leading);
   }
 
   /** Whether the holder of this Lease is silent, and this node may take it before it ends. */
-  mayTakeEarly(record: ArbiterRecord, now: number): boolean {
+  mayTakeEarly(record: ObservedLease, now: number): boolean {
     return mayTakeEarly(this.#node, record, now);
   }
 
@@ -151,15 +151,15 @@ export class Core {
 
   /**
    * Call this before the Lease is released. It is a method and not an input because it must take effect before the
-   * Lease is free, even while a batch waits for the disk. Without it, promises given in case the API is away would let
-   * this node serve reads beside its successor.
+   * Lease is free, even while a batch waits for the disk. Without it, promises given in case the API is unavailable
+   * would let this node serve reads beside its successor.
    */
-  letGo(): void {
-    if (this.#node.leading) this.#node.leading.isLettingGo = true;
+  beginLeaseRelease(): void {
+    if (this.#node.leading) this.#node.leading.isReleasingLease = true;
   }
 
   /** Whether no primary counts on this node any more, so that it can leave. */
-  get isReleased(): boolean {
+  get hasLeftInSyncSet(): boolean {
     const { following, leading, config } = this.#node;
     return !leading && following?.inSync !== undefined && !following.inSync.members.includes(config.id);
   }
@@ -192,8 +192,8 @@ export class Core {
   }
 
   /** How long the next tick may wait if no other input than messages comes; 0 if ticks must come as often as they can. */
-  restMs(at: Instant): number {
-    return restMs(this.#node, at);
+  tickDelayMs(at: StepTime): number {
+    return tickDelayMs(this.#node, at);
   }
 
   get role(): RoleStatus {

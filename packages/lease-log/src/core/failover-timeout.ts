@@ -4,31 +4,31 @@
  * again, and last somewhat longer. A primary that was replaced counts only if it speaks again soon, as it does after a
  * stall: after a longer silence, replacing it was right.
  */
-import type { Node } from "./node.ts";
+import type { NodeState } from "./node.ts";
 
 /** In heartbeats: a member that hears the primary has heard it within this time, ... */
-export const HEARD = 3;
+export const RECENT_HEARTBEATS = 3;
 /** ... and the timeout never exceeds this. */
 const MAX_HEARTBEATS = 50;
 /** In heartbeats: if a replaced primary speaks again within this time, replacing it was a mistake. */
-const STALL = 16;
+const STALL_HEARTBEATS = 16;
 /** The timeout is the longest recent silence times this. */
 const MARGIN = 1.5;
 const REMEMBERED_MS = 600_000;
 
-type Listener = Pick<Node, "config" | "silence" | "tickedAt" | "awakeSince" | "former">;
+type SilenceState = Pick<NodeState, "config" | "silence" | "tickedAt" | "awakeSince" | "formerPrimary">;
 
 /**
  * Since when this node has listened without a gap. A process that got no CPU time has missed what was said meanwhile,
  * and the primary may run on the same busy machine.
  */
-export function listensSince({ config, tickedAt, awakeSince }: Listener, now: number): number {
-  return now - tickedAt > HEARD * config.timing.heartbeatMs ? now : awakeSince;
+export function listeningSince({ config, tickedAt, awakeSince }: SilenceState, now: number): number {
+  return now - tickedAt > RECENT_HEARTBEATS * config.timing.heartbeatMs ? now : awakeSince;
 }
 
 /** Call this when the primary that was last heard at `heardAt` is heard again. */
-export function noteSilence(node: Listener, heardAt: number, now: number): void {
-  const ms = now - Math.max(heardAt, listensSince(node, now));
+export function recordSilence(node: SilenceState, heardAt: number, now: number): void {
+  const ms = now - Math.max(heardAt, listeningSince(node, now));
   if (ms >= node.silence.ms || now - node.silence.at > REMEMBERED_MS) node.silence = { ms, at: now };
 }
 
@@ -36,16 +36,16 @@ export function noteSilence(node: Listener, heardAt: number, now: number): void 
  * Call this when a node speaks that this node does not follow. It may be a primary that does not know yet that it was
  * replaced.
  */
-export function noteReturn(node: Listener, from: string, epoch: number, now: number): void {
-  const { former, config } = node;
+export function recordFormerPrimary(node: SilenceState, from: string, epoch: number, now: number): void {
+  const { formerPrimary: former, config } = node;
   if (former?.leader !== from || former.epoch !== epoch) return;
-  if (now - former.heardAt <= STALL * config.timing.heartbeatMs) noteSilence(node, former.heardAt, now);
-  node.former = undefined;
+  if (now - former.heardAt <= STALL_HEARTBEATS * config.timing.heartbeatMs) recordSilence(node, former.heardAt, now);
+  node.formerPrimary = undefined;
 }
 
-export function failoverTimeoutMs({ config, silence }: Listener, now: number): number {
+export function failoverTimeoutMs({ config, silence }: SilenceState, now: number): number {
   const { heartbeatMs } = config.timing;
   const isForgotten = now - silence.at > REMEMBERED_MS;
   const expectedMs = isForgotten ? 0 : silence.ms * MARGIN;
-  return Math.max(HEARD * heartbeatMs, Math.min(expectedMs, MAX_HEARTBEATS * heartbeatMs));
+  return Math.max(RECENT_HEARTBEATS * heartbeatMs, Math.min(expectedMs, MAX_HEARTBEATS * heartbeatMs));
 }

@@ -2,13 +2,13 @@
  * The replica's side of replication: adopts a primary's epoch, appends its entries, and acknowledges what is durable.
  */
 import { assert } from "../errors.ts";
-import { aliveAt } from "./busy.ts";
-import { noteReturn, noteSilence } from "./failover-timeout.ts";
+import { lastAliveAt } from "./busy.ts";
+import { recordFormerPrimary, recordSilence } from "./failover-timeout.ts";
+import { isNewer, newerVersion } from "./in-sync-record.ts";
 import { resign } from "./leader.ts";
 import type { Append, EpochCount, Heartbeat, Probe } from "./messages.ts";
-import { applyCommitted, type Following, type Node, noteMeta, type Step, setMeta } from "./node.ts";
-import { promiseTo } from "./promises.ts";
-import { isNewer, newerMark } from "./record.ts";
+import { applyCommitted, type FollowerState, type NodeState, type Step, setMeta, setMetaInBackground } from "./node.ts";
+import { grantPromise } from "./promises.ts";
 
 /**
  * Promise 2 of the README: a member that has seen a newer epoch refuses the older. Promise 6: an empty or half-copied
@@ -34,7 +34,7 @@ export function onProbe(step: Step, from: string, probe: Probe): void {
   if (node.leading) return;
   if (node.following?.epoch !== probe.epoch || node.following.leader !== from) {
     setMeta(step, { epochSeen: probe.epoch, dataId: probe.dataId });
-    node.former = node.following ?? node.former;
+    node.formerPrimary = node.following ?? node.formerPrimary;
     node.following = follow(from, probe.epoch, step.at.now);
   }
   // Ignore a late probe of an older session. The primary no longer counts anything of that session, and would wait for
@@ -45,7 +45,7 @@ export function onProbe(step: Step, from: string, probe: Probe): void {
   if (!node.isInstalling) sendState(step, node.following);
 }
 
-function follow(leader: string, epoch: number, now: number): Following {
+function follow(leader: string, epoch: number, now: number): FollowerState {
   return {
     leader,
     epoch,
@@ -73,12 +73,12 @@ const STUCK_MS = 2000;
  * written either. A copy of the state replaces what is here, and may be smaller. Never while this replica is in sync:
  * it may hold the last copy of a write.
  */
-function isStuck({ node, at }: Step, following: Following): boolean {
+function isStuck({ node, at }: Step, following: FollowerState): boolean {
   const isLeftOut = following.inSync !== undefined && !following.inSync.members.includes(node.config.id);
   return node.isFull && isLeftOut && following.commit > node.durable && at.now - node.progressAt >= STUCK_MS;
 }
 
-function sendState(step: Step, following: Following): void {
+function sendState(step: Step, following: FollowerState): void {
   const { node, out } = step;
   const { epoch, session } = following;
   const { applied, isLeaving } = node;
@@ -101,14 +101,14 @@ function sendState(step: Step, following: Following): void {
 }
 
 /** Returns the primary that this message comes from if this node follows it; otherwise tells the sender why not. */
-function followed({ node, out, at }: Step, from: string, epoch: number): Following | undefined {
+function followed({ node, out, at }: Step, from: string, epoch: number): FollowerState | undefined {
   if (node.following?.epoch === epoch && node.following.leader === from) {
     // A silence that the primary has explained says nothing about the next, so it does not slow a later failover.
-    noteSilence(node, aliveAt(node.following), at.now);
+    recordSilence(node, lastAliveAt(node.following), at.now);
     node.following.heardAt = at.now;
     return node.following;
   }
-  noteReturn(node, from, epoch, at.now);
+  recordFormerPrimary(node, from, epoch, at.now);
   const reason = epoch < node.meta.epochSeen ? "epoch" : "unprobed";
   if (!node.leading || epoch !== node.leading.epoch)
     out.send(from, { type: "refuse", reason, epoch: node.meta.epochSeen });
@@ -120,7 +120,7 @@ export function onAppend(step: Step, from: string, append: Append): void {
   const following = followed(step, from, append.epoch);
   // While nothing can be written, new entries would only pile up in memory.
   if (!following || node.isInstalling || isStuck(step, following)) return;
-  const fit = findFit(node, append);
+  const fit = findMatch(node, append);
   if (fit === "mismatch") {
     sendState(step, following);
     return;
@@ -140,8 +140,8 @@ export function onAppend(step: Step, from: string, append: Append): void {
  * Also a mismatch if the conflict lies within what is applied: such a replica (a former primary in `async`) can only be
  * repaired by a snapshot. The primary sees that from the state message.
  */
-function findFit(
-  node: Node,
+function findMatch(
+  node: NodeState,
   { prev, entries }: Append,
 ): { skip: number; truncateAfter: number | undefined } | "mismatch" {
   const { log } = node;
@@ -189,11 +189,11 @@ export function onHeartbeat(step: Step, from: string, heartbeat: Heartbeat): voi
   const { node } = step;
   const following = followed(step, from, heartbeat.epoch);
   if (!following) return;
-  node.lease = newerMark(node.lease, heartbeat.lease);
+  node.lease = newerVersion(node.lease, heartbeat.lease);
   learnCommit(step, following, heartbeat.commit, heartbeat.echo);
   advance(step);
   learnInSync(step, following, heartbeat);
-  acknowledge(step, node.isInstalling ? 0 : promiseTo(step, heartbeat));
+  acknowledge(step, node.isInstalling ? 0 : grantPromise(step, heartbeat));
   if (!node.isInstalling && isStuck(step, following)) sendState(step, following);
 }
 
@@ -204,16 +204,16 @@ export function onHeartbeat(step: Step, from: string, heartbeat: Heartbeat): voi
  * log up to there holds all of that. What the primary said to an earlier process does not count, since this disk may
  * have been emptied in between.
  */
-function learnInSync(step: Step, following: Following, { inSync, commit, openIndex, echo }: Heartbeat): void {
+function learnInSync(step: Step, following: FollowerState, { inSync, commit, openIndex, echo }: Heartbeat): void {
   if (isOwnTime(step, echo)) following.completeAt ??= Math.max(commit, openIndex);
   following.inSync = inSync;
   if (!inSync.members.includes(step.node.config.id)) following.namedAt = -Infinity;
   else if (isOwnTime(step, echo)) following.namedAt = echo;
-  noteMeta(step, { inSync: isNewer(inSync, step.node.meta.inSync) ? inSync : step.node.meta.inSync });
+  setMetaInBackground(step, { inSync: isNewer(inSync, step.node.meta.inSync) ? inSync : step.node.meta.inSync });
   reviewComplete(step, following);
 }
 
-function reviewComplete(step: Step, following: Following): void {
+function reviewComplete(step: Step, following: FollowerState): void {
   const { node } = step;
   if (node.meta.isComplete || following.completeAt === undefined || node.isInstalling) return;
   if (Math.min(following.matched, node.durable) >= following.completeAt) setMeta(step, { isComplete: true });
@@ -231,7 +231,7 @@ function isOwnTime({ node, at }: Step, echo: number): boolean {
  * For promise 5 of the README (how old a replica's state is): `echo` is a time of this node's clock that the primary
  * had seen before it sent `commit`.
  */
-function learnCommit(step: Step, following: Following, commit: number, echo: number): void {
+function learnCommit(step: Step, following: FollowerState, commit: number, echo: number): void {
   const { durable } = step.node;
   if (following.commit <= durable && commit > durable) step.node.progressAt = step.at.now;
   following.commit = Math.max(following.commit, commit);

@@ -7,13 +7,13 @@
  * or its outcome is unknown, commits wait for the members of both sets. So the record always names only replicas that
  * hold every commit.
  */
-import { aliveAt } from "./busy.ts";
-import { HEARD } from "./failover-timeout.ts";
-import { lapsesOften } from "./lapses.ts";
+import { lastAliveAt } from "./busy.ts";
+import { RECENT_HEARTBEATS } from "./failover-timeout.ts";
+import { readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
-import { type Leading, noteMeta, type Replica, type Step } from "./node.ts";
-import { mayDeclare, needsPromises } from "./promises.ts";
-import { readRecord } from "./record.ts";
+import { type LeaderState, type ReplicaProgress, type Step, setMetaInBackground } from "./node.ts";
+import { lapsesOften } from "./promise-lapses.ts";
+import { mayRecordPromises, needsPromises } from "./promises.ts";
 
 /** A replica that lacks no more entries than this may join. Commits then wait for it, about a round trip. */
 const JOIN_LAG_ENTRIES = 4096;
@@ -24,14 +24,14 @@ export const fullDiskMs = ({ slowReplicaMs }: { readonly slowReplicaMs: number }
   Math.min(1000, slowReplicaMs);
 
 /** With fast failover, a replica that is silent for this many heartbeats is removed; see `silenceMs`. */
-const SILENCE = 7;
+const SILENCE_HEARTBEATS = 7;
 
 /**
  * A replica that makes no progress for this long may not join. If it is joining already, the primary gives up on it.
  */
 const STUCK_MS = 500;
 
-export function recomputeAwaited({ node }: Step, leading: Leading): void {
+export function recomputeAwaited({ node }: Step, leading: LeaderState): void {
   const { recorded, pending, uncertain, joining } = leading;
   const ids = new Set([
     ...recorded.members,
@@ -47,7 +47,7 @@ export function recomputeAwaited({ node }: Step, leading: Leading): void {
  * Looks for a change that is due and begins to write it. Only one change at a time. Without a valid term nothing could
  * be written, so nobody joins either.
  */
-export function reviewInSync(step: Step, leading: Leading): void {
+export function reviewInSync(step: Step, leading: LeaderState): void {
   const { node, at } = step;
   leading.blocked = blockedReason(step, leading);
   // Nobody can join before the opening entry of a first boot is on this disk.
@@ -62,7 +62,7 @@ export function reviewInSync(step: Step, leading: Leading): void {
   const healthy = recorded.members.filter((member) => member === id || mayStay(step, leading, member));
   const joined = joinable(step, leading) ?? [];
   const members = [...keepMinimum(step, leading, healthy), ...joined];
-  const isPromised = members.length === healthy.length + joined.length && mayDeclare(step, leading, members);
+  const isPromised = members.length === healthy.length + joined.length && mayRecordPromises(step, leading, members);
   const isSame = joined.length === 0 && members.length === recorded.members.length;
   const isKnown = isPromised === (recorded.isPromised ?? false) && !leading.isUncertain;
   if (isSame && isKnown && !leading.isOverwritten) return;
@@ -73,7 +73,7 @@ export function reviewInSync(step: Step, leading: Leading): void {
  * Notices when someone has removed the record from the Lease or replaced it with an older one. It is then written
  * again.
  */
-export function noticeOverwritten({ node }: Step, leading: Leading): void {
+export function detectOverwrittenRecord({ node }: Step, leading: LeaderState): void {
   const { observed, config } = node;
   if (observed?.holder !== config.id || observed.epoch !== leading.epoch) return;
   const record = readRecord(observed, config.annotation);
@@ -82,7 +82,7 @@ export function noticeOverwritten({ node }: Step, leading: Leading): void {
   leading.isOverwritten = version === undefined || version < leading.recorded.version;
 }
 
-function writeRecord(step: Step, leading: Leading, members: readonly string[], isPromised: boolean): void {
+function writeRecord(step: Step, leading: LeaderState, members: readonly string[], isPromised: boolean): void {
   const version = leading.recorded.version + 1 + (leading.uncertain.length > 0 ? 1 : 0);
   leading.pending = { epoch: leading.epoch, version, members, ...(isPromised && { isPromised }) };
   leading.joining = undefined;
@@ -91,11 +91,11 @@ function writeRecord(step: Step, leading: Leading, members: readonly string[], i
   // Make the set durable here before it can be in the record: a node that finds no record asks the last known members,
   // and must not miss one.
   const union = [...new Set([...leading.recorded.members, ...leading.uncertain, ...members])];
-  noteMeta(step, { inSync: { epoch: leading.epoch, version, members: union } });
+  setMetaInBackground(step, { inSync: { epoch: leading.epoch, version, members: union } });
   step.out.record = leading.pending;
 }
 
-export function onRecorded(step: Step, leading: Leading, version: number, isWritten: boolean): void {
+export function onRecorded(step: Step, leading: LeaderState, version: number, isWritten: boolean): void {
   const { pending } = leading;
   if (pending?.version !== version) return;
   leading.pending = undefined;
@@ -103,7 +103,7 @@ export function onRecorded(step: Step, leading: Leading, version: number, isWrit
     leading.recorded = pending;
     leading.uncertain = [];
     leading.isUncertain = false;
-    noteMeta(step, { inSync: pending });
+    setMetaInBackground(step, { inSync: pending });
   } else {
     leading.uncertain = [...new Set([...leading.uncertain, ...pending.members])];
     leading.isUncertain ||= pending.isPromised === true;
@@ -111,7 +111,7 @@ export function onRecorded(step: Step, leading: Leading, version: number, isWrit
   recomputeAwaited(step, leading);
 }
 
-function mayStay(step: Step, leading: Leading, member: string): boolean {
+function mayStay(step: Step, leading: LeaderState, member: string): boolean {
   const { node, at } = step;
   const replica = leading.replicas.get(member);
   if (!replica || replica.isForeign) return false;
@@ -119,14 +119,17 @@ function mayStay(step: Step, leading: Leading, member: string): boolean {
   if (node.config.mode === "async")
     return !isKnown(replica, at.now, timing.replicaTimeoutMs) || isWithinLag(step, replica);
   if (replica.isLeaving || replica.state === "snapshot") return false;
-  const silentMs = at.now - aliveAt(replica);
+  const silentMs = at.now - lastAliveAt(replica);
   const isDown = replica.downSince !== undefined && at.now - replica.downSince >= timing.downTimeoutMs;
   if (isDown || silentMs >= silenceMs(step, leading, replica)) return false;
-  return !holdsUpWrites(step, replica);
+  return !isDelayingWrites(step, replica);
 }
 
 /** Whether writes have waited too long for a replica that is alive, but makes no progress. */
-function holdsUpWrites({ node, at }: Step, { behindSince, advancedAt, match, busyAt, isFull }: Replica): boolean {
+function isDelayingWrites(
+  { node, at }: Step,
+  { behindSince, advancedAt, match, busyAt, isFull }: ReplicaProgress,
+): boolean {
   if (behindSince === undefined || match >= node.durable) return false;
   const { timing } = node.config;
   const since = Math.max(behindSince, advancedAt);
@@ -139,23 +142,24 @@ function holdsUpWrites({ node, at }: Step, { behindSince, advancedAt, match, bus
  * that hears nobody doesn't do that: it may itself be cut off, and would remove the members that are about to take
  * over.
  */
-function silenceMs({ node, at }: Step, leading: Leading, silent: Replica): number {
+function silenceMs({ node, at }: Step, leading: LeaderState, silent: ReplicaProgress): number {
   const { fastFailover, timing } = node.config;
-  const isHeard = (other: Replica) => other !== silent && at.now - aliveAt(other) < HEARD * timing.heartbeatMs;
+  const isHeard = (other: ReplicaProgress) =>
+    other !== silent && at.now - lastAliveAt(other) < RECENT_HEARTBEATS * timing.heartbeatMs;
   const hearsAnother = [...leading.replicas.values()].some(
     (other) => leading.awaited.includes(other.id) && isHeard(other),
   );
   return fastFailover && hearsAnother
-    ? Math.min(SILENCE * timing.heartbeatMs, timing.replicaTimeoutMs)
+    ? Math.min(SILENCE_HEARTBEATS * timing.heartbeatMs, timing.replicaTimeoutMs)
     : timing.replicaTimeoutMs;
 }
 
-function isWithinLag({ node }: Step, replica: Replica): boolean {
+function isWithinLag({ node }: Step, replica: ReplicaProgress): boolean {
   return replica.state !== "snapshot" && node.log.last - replica.match <= node.config.maxLagEntries;
 }
 
 /** Whether enough is known of a replica to judge its lag. */
-function isKnown(replica: Replica, now: number, timeoutMs: number): boolean {
+function isKnown(replica: ReplicaProgress, now: number, timeoutMs: number): boolean {
   return replica.state !== "probing" || now - replica.heardAt >= timeoutMs;
 }
 
@@ -163,7 +167,7 @@ function isKnown(replica: Replica, now: number, timeoutMs: number): boolean {
  * Never shrinks the set below `minInSync`. Writes are not acknowledged with fewer members, so removing one would gain
  * nothing, while a member that stays may still take over. Of the unhealthy members, those that hold the most are kept.
  */
-function keepMinimum({ node }: Step, leading: Leading, healthy: readonly string[]): readonly string[] {
+function keepMinimum({ node }: Step, leading: LeaderState, healthy: readonly string[]): readonly string[] {
   const missing =
     node.config.mode === "sync" ? Math.min(node.config.minInSync, leading.recorded.members.length) - healthy.length : 0;
   if (missing <= 0) return healthy;
@@ -175,7 +179,7 @@ function keepMinimum({ node }: Step, leading: Leading, healthy: readonly string[
 }
 
 /** Chooses who may join next, and gives up on a replica that does not catch up. */
-function reviewJoining(step: Step, leading: Leading): void {
+function reviewJoining(step: Step, leading: LeaderState): void {
   const { node, at } = step;
   if (leading.joining) {
     const isTooLate = at.now - leading.joining.since > JOIN_MS;
@@ -188,13 +192,13 @@ function reviewJoining(step: Step, leading: Leading): void {
   if (node.config.mode === "sync") recomputeAwaited(step, leading);
 }
 
-function stopJoining(step: Step, leading: Leading): void {
+function stopJoining(step: Step, leading: LeaderState): void {
   if (!leading.joining) return;
   leading.joining = undefined;
   recomputeAwaited(step, leading);
 }
 
-function isCandidate({ node, at }: Step, leading: Leading, replica: Replica | undefined): boolean {
+function isCandidate({ node, at }: Step, leading: LeaderState, replica: ReplicaProgress | undefined): boolean {
   if (
     replica?.state !== "streaming" ||
     replica.needsCheck ||
@@ -217,7 +221,7 @@ function isCandidate({ node, at }: Step, leading: Leading, replica: Replica | un
  * Whether a replica lacks something and makes no progress on it, for example because its disk is full. Commits wait for
  * a joining replica. If such a replica were chosen again as soon as it was given up, they would wait forever.
  */
-function isStuck({ behindSince, advancedAt }: Replica, now: number): boolean {
+function isStuck({ behindSince, advancedAt }: ReplicaProgress, now: number): boolean {
   return behindSince !== undefined && now - Math.max(behindSince, advancedAt) >= STUCK_MS;
 }
 
@@ -226,19 +230,19 @@ function isStuck({ behindSince, advancedAt }: Replica, now: number): boolean {
  * does not know to be committed yet: its opening entry comes after all of them. In `async`, commits wait for nobody, so
  * a small enough lag suffices.
  */
-function joinable({ node }: Step, leading: Leading): readonly string[] | undefined {
+function joinable({ node }: Step, leading: LeaderState): readonly string[] | undefined {
   const { joining } = leading;
   if (!joining) return undefined;
   const match = leading.replicas.get(joining.id)?.match ?? -1;
   return node.config.mode === "async" || match >= Math.max(node.commit, leading.openIndex) ? [joining.id] : undefined;
 }
 
-function blockedReason({ node, at }: Step, leading: Leading): string | undefined {
+function blockedReason({ node, at }: Step, leading: LeaderState): string | undefined {
   const { mode, minInSync, id, timing } = node.config;
   if (mode === "async") return undefined;
   const responding = leading.recorded.members.filter((member) => {
     const replica = leading.replicas.get(member);
-    return member === id || (replica !== undefined && at.now - aliveAt(replica) < timing.replicaTimeoutMs);
+    return member === id || (replica !== undefined && at.now - lastAliveAt(replica) < timing.replicaTimeoutMs);
   });
   if (responding.length >= minInSync) return undefined;
   return `${responding.length} of ${minInSync} in-sync replicas respond (${describe(leading.recorded)})`;

@@ -1,10 +1,13 @@
 /** What the protocol does with each input and each message: a table for either. */
-import type { ArbiterRecord, Position } from "../types.ts";
+import type { ObservedLease, Position } from "../types.ts";
 import { onBusy } from "./busy.ts";
-import { isOwnStart, noteReport } from "./candidacy.ts";
+import { isOwnStart, storeReport } from "./candidacy.ts";
 import { acknowledge, advance, onAppend, onHeartbeat, onProbe, onSnapshotOffered } from "./follower.ts";
-import { noticeOverwritten, onRecorded, reviewInSync } from "./in-sync.ts";
+import { maxHeartbeatGapMs } from "./idle.ts";
+import { detectOverwrittenRecord, onRecorded, reviewInSync } from "./in-sync.ts";
+import { readRecord } from "./in-sync-record.ts";
 import {
+  adoptDataId,
   advanceCommit,
   becomeLeader,
   beginHandover,
@@ -13,17 +16,14 @@ import {
   propose,
   reconcileReplicas,
   resign,
-  takeDisk,
   tickLeader,
 } from "./leader.ts";
-import type { Ack, Message, Refuse } from "./messages.ts";
-import type { Leading, Step } from "./node.ts";
-import { isBound } from "./promises.ts";
-import { learnFromReport, observeLease, rememberLease } from "./put-back.ts";
-import { readRecord } from "./record.ts";
+import { learnFromReport, observeLease, persistLeaseVersion } from "./lease-rollback.ts";
+import type { Ack, Message, Refusal } from "./messages.ts";
+import type { LeaderState, Step } from "./node.ts";
+import { isBoundByPromise } from "./promises.ts";
 import { feed, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
-import { askOthers, reportEnd, reportOf } from "./reports.ts";
-import { punctualMs } from "./rest.ts";
+import { announceStepDown, reportOf, requestReports } from "./reports.ts";
 import type { Input } from "./types.ts";
 
 type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
@@ -36,10 +36,10 @@ export const INPUTS: Handlers<Input, []> = {
   durable: (step, { index }) => onDurable(step, index),
   message: (step, { from, message }) => MESSAGES[message.type](step, message as never, from),
   fed: (step, fed) => ifLeading(step, (leading) => onFed(step, leading, fed)),
-  arbiter: (step, { observed, termEpoch }) => onArbiter(step, observed, termEpoch),
+  election: (step, { observed, termEpoch }) => onElection(step, observed, termEpoch),
   lease: (step, { observed, isKept }) => {
     observeLease(step.node, observed, step.at.now);
-    if (isKept) rememberLease(step);
+    if (isKept) persistLeaseVersion(step);
   },
   recorded: (step, { version, isWritten }) =>
     ifLeading(step, (leading) => afterRecorded(step, leading, version, isWritten)),
@@ -55,7 +55,7 @@ export const INPUTS: Handlers<Input, []> = {
   installed: (step, { at }) => onInstalled(step, at),
   compacted: (step, { base }) => step.node.log.compactTo(base),
   handover: (step, { to }) => beginHandover(step, to),
-  room: (step, { isFull }) => {
+  disk: (step, { isFull }) => {
     if (isFull !== step.node.isFull) step.node.progressAt = step.at.now;
     step.node.isFull = isFull;
     // Tell the primary at once: commits may be waiting for this disk.
@@ -63,12 +63,12 @@ export const INPUTS: Handlers<Input, []> = {
   },
   leave: (step) => {
     step.node.isLeaving = true;
-    rememberLease(step);
+    persistLeaseVersion(step);
     // Forget the set heard before: the primary may be adding this node right now.
     if (step.node.following) step.node.following.inSync = undefined;
     acknowledge(step, 0);
   },
-  ended: (step, { epoch }) => reportEnd(step, epoch),
+  ended: (step, { epoch }) => announceStepDown(step, epoch),
 };
 
 const MESSAGES: Handlers<Message, [from: string]> = {
@@ -77,7 +77,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
   probe: (step, message, from) => onProbe(step, from, message),
   ask: (step, _, from) => step.out.send(from, reportOf(step)),
   report: (step, report, from) => {
-    noteReport(step, from, report);
+    storeReport(step, from, report);
     step.node.endedEpoch = Math.max(step.node.endedEpoch, report.endedEpoch ?? 0);
     learnFromReport(step.node, report);
   },
@@ -93,7 +93,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
   },
 };
 
-function ifLeading(step: Step, task: (leading: Leading) => void): void {
+function ifLeading(step: Step, task: (leading: LeaderState) => void): void {
   if (step.node.leading) task(step.node.leading);
 }
 
@@ -105,7 +105,7 @@ function onDurable(step: Step, index: number): void {
   node.durable = durable;
   node.progressAt = step.at.now;
   if (node.leading) {
-    takeDisk(step, node.leading);
+    adoptDataId(step, node.leading);
     advanceCommit(step, node.leading);
   } else {
     advance(step);
@@ -113,7 +113,7 @@ function onDurable(step: Step, index: number): void {
   }
 }
 
-function onRefuse(step: Step, from: string, { reason, epoch }: Refuse): void {
+function onRefuse(step: Step, from: string, { reason, epoch }: Refusal): void {
   const { leading } = step.node;
   const replica = leading?.replicas.get(from);
   if (!leading || !replica) return;
@@ -127,7 +127,7 @@ function onRefuse(step: Step, from: string, { reason, epoch }: Refuse): void {
   if (replica.state === "streaming") replica.state = "probing";
 }
 
-function afterAck(step: Step, leading: Leading, from: string, ack: Ack): void {
+function afterAck(step: Step, leading: LeaderState, from: string, ack: Ack): void {
   const replica = leading.replicas.get(from);
   if (!replica || !onAck(step, leading, replica, ack)) {
     if (ack.isLeaving) reviewInSync(step, leading);
@@ -140,7 +140,7 @@ function afterAck(step: Step, leading: Leading, from: string, ack: Ack): void {
   if (step.node.leading === leading) feed(step, leading, replica);
 }
 
-function afterRecorded(step: Step, leading: Leading, version: number, isWritten: boolean): void {
+function afterRecorded(step: Step, leading: LeaderState, version: number, isWritten: boolean): void {
   onRecorded(step, leading, version, isWritten);
   reconcileReplicas(step, leading);
   advanceCommit(step, leading);
@@ -151,40 +151,40 @@ function onTick(step: Step): void {
   const { node, at } = step;
   node.tickedAt = at.now;
   if (node.leading) tickLeader(step, node.leading);
-  else if (node.isWaitingToLead) takeUpTerm(step);
+  else if (node.isWaitingToLead) beginTerm(step);
   const { timing } = node.config;
   const quietMs = 2 * timing.heartbeatMs;
   // A primary without a term asks the others, too: it has to take the Lease again, and may find an older one there.
   const isAlone = node.leading
     ? at.termLeftMs <= 0
-    : at.now - (node.following?.heardAt ?? -Infinity) > Math.max(quietMs, punctualMs(timing));
-  if (isAlone) askOthers(step, quietMs);
+    : at.now - (node.following?.heardAt ?? -Infinity) > Math.max(quietMs, maxHeartbeatGapMs(timing));
+  if (isAlone) requestReports(step, quietMs);
 }
 
 /** Takes up a term only once the observed Lease shows it, because the in-sync set is read from the same object. */
-function onArbiter(step: Step, observed: ArbiterRecord | undefined, termEpoch: number | undefined): void {
+function onElection(step: Step, observed: ObservedLease | undefined, termEpoch: number | undefined): void {
   const { node } = step;
   node.observed = observed;
   const record = readRecord(observed, node.config.annotation);
   observeLease(node, observed, step.at.now);
   // A member that is left out may hear nothing more of the Lease. Remember it now, so that an older one is not believed
   // later.
-  if (record && !record.members.includes(node.config.id)) rememberLease(step);
+  if (record && !record.members.includes(node.config.id)) persistLeaseVersion(step);
   if (record && !isOwnStart(node, record)) node.hasSeenData = true;
   if (record?.dataId !== undefined && record.dataId === node.meta.dataId) node.isForeign = false;
   node.termEpoch = termEpoch;
   checkAuthority(step);
-  ifLeading(step, (leading) => noticeOverwritten(step, leading));
-  takeUpTerm(step);
+  ifLeading(step, (leading) => detectOverwrittenRecord(step, leading));
+  beginTerm(step);
 }
 
-function takeUpTerm(step: Step): void {
+function beginTerm(step: Step): void {
   const { node } = step;
   const { termEpoch, observed } = node;
   const isNew = termEpoch !== undefined && termEpoch !== node.leading?.epoch;
   const isShown = observed?.epoch === termEpoch && observed?.holder === node.config.id;
   const isDue = isNew && isShown && termEpoch > node.meta.epochSeen;
-  node.isWaitingToLead = isDue && isBound(step, termEpoch);
+  node.isWaitingToLead = isDue && isBoundByPromise(step, termEpoch);
   if (isDue && !node.isWaitingToLead) becomeLeader(step, termEpoch);
 }
 

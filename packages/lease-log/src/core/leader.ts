@@ -1,11 +1,11 @@
 /** The primary's side of replication: starts its epoch, commits entries, and steps down when it loses leadership. */
 import { isOwnStart } from "./candidacy.ts";
 import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
+import { readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
-import { applyCommitted, type Leading, type Step, setMeta } from "./node.ts";
+import { applyCommitted, type LeaderState, type Step, setMeta } from "./node.ts";
 import { isConfirmed, needsPromises } from "./promises.ts";
-import { readRecord } from "./record.ts";
-import { feed, newReplica, probe, tend } from "./replicas.ts";
+import { feed, newReplica, probe, tickReplica } from "./replicas.ts";
 
 /**
  * Begins to lead in a term that was won. The in-sync set is inherited from the same Lease object, and changes only by
@@ -21,7 +21,7 @@ export function becomeLeader(step: Step, epoch: number): void {
   }
   const recorded: InSyncSet = { epoch, version: 0, members: record.members };
   const former = node.following?.leader;
-  node.former = node.following ?? node.former;
+  node.formerPrimary = node.following ?? node.formerPrimary;
   node.following = undefined;
   setMeta(
     step,
@@ -30,7 +30,7 @@ export function becomeLeader(step: Step, epoch: number): void {
   node.progressAt = at.now;
   node.log.append(epoch, 1);
   out.append = { epoch, opens: true, skip: 0, count: 1 };
-  const leading: Leading = {
+  const leading: LeaderState = {
     epoch,
     openIndex: node.log.last,
     since: at.now,
@@ -47,7 +47,7 @@ export function becomeLeader(step: Step, epoch: number): void {
     blocked: undefined,
     handover: undefined,
     termMs: at.termLeftMs,
-    isLettingGo: false,
+    isReleasingLease: false,
   };
   node.leading = leading;
   recomputeAwaited(step, leading);
@@ -59,7 +59,7 @@ export function becomeLeader(step: Step, epoch: number): void {
  * On a first boot, the disk gets the cluster's data id once the opening entry is durable on it, and not before. A disk
  * that is marked complete but empty has lost its log, and never leads.
  */
-export function takeDisk(step: Step, leading: Leading): void {
+export function adoptDataId(step: Step, leading: LeaderState): void {
   const { node } = step;
   if (node.meta.dataId !== undefined || node.durable < leading.openIndex) return;
   setMeta(step, { dataId: leading.dataId, isComplete: true, inSync: leading.recorded });
@@ -69,7 +69,7 @@ export function takeDisk(step: Step, leading: Leading): void {
  * Treats the previous primary as down until it is heard. It was silent for a whole Lease or has released it, and writes
  * should not wait for it once more. If it is healthy, it answers the first probe.
  */
-function suspect({ at }: Step, leading: Leading, former: string | undefined): void {
+function suspect({ at }: Step, leading: LeaderState, former: string | undefined): void {
   const replica = former === undefined ? undefined : leading.replicas.get(former);
   if (replica) replica.downSince = at.now;
 }
@@ -87,7 +87,7 @@ function whyNot({ node }: Step, epoch: number, record: ReturnType<typeof readRec
 }
 
 /** Keeps a replica for each known peer and each member that commits wait for, and forgets the others. */
-export function reconcileReplicas(step: Step, leading: Leading): void {
+export function reconcileReplicas(step: Step, leading: LeaderState): void {
   const { node, at } = step;
   const wanted = new Set([...node.peers, ...leading.awaited]);
   wanted.delete(node.config.id);
@@ -116,12 +116,12 @@ export function resign({ node, out }: Step, reason: string, handTo?: string): vo
  * needs nobody's promise. Without a valid term, a primary has no authority once it releases the Lease, or sees that the
  * Lease is gone or another's.
  */
-export function hasAuthority(step: Step, leading: Leading): boolean {
+export function hasAuthority(step: Step, leading: LeaderState): boolean {
   const { node, at } = step;
   if (at.termLeftMs > 0 && node.termEpoch === leading.epoch) return true;
   const { observed } = node;
   const isStillHeld = observed?.holder === node.config.id && observed.epoch === leading.epoch;
-  if (!node.config.failsafe || !isStillHeld || leading.isLettingGo) return false;
+  if (!node.config.failsafe || !isStillHeld || leading.isReleasingLease) return false;
   return isConfirmed(leading, at.now) || isAskingAgain(step, leading);
 }
 
@@ -130,7 +130,7 @@ export function hasAuthority(step: Step, leading: Leading): boolean {
  * every member anyway, so waiting is safe: this process may just have got no CPU time. With fast failover promises are
  * short, so the primary gives up only if they stay away for a whole term.
  */
-function isAskingAgain({ node, at }: Step, leading: Leading): boolean {
+function isAskingAgain({ node, at }: Step, leading: LeaderState): boolean {
   const { mode, fastFailover, timing } = node.config;
   if (mode !== "sync") return false;
   const timeoutMs = fastFailover ? leading.termMs : timing.replicaTimeoutMs;
@@ -138,7 +138,7 @@ function isAskingAgain({ node, at }: Step, leading: Leading): boolean {
 }
 
 /** Whether reads are current because nobody else can be leading now. */
-export function isAlone(step: Step, leading: Leading): boolean {
+export function isSoleLeader(step: Step, leading: LeaderState): boolean {
   const { at } = step;
   if (!hasAuthority(step, leading)) return false;
   const isTermEnough = at.termLeftMs > 0 && !needsPromises(leading);
@@ -156,7 +156,7 @@ export function checkAuthority(step: Step): void {
  * durable index. Nothing is committed before the opening entry: from there on, the record's members agree on everything
  * before it, too.
  */
-export function advanceCommit(step: Step, leading: Leading): void {
+export function advanceCommit(step: Step, leading: LeaderState): void {
   const { node } = step;
   let lowest = node.durable;
   if (node.config.mode === "sync") {
@@ -210,7 +210,7 @@ function whyNotTo({ node, at }: Step, to: string): string | undefined {
 }
 
 /** Hands over once the successor holds every entry and every proposal is answered, so that no outcome is in doubt. */
-export function completeHandover(step: Step, leading: Leading): void {
+export function completeHandover(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { handover } = leading;
   if (!handover || node.commit < node.log.last) return;
@@ -218,10 +218,10 @@ export function completeHandover(step: Step, leading: Leading): void {
   resign(step, "switchover", handover.to);
 }
 
-export function tickLeader(step: Step, leading: Leading): void {
+export function tickLeader(step: Step, leading: LeaderState): void {
   const { node, out, at } = step;
   leading.termMs = Math.max(leading.termMs, at.termLeftMs);
-  for (const replica of leading.replicas.values()) tend(step, leading, replica);
+  for (const replica of leading.replicas.values()) tickReplica(step, leading, replica);
   reviewInSync(step, leading);
   advanceCommit(step, leading);
   if (node.leading === leading && leading.handover && at.now > leading.handover.deadline) {
@@ -235,7 +235,7 @@ export function tickLeader(step: Step, leading: Leading): void {
  * Heartbeats go on while a disk hangs, so nobody would replace this primary. It hands over to the in-sync replica that
  * has written the most of what this disk has not.
  */
-function yieldIfDiskHangs(step: Step, { recorded, replicas }: Leading): void {
+function yieldIfDiskHangs(step: Step, { recorded, replicas }: LeaderState): void {
   const { node, at } = step;
   const { maxBusyMs } = node.config.timing;
   if (node.durable === node.log.last || at.now - node.progressAt < maxBusyMs || at.termLeftMs <= 0) return;

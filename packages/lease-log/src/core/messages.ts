@@ -2,7 +2,7 @@
  * The messages of the replication protocol. They hold only positions and counts: the driver adds the entries' bytes.
  */
 import type { Position } from "../types.ts";
-import type { LeaseMark } from "./record.ts";
+import type { LeaseVersion } from "./in-sync-record.ts";
 
 /** The members that hold every acknowledged write, as of one change in the Lease. Ordered by (epoch, version). */
 export interface InSyncSet {
@@ -23,7 +23,7 @@ export interface EpochCount {
 }
 
 /** The shape of a log without its commands: `runs` say at which index each epoch begins, after `base`. */
-export interface LogShape {
+export interface LogSummary {
   readonly base: Position;
   readonly runs: readonly { readonly epoch: number; readonly first: number }[];
   readonly last: number;
@@ -42,7 +42,7 @@ export interface StateMessage {
   readonly type: "state";
   readonly epoch: number;
   readonly session: number;
-  readonly shape: LogShape;
+  readonly shape: LogSummary;
   readonly applied: number;
   readonly isLeaving: boolean;
   /** See `ReplicatedLogOptions.commandsVersion`. Earlier versions leave this out. */
@@ -57,7 +57,7 @@ export interface StateMessage {
 }
 
 /** Replica to a node that claims an epoch which the replica can't follow. */
-export interface Refuse {
+export interface Refusal {
   readonly type: "refuse";
   /**
    * `epoch`: a newer one was seen here; `foreign`: the data here belongs to another cluster; `unprobed`: probe first.
@@ -106,7 +106,7 @@ export interface Heartbeat {
    * At least as new as the Lease write that `inSync` comes from, so that a replica that remembers the set recognizes an
    * older Lease. Earlier versions leave this out.
    */
-  readonly lease?: LeaseMark | undefined;
+  readonly lease?: LeaseVersion | undefined;
   readonly echo: number;
   /**
    * Asks for the promise not to take the Lease for `forMs`. The primary counts on it up to `until` on its own clock; 0
@@ -116,11 +116,11 @@ export interface Heartbeat {
 }
 
 /** Sent to all members while no primary is heard. */
-export interface Ask {
+export interface ReportRequest {
   readonly type: "ask";
 }
 
-export interface Report {
+export interface StatusReport {
   readonly type: "report";
   readonly dataId: string | undefined;
   readonly epochSeen: number;
@@ -134,9 +134,9 @@ export interface Report {
    */
   readonly heardMs?: number | undefined;
   /** The newest state of the Lease that the member knows. Earlier versions leave this out. */
-  readonly lease?: LeaseMark | undefined;
+  readonly lease?: LeaseVersion | undefined;
   /** See `Node.endedEpoch`. Earlier versions leave this out. */
   readonly endedEpoch?: number | undefined;
 }
 
-export type Message = Probe | StateMessage | Refuse | Append | Ack | Heartbeat | Ask | Report;
+export type Message = Probe | StateMessage | Refusal | Append | Ack | Heartbeat | ReportRequest | StatusReport;

@@ -2,14 +2,14 @@
  * The state of one member in the replication protocol, and the batch of effects that a step produces. This is plain
  * data: the modules beside this one hold the rules.
  */
-import type { Arbiter, Position } from "../types.ts";
-import type { LogIndex } from "./log-shape.ts";
-import type { InSyncSet, Message, Report } from "./messages.ts";
-import type { LeaseMark } from "./record.ts";
-import type { Batch, CoreConfig, Feed, Instant, Meta } from "./types.ts";
+import type { LeaderElection, Position } from "../types.ts";
+import type { LeaseVersion } from "./in-sync-record.ts";
+import type { LogIndex } from "./log-index.ts";
+import type { InSyncSet, Message, StatusReport } from "./messages.ts";
+import type { CoreConfig, EffectBatch, FeedRequest, Meta, StepTime } from "./types.ts";
 
 /** What the primary knows of one replica. */
-export interface Replica {
+export interface ReplicaProgress {
   readonly id: string;
   state: "probing" | "streaming" | "snapshot";
   /** Raised by each probe. Answers to older sessions are ignored. */
@@ -32,7 +32,7 @@ export interface Replica {
    * The highest match of any session in this term, and when it was reached. A new session starts at 0 again, and
    * regaining the old match is no progress.
    */
-  furthest: number;
+  highestMatch: number;
   advancedAt: number;
   downSince: number | undefined;
   /** Since when the replica has lacked entries; undefined while it has everything. */
@@ -63,12 +63,12 @@ export interface Replica {
   lapses: { readonly count: number; readonly since: number; readonly lastAt: number };
 }
 
-export interface Leading {
+export interface LeaderState {
   readonly epoch: number;
   readonly openIndex: number;
   readonly since: number;
   readonly dataId: string;
-  readonly replicas: Map<string, Replica>;
+  readonly replicas: Map<string, ReplicaProgress>;
   /** The in-sync set as last written to the Lease successfully. */
   recorded: InSyncSet;
   /** A write of the record that is under way. */
@@ -95,11 +95,11 @@ export interface Leading {
   /**
    * Whether the Lease is being released. This node's authority then ends with its term, whatever members have promised.
    */
-  isLettingGo: boolean;
+  isReleasingLease: boolean;
 }
 
 /** The primary that this node follows. */
-export interface Following {
+export interface FollowerState {
   readonly leader: string;
   readonly epoch: number;
   session: number;
@@ -126,7 +126,7 @@ export interface Following {
  * (3) at most one of `leading` and `following` is set; (4) `meta.epochSeen` is at least the epoch of either; (5)
  * nothing is acknowledged for an epoch below `meta.epochSeen`.
  */
-export interface Node {
+export interface NodeState {
   readonly config: CoreConfig;
   readonly log: LogIndex;
   readonly startedAt: number;
@@ -134,26 +134,26 @@ export interface Node {
   durable: number;
   commit: number;
   applied: number;
-  leading: Leading | undefined;
-  following: Following | undefined;
+  leading: LeaderState | undefined;
+  following: FollowerState | undefined;
   /** The primary that this node followed before it led or followed another. */
-  former: Pick<Following, "leader" | "epoch" | "heardAt"> | undefined;
-  observed: Arbiter["observed"];
+  formerPrimary: Pick<FollowerState, "leader" | "epoch" | "heardAt"> | undefined;
+  observed: LeaderElection["observed"];
   termEpoch: number | undefined;
   peers: readonly string[];
-  reports: Map<string, { readonly report: Report; readonly at: number }>;
+  reports: Map<string, { readonly report: StatusReport; readonly at: number }>;
   askedAt: number;
   /** Since when this node has been asking the others without a break. */
   askingSince: number;
   /** Why this node did not take the Lease when it last could. */
   abstention: string | undefined;
   /**
-   * Since when the Lease has had no usable record because it was deleted or put back. What others reported before that
-   * may be older than a term that someone else has won.
+   * Since when the Lease has had no usable record because it was deleted or rolled back. What others reported before
+   * that may be older than a term that someone else has won.
    */
-  gone: { readonly since: number; readonly state: string | undefined } | undefined;
+  recordLost: { readonly since: number; readonly state: string | undefined } | undefined;
   /** The newest state of the Lease that this node, or any member that it heard, has seen. */
-  lease: LeaseMark;
+  lease: LeaseVersion;
   isInstalling: boolean;
   isLeaving: boolean;
   /** Whether this disk is full. The primary is told, and does not hand over to such a replica. */
@@ -192,18 +192,18 @@ export interface Node {
 }
 
 /** Collects the effects of a step. */
-export class Out implements Batch {
+export class EffectCollector implements EffectBatch {
   meta: Meta | undefined;
-  note: Meta | undefined;
+  backgroundMeta: Meta | undefined;
   truncateAfter: number | undefined;
-  append: Batch["append"];
+  append: EffectBatch["append"];
   readonly sends: { to: string; message: Message }[] = [];
-  readonly feeds: Feed[] = [];
+  readonly feeds: FeedRequest[] = [];
   applyTo: number | undefined;
   record: InSyncSet | undefined;
   readonly snapshots: { to: string; session: number; epoch: number }[] = [];
   install = false;
-  stepDown: Batch["stepDown"];
+  stepDown: EffectBatch["stepDown"];
   lost: string | undefined;
   handoverFailed: string | undefined;
   readonly warnings: string[] = [];
@@ -214,9 +214,9 @@ export class Out implements Batch {
 }
 
 export interface Step {
-  readonly node: Node;
-  readonly out: Out;
-  readonly at: Instant;
+  readonly node: NodeState;
+  readonly out: EffectCollector;
+  readonly at: StepTime;
 }
 
 /**
@@ -225,17 +225,17 @@ export interface Step {
 export function setMeta(step: Step, change: Partial<Meta>): void {
   if (!changeMeta(step, change)) return;
   step.out.meta = step.node.meta;
-  step.out.note = undefined;
+  step.out.backgroundMeta = undefined;
 }
 
 /**
  * Changes the meta without holding up other work. Use it for values that only a change of the record depends on, or
  * that merely make later decisions easier.
  */
-export function noteMeta(step: Step, change: Partial<Meta>): void {
+export function setMetaInBackground(step: Step, change: Partial<Meta>): void {
   if (!changeMeta(step, change)) return;
   if (step.out.meta) step.out.meta = step.node.meta;
-  else step.out.note = step.node.meta;
+  else step.out.backgroundMeta = step.node.meta;
 }
 
 function changeMeta({ node }: Step, change: Partial<Meta>): boolean {
@@ -256,6 +256,6 @@ export function applyCommitted({ node, out }: Step, commit: number): void {
   out.applyTo = commit;
 }
 
-export function positionAt(node: Node, index: number): Position {
+export function positionAt(node: NodeState, index: number): Position {
   return { epoch: node.log.epochAt(index) ?? 0, index };
 }

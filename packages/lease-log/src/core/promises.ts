@@ -13,7 +13,7 @@
  *
  * This is safe because:
  * 1. Nobody begins to lead while bound by a promise to an earlier epoch, and nobody promises anything once it leads
- *    (`isBound`, `promiseTo`).
+ *    (`isBoundByPromise`, `grantPromise`).
  * 2. A process that has just started may be bound by an earlier process's promise, so it does not take the Lease for as
  *    long as a promise lasts.
  * 3. Releasing the Lease frees members of promises to that very epoch, and of no others. The same applies when that
@@ -25,14 +25,14 @@
  *    record says that all have promised. One member that keeps no such promises, for example one of an earlier version,
  *    turns this off for the group.
  */
-import type { ArbiterRecord } from "../types.ts";
+import type { ObservedLease } from "../types.ts";
 import { isPrimaryBusy } from "./busy.ts";
-import { failoverTimeoutMs, HEARD, listensSince } from "./failover-timeout.ts";
-import { lapsesOften } from "./lapses.ts";
+import { failoverTimeoutMs, listeningSince, RECENT_HEARTBEATS } from "./failover-timeout.ts";
+import { formatRecord, type InSyncRecord, readRecord } from "./in-sync-record.ts";
+import { isRolledBack } from "./lease-rollback.ts";
 import type { Heartbeat } from "./messages.ts";
-import type { Leading, Node, Replica, Step } from "./node.ts";
-import { isPutBack } from "./put-back.ts";
-import { type DataRecord, formatRecord, readRecord } from "./record.ts";
+import type { LeaderState, NodeState, ReplicaProgress, Step } from "./node.ts";
+import { lapsesOften } from "./promise-lapses.ts";
 import type { CoreConfig } from "./types.ts";
 
 /**
@@ -41,25 +41,25 @@ import type { CoreConfig } from "./types.ts";
  */
 const CLOCK_MARGIN = 1.25;
 /** With fast failover, in heartbeats: how long a promise lasts, ... */
-const PROMISE = 10;
+const PROMISE_HEARTBEATS = 10;
 /**
  * ... and how long after its own promise has run out a member waits if it does not hear the primary but others do. By
  * then the primary has removed it from the record.
  */
-const HOLD_BACK = 14;
+const HOLD_BACK_HEARTBEATS = 14;
 /** After this time, an acquisition that was agreed to has either reached the API server or failed. */
 const CONSENT_MS = 60_000;
 
 /** How long promises last with fast failover; 0 without it: then they last as long as terms do. */
 const promiseMs = ({ fastFailover, timing }: Pick<CoreConfig, "fastFailover" | "timing">): number =>
-  fastFailover ? PROMISE * timing.heartbeatMs : 0;
+  fastFailover ? PROMISE_HEARTBEATS * timing.heartbeatMs : 0;
 
 /**
  * What a heartbeat asks for. It asks every time, not only once renewals fail: when the API is seen not to answer, half
  * the time to ask is already gone. Without fast failover a promise lasts as long as a term, so that it tolerates the
  * same delays. A Lease outlasts its holder's term by more than the extra time, so an unused promise costs nothing.
  */
-export function askFor(node: Node, { termMs }: Leading, now: number): Heartbeat["confirm"] {
+export function promiseRequest(node: NodeState, { termMs }: LeaderState, now: number): Heartbeat["confirm"] {
   const { config } = node;
   const countedMs = config.fastFailover ? promiseMs(config) / CLOCK_MARGIN : termMs;
   const isAsked = config.fastFailover || config.failsafe;
@@ -72,7 +72,7 @@ export function askFor(node: Node, { termMs }: Leading, now: number): Heartbeat[
  * this node agreed to may be on its way. With fast failover this only avoids a useless acquisition: a node that has
  * promised meanwhile does not begin to lead.
  */
-export function promiseTo({ node, at }: Step, { confirm, epoch }: Heartbeat): number {
+export function grantPromise({ node, at }: Step, { confirm, epoch }: Heartbeat): number {
   if (confirm.until === 0) return 0;
   const { consent, config } = node;
   const timeoutMs = config.fastFailover ? confirm.forMs / 2 : CONSENT_MS;
@@ -87,14 +87,14 @@ export function promiseTo({ node, at }: Step, { confirm, epoch }: Heartbeat): nu
 }
 
 /** Whether every other member that the record may name is now bound by a promise not to take the Lease. */
-export function isConfirmed({ awaited, replicas }: Leading, now: number): boolean {
+export function isConfirmed({ awaited, replicas }: LeaderState, now: number): boolean {
   return awaited.every((id) => (replicas.get(id)?.confirmedUntil ?? -Infinity) > now);
 }
 
 /** For how many more milliseconds this node must not take the Lease as observed. */
-export function boundMs(node: Node, observed: ArbiterRecord | undefined, now: number): number {
+export function promiseLeftMs(node: NodeState, observed: ObservedLease | undefined, now: number): number {
   const { config, promise, startedAt } = node;
-  const isFree = observed !== undefined && observed.holder === undefined && !isPutBack(node, observed);
+  const isFree = observed !== undefined && observed.holder === undefined && !isRolledBack(node, observed);
   const isFreed =
     promise.epoch === node.endedEpoch || (isFree && (!config.fastFailover || observed.epoch === promise.epoch));
   const leftMs = isFreed ? 0 : promise.until - now;
@@ -103,21 +103,21 @@ export function boundMs(node: Node, observed: ArbiterRecord | undefined, now: nu
 }
 
 /** Whether an earlier process on this disk may have promised something to another member that the record names. */
-function mayHavePromised({ config, meta }: Node, observed: ArbiterRecord | undefined): boolean {
+function mayHavePromised({ config, meta }: NodeState, observed: ObservedLease | undefined): boolean {
   const members = readRecord(observed, config.annotation)?.members ?? meta.inSync?.members ?? [];
   return meta.dataId !== undefined && members.some((id) => id !== config.id);
 }
 
 /** Whether a term that was won must wait, because the primary of an earlier epoch still counts on this node. */
-export function isBound({ node, at }: Step, termEpoch: number): boolean {
+export function isBoundByPromise({ node, at }: Step, termEpoch: number): boolean {
   const { config, promise } = node;
   return config.fastFailover === true && promise.epoch < termEpoch && at.now < promise.until;
 }
 
 /** Whether this node may take the Lease before it ends, because its holder no longer leads or is silent. */
-export function mayTakeEarly(node: Node, observed: ArbiterRecord, now: number): boolean {
+export function mayTakeEarly(node: NodeState, observed: ObservedLease, now: number): boolean {
   const { following } = node;
-  if (isPutBack(node, observed)) return false;
+  if (isRolledBack(node, observed)) return false;
   if (observed.epoch === node.endedEpoch) return true;
   const isFollowed = observed.holder === following?.leader && observed.epoch === following?.epoch;
   return isFollowed && isPromised(node, observed) && isPrimarySilent(node, now);
@@ -127,26 +127,26 @@ export function mayTakeEarly(node: Node, observed: ArbiterRecord, now: number): 
  * Whether it is time to look at the Lease. Either the primary that this node follows says that it no longer leads, or
  * this node's promise has run out, the primary is silent, and the others don't hear it either.
  */
-export function isPrimarySilent(node: Node, now: number): boolean {
+export function isPrimarySilent(node: NodeState, now: number): boolean {
   const { config, following, promise } = node;
   if (following?.epoch === node.endedEpoch) return true;
   if (!config.fastFailover || !following || isPrimaryBusy(node, now)) return false;
   const { heartbeatMs } = config.timing;
   const overdueMs = now - promise.until;
-  const silentMs = now - Math.max(following.heardAt, listensSince(node, now));
+  const silentMs = now - Math.max(following.heardAt, listeningSince(node, now));
   if (overdueMs < 0 || silentMs < failoverTimeoutMs(node, now)) return false;
-  return overdueMs >= HOLD_BACK * heartbeatMs || !isHeardByOthers(node, following.epoch, now);
+  return overdueMs >= HOLD_BACK_HEARTBEATS * heartbeatMs || !isHeardByOthers(node, following.epoch, now);
 }
 
-function isPromised(node: Node, observed: ArbiterRecord): boolean {
+function isPromised(node: NodeState, observed: ObservedLease): boolean {
   const record = readRecord(observed, node.config.annotation);
   if (!record?.members.includes(node.config.id)) return false;
   return record.isPromised === true && record.epoch === observed.epoch;
 }
 
 /** Asks the others' reports, because a node that can't hear the primary may itself be cut off. */
-function isHeardByOthers({ reports, config }: Node, epoch: number, now: number): boolean {
-  const recentMs = HEARD * config.timing.heartbeatMs;
+function isHeardByOthers({ reports, config }: NodeState, epoch: number, now: number): boolean {
+  const recentMs = RECENT_HEARTBEATS * config.timing.heartbeatMs;
   return [...reports.values()].some(({ report, at }) => {
     const heardMs = report.isLeading ? 0 : (report.heardMs ?? Infinity);
     return report.epochSeen >= epoch && now - at < recentMs && heardMs < recentMs;
@@ -157,7 +157,11 @@ function isHeardByOthers({ reports, config }: Node, epoch: number, now: number):
  * The record to take over with. It leaves out the silent holder, so that writes don't wait for it once more. Undefined
  * leaves the record as it is. Two members must remain, so that writes are never on one disk only while both run.
  */
-export function withoutHolder({ config }: Node, observed: ArbiterRecord, record: DataRecord): string | undefined {
+export function recordWithoutHolder(
+  { config }: NodeState,
+  observed: ObservedLease,
+  record: InSyncRecord,
+): string | undefined {
   const { holder } = observed;
   if (!config.fastFailover || holder === undefined || holder === config.id) return undefined;
   const members = record.members.filter((id) => id !== holder);
@@ -166,7 +170,7 @@ export function withoutHolder({ config }: Node, observed: ArbiterRecord, record:
 }
 
 /** Whether reads need everyone's promise, since somebody might take the Lease early. */
-export function needsPromises({ recorded, pending, isUncertain }: Leading): boolean {
+export function needsPromises({ recorded, pending, isUncertain }: LeaderState): boolean {
   const mayBeWritten = pending?.isPromised === true || isUncertain;
   return recorded.isPromised === true || mayBeWritten;
 }
@@ -177,16 +181,16 @@ export function needsPromises({ recorded, pending, isUncertain }: Leading): bool
  * have read that write, and must not have been bound. Only then may the primary replace an older copy with its own
  * state.
  */
-export function isUndisputed(leading: Leading, since: number, now: number): boolean {
+export function isUndisputed(leading: LeaderState, since: number, now: number): boolean {
   if (!needsPromises(leading)) return true;
   const { awaited, replicas } = leading;
   return isConfirmed(leading, now) && awaited.every((id) => (replicas.get(id)?.confirmedSince ?? Infinity) <= since);
 }
 
 /** Whether the record may say that all have promised. `healthy` are the members that need not be removed. */
-export function mayDeclare({ node, at }: Step, leading: Leading, healthy: readonly string[]): boolean {
+export function mayRecordPromises({ node, at }: Step, leading: LeaderState, healthy: readonly string[]): boolean {
   const { recorded, replicas } = leading;
-  const keeps = (replica: Replica | undefined): boolean =>
+  const keeps = (replica: ReplicaProgress | undefined): boolean =>
     replica?.keepsPromises === true &&
     !lapsesOften(replica, at.now) &&
     (recorded.isPromised === true || replica.confirmedUntil > at.now);

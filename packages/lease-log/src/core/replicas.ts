@@ -2,11 +2,12 @@
  * The primary's replication state for each replica: finds the common log prefix, sends entries or a snapshot, and
  * tracks acknowledgements.
  */
-import { NO_LAPSES, noteLapse } from "./lapses.ts";
+
+import { idleHeartbeatMs } from "./idle.ts";
 import type { Ack, StateMessage } from "./messages.ts";
-import { type Leading, type Node, positionAt, type Replica, type Step } from "./node.ts";
-import { askFor } from "./promises.ts";
-import { calmMs } from "./rest.ts";
+import { type LeaderState, type NodeState, positionAt, type ReplicaProgress, type Step } from "./node.ts";
+import { countLapse, NO_LAPSES } from "./promise-lapses.ts";
+import { promiseRequest } from "./promises.ts";
 
 /** How many snapshots are sent at once: each copies the whole state through this process. */
 const MAX_SNAPSHOTS = 2;
@@ -21,7 +22,7 @@ const ALMOST = 0.9;
 const SNAPSHOT_PAUSE_MS = { min: 250, max: 15_000 } as const;
 const NO_PAUSE = { ms: 0, at: Number.NEGATIVE_INFINITY };
 
-export function newReplica(id: string, now: number): Replica {
+export function newReplica(id: string, now: number): ReplicaProgress {
   return {
     id,
     state: "probing",
@@ -36,7 +37,7 @@ export function newReplica(id: string, now: number): Replica {
     heardAt: now,
     busyAt: -Infinity,
     progressAt: now,
-    furthest: 0,
+    highestMatch: 0,
     advancedAt: now,
     downSince: undefined,
     behindSince: now,
@@ -57,7 +58,7 @@ export function newReplica(id: string, now: number): Replica {
   };
 }
 
-function pauseAfter(lastMs: number, isTaken: boolean, now: number): Replica["snapshotPause"] {
+function pauseAfter(lastMs: number, isTaken: boolean, now: number): ReplicaProgress["snapshotPause"] {
   if (isTaken) return NO_PAUSE;
   const { min, max } = SNAPSHOT_PAUSE_MS;
   const ms = Math.min(max, Math.max(min, lastMs * 2));
@@ -65,7 +66,7 @@ function pauseAfter(lastMs: number, isTaken: boolean, now: number): Replica["sna
 }
 
 /** Begins a new session. What was sent or acknowledged in an older one no longer counts. */
-export function probe({ out, at }: Step, leading: Leading, replica: Replica): void {
+export function probe({ out, at }: Step, leading: LeaderState, replica: ReplicaProgress): void {
   const { epoch, dataId } = leading;
   replica.state = "probing";
   replica.session++;
@@ -82,7 +83,7 @@ export function probe({ out, at }: Step, leading: Leading, replica: Replica): vo
  * Promise 4 of the README. The replica catches up from the common prefix by log. It gets a snapshot if the log no
  * longer reaches back that far, or if it has applied more than the common prefix.
  */
-export function onState(step: Step, leading: Leading, replica: Replica, state: StateMessage): void {
+export function onState(step: Step, leading: LeaderState, replica: ReplicaProgress, state: StateMessage): void {
   const { node, out, at } = step;
   heard(replica, at.now, state.isLeaving);
   replica.commandsVersion = state.commandsVersion ?? 0;
@@ -114,7 +115,7 @@ export function onState(step: Step, leading: Leading, replica: Replica, state: S
 }
 
 /** Sends what the window allows. Only one feed at a time: the driver then reports how far it got. */
-export function feed({ node, out }: Step, leading: Leading, replica: Replica): void {
+export function feed({ node, out }: Step, leading: LeaderState, replica: ReplicaProgress): void {
   if (replica.state !== "streaming" || replica.isFeeding) return;
   const isNeeded = replica.needsCheck || replica.next <= node.log.last;
   if (!isNeeded || replica.inFlightBytes >= node.config.replicaWindowBytes) return;
@@ -132,7 +133,7 @@ export function feed({ node, out }: Step, leading: Leading, replica: Replica): v
 
 export function onFed(
   step: Step,
-  leading: Leading,
+  leading: LeaderState,
   input: { to: string; session: number; through: number; sizeBytes: number; isSent: boolean },
 ): void {
   const replica = leading.replicas.get(input.to);
@@ -151,7 +152,7 @@ export function onFed(
 }
 
 /** Returns whether the match advanced. */
-export function onAck(step: Step, leading: Leading, replica: Replica, ack: Ack): boolean {
+export function onAck(step: Step, leading: LeaderState, replica: ReplicaProgress, ack: Ack): boolean {
   const { node, at } = step;
   heard(replica, at.now, ack.isLeaving);
   if (ack.session !== replica.session) {
@@ -167,7 +168,7 @@ export function onAck(step: Step, leading: Leading, replica: Replica, ack: Ack):
   if (ack.confirms > 0) {
     if (replica.confirmedUntil <= at.now) {
       replica.confirmedSince = at.now;
-      noteLapse(replica, at.now);
+      countLapse(replica, at.now);
     }
     replica.confirmedUntil = Math.max(replica.confirmedUntil, ack.confirms);
   }
@@ -177,8 +178,8 @@ export function onAck(step: Step, leading: Leading, replica: Replica, ack: Ack):
     replica.match = Math.min(ack.matched, node.log.last);
     replica.progressAt = at.now;
   }
-  if (replica.match > replica.furthest) {
-    replica.furthest = replica.match;
+  if (replica.match > replica.highestMatch) {
+    replica.highestMatch = replica.match;
     replica.advancedAt = at.now;
   }
   while (replica.inFlight[0] && replica.inFlight[0].through <= replica.match) {
@@ -193,7 +194,7 @@ export function onAck(step: Step, leading: Leading, replica: Replica, ack: Ack):
 }
 
 /** Regular care of one replica: probes, heartbeats, and appends that were lost. */
-export function tend(step: Step, leading: Leading, replica: Replica): void {
+export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaProgress): void {
   const { node, at } = step;
   const { timing } = node.config;
   const { heartbeatMs } = timing;
@@ -204,11 +205,11 @@ export function tend(step: Step, leading: Leading, replica: Replica): void {
   if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
   feed(step, leading, replica);
   const isCalm = replica.match === node.log.last && node.commit === node.log.last;
-  const isDue = at.now - replica.sentAt >= (isCalm ? calmMs(timing) : heartbeatMs) * ALMOST;
+  const isDue = at.now - replica.sentAt >= (isCalm ? idleHeartbeatMs(timing) : heartbeatMs) * ALMOST;
   if (isDue || (replica.state === "streaming" && replica.sentCommit < node.commit)) heartbeat(step, leading, replica);
 }
 
-function heartbeat({ node, out, at }: Step, leading: Leading, replica: Replica): void {
+function heartbeat({ node, out, at }: Step, leading: LeaderState, replica: ReplicaProgress): void {
   replica.sentAt = at.now;
   replica.sentCommit = node.commit;
   out.send(replica.id, {
@@ -219,11 +220,11 @@ function heartbeat({ node, out, at }: Step, leading: Leading, replica: Replica):
     inSync: leading.recorded,
     lease: node.lease,
     echo: replica.echo,
-    confirm: askFor(node, leading, at.now),
+    confirm: promiseRequest(node, leading, at.now),
   });
 }
 
-function heard(replica: Replica, now: number, isLeaving: boolean): void {
+function heard(replica: ReplicaProgress, now: number, isLeaving: boolean): void {
   replica.heardAt = now;
   replica.downSince = undefined;
   replica.isLeaving = isLeaving;
@@ -260,11 +261,12 @@ export function onSnapshotSent({ node, at }: Step, to: string, session: number, 
  * are none. More may be written during a snapshot than the log retains, and without those entries the replica would get
  * snapshot after snapshot. One that falls twice as far behind as it began will not catch up, so the log stays bounded.
  */
-export function neededAfter({ leading, log }: Node): number {
+export function neededAfter({ leading, log }: NodeState): number {
   let lowest = Infinity;
   for (const { catchUp } of leading?.replicas.values() ?? [])
     if (catchUp && log.last - catchUp.after <= catchUp.maxLag) lowest = Math.min(lowest, catchUp.after);
   return lowest;
 }
 
-export const isConnected = ({ state, downSince }: Replica): boolean => state !== "probing" && downSince === undefined;
+export const isConnected = ({ state, downSince }: ReplicaProgress): boolean =>
+  state !== "probing" && downSince === undefined;

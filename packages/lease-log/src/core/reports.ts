@@ -1,9 +1,9 @@
 /** Status reports that members exchange for elections: each one's log position, and when it last heard the primary. */
-import { aliveAt } from "./busy.ts";
+import { lastAliveAt } from "./busy.ts";
 import type { Message } from "./messages.ts";
 import type { Step } from "./node.ts";
 
-export function reportEnd(step: Step, epoch: number): void {
+export function announceStepDown(step: Step, epoch: number): void {
   const { node, out } = step;
   if (node.leading || node.termEpoch !== undefined) return;
   node.endedEpoch = Math.max(node.endedEpoch, epoch);
@@ -21,13 +21,13 @@ export function reportOf({ node, at }: Step): Message {
     inSync,
     last: node.log.lastPosition,
     isLeading: node.leading !== undefined || node.isWaitingToLead,
-    ...(following?.epoch === epochSeen && { heardMs: at.now - aliveAt(following) }),
+    ...(following?.epoch === epochSeen && { heardMs: at.now - lastAliveAt(following) }),
     lease,
     ...(endedEpoch > 0 && { endedEpoch }),
   };
 }
 
-export function askOthers({ node, out, at }: Step, quietMs: number): void {
+export function requestReports({ node, out, at }: Step, quietMs: number): void {
   if (at.now - node.askedAt < quietMs) return;
   if (at.now - node.askedAt > quietMs * 2) node.askingSince = at.now;
   node.askedAt = at.now;

@@ -1,19 +1,19 @@
 /** Derives a member's public status (role, epoch, commit index, replica lag) from the protocol's state. */
 import type { LogStatus } from "../types.ts";
-import type { Leading, Node, Replica } from "./node.ts";
+import type { LeaderState, NodeState, ReplicaProgress } from "./node.ts";
 import { isConnected } from "./replicas.ts";
 
 export type RoleStatus = Pick<LogStatus, "role" | "primary" | "epoch">;
 
 /** The driver asks for this part of the status after each heartbeat and tick, so it must cost little. */
-export const roleOf = (node: Node): RoleStatus => ({
+export const roleOf = (node: NodeState): RoleStatus => ({
   role: node.leading ? "primary" : "replica",
   primary: primaryOf(node),
   epoch: node.leading?.epoch ?? node.following?.epoch ?? node.meta.epochSeen,
 });
 
 /** The core does not know the lag in bytes: the driver adds it. */
-export function statusOf(node: Node, now: number): LogStatus {
+export function statusOf(node: NodeState, now: number): LogStatus {
   const { config, leading, following, meta } = node;
   return {
     id: config.id,
@@ -32,17 +32,22 @@ export function statusOf(node: Node, now: number): LogStatus {
   };
 }
 
-function isFollowing({ leading, following, config }: Node, now: number): boolean {
+function isFollowing({ leading, following, config }: NodeState, now: number): boolean {
   return leading !== undefined || now - (following?.heardAt ?? -Infinity) < config.timing.replicaTimeoutMs;
 }
 
-function primaryOf({ config, leading, following, observed }: Node): string | undefined {
+function primaryOf({ config, leading, following, observed }: NodeState): string | undefined {
   if (leading) return config.id;
   if (following && following.epoch >= (observed?.epoch ?? 0)) return following.leader;
   return observed?.holder === config.id ? undefined : observed?.holder;
 }
 
-function replicaStatus(node: Node, leading: Leading, replica: Replica, now: number): LogStatus["replicas"][number] {
+function replicaStatus(
+  node: NodeState,
+  leading: LeaderState,
+  replica: ReplicaProgress,
+  now: number,
+): LogStatus["replicas"][number] {
   return {
     id: replica.id,
     state: isConnected(replica) ? (replica.state as "snapshot" | "streaming") : "connecting",
@@ -55,7 +60,7 @@ function replicaStatus(node: Node, leading: Leading, replica: Replica, now: numb
   };
 }
 
-function blockedBy({ leading, isForeign, meta }: Node): string | undefined {
+function blockedBy({ leading, isForeign, meta }: NodeState): string | undefined {
   if (isForeign) return `the data here belongs to another cluster (${meta.dataId})`;
   if (!leading) return "not the primary";
   return leading.blocked ?? (leading.handover ? `a switchover to ${leading.handover.to} is under way` : undefined);

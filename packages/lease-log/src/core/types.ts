@@ -1,7 +1,7 @@
 /** The inputs, effects and configuration of the protocol's state machine (core.ts). */
-import type { Arbiter, Position, ReplicationMode } from "../types.ts";
+import type { LeaderElection, Position, ReplicationMode } from "../types.ts";
+import type { LeaseVersion } from "./in-sync-record.ts";
 import type { InSyncSet, Message } from "./messages.ts";
-import type { LeaseMark } from "./record.ts";
 
 /** What a replica keeps durable beside its log. */
 export interface Meta {
@@ -26,10 +26,10 @@ export interface Meta {
    */
   readonly inSync: InSyncSet | undefined;
   /**
-   * The newest state of the Lease that was known when this was written. An older Lease must have been put back from a
-   * copy. Earlier versions don't keep this.
+   * The newest state of the Lease that was known when this was written. An older Lease must have been rolled back from
+   * a copy. Earlier versions don't keep this.
    */
-  readonly lease?: LeaseMark | undefined;
+  readonly lease?: LeaseVersion | undefined;
 }
 
 export interface CoreTiming {
@@ -56,7 +56,7 @@ export interface CoreConfig {
   readonly commandsVersion?: number;
 }
 
-export interface Restored {
+export interface RecoveredState {
   readonly meta: Meta;
   readonly base: Position;
   readonly runs: readonly { readonly epoch: number; readonly first: number }[];
@@ -68,7 +68,7 @@ export interface Restored {
  * When a step happens: the time on this process's monotonic clock, and how many milliseconds the Lease's term has left
  * (0 without one).
  */
-export interface Instant {
+export interface StepTime {
   readonly now: number;
   readonly termLeftMs: number;
 }
@@ -90,9 +90,9 @@ export type Input =
       readonly sizeBytes: number;
       readonly isSent: boolean;
     }
-  | { readonly type: "arbiter"; readonly observed: Arbiter["observed"]; readonly termEpoch: number | undefined }
+  | { readonly type: "election"; readonly observed: LeaderElection["observed"]; readonly termEpoch: number | undefined }
   /** The Lease was renewed or changed in another way. `isKept` asks to remember it on disk. */
-  | { readonly type: "lease"; readonly observed: Arbiter["observed"]; readonly isKept: boolean }
+  | { readonly type: "lease"; readonly observed: LeaderElection["observed"]; readonly isKept: boolean }
   /** The record was written as asked, or (`isWritten` is false) the outcome is unknown. */
   | { readonly type: "recorded"; readonly version: number; readonly isWritten: boolean }
   | { readonly type: "peers"; readonly ids: readonly string[] }
@@ -109,13 +109,13 @@ export type Input =
   | { readonly type: "compacted"; readonly base: Position }
   | { readonly type: "handover"; readonly to: string }
   /** Whether this disk has room. */
-  | { readonly type: "room"; readonly isFull: boolean }
+  | { readonly type: "disk"; readonly isFull: boolean }
   /** This node is about to stop: the others should go on without it. */
   | { readonly type: "leave" }
   /** This node no longer leads that epoch, but the Lease could not be released. */
   | { readonly type: "ended"; readonly epoch: number };
 
-export interface Feed {
+export interface FeedRequest {
   readonly to: string;
   readonly session: number;
   readonly epoch: number;
@@ -130,17 +130,17 @@ export interface Feed {
  * What one step asks for. The driver handles the fields in the order given here.
  *
  * Durability: `meta` and `truncateAfter` must be durable before anything after them is done and before the next step is
- * taken. A `note` is written in the background, and only `record` waits for it: a disk that is slow for a second must
- * not silence a primary. `append` only has to be started. Sends and feeds go out in parallel with it, because no
- * message claims that an entry is durable before a `durable` input says so.
+ * taken. A `backgroundMeta` is written in the background, and only `record` waits for it: a disk that is slow for a
+ * second must not silence a primary. `append` only has to be started. Sends and feeds go out in parallel with it,
+ * because no message claims that an entry is durable before a `durable` input says so.
  */
-export interface Batch {
+export interface EffectBatch {
   readonly meta: Meta | undefined;
   /**
    * The new meta, to be made durable as soon as possible without holding up anything else. Undefined if `meta` is
    * given.
    */
-  readonly note: Meta | undefined;
+  readonly backgroundMeta: Meta | undefined;
   /** Drop the log's entries after this index. */
   readonly truncateAfter: number | undefined;
   /**
@@ -151,12 +151,12 @@ export interface Batch {
     | { readonly epoch: number; readonly opens: boolean; readonly skip: number; readonly count: number }
     | undefined;
   readonly sends: readonly { readonly to: string; readonly message: Message }[];
-  readonly feeds: readonly Feed[];
+  readonly feeds: readonly FeedRequest[];
   /** Apply entries up to this index, which are durable here, and answer their proposals. */
   readonly applyTo: number | undefined;
   /**
-   * Write this set into the Lease's annotation by compare-and-swap, once every note so far is durable. Answer with
-   * `recorded`.
+   * Write this set into the Lease's annotation by compare-and-swap, once every `backgroundMeta` so far is durable.
+   * Answer with `recorded`.
    */
   readonly record: InSyncSet | undefined;
   /** Send a snapshot. Answer with `snapshot-sent`. */

@@ -1,10 +1,10 @@
 /** Encodes new log entries in blocks (entries.ts), writes them to disk, and reports when they are durable. */
 import type { Core } from "../core/core.ts";
-import type { Batch, Input } from "../core/types.ts";
+import type { EffectBatch, Input } from "../core/types.ts";
 import { LeaseLogError } from "../errors.ts";
 import { type Block, encodeBlock, sliceBlock } from "./entries.ts";
 import type { Proposals } from "./proposals.ts";
-import type { Payload } from "./stepper.ts";
+import type { InputPayload } from "./stepper.ts";
 import type { Storage } from "./storage.ts";
 
 const EMPTY = new Uint8Array(0);
@@ -29,7 +29,7 @@ export class Appender {
     this.#hooks = hooks;
   }
 
-  append(append: NonNullable<Batch["append"]>, payload: Payload): void {
+  append(append: NonNullable<EffectBatch["append"]>, payload: InputPayload): void {
     const block = this.#blockOf(append, payload);
     if (payload.proposals) this.#proposals.appended(block.first, payload.proposals);
     this.#storage.append(block).then(
@@ -39,7 +39,10 @@ export class Appender {
     );
   }
 
-  #blockOf({ epoch, opens, skip, count }: NonNullable<Batch["append"]>, { proposals, block }: Payload): Block {
+  #blockOf(
+    { epoch, opens, skip, count }: NonNullable<EffectBatch["append"]>,
+    { proposals, block }: InputPayload,
+  ): Block {
     const { last } = this.#core;
     const first = last - count + 1;
     if (opens) return encodeBlock(first, epoch, [EMPTY]);

@@ -1,6 +1,6 @@
 /**
  * Applies committed entries to the state machine. It does so at once, except that a replica waits while the effect of a
- * slow entry is precomputed on another thread ("prepared", see `LongEntries`). The core counts such an entry as
+ * slow entry is precomputed on another thread ("prepared", see `LongEntryPreparer`). The core counts such an entry as
  * applied, so it is never truncated, and the state is behind only as it is after a crash. It catches up without waiting
  * before the member leads or takes a snapshot.
  *
@@ -9,14 +9,14 @@
  * Time alone is no reason: a preparation that is slow because the machine is busy would be no faster on this thread.
  */
 import type { Core } from "../core/core.ts";
-import type { Batch } from "../core/types.ts";
-import type { Entry, LogStatus, LongEntries } from "../types.ts";
+import type { EffectBatch } from "../core/types.ts";
+import type { Entry, LogStatus, LongEntryPreparer } from "../types.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
 /** Entries that the core has asked to apply. */
-interface Due {
+interface PendingApply {
   readonly to: number;
   readonly since: number;
   /** Whether a long one is among them. Only noted if they have to wait for earlier ones. */
@@ -32,7 +32,7 @@ export class Applier {
   readonly #settings: Settings;
   readonly #wake: () => void;
   /** What is not applied yet, the oldest first. */
-  #due: Due[] = [];
+  #due: PendingApply[] = [];
   #asOf = -Infinity;
   /** The index of the entry that is being prepared. */
   #preparing: number | undefined;
@@ -55,7 +55,7 @@ export class Applier {
   }
 
   /** Call this for every batch. */
-  advance({ applyTo, install }: Pick<Batch, "applyTo" | "install">): void {
+  advance({ applyTo, install }: Pick<EffectBatch, "applyTo" | "install">): void {
     const { longEntries } = this.#settings;
     if (!longEntries || this.#core.isLeading || install) {
       const to = applyTo ?? this.#due.at(-1)?.to;
@@ -74,17 +74,17 @@ export class Applier {
     return this.#due.length === 0 ? undefined : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
   }
 
-  #noteDue(to: number, longEntries: LongEntries): void {
+  #noteDue(to: number, longEntries: LongEntryPreparer): void {
     const last = this.#due.at(-1);
     const behind = last ? this.#storage.cache.entries(last.to + 1, to) : [];
     const hasLong = behind.some(({ command }) => longEntries.isLong(command));
     this.#due.push({ to, since: this.#settings.clock.now(), hasLong, asOf: this.#core.asOf });
   }
 
-  #applyDue(longEntries: LongEntries): void {
+  #applyDue(longEntries: LongEntryPreparer): void {
     const ready = Math.max(this.#prepared, this.#overdue());
     if (this.#preparing === this.#applied + 1 && this.#preparing > ready) return;
-    const entries = this.#entriesTo((this.#due.at(-1) as Due).to);
+    const entries = this.#entriesTo((this.#due.at(-1) as PendingApply).to);
     const long = entries.find(({ index, command }) => index > ready && longEntries.isLong(command));
     this.#apply(long ? entries.slice(0, entries.indexOf(long)) : entries);
     const done = this.#due.findLastIndex(({ to }) => to <= this.#applied);

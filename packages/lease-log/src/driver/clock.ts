@@ -16,4 +16,4 @@ export const systemClock: LogClock = {
   },
 };
 
-export const silent: LogSink = { debug() {}, info() {}, warn() {}, error() {} };
+export const silentLogger: LogSink = { debug() {}, info() {}, warn() {}, error() {} };

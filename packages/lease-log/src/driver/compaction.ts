@@ -23,18 +23,21 @@ const SHORT_LOG_MS = 1000;
 const FULL_LOG_BYTES = 64 << 10;
 const NOTHING = new Uint8Array(0);
 
-type Shortened = Pick<Storage, "bytesAfter" | "indexOfLast" | "dropBefore" | "firstIndex" | "sizeBytes" | "roll">;
-type Needs = Pick<Core, "base" | "neededAfter">;
-type Flushed = Pick<StateMachine, "applied" | "flush">;
+type CompactedStorage = Pick<
+  Storage,
+  "bytesAfter" | "indexOfLast" | "dropBefore" | "firstIndex" | "sizeBytes" | "roll"
+>;
+type RetentionState = Pick<Core, "base" | "neededAfter">;
+type FlushableState = Pick<StateMachine, "applied" | "flush">;
 
 type CompactionSettings = Pick<Settings, "isShort" | "isFull" | "clock"> & {
-  readonly stateMachine: Flushed;
+  readonly stateMachine: FlushableState;
   readonly limits: Pick<LogLimits, "retainBytes">;
 };
 
 export class Compaction {
-  readonly #core: Needs;
-  readonly #storage: Shortened;
+  readonly #core: RetentionState;
+  readonly #storage: CompactedStorage;
   readonly #settings: CompactionSettings;
   readonly #propose: (nothing: Uint8Array) => Promise<unknown>;
   readonly #pins = new Set<{ readonly index: number }>();
@@ -46,8 +49,8 @@ export class Compaction {
 
   /** `propose` is called with an empty entry if the log needs one more entry before it can be cut. */
   constructor(
-    core: Needs,
-    storage: Shortened,
+    core: RetentionState,
+    storage: CompactedStorage,
     settings: CompactionSettings,
     propose: (nothing: Uint8Array) => Promise<unknown>,
   ) {

@@ -7,14 +7,14 @@
  */
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
-import type { Feed, Input } from "../core/types.ts";
+import type { FeedRequest, Input } from "../core/types.ts";
 import type { LogClock } from "../options.ts";
 import { encodeAppend } from "./codec.ts";
 import type { Block } from "./entries.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
-export type Fed = Extract<Input, { readonly type: "fed" }>;
+export type FeedResult = Extract<Input, { readonly type: "fed" }>;
 
 export class Feeder {
   readonly #core: Pick<Core, "leadingEpoch" | "counts">;
@@ -24,12 +24,12 @@ export class Feeder {
   readonly #batchBytes: number;
   /** 0 sends without a pause. */
   readonly #pauseMs: number;
-  readonly #done: (fed: Fed) => void;
+  readonly #done: (fed: FeedResult) => void;
   /**
    * Feeds that wait for the end of the pause. At most one per replica, because the core requests the next one only when
    * it is told of the last.
    */
-  #held: Feed[] = [];
+  #held: FeedRequest[] = [];
   #pausedUntil = -Infinity;
   #cancel: (() => void) | undefined;
 
@@ -39,7 +39,7 @@ export class Feeder {
     storage: Pick<Storage, "cache" | "read">,
     endpoint: Pick<WireEndpoint, "send">,
     { clock, limits, timing, mode }: Pick<Settings, "clock" | "limits" | "timing" | "mode">,
-    done: (fed: Fed) => void,
+    done: (fed: FeedResult) => void,
   ) {
     this.#core = core;
     this.#storage = storage;
@@ -50,7 +50,7 @@ export class Feeder {
     this.#done = done;
   }
 
-  feed(feeds: readonly Feed[]): void {
+  feed(feeds: readonly FeedRequest[]): void {
     if (this.#pauseMs === 0 || feeds.length === 0) {
       for (const feed of feeds) this.#feedNow(feed);
       return;
@@ -76,7 +76,7 @@ export class Feeder {
     for (const feed of held) this.#feedNow(feed);
   }
 
-  #feedNow(feed: Feed): void {
+  #feedNow(feed: FeedRequest): void {
     const from = feed.after.index + 1;
     const isEmpty = feed.through < from;
     const blocks = isEmpty ? [] : this.#storage.cache.blocks(from, feed.through, this.#batchBytes);
@@ -91,7 +91,7 @@ export class Feeder {
     );
   }
 
-  #send(feed: Feed, blocks: readonly Block[]): Fed {
+  #send(feed: FeedRequest, blocks: readonly Block[]): FeedResult {
     const { to, session, epoch, after: prev, commit, echo } = feed;
     // After the core asked for this feed, this node may have stopped leading, and its log may have been truncated.
     if (this.#core.leadingEpoch !== epoch) return notSent(feed);
@@ -111,7 +111,7 @@ export class Feeder {
   }
 }
 
-const notSent = ({ to, session, after }: Feed): Fed => ({
+const notSent = ({ to, session, after }: FeedRequest): FeedResult => ({
   type: "fed",
   to,
   session,

@@ -4,27 +4,27 @@
  */
 import type { Input } from "../core/types.ts";
 import type { LogClock } from "../options.ts";
-import type { Arbiter } from "../types.ts";
+import type { LeaderElection } from "../types.ts";
 import { PrimaryWatch, type WatchedCore } from "./primary-watch.ts";
 
 const KEEP_MS = 30_000;
 
 export class LeaseWatch {
-  readonly #arbiter: Pick<Arbiter, "observed">;
+  readonly #arbiter: Pick<LeaderElection, "observed">;
   readonly #clock: Pick<LogClock, "now">;
   readonly #primary: PrimaryWatch;
   readonly #submit: (input: Input) => void;
-  #seen: Arbiter["observed"];
+  #seen: LeaderElection["observed"];
   #keptAt = -Infinity;
 
   constructor(
-    arbiter: Pick<Arbiter, "observed" | "takeEarly">,
+    election: Pick<LeaderElection, "observed" | "takeEarly">,
     clock: Pick<LogClock, "now">,
     submit: (input: Input) => void,
     core: WatchedCore,
   ) {
-    this.#primary = new PrimaryWatch(core, arbiter, clock);
-    this.#arbiter = arbiter;
+    this.#primary = new PrimaryWatch(core, election, clock);
+    this.#arbiter = election;
     this.#clock = clock;
     this.#submit = submit;
   }

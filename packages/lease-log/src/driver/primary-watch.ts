@@ -3,7 +3,7 @@
  */
 import type { Core } from "../core/core.ts";
 import type { LogClock } from "../options.ts";
-import type { Arbiter, EarlyRules } from "../types.ts";
+import type { EarlyTakeoverRules, LeaderElection } from "../types.ts";
 
 /**
  * How often the election is woken again. It continues on its own; waking it helps if it could not read the Lease, or
@@ -15,20 +15,20 @@ export type WatchedCore = Pick<Core, "isPrimarySilent" | "mayTakeEarly" | "isUnd
 
 export class PrimaryWatch {
   readonly #core: WatchedCore;
-  readonly #arbiter: Pick<Arbiter, "takeEarly">;
+  readonly #arbiter: Pick<LeaderElection, "takeEarly">;
   readonly #clock: Pick<LogClock, "now">;
-  readonly #rules: EarlyRules;
+  readonly #rules: EarlyTakeoverRules;
   #wokenAt = -Infinity;
 
-  constructor(core: WatchedCore, arbiter: Pick<Arbiter, "takeEarly">, clock: Pick<LogClock, "now">) {
+  constructor(core: WatchedCore, election: Pick<LeaderElection, "takeEarly">, clock: Pick<LogClock, "now">) {
     this.#core = core;
-    this.#arbiter = arbiter;
+    this.#arbiter = election;
     this.#clock = clock;
     this.#rules = {
       mayTake: (record) => core.mayTakeEarly(record, clock.now()),
       isUndisputed: (sinceMs) => core.isUndisputed(sinceMs, clock.now()),
     };
-    arbiter.takeEarly?.(this.#rules);
+    election.takeEarly?.(this.#rules);
   }
 
   check(): void {

@@ -1,34 +1,41 @@
 /** Implements `ReplicatedLog`: connects the pure protocol (../core) to disk, network, Lease and state machine. */
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
-import type { Batch, Input, Instant, Meta } from "../core/types.ts";
+import type { EffectBatch, Input, Meta, StepTime } from "../core/types.ts";
 import { LeaseLogError } from "../errors.ts";
-import type { Arbiter, ArbiterRecord, Candidacy, LogStatus, OpenReplicatedLog, ProposeOptions } from "../types.ts";
+import type {
+  Candidacy,
+  LeaderElection,
+  LogStatus,
+  ObservedLease,
+  OpenReplicatedLog,
+  ProposeOptions,
+} from "../types.ts";
 import { Appender } from "./appender.ts";
 import { Applier } from "./applier.ts";
-import { Beat } from "./beat.ts";
 import { Compaction } from "./compaction.ts";
-import { depart, successors } from "./departure.ts";
+import { type DiskFullTracker, isNoSpace } from "./disk-full.ts";
 import { Feeder } from "./feeder.ts";
 import { Handover } from "./handover.ts";
 import { LeaseWatch } from "./lease-watch.ts";
-import { letLeaseGo } from "./letting-go.ts";
 import { MetaWriter } from "./meta-writer.ts";
 import { persistTo } from "./persist.ts";
 import { Proposals } from "./proposals.ts";
 import { writeRecord } from "./record-writer.ts";
+import { releaseLease } from "./release-lease.ts";
 import { type RoleState, Roles } from "./roles.ts";
-import { isNoSpace, type Room } from "./room.ts";
 import type { Settings } from "./settings.ts";
+import { leaveGroup, successors } from "./shutdown.ts";
 import { SnapshotExchange } from "./snapshots.ts";
-import { isRare, type Payload, Stepper } from "./stepper.ts";
+import { type InputPayload, isOffFastPath, Stepper } from "./stepper.ts";
 import type { Storage } from "./storage.ts";
+import { Ticker } from "./ticker.ts";
 import { createTransport, sendMessage } from "./transport.ts";
 
 export class LogDriver implements OpenReplicatedLog {
   readonly #settings: Settings;
   readonly #storage: Storage;
-  readonly #room: Room;
+  readonly #diskFull: DiskFullTracker;
   readonly #core: Core;
   readonly #stepper: Stepper;
   readonly #endpoint: WireEndpoint;
@@ -38,7 +45,7 @@ export class LogDriver implements OpenReplicatedLog {
   readonly #snapshots: SnapshotExchange;
   readonly #appender: Appender;
   readonly #applier: Applier;
-  readonly #beat: Beat;
+  readonly #ticker: Ticker;
   readonly #roles = new Roles();
   readonly #stops: (() => void)[] = [];
   readonly #meta: MetaWriter;
@@ -50,14 +57,18 @@ export class LogDriver implements OpenReplicatedLog {
   #started: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
 
-  constructor(settings: Settings, storage: Storage, room: Room, core: Core, meta: Meta) {
+  constructor(settings: Settings, storage: Storage, diskFull: DiskFullTracker, core: Core, meta: Meta) {
     this.#settings = settings;
     this.#storage = storage;
-    this.#room = room;
+    this.#diskFull = diskFull;
     this.#core = core;
-    this.#meta = new MetaWriter(meta, (next) => room.wait(() => storage.writeMeta(next)), settings.metrics);
+    this.#meta = new MetaWriter(
+      meta,
+      (next) => diskFull.retryWhileFull(() => storage.writeMeta(next)),
+      settings.metrics,
+    );
     this.#proposals = new Proposals(settings.limits);
-    const submit = (input: Input, payload?: Payload) => this.#stepper.submit(input, payload);
+    const submit = (input: Input, payload?: InputPayload) => this.#stepper.submit(input, payload);
     this.#compaction = new Compaction(core, storage, settings, (nothing) => this.propose(nothing));
     this.#snapshots = new SnapshotExchange(settings, storage, {
       pin: () => this.#compaction.pin(),
@@ -75,14 +86,14 @@ export class LogDriver implements OpenReplicatedLog {
     });
     this.#applier = new Applier(core, storage, this.#proposals, settings, () => submit({ type: "tick" }));
     this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit);
-    const lease = new LeaseWatch(settings.arbiter, settings.clock, submit, core);
-    this.#beat = new Beat(settings, {
+    const lease = new LeaseWatch(settings.election, settings.clock, submit, core);
+    this.#ticker = new Ticker(settings, {
       tick: () => this.#onTick(lease),
-      restMs: () => core.restMs(this.#instant()),
-      waits: (ms) => this.#endpoint.expectTurn(ms),
+      tickDelayMs: () => core.tickDelayMs(this.#instant()),
+      scheduled: (ms) => this.#endpoint.expectTurn(ms),
     });
     this.#stepper = new Stepper(core, {
-      instant: () => this.#instant(),
+      stepTime: () => this.#instant(),
       persist: persistTo(this.#meta, storage, settings.logger, (error) => this.#fail(error)),
       perform: (input, batch, payload) => this.#perform(input, batch, payload),
       drop: (payload) => this.#refuseAll(payload),
@@ -104,7 +115,7 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   async #start(): Promise<void> {
-    const { arbiter, peers, clock, timing } = this.#settings;
+    const { election, peers, clock, timing } = this.#settings;
     await this.#endpoint.start();
     const connect = () => {
       this.#endpoint.setPeers(peers.peers());
@@ -113,8 +124,8 @@ export class LogDriver implements OpenReplicatedLog {
     connect();
     this.#stops.push(
       peers.subscribe(connect),
-      arbiter.subscribe(({ observed, term }) => this.#onArbiter(observed, term?.epoch)),
-      this.#beat.start(),
+      election.subscribe(({ observed, term }) => this.#onArbiter(observed, term?.epoch)),
+      this.#ticker.start(),
       clock.every(timing.compactMs, () => this.#compact()),
     );
   }
@@ -137,7 +148,7 @@ export class LogDriver implements OpenReplicatedLog {
 
   async #close(): Promise<void> {
     for (const stop of this.#stops.splice(0)) stop();
-    this.#room.stop();
+    this.#diskFull.stop();
     this.#feeder.stop();
     await this.#stepper.halt();
     await this.#meta.done().catch(() => undefined);
@@ -152,13 +163,13 @@ export class LogDriver implements OpenReplicatedLog {
     const node = {
       status: () => this.status(),
       isLeading: () => this.#core.isLeading,
-      isReleased: () => this.#core.isReleased,
+      hasLeftInSyncSet: () => this.#core.hasLeftInSyncSet,
       isConnected: (peer: string) => this.#endpoint.isConnected(peer),
       handOver: (to: string, withinMs: number) => this.#handOver(to, withinMs),
       announce: () => this.#stepper.submit({ type: "leave" }),
       stepDown: () => this.#letGo("stopping"),
     };
-    const problem = await depart(node, clock, timing.tickMs);
+    const problem = await leaveGroup(node, clock, timing.tickMs);
     if (problem !== undefined) logger.warn({ error: problem }, "stopping without a hand-over");
   }
 
@@ -184,7 +195,7 @@ export class LogDriver implements OpenReplicatedLog {
     if (this.#failure) return this.#failure;
     if (!this.#core.isLeading) return this.#notPrimary();
     const { blocked } = this.#core;
-    if (this.#room.refusal) return this.#room.refusal;
+    if (this.#diskFull.refusal) return this.#diskFull.refusal;
     return blocked === undefined ? undefined : new LeaseLogError("blocked", `writes are blocked: ${blocked}`);
   }
 
@@ -227,7 +238,7 @@ export class LogDriver implements OpenReplicatedLog {
     return this.#core.commandsVersion;
   }
 
-  candidacy(record: ArbiterRecord | undefined): Candidacy {
+  candidacy(record: ObservedLease | undefined): Candidacy {
     if (this.#failure) return { abstain: this.#failure.message };
     // Abstain from the moment the node begins to stop. Otherwise it could take back the Lease that it has just released
     // for a successor that is slow to come.
@@ -247,7 +258,7 @@ export class LogDriver implements OpenReplicatedLog {
     await handover.result;
   }
 
-  #began(handover: Handover, { handoverFailed }: Batch): void {
+  #began(handover: Handover, { handoverFailed }: EffectBatch): void {
     if (handoverFailed !== undefined) handover.giveUp(handoverFailed);
     else this.#handover = handover;
   }
@@ -258,7 +269,7 @@ export class LogDriver implements OpenReplicatedLog {
       ...replica,
       lagBytes: replica.lagEntries === 0 ? 0 : this.#storage.bytesAfter(replica.durableIndex),
     }));
-    const blocked = this.#failure?.message ?? this.#room.problem ?? status.blocked;
+    const blocked = this.#failure?.message ?? this.#diskFull.problem ?? status.blocked;
     return { ...status, ...this.#applier.lag, replicas, blocked };
   }
 
@@ -266,9 +277,9 @@ export class LogDriver implements OpenReplicatedLog {
     return this.#roles.subscribe(listener);
   }
 
-  #instant(): Instant {
-    const { arbiter, clock } = this.#settings;
-    const { term } = arbiter;
+  #instant(): StepTime {
+    const { election, clock } = this.#settings;
+    const { term } = election;
     // Ignore a newer term that the core does not know of yet: another node may have led between the two.
     const termLeftMs = term?.epoch === this.#termEpoch ? (term?.remainingMs() ?? 0) : 0;
     // `isValid` ends a term that has run out. Call it only then: every read passes here, and clocks cost time.
@@ -276,9 +287,9 @@ export class LogDriver implements OpenReplicatedLog {
     return { now: clock.now(), termLeftMs };
   }
 
-  #onArbiter(observed: Arbiter["observed"], termEpoch: number | undefined): void {
+  #onArbiter(observed: LeaderElection["observed"], termEpoch: number | undefined): void {
     this.#termEpoch = termEpoch;
-    this.#stepper.submit({ type: "arbiter", observed, termEpoch });
+    this.#stepper.submit({ type: "election", observed, termEpoch });
   }
 
   #onTick(lease: LeaseWatch): void {
@@ -286,9 +297,9 @@ export class LogDriver implements OpenReplicatedLog {
     this.#stepper.submit({ type: "tick" });
     this.#storage.cache.trim(this.#settings.stateMachine.applied().index);
     if (this.#compaction.isDue) this.#compact();
-    const isFull = this.#room.review(this.#settings.isFull());
-    if (isFull !== undefined) this.#stepper.submit({ type: "room", isFull });
-    if (this.#room.isFullForLong(this.#settings.timing)) this.#yieldToRoom();
+    const isFull = this.#diskFull.pollChange(this.#settings.isFull());
+    if (isFull !== undefined) this.#stepper.submit({ type: "disk", isFull });
+    if (this.#diskFull.isFullForLong(this.#settings.timing)) this.#yieldToRoom();
   }
 
   /** While the disk is full, writes wait or are refused here. Hands over to a replica that has everything, and room. */
@@ -299,22 +310,22 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   #letGo(reason: string, to?: string): Promise<void> {
-    return letLeaseGo(this.#settings, this.#core, (input) => this.#stepper.submit(input), reason, to);
+    return releaseLease(this.#settings, this.#core, (input) => this.#stepper.submit(input), reason, to);
   }
 
-  #perform(input: Input, batch: Batch, payload: Payload): void {
-    this.#beat.note(input);
+  #perform(input: Input, batch: EffectBatch, payload: InputPayload): void {
+    this.#ticker.onInput(input);
     if (batch.append) this.#appender.append(batch.append, payload);
     else if (payload.proposals) this.#refuseAll(payload);
     for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, message);
     this.#feeder.feed(batch.feeds);
     this.#applier.advance(batch);
     if (batch.lost !== undefined) this.#lose(batch.lost);
-    if (isRare(input, batch)) this.#performRare(input, batch);
+    if (isOffFastPath(input, batch)) this.#performRare(input, batch);
     if (this.#barriers.length > 0 && this.canRead()) for (const barrier of this.#barriers.splice(0)) barrier.resolve();
   }
 
-  #performRare(input: Input, batch: Batch): void {
+  #performRare(input: Input, batch: EffectBatch): void {
     const { logger } = this.#settings;
     if (batch.record) writeRecord(this.#settings, this.#meta, batch.record, this.#stepper);
     for (const { to, session, epoch } of batch.snapshots) void this.#sendSnapshot(to, session, epoch);
@@ -327,7 +338,7 @@ export class LogDriver implements OpenReplicatedLog {
     this.#announce(input);
   }
 
-  #refuseAll({ proposals = [] }: Payload): void {
+  #refuseAll({ proposals = [] }: InputPayload): void {
     for (const proposal of proposals) this.#proposals.refuse(proposal, this.#notPrimary());
   }
 
@@ -339,13 +350,13 @@ export class LogDriver implements OpenReplicatedLog {
   #compact(): void {
     this.#compaction.run().then(
       (first) => {
-        this.#room.noteFlush();
+        this.#diskFull.recordFlush();
         const epoch = first === undefined ? undefined : this.#core.epochAt(first);
         if (first !== undefined && epoch !== undefined)
           this.#stepper.submit({ type: "compacted", base: { epoch, index: first } });
       },
       (error: unknown) => {
-        if (isNoSpace(error)) this.#room.noteFlush(error);
+        if (isNoSpace(error)) this.#diskFull.recordFlush(error);
         else this.#fail(new LeaseLogError("failed", `the state can't be flushed: ${String(error)}`, { cause: error }));
       },
     );
@@ -358,7 +369,7 @@ export class LogDriver implements OpenReplicatedLog {
       this.#settings.metrics.becamePrimary?.(role.epoch);
       this.#settings.logger.info({ epoch: role.epoch, inSync }, "replication: is the primary");
     }
-    if (!isLeading && input.type === "arbiter" && this.#proposals.hasStaged) this.#lose("not the primary");
+    if (!isLeading && input.type === "election" && this.#proposals.hasStaged) this.#lose("not the primary");
   }
 
   #lose(reason: string): void {

@@ -12,8 +12,8 @@ import {
   type ReplicatedLogOptions,
   resolveNumbers,
 } from "../options.ts";
-import type { Arbiter, LongEntries, PeerDirectory, ReplicationMode, StateMachine } from "../types.ts";
-import { silent, systemClock } from "./clock.ts";
+import type { LeaderElection, LongEntryPreparer, PeerDirectory, ReplicationMode, StateMachine } from "../types.ts";
+import { silentLogger, systemClock } from "./clock.ts";
 
 export const DEFAULT_ANNOTATION = "coracle.dev/in-sync";
 
@@ -21,10 +21,10 @@ export const DEFAULT_ANNOTATION = "coracle.dev/in-sync";
 export interface Settings {
   readonly id: string;
   readonly dir: string;
-  readonly arbiter: Arbiter;
+  readonly election: LeaderElection;
   readonly peers: PeerDirectory;
   readonly stateMachine: StateMachine;
-  readonly longEntries: LongEntries | undefined;
+  readonly longEntries: LongEntryPreparer | undefined;
   readonly mode: ReplicationMode;
   readonly minInSync: number;
   readonly listen: boolean;
@@ -63,7 +63,7 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
   return {
     id: options.id,
     dir: options.dir,
-    arbiter: options.arbiter,
+    election: options.arbiter,
     peers: options.peers,
     stateMachine: options.stateMachine,
     longEntries: options.longEntries,
@@ -84,7 +84,7 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
     commandsVersion: options.commandsVersion ?? 0,
     clock: offset(options.clock ?? clockOf(options.arbiter), options.random ?? Math.random),
     random: options.random ?? Math.random,
-    logger: options.logger ?? silent,
+    logger: options.logger ?? silentLogger,
     metrics: options.metrics ?? {},
     timing: resolveNumbers(defaults, options.timing, "timing"),
     limits: resolveNumbers(DEFAULT_LIMITS, options.limits, "limits"),
@@ -92,8 +92,8 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
   };
 }
 
-const clockOf = (arbiter: Arbiter): LogClock =>
-  arbiter.now ? { ...systemClock, now: arbiter.now.bind(arbiter) } : systemClock;
+const clockOf = (election: LeaderElection): LogClock =>
+  election.now ? { ...systemClock, now: election.now.bind(election) } : systemClock;
 
 /**
  * Starts the clock at a random time. Peers send this clock's times back, and this tells them from those of an earlier

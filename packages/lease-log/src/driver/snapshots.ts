@@ -5,7 +5,7 @@ import type { Position } from "../types.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
-interface Offer {
+interface SnapshotOffer {
   readonly epoch: number;
   readonly at: Position;
   /** About how many bytes the state takes on disk; 0 if the state machine doesn't tell, as in earlier versions. */
@@ -87,7 +87,7 @@ export class SnapshotExchange {
    * Refuses a snapshot that can't fit. The data here is kept and can be read until there is room for a copy in its
    * place.
    */
-  #checkRoom({ sizeBytes }: Offer): void {
+  #checkRoom({ sizeBytes }: SnapshotOffer): void {
     const { hasRoomFor, logger, dir } = this.#settings;
     const wasTooLarge = this.#isTooLarge;
     this.#isTooLarge = !hasRoomFor(sizeBytes);
@@ -103,7 +103,7 @@ export class SnapshotExchange {
    * at any point leaves a replica that copies again, never half a state that counts. If this fails, the log begins at
    * whatever the state is.
    */
-  async #install(from: string, { at }: Offer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async #install(from: string, { at }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
     const count = { bytes: 0 };
@@ -131,9 +131,9 @@ export class SnapshotExchange {
 }
 
 /** Throws LeaseLogError `failed` on a malformed header. */
-function readOffer(header: Buffer): Offer {
+function readOffer(header: Buffer): SnapshotOffer {
   try {
-    const { epoch, at, sizeBytes = 0 } = JSON.parse(header.toString("utf8")) as Offer;
+    const { epoch, at, sizeBytes = 0 } = JSON.parse(header.toString("utf8")) as SnapshotOffer;
     if ([epoch, at.epoch, at.index, sizeBytes].every(Number.isInteger)) return { epoch, at, sizeBytes };
   } catch {
     // Malformed: throws below.

@@ -5,49 +5,49 @@
  * queue.
  */
 import type { Core } from "../core/core.ts";
-import type { Batch, Input, Instant } from "../core/types.ts";
+import type { EffectBatch, Input, StepTime } from "../core/types.ts";
 import { LeaseLogError } from "../errors.ts";
 import type { Proposal } from "./proposals.ts";
 
 /** Data that comes with an input but does not concern the core. */
-export interface Payload {
+export interface InputPayload {
   readonly proposals?: readonly Proposal[];
   readonly block?: Buffer;
   /** Called once the batch was performed. */
-  readonly done?: (batch: Batch) => void;
+  readonly done?: (batch: EffectBatch) => void;
 }
 
-export interface Effects {
+export interface StepperHooks {
   /** The current time, and how much is left of the term that the core knows of. */
-  instant(): Instant;
+  stepTime(): StepTime;
   /**
    * Performs the first half of a batch: what must be durable before the rest. Undefined if there is nothing to wait
    * for.
    */
-  persist(batch: Batch): Promise<void> | undefined;
+  persist(batch: EffectBatch): Promise<void> | undefined;
   /** Performs the rest of the batch. */
-  perform(input: Input, batch: Batch, payload: Payload): void;
+  perform(input: Input, batch: EffectBatch, payload: InputPayload): void;
   /** Called if the input that this payload came with is no longer accepted. */
-  drop(payload: Payload): void;
+  drop(payload: InputPayload): void;
   /** Reports a permanent failure: of the disk, or a defect. */
   fail(error: LeaseLogError): void;
 }
 
 export class Stepper {
   readonly #core: Core;
-  readonly #effects: Effects;
-  #queue: { readonly input: Input; readonly payload: Payload }[] = [];
+  readonly #hooks: StepperHooks;
+  #queue: { readonly input: Input; readonly payload: InputPayload }[] = [];
   #isRunning = false;
   #isHalted = false;
   #idle: (() => void)[] = [];
 
-  constructor(core: Core, effects: Effects) {
+  constructor(core: Core, hooks: StepperHooks) {
     this.#core = core;
-    this.#effects = effects;
+    this.#hooks = hooks;
   }
 
-  submit(input: Input, payload: Payload = NONE): void {
-    if (this.#isHalted) this.#effects.drop(payload);
+  submit(input: Input, payload: InputPayload = NONE): void {
+    if (this.#isHalted) this.#hooks.drop(payload);
     else this.#queue.push({ input, payload });
     if (!this.#isHalted && !this.#isRunning) this.#run();
   }
@@ -65,8 +65,8 @@ export class Stepper {
         const batchOfInputs = this.#queue;
         this.#queue = [];
         for (const [i, { input, payload }] of batchOfInputs.entries()) {
-          const batch = this.#core.step(input, this.#effects.instant());
-          const persisted = this.#effects.persist(batch);
+          const batch = this.#core.step(input, this.#hooks.stepTime());
+          const persisted = this.#hooks.persist(batch);
           if (persisted) {
             this.#queue.unshift(...batchOfInputs.slice(i + 1));
             this.#resumeAfter(persisted, input, batch, payload);
@@ -74,54 +74,54 @@ export class Stepper {
           }
           this.#finish(input, batch, payload);
           if (!this.#isHalted) continue;
-          for (const rest of batchOfInputs.slice(i + 1)) this.#effects.drop(rest.payload);
+          for (const rest of batchOfInputs.slice(i + 1)) this.#hooks.drop(rest.payload);
           break;
         }
       }
     } catch (error) {
       this.#fail(error);
     }
-    this.#rest();
+    this.#becomeIdle();
   }
 
-  #resumeAfter(persisted: Promise<void>, input: Input, batch: Batch, payload: Payload): void {
+  #resumeAfter(persisted: Promise<void>, input: Input, batch: EffectBatch, payload: InputPayload): void {
     persisted
       .then(() => this.#finish(input, batch, payload))
       .then(
         () => this.#run(),
         (error: unknown) => {
           this.#fail(error);
-          this.#rest();
+          this.#becomeIdle();
         },
       );
   }
 
-  #finish(input: Input, batch: Batch, payload: Payload): void {
-    this.#effects.perform(input, batch, payload);
+  #finish(input: Input, batch: EffectBatch, payload: InputPayload): void {
+    this.#hooks.perform(input, batch, payload);
     payload.done?.(batch);
   }
 
-  #rest(): void {
+  #becomeIdle(): void {
     this.#isRunning = false;
     for (const resolve of this.#idle.splice(0)) resolve();
   }
 
   #halt(): void {
     this.#isHalted = true;
-    for (const { payload } of this.#queue.splice(0)) this.#effects.drop(payload);
+    for (const { payload } of this.#queue.splice(0)) this.#hooks.drop(payload);
   }
 
   #fail(error: unknown): void {
     this.#halt();
     const message = error instanceof Error ? error.message : String(error);
-    this.#effects.fail(error instanceof LeaseLogError ? error : new LeaseLogError("failed", message, { cause: error }));
+    this.#hooks.fail(error instanceof LeaseLogError ? error : new LeaseLogError("failed", message, { cause: error }));
   }
 }
 
-const NONE: Payload = {};
+const NONE: InputPayload = {};
 
 /** Whether a batch may contain anything besides appends, sends and commits. */
-export function isRare(input: Input, batch: Batch): boolean {
+export function isOffFastPath(input: Input, batch: EffectBatch): boolean {
   if (input.type !== "durable" && input.type !== "fed" && input.type !== "propose" && input.type !== "message")
     return true;
   if (input.type === "message" && input.message.type !== "ack" && input.message.type !== "append") return true;

@@ -1,7 +1,7 @@
 /** Log and meta file of one node on disk, with the newest entries in memory; recovery at open. */
 import { join } from "node:path";
 import { openWal, type Wal, WalError } from "@coracle/wal";
-import type { Meta, Restored } from "../core/types.ts";
+import type { Meta, RecoveredState } from "../core/types.ts";
 import { LeaseLogError } from "../errors.ts";
 import type { LogLimits } from "../options.ts";
 import type { Position } from "../types.ts";
@@ -58,7 +58,7 @@ export class Storage {
   async recover(
     applied: Position,
     freshDataId: string,
-  ): Promise<{ readonly restored: Restored; readonly warning: string | undefined }> {
+  ): Promise<{ readonly restored: RecoveredState; readonly warning: string | undefined }> {
     const found = await readMeta(this.#metaPath);
     const meta = found ?? emptyMeta(freshDataId);
     const log = await this.#scan(applied.index);

@@ -5,9 +5,9 @@ import type { Input } from "../core/types.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
 import { checkBlock } from "./entries.ts";
 import type { Settings } from "./settings.ts";
-import type { Payload } from "./stepper.ts";
+import type { InputPayload } from "./stepper.ts";
 
-type Submit = (input: Input, payload?: Payload) => void;
+type Submit = (input: Input, payload?: InputPayload) => void;
 type TakeStream = (from: string, header: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>;
 
 export function createTransport(settings: Settings, submit: Submit, stream: TakeStream): WireEndpoint {

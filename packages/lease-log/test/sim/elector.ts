@@ -3,9 +3,9 @@
  * from when it observed the last change. It sends one request at a time, and answers may be lost.
  */
 import type { NodeClock, Random, Versioned, VersionedObject } from "@coracle/sim";
-import type { ArbiterRecord, Candidacy, EarlyRules } from "../../src/index.ts";
+import type { Candidacy, EarlyTakeoverRules, ObservedLease } from "../../src/index.ts";
 
-export interface LeaseValue extends ArbiterRecord {
+export interface LeaseValue extends ObservedLease {
   /** Increases with each write within an epoch. */
   readonly renewal: number;
   readonly handTo: string | undefined;
@@ -21,7 +21,7 @@ const EARLY = { retryMs: 25, timeoutMs: 500 };
 const RELEASE = 0.001;
 
 export interface ElectorHooks {
-  candidacy(record: ArbiterRecord | undefined, now: number): Candidacy;
+  candidacy(record: ObservedLease | undefined, now: number): Candidacy;
   /** Called when the observed Lease or the term has changed. */
   changed(): void;
   /** Runs the task once the node is awake, or never if the node has crashed. */
@@ -34,7 +34,7 @@ export class Elector {
   readonly #clock: NodeClock;
   readonly #random: Random;
   readonly #hooks: ElectorHooks;
-  observed: ArbiterRecord | undefined;
+  observed: ObservedLease | undefined;
   termEpoch: number | undefined;
   #seen: Versioned<LeaseValue> | undefined;
   #seenAt = 0;
@@ -44,7 +44,7 @@ export class Elector {
   #deadline = 0;
   #pauseUntil = 0;
   #change: { readonly annotations: Record<string, string>; readonly done: (isWritten: boolean) => void } | undefined;
-  #early: EarlyRules | undefined;
+  #early: EarlyTakeoverRules | undefined;
   #cancelPause: () => void = () => {};
   #isPausing = false;
   #isReleasing: { readonly handTo: string | undefined } | undefined;
@@ -74,7 +74,7 @@ export class Elector {
     this.#endTerm();
   }
 
-  takeEarly(rules: EarlyRules): void {
+  takeEarly(rules: EarlyTakeoverRules): void {
     const isNews = this.#early !== undefined;
     this.#early = rules;
     if (!isNews || !this.#isPausing) return;

@@ -64,8 +64,8 @@ export class Failovers implements FaultSource {
       this.#isolate(id, others);
     },
     (id) => {
-      this.#note("let go", id);
-      this.#group.node(id)?.letGo();
+      this.#note("release", id);
+      this.#group.node(id)?.releaseLease();
     },
     (id, others) => {
       this.#note("hand over", id);

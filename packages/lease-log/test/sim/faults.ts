@@ -125,7 +125,7 @@ export class Faults implements FaultSource {
     ["replay", ({ id, others }) => this.#replay(this.#random.pick(others), id)],
     ["depose, and replay", ({ primary }) => primary && this.#depose(primary.id)],
     ["switchover", ({ primary, id }) => primary?.handOver(id)],
-    ["let go", ({ primary }) => primary?.letGo()],
+    ["release", ({ primary }) => primary?.releaseLease()],
     ["wipe", ({ id }) => this.#wipe(id)],
     ["delete the Lease", () => this.#deleteLease()],
     ["put the Lease back", () => this.#group.putLeaseBack()],

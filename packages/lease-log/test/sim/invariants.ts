@@ -4,12 +4,12 @@
  */
 import type { Core } from "../../src/core/core.ts";
 import type { Ack } from "../../src/core/messages.ts";
-import type { Batch, Meta } from "../../src/core/types.ts";
+import type { EffectBatch, Meta } from "../../src/core/types.ts";
 import type { Position } from "../../src/index.ts";
 import type { NodeDisk } from "./node.ts";
 
 /** The rules that a batch breaks, given the disk as it is before the batch is performed. */
-export function brokenBy(batch: Batch, disk: NodeDisk, coreOf: (id: string) => Core | undefined): string[] {
+export function brokenBy(batch: EffectBatch, disk: NodeDisk, coreOf: (id: string) => Core | undefined): string[] {
   const meta = batch.meta ?? disk.meta.value;
   const broken = batch.meta ? brokenMeta(disk.meta.value, batch.meta) : [];
   for (const { to, message } of batch.sends) {

@@ -1,7 +1,7 @@
 /** The kinds of runs: what happens in each, and how much a run does at least. */
 import { LONG, type RunOptions, type RunResult, SHORT } from "./world.ts";
 
-export interface Kind {
+export interface RunKind {
   readonly name: string;
   /** One in this many seeds runs this kind. A long run takes as much time as twenty short ones. */
   readonly oneIn: number;
@@ -15,42 +15,42 @@ export interface Kind {
   };
 }
 
-export const FAST: Kind["options"] = { fastFailover: "all", pace: SHORT };
-export const MIXED: Kind["options"] = { fastFailover: "some", pace: SHORT };
-export const DISPUTED: Kind["options"] = {
+export const FAST: RunKind["options"] = { fastFailover: "all", pace: SHORT };
+export const MIXED: RunKind["options"] = { fastFailover: "some", pace: SHORT };
+export const DISPUTED: RunKind["options"] = {
   fastFailover: "all",
   isDisputed: true,
   pace: { ...SHORT, faultyMs: 15_000, pauseMs: 500 },
 };
-export const FAILING_OVER: Kind["options"] = {
+export const FAILING_OVER: RunKind["options"] = {
   fastFailover: "all",
   isFailingOver: true,
   pace: { ...SHORT, faultyMs: 20_000, pauseMs: 300 },
 };
-const BUSY: Kind["options"] = { fastFailover: "all", isBusy: true, pace: { ...LONG, pauseMs: 300 } };
-export const STUTTERING: Kind["options"] = {
+const BUSY: RunKind["options"] = { fastFailover: "all", isBusy: true, pace: { ...LONG, pauseMs: 300 } };
+export const STUTTERING: RunKind["options"] = {
   fastFailover: "all",
   isStuttering: true,
   pace: { ...LONG, faultyMs: 60_000, pauseMs: 500 },
 };
-export const LONG_WORK: Kind["options"] = {
+export const LONG_WORK: RunKind["options"] = {
   fastFailover: "all",
   hasLongWork: true,
   pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 },
 };
 
-export const LONG_ENTRIES: Kind["options"] = {
+export const LONG_ENTRIES: RunKind["options"] = {
   fastFailover: "some",
   hasLongEntries: true,
   pace: { ...SHORT, faultyMs: 12_000, firstMs: [1000, 3000], gapMs: [500, 3000], pauseMs: 100 },
 };
-export const LOST_MEMBER: Kind["options"] = {
+export const LOST_MEMBER: RunKind["options"] = {
   fastFailover: "some",
   hasLostMember: true,
   pace: { ...SHORT, faultyMs: 20_000, pauseMs: 500 },
 };
 
-export const KINDS: readonly Kind[] = [
+export const KINDS: readonly RunKind[] = [
   { name: "short", oneIn: 1, options: { pace: SHORT }, does: { acknowledged: 5, reads: 4, epochs: 2, crashes: 2 } },
   { name: "long", oneIn: 40, options: {}, does: { acknowledged: 200, reads: 100, epochs: 3, crashes: 2 } },
   {
@@ -115,20 +115,23 @@ export const KINDS: readonly Kind[] = [
   {
     name: "fast while away",
     oneIn: 200,
-    options: { fastFailover: "all", isApiAway: true, pace: { ...LONG, faultyMs: 18_000 } },
+    options: { fastFailover: "all", hasApiOutage: true, pace: { ...LONG, faultyMs: 18_000 } },
     does: { acknowledged: 200, reads: 100, epochs: 1, crashes: 0 },
   },
   {
     name: "away",
     oneIn: 80,
-    options: { isApiAway: true, pace: { ...LONG, faultyMs: 18_000 } },
+    options: { hasApiOutage: true, pace: { ...LONG, faultyMs: 18_000 } },
     does: { acknowledged: 200, reads: 100, epochs: 1, crashes: 0 },
   },
 ];
 
 /** The problems of a run, including promises that only this kind of run makes. */
-export function problemsOf({ options }: Kind, { problems, unledMs, failovers }: RunResult): readonly string[] {
-  if (options.isApiAway && unledMs > 0) return [...problems, `nobody led for ${unledMs} ms`];
+export function problemsOf(
+  { options }: RunKind,
+  { problems, leaderlessMs: unledMs, failovers }: RunResult,
+): readonly string[] {
+  if (options.hasApiOutage && unledMs > 0) return [...problems, `nobody led for ${unledMs} ms`];
   if (options.isBusy && failovers > 0) return [...problems, "a primary was replaced that was well"];
   return problems;
 }

@@ -3,7 +3,7 @@
  * the group is known: none to a busy member, a quick one to a dead member, and one within 15 s to a member that hangs.
  */
 import type { Random } from "@coracle/sim";
-import { readRecord } from "../../src/core/record.ts";
+import { readRecord } from "../../src/core/in-sync-record.ts";
 import { TTL_MS } from "./elector.ts";
 import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
 import type { SimNode } from "./node.ts";

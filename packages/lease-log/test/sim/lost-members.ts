@@ -4,7 +4,7 @@
  * acknowledged writes, so none may be lost.
  */
 import type { Random } from "@coracle/sim";
-import { readRecord } from "../../src/core/record.ts";
+import { readRecord } from "../../src/core/in-sync-record.ts";
 import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
 
 const POLL_MS = 50;

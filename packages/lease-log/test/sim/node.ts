@@ -14,20 +14,20 @@ import {
   type WriteOutcome,
 } from "@coracle/sim";
 import { Core } from "../../src/core/core.ts";
+import { formatRecord } from "../../src/core/in-sync-record.ts";
 import type { Message } from "../../src/core/messages.ts";
-import { formatRecord } from "../../src/core/record.ts";
-import type { Batch, CoreConfig, Input, Instant, Meta, Restored } from "../../src/core/types.ts";
+import type { CoreConfig, EffectBatch, Input, Meta, RecoveredState, StepTime } from "../../src/core/types.ts";
 import { durableIn } from "../../src/driver/appender.ts";
 import type { Applier } from "../../src/driver/applier.ts";
-import { Beat } from "../../src/driver/beat.ts";
 import { emptyMeta } from "../../src/driver/meta-file.ts";
 import { PrimaryWatch } from "../../src/driver/primary-watch.ts";
+import { Ticker } from "../../src/driver/ticker.ts";
 import type { Position } from "../../src/index.ts";
 import { Elector, type LeaseValue } from "./elector.ts";
 import { brokenBy } from "./invariants.ts";
 import { applierWithLongEntries } from "./long-entries.ts";
 
-export interface Rec {
+export interface LogRecord {
   readonly epoch: number;
   readonly command: RegisterWrite | undefined;
   readonly isBase: boolean;
@@ -42,7 +42,7 @@ export const EMPTY_STATE: State = { at: { epoch: 0, index: 0 }, values: new Map(
 
 /** What survives a crash. */
 export class NodeDisk {
-  readonly log = new LogDisk<Rec>();
+  readonly log = new LogDisk<LogRecord>();
   readonly meta: CellDisk<Meta>;
   state: State = EMPTY_STATE;
 
@@ -53,7 +53,7 @@ export class NodeDisk {
 
 export interface Envelope {
   readonly message: Message;
-  readonly records: readonly Rec[];
+  readonly records: readonly LogRecord[];
 }
 
 export interface World {
@@ -94,14 +94,14 @@ export class SimNode {
   readonly #config: CoreConfig;
   readonly #elector: Elector;
   readonly #primary: PrimaryWatch;
-  readonly #beat: Beat;
+  readonly #beat: Ticker;
   readonly #applier: Applier | undefined;
   #values: Map<string, string>;
   #applied: Position;
   #queue: {
     readonly input: Input;
-    readonly records: readonly Rec[];
-    readonly done?: ((batch: Batch) => void) | undefined;
+    readonly records: readonly LogRecord[];
+    readonly done?: ((batch: EffectBatch) => void) | undefined;
   }[] = [];
   #isBusy = false;
   #cuts = 0;
@@ -134,14 +134,14 @@ export class SimNode {
         return answer;
       },
       changed: () =>
-        this.submit({ type: "arbiter", observed: this.#elector?.observed, termEpoch: this.#elector?.termEpoch }),
+        this.submit({ type: "election", observed: this.#elector?.observed, termEpoch: this.#elector?.termEpoch }),
       awake: (task) => this.#awake(task),
     });
     this.#primary = new PrimaryWatch(this.core, this.#elector, this.clock);
     const after = (ms: number, task: () => void) => this.#after(ms, task);
-    this.#beat = new Beat(
+    this.#beat = new Ticker(
       { clock: { after }, timing: { tickMs: 50 } },
-      { tick: () => this.#tick(), restMs: () => this.core.restMs(this.#instant()) },
+      { tick: () => this.#tick(), tickDelayMs: () => this.core.tickDelayMs(this.#instant()) },
     );
     this.submit({ type: "peers", ids: world.ids });
     this.#beat.start();
@@ -232,7 +232,7 @@ export class SimNode {
   setFull(isFull: boolean): void {
     if (this.#isFull === isFull) return;
     this.#isFull = isFull;
-    this.#awake(() => this.submit({ type: "room", isFull }));
+    this.#awake(() => this.submit({ type: "disk", isFull }));
     for (const write of this.#waitingForRoom.splice(0)) write();
   }
 
@@ -247,9 +247,9 @@ export class SimNode {
   }
 
   /** Releases the Lease for a reason of its own, like a node whose disk is full. */
-  letGo(): void {
+  releaseLease(): void {
     this.#awake(() => {
-      this.core.letGo();
+      this.core.beginLeaseRelease();
       this.#elector.stepDown(undefined);
       this.clock.after(200, () => this.#awake(() => this.#tellEnd()));
     });
@@ -261,7 +261,7 @@ export class SimNode {
     if (termEpoch === undefined && observed?.holder === this.id) this.submit({ type: "ended", epoch: observed.epoch });
   }
 
-  submit(input: Input, records: readonly Rec[] = [], done?: (batch: Batch) => void): void {
+  submit(input: Input, records: readonly LogRecord[] = [], done?: (batch: EffectBatch) => void): void {
     this.#queue.push({ input, records, done });
     if (!this.#isBusy) this.#drain();
   }
@@ -274,7 +274,7 @@ export class SimNode {
       for (const what of brokenBy(batch, this.disk, (id) => this.#world.node(id)?.core))
         this.#world.onBroken(this, what);
       if (batch.meta) this.disk.meta.write(batch.meta);
-      if (batch.note) this.#note(batch.note);
+      if (batch.backgroundMeta) this.#note(batch.backgroundMeta);
       if (batch.meta || batch.truncateAfter !== undefined) {
         this.#afterSync(() => {
           if (batch.meta) this.disk.meta.synced(batch.meta);
@@ -305,8 +305,8 @@ export class SimNode {
     log.truncateAfter(after);
   }
 
-  #perform(input: Input, batch: Batch, records: readonly Rec[]): void {
-    this.#beat.note(input);
+  #perform(input: Input, batch: EffectBatch, records: readonly LogRecord[]): void {
+    this.#beat.onInput(input);
     if (batch.append) this.#append(batch.append, records);
     for (const { to, message } of batch.sends) this.#send(to, { message, records: [] });
     for (const feed of batch.feeds) this.#feed(feed);
@@ -318,13 +318,13 @@ export class SimNode {
     if (batch.lost !== undefined) this.#lose();
   }
 
-  #advance(applier: Applier, batch: Batch): void {
+  #advance(applier: Applier, batch: EffectBatch): void {
     applier.advance(batch);
     if (this.core.isLeading && applier.lag) this.#world.onBroken(this, "leads with a state that is behind");
   }
 
-  #append({ epoch, opens, skip }: NonNullable<Batch["append"]>, records: readonly Rec[]): void {
-    const opening: Rec[] = [{ epoch, command: undefined, isBase: false }];
+  #append({ epoch, opens, skip }: NonNullable<EffectBatch["append"]>, records: readonly LogRecord[]): void {
+    const opening: LogRecord[] = [{ epoch, command: undefined, isBase: false }];
     const fresh = opens ? opening : records.slice(skip).map((rec) => (rec.epoch === 0 ? { ...rec, epoch } : rec));
     const { log } = this.disk;
     log.append(fresh);
@@ -341,7 +341,7 @@ export class SimNode {
     else write();
   }
 
-  #feed(feed: Batch["feeds"][number]): void {
+  #feed(feed: EffectBatch["feeds"][number]): void {
     const { after: prev, epoch, commit, echo, to, session } = feed;
     const through = Math.min(feed.through, prev.index + 8);
     const isHeld = prev.index + 1 > this.core.base.index;
@@ -376,7 +376,7 @@ export class SimNode {
     for (const { answer } of waiting) answer("unknown");
   }
 
-  #record(set: NonNullable<Batch["record"]>): void {
+  #record(set: NonNullable<EffectBatch["record"]>): void {
     const text = formatRecord(this.disk.meta.value.dataId ?? "", this.#config.mode, set);
     const { value: noted } = this.disk.meta;
     this.#afterSync(() => {
@@ -494,19 +494,19 @@ export class SimNode {
     else if (this.#backlog.length < 2000) this.#backlog.push(task);
   }
 
-  #instant(): Instant {
+  #instant(): StepTime {
     return { now: this.clock.now(), termLeftMs: this.#elector?.termLeftMs() ?? 0 };
   }
 }
 
 /** Does the same as `driver/storage.ts`. */
-function recover(disk: NodeDisk): Restored {
+function recover(disk: NodeDisk): RecoveredState {
   const { log } = disk;
   const meta = disk.meta.value;
   let base: Position = { epoch: 0, index: 0 };
   const runs: { epoch: number; first: number }[] = [];
   for (let index = log.firstIndex; index <= log.lastIndex; index++) {
-    const rec = log.at(index) as Rec;
+    const rec = log.at(index) as LogRecord;
     if (index === log.firstIndex && (index > 1 || rec.isBase)) base = { epoch: rec.epoch, index };
     else if ((runs.at(-1)?.epoch ?? base.epoch) !== rec.epoch) runs.push({ epoch: rec.epoch, first: index });
   }

@@ -1,6 +1,6 @@
 /** A thread of `bin/simulate.mjs`. Runs the seeds that it receives, and reports their results. */
 import { parentPort, workerData } from "node:worker_threads";
-import { KINDS, type Kind, problemsOf } from "./kinds.ts";
+import { KINDS, problemsOf, type RunKind } from "./kinds.ts";
 import { run } from "./world.ts";
 
 interface Task {
@@ -10,7 +10,7 @@ interface Task {
 }
 
 function perform({ kind: name, from, count }: Task) {
-  const kind = KINDS.find((each) => each.name === name) as Kind;
+  const kind = KINDS.find((each) => each.name === name) as RunKind;
   const sum = { runs: count, failovers: 0, epochs: 0, acknowledged: 0, reads: 0 };
   const found: { kind: string; seed: number; problem: string }[] = [];
   for (let seed = from; seed < from + count; seed++) {

@@ -13,12 +13,12 @@ import {
   Scheduler,
   VersionedObject,
 } from "@coracle/sim";
-import { markOnDisk } from "../../src/core/put-back.ts";
-import { readRecord } from "../../src/core/record.ts";
+import { readRecord } from "../../src/core/in-sync-record.ts";
+import { leaseVersionOnDisk } from "../../src/core/lease-rollback.ts";
 import type { CoreConfig } from "../../src/core/types.ts";
 import type { Position, ReplicationMode } from "../../src/index.ts";
-import { ApiAway } from "./api-away.ts";
-import { Disputes } from "./disputes.ts";
+import { ApiOutage } from "./api-outage.ts";
+import { CpuStarvation } from "./cpu-starvation.ts";
 import type { LeaseValue } from "./elector.ts";
 import { Failovers } from "./failovers.ts";
 import {
@@ -33,11 +33,11 @@ import {
   Stalls,
 } from "./faults.ts";
 import { holds } from "./invariants.ts";
+import { LeaseDisputes } from "./lease-disputes.ts";
 import { LongWork } from "./long-work.ts";
 import { LostMembers } from "./lost-members.ts";
 import { NodeDisk, SimNode, type World } from "./node.ts";
-import { Returns } from "./returns.ts";
-import { Stutters } from "./stutters.ts";
+import { ReplicaRestarts } from "./replica-restarts.ts";
 
 export interface RunOptions {
   readonly seed: number;
@@ -45,7 +45,7 @@ export interface RunOptions {
   /** Default: long. */
   readonly pace?: Pace;
   /** Only the API becomes unavailable. Default: all faults. */
-  readonly isApiAway?: boolean;
+  readonly hasApiOutage?: boolean;
   /**
    * Silent primaries are replaced before their Lease ends. Either all members do this, or only some, as in the middle
    * of an upgrade or of a change of the setting.
@@ -79,7 +79,7 @@ export interface RunResult {
   /** How often the lead passed to another member. */
   readonly failovers: number;
   /** How long there was no leader, from the first acknowledged write until everything was healed. */
-  readonly unledMs: number;
+  readonly leaderlessMs: number;
   readonly faults: readonly string[];
   /** Empty if every promise was kept. */
   readonly problems: readonly string[];
@@ -140,7 +140,7 @@ export function run(options: RunOptions): RunResult {
 type FaultKind = new (group: Group, random: Random, pace: FaultPace) => FaultSource;
 
 function faultsOf({
-  isApiAway,
+  hasApiOutage,
   isDisputed,
   isFailingOver,
   isBusy,
@@ -151,11 +151,11 @@ function faultsOf({
   hasLostMember,
   fastFailover,
 }: RunOptions): FaultKind {
-  if (isApiAway) return ApiAway;
-  if (isDisputed) return Disputes;
+  if (hasApiOutage) return ApiOutage;
+  if (isDisputed) return LeaseDisputes;
   if (isFailingOver) return Failovers;
-  if (isBusy) return Returns;
-  if (isStuttering) return Stutters;
+  if (isBusy) return ReplicaRestarts;
+  if (isStuttering) return CpuStarvation;
   if (hasLongWork) return LongWork;
   if (hasBusyMembers) return BusyMembers;
   if (hasLostMember) return LostMembers;
@@ -249,7 +249,7 @@ class Run implements World, Group {
       epochs,
       crashes: this.#crashes,
       failovers: this.#failovers,
-      unledMs: this.#unledMs,
+      leaderlessMs: this.#unledMs,
       faults: this.#faults.log,
       problems: [...this.#problems, ...(this.#faults.problems ?? [])],
     };
@@ -283,7 +283,7 @@ class Run implements World, Group {
 
   #hasSeenNewer(id: string, copy: LeaseValue): boolean {
     const { value: meta } = (this.#disks.get(id) as NodeDisk).meta;
-    const seen = markOnDisk(meta);
+    const seen = leaseVersionOnDisk(meta);
     return (
       meta.dataId === undefined || seen.epoch > copy.epoch || (seen.epoch === copy.epoch && seen.renewal > copy.renewal)
     );

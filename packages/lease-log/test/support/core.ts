@@ -1,8 +1,8 @@
 /** One core that tests step by hand, to see a node's decisions without anything around it. */
 import { Core } from "../../src/core/core.ts";
 import type { InSyncSet, Message } from "../../src/core/messages.ts";
-import type { Batch, CoreConfig, Input, Meta, Restored } from "../../src/core/types.ts";
-import type { ArbiterRecord, Position } from "../../src/index.ts";
+import type { CoreConfig, EffectBatch, Input, Meta, RecoveredState } from "../../src/core/types.ts";
+import type { ObservedLease, Position } from "../../src/index.ts";
 import { DEFAULT_TIMING } from "../../src/options.ts";
 
 export const CONFIG: CoreConfig = {
@@ -31,7 +31,7 @@ export const META: Meta = {
   inSync: setOf(4, ["a", "b"]),
 };
 
-export function recordOf(epoch: number, members: readonly string[], holder: string | undefined = "a"): ArbiterRecord {
+export function recordOf(epoch: number, members: readonly string[], holder: string | undefined = "a"): ObservedLease {
   const text = JSON.stringify({ dataId: "D", epoch, version: 0, members });
   return { holder, epoch, annotations: { "in-sync": text } };
 }
@@ -64,7 +64,7 @@ export class Stepper {
   termLeftMs = 0;
 
   constructor({ config, meta, applied = 0 }: Given = {}) {
-    const restored: Restored = {
+    const restored: RecoveredState = {
       meta: { ...META, ...meta },
       base: { epoch: 0, index: 0 },
       runs: [{ epoch: 4, first: 1 }],
@@ -75,25 +75,25 @@ export class Stepper {
     this.step({ type: "peers", ids: ["a", "b", "c"] });
   }
 
-  step(input: Input): Batch {
+  step(input: Input): EffectBatch {
     return this.core.step(input, { now: this.now, termLeftMs: this.termLeftMs });
   }
 
-  receive(from: string, message: Message): Batch {
+  receive(from: string, message: Message): EffectBatch {
     return this.step({ type: "message", from, message });
   }
 
-  probe(from: string, epoch: number, session = 1): Batch {
+  probe(from: string, epoch: number, session = 1): EffectBatch {
     return this.receive(from, { type: "probe", epoch, session, dataId: "D" });
   }
 
   /** `count` entries of one epoch after `prev`. */
-  append(from: string, epoch: number, prev: Position, count: number, commit = 0): Batch {
+  append(from: string, epoch: number, prev: Position, count: number, commit = 0): EffectBatch {
     const entries = count > 0 ? [{ epoch, count }] : [];
     return this.receive(from, { type: "append", epoch, prev, entries, commit, echo: 0 });
   }
 
-  heartbeat(from: string, epoch: number, more: HeartbeatMore = {}): Batch {
+  heartbeat(from: string, epoch: number, more: HeartbeatMore = {}): EffectBatch {
     const { commit = 0, openIndex = 0, until = 0, forMs = 2000, echo = this.now } = more;
     const inSync = setOf(epoch, ["a", "b"]);
     const confirm = { until, forMs };
@@ -101,24 +101,29 @@ export class Stepper {
   }
 
   /** Wins `epoch` with a record of `members`. Its opening entry is entry 11, which is not durable yet. */
-  lead(epoch: number, members: readonly string[]): Batch {
+  lead(epoch: number, members: readonly string[]): EffectBatch {
     this.termLeftMs = 5000;
-    return this.step({ type: "arbiter", observed: recordOf(epoch, members), termEpoch: epoch });
+    return this.step({ type: "election", observed: recordOf(epoch, members), termEpoch: epoch });
   }
 
   /** Connects replica `id`, which holds `matched` entries of this log and is sent the rest. */
-  connect(id: string, epoch: number, matched = 10): Batch {
+  connect(id: string, epoch: number, matched = 10): EffectBatch {
     this.state(id, epoch, matched);
     return this.step({ type: "fed", to: id, session: 1, through: this.core.last, sizeBytes: 1, isSent: true });
   }
 
   /** A replica reports that it holds `last` entries of epoch 4, and that `applied` of them are in its state. */
-  state(from: string, epoch: number, last: number, { session = 1, applied = 0, keepsPromises = false } = {}): Batch {
+  state(
+    from: string,
+    epoch: number,
+    last: number,
+    { session = 1, applied = 0, keepsPromises = false } = {},
+  ): EffectBatch {
     const shape = { base: { epoch: 0, index: 0 }, runs: [{ epoch: 4, first: 1 }], last };
     return this.receive(from, { type: "state", epoch, session, shape, applied, isLeaving: false, keepsPromises });
   }
 
-  ack(from: string, epoch: number, matched: number, more: AckMore = {}): Batch {
+  ack(from: string, epoch: number, matched: number, more: AckMore = {}): EffectBatch {
     const { session = 1, confirms = 0, isComplete = true, isFull = false } = more;
     const flags = { isLeaving: false, isFull, isComplete };
     return this.receive(from, { type: "ack", epoch, session, matched, sentAt: 1, confirms, ...flags });

@@ -9,13 +9,13 @@ import {
   type PeerDirectory,
   type ReplicatedLogOptions,
 } from "../../src/index.ts";
-import { MemoryArbiter, type MemoryLease, memoryLease } from "./lease.ts";
+import { MemoryElection, type MemoryLease, memoryLease } from "./lease.ts";
 import { ListMachine } from "./machine.ts";
 
 export interface Member {
   readonly id: string;
   readonly log: OpenReplicatedLog;
-  readonly arbiter: MemoryArbiter;
+  readonly election: MemoryElection;
   readonly machine: ListMachine;
 }
 
@@ -74,12 +74,12 @@ export class Group {
   async start(id: string, options: Partial<ReplicatedLogOptions> = {}): Promise<Member> {
     const machine = new ListMachine(this.#disks.get(id));
     this.#disks.set(id, machine.disk);
-    const arbiter = new MemoryArbiter(id, this.lease);
+    const election = new MemoryElection(id, this.lease);
     const common = this.#options(id);
     const log = await openReplicatedLog({
       id,
       dir: join(this.dir, id),
-      arbiter,
+      arbiter: election,
       peers: this.directory,
       stateMachine: machine,
       mode: "sync",
@@ -90,11 +90,11 @@ export class Group {
       timing: { ...FAST, ...common.timing, ...options.timing },
       wire: { retryMinMs: 5, retryMaxMs: 50 },
     });
-    arbiter.candidacy = (record) => log.candidacy(record);
+    election.candidacy = (record) => log.candidacy(record);
     await log.start();
     this.directory.set(id, log.port);
-    arbiter.start();
-    const member = { id, log, arbiter, machine };
+    election.start();
+    const member = { id, log, election, machine };
     this.members.set(id, member);
     return member;
   }
@@ -103,14 +103,14 @@ export class Group {
   async crash(id: string): Promise<void> {
     const member = this.get(id);
     this.members.delete(id);
-    member.arbiter.kill();
+    member.election.kill();
     await member.log.abandon();
   }
 
   async leave(id: string): Promise<void> {
     const member = this.get(id);
     await member.log.stop();
-    member.arbiter.kill();
+    member.election.kill();
     this.members.delete(id);
     this.directory.set(id, undefined);
   }
@@ -139,7 +139,7 @@ export class Group {
   }
 
   async close(): Promise<void> {
-    for (const member of this.members.values()) member.arbiter.kill();
+    for (const member of this.members.values()) member.election.kill();
     await Promise.all([...this.members.values()].map((member) => member.log.stop()));
     await rm(this.dir, { recursive: true, force: true });
   }

@@ -1,8 +1,8 @@
 /** A Lease in memory and its arbiters, for tests of the driver. They use the real clock with short times. */
-import type { Arbiter, ArbiterRecord, Candidacy, EarlyRules, LeaderTerm } from "../../src/index.ts";
+import type { Candidacy, EarlyTakeoverRules, LeaderElection, LeaderTerm, ObservedLease } from "../../src/index.ts";
 
 export interface MemoryLease {
-  record: ArbiterRecord | undefined;
+  record: ObservedLease | undefined;
   expiresAt: number;
   reservedFor: { id: string; until: number } | undefined;
   isAway: boolean;
@@ -15,28 +15,28 @@ export function memoryLease(): MemoryLease {
 const TTL_MS = 1200;
 const RENEW_MS = 50;
 
-const isOlder = (a: ArbiterRecord, b: ArbiterRecord) =>
+const isOlder = (a: ObservedLease, b: ObservedLease) =>
   a.epoch < b.epoch || (a.epoch === b.epoch && (a.renewal ?? 0) < (b.renewal ?? 0));
 
-export class MemoryArbiter implements Arbiter {
+export class MemoryElection implements LeaderElection {
   readonly id: string;
   readonly lease: MemoryLease;
   /** Replaced by the log's own function. */
-  candidacy: (record: ArbiterRecord | undefined) => Candidacy = () => ({ abstain: "no log" });
-  observed: ArbiterRecord | undefined;
+  candidacy: (record: ObservedLease | undefined) => Candidacy = () => ({ abstain: "no log" });
+  observed: ObservedLease | undefined;
   term: LeaderTerm | undefined;
   lastAbstention: string | undefined;
   /** The API refuses only this member, as it refuses a pod that was deleted by force. */
   isRefused = false;
-  #early: EarlyRules | undefined;
+  #early: EarlyTakeoverRules | undefined;
   /** The record as this member last wrote it in this term. */
-  #own: ArbiterRecord | undefined;
+  #own: ObservedLease | undefined;
   #renewedAt = 0;
   #deadline = 0;
   #yieldUntil = 0;
   #abort = new AbortController();
   #timer: NodeJS.Timeout | undefined;
-  readonly #listeners = new Set<Parameters<Arbiter["subscribe"]>[0]>();
+  readonly #listeners = new Set<Parameters<LeaderElection["subscribe"]>[0]>();
 
   constructor(id: string, lease: MemoryLease) {
     this.id = id;
@@ -73,7 +73,7 @@ export class MemoryArbiter implements Arbiter {
     this.#write({ ...record, renewal: (record.renewal ?? 0) + 1 }, now);
   }
 
-  #write(record: ArbiterRecord, now: number): void {
+  #write(record: ObservedLease, now: number): void {
     this.#own = record;
     this.lease.record = record;
     this.lease.expiresAt = now + TTL_MS;
@@ -108,12 +108,12 @@ export class MemoryArbiter implements Arbiter {
     this.#endTerm("stepped down");
     if (this.lease.isAway || this.isRefused) return;
     const now = performance.now();
-    this.lease.record = { ...(this.lease.record as ArbiterRecord), holder: undefined };
+    this.lease.record = { ...(this.lease.record as ObservedLease), holder: undefined };
     this.lease.reservedFor = handTo === undefined ? undefined : { id: handTo, until: now + TTL_MS };
     this.#yieldUntil = now + TTL_MS;
   }
 
-  async annotate(change: Parameters<Arbiter["annotate"]>[0]): Promise<ArbiterRecord> {
+  async annotate(change: Parameters<LeaderElection["annotate"]>[0]): Promise<ObservedLease> {
     await new Promise((resolve) => setImmediate(resolve));
     while (this.lease.isAway && this.term) await new Promise((resolve) => setTimeout(resolve, 5));
     const { record } = this.lease;
@@ -125,11 +125,11 @@ export class MemoryArbiter implements Arbiter {
     return this.#own;
   }
 
-  takeEarly(rules: EarlyRules): void {
+  takeEarly(rules: EarlyTakeoverRules): void {
     this.#early = rules;
   }
 
-  subscribe(listener: Parameters<Arbiter["subscribe"]>[0]): () => void {
+  subscribe(listener: Parameters<LeaderElection["subscribe"]>[0]): () => void {
     this.#listeners.add(listener);
     listener(this);
     return () => this.#listeners.delete(listener);
@@ -142,7 +142,7 @@ export class MemoryArbiter implements Arbiter {
     this.#tell();
   }
 
-  #see(record: ArbiterRecord | undefined): void {
+  #see(record: ObservedLease | undefined): void {
     const { observed } = this;
     this.observed = record;
     const isRenewal = observed?.epoch === record?.epoch && observed?.holder === record?.holder;
@@ -155,7 +155,7 @@ export class MemoryArbiter implements Arbiter {
 }
 
 function changed(
-  current: ArbiterRecord["annotations"] | undefined,
+  current: ObservedLease["annotations"] | undefined,
   changes: Readonly<Record<string, string | null>> | undefined,
 ): Record<string, string> {
   const entries = Object.entries({ ...current, ...changes });

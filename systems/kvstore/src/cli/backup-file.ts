@@ -5,7 +5,7 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 import { countSlots, SLOTS } from "../shards/slot.ts";
-import { keptParts } from "../store/collections/kept.ts";
+import { livePartsFilter } from "../store/collections/live-parts.ts";
 import type { Row } from "../store/keyspace.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
 import { isCollection } from "../store/value.ts";
@@ -123,11 +123,11 @@ async function notedSum(file: string): Promise<string | undefined> {
 }
 
 /** Some rows of keys, or of the parts of their collections. */
-export type Content = { readonly rows: readonly Row[] } | { readonly parts: readonly Row[] };
+export type BackupRows = { readonly rows: readonly Row[] } | { readonly parts: readonly Row[] };
 
 /** The rows of a file that was checked before, as they are stored, without the remains of removed collections. */
-export async function* backupContent(file: string): AsyncGenerator<Content> {
-  const kept = keptParts();
+export async function* backupContent(file: string): AsyncGenerator<BackupRows> {
+  const kept = livePartsFilter();
   for await (const part of decodeSnapshot(createReadStream(file)))
     if ("rows" in part) yield part;
     else if ("parts" in part) yield { parts: kept(part.parts) };

@@ -10,7 +10,7 @@ import { Client, chunksFrom, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
-import { type Reply, Status } from "../reply.ts";
+import { type Reply, SimpleString } from "../reply.ts";
 import type { SlotRanges } from "../shards/slot.ts";
 import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
 import type { BackupOptions, Snapshot } from "./backup-options.ts";
@@ -63,7 +63,7 @@ async function snapshotOf(target: Target): Promise<Snapshot> {
   const client = await Client.open(target);
   const close = () => client[Symbol.asyncDispose]();
   try {
-    const [, epoch, index] = position(await client.call("SNAPSHOT"));
+    const [, epoch, index] = parseSnapshotReply(await client.call("SNAPSHOT"));
     const at = { epoch: Number(epoch), index: Number(index) };
     return { ...at, from: target.host, missing: [], chunks: chunksFrom(client), [Symbol.asyncDispose]: close };
   } catch (error) {
@@ -72,8 +72,8 @@ async function snapshotOf(target: Target): Promise<Snapshot> {
   }
 }
 
-function position(reply: Reply): RegExpExecArray {
-  const match = reply instanceof Status && /^SNAPSHOT (\d+) (\d+)$/.exec(reply.text);
+function parseSnapshotReply(reply: Reply): RegExpExecArray {
+  const match = reply instanceof SimpleString && /^SNAPSHOT (\d+) (\d+)$/.exec(reply.text);
   if (!match) throw new KvStoreError("protocol", "The server does not know SNAPSHOT. Is it a kvstore of this version?");
   return match;
 }

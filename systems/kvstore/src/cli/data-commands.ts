@@ -1,11 +1,11 @@
 /** The CLI's data commands: put, read, readrange, batchput and delete. */
 
-import { show, type Target } from "../client/client.ts";
+import { formatReply, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
 import { putBatch, readRange } from "./shards/data.ts";
 
-export interface Outcome {
+export interface CommandOutput {
   readonly output: string;
   readonly exitCode: number;
 }
@@ -22,16 +22,16 @@ export interface DataCommand {
   words(args: readonly string[]): readonly string[];
   /** Replaces the one command on a kvstore with shards, if its keys may be in several. */
   acrossShards?(target: Target, words: readonly string[]): Promise<Reply>;
-  outcome(reply: Reply): Outcome;
+  outcome(reply: Reply): CommandOutput;
 }
 
-const ok = (output: string): Outcome => ({ output, exitCode: 0 });
-const NOT_FOUND: Outcome = { output: "NOT_FOUND", exitCode: 1 };
+const ok = (output: string): CommandOutput => ({ output, exitCode: 0 });
+const NOT_FOUND: CommandOutput = { output: "NOT_FOUND", exitCode: 1 };
 
-function pairs(reply: Reply): Outcome {
+function pairs(reply: Reply): CommandOutput {
   const items = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
   const lines = items.flatMap((key, index) =>
-    index % 2 === 0 ? [`${show(key)}: ${show(items[index + 1] ?? "")}`] : [],
+    index % 2 === 0 ? [`${formatReply(key)}: ${formatReply(items[index + 1] ?? "")}`] : [],
   );
   return ok(lines.join("\n"));
 }
@@ -54,7 +54,7 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
     description: "set a key",
     example: "kvstore put testkey testvalue",
     words: ([key = "", value = ""]) => ["SET", key, value],
-    outcome: (reply) => ok(show(reply)),
+    outcome: (reply) => ok(formatReply(reply)),
   },
   {
     name: "read",
@@ -63,7 +63,7 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
     description: "print the value of a key (exit code 1 if there is none)",
     example: "kvstore read testkey",
     words: ([key = ""]) => ["GET", key],
-    outcome: (reply) => (reply === null ? NOT_FOUND : ok(show(reply))),
+    outcome: (reply) => (reply === null ? NOT_FOUND : ok(formatReply(reply))),
   },
   {
     name: "readrange",
@@ -82,7 +82,7 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
     example: "kvstore batchput k1,k2 v1,v2",
     words: batch,
     acrossShards: putBatch,
-    outcome: (reply) => ok(show(reply)),
+    outcome: (reply) => ok(formatReply(reply)),
   },
   {
     name: "delete",

@@ -13,12 +13,12 @@ import { ReplyParser } from "../resp/replies.ts";
 
 const SILENCE_MS = 60_000;
 
-interface Node {
+interface RedisNode {
   readonly host: string;
   readonly port: number;
 }
 
-interface Redis extends Node {
+interface RedisConnectionOptions extends RedisNode {
   readonly tls: TlsTarget | undefined;
   /** The command that logs in, if there is a password. */
   readonly login: readonly (readonly string[])[];
@@ -50,7 +50,7 @@ export async function fetchDumps(
   return files;
 }
 
-function parseUrl(text: string, tls: TlsTarget): Redis {
+function parseUrl(text: string, tls: TlsTarget): RedisConnectionOptions {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (!url || !/^rediss?:$/.test(url.protocol) || url.hostname === "")
     throw new KvStoreError(
@@ -67,7 +67,7 @@ function parseUrl(text: string, tls: TlsTarget): Redis {
 }
 
 /** Certificates seldom name addresses. So a node that is announced by its address must have the host name of the URL. */
-function atNode(redis: Redis, node: Node): Redis {
+function atNode(redis: RedisConnectionOptions, node: RedisNode): RedisConnectionOptions {
   const name = isIP(node.host) && !isIP(redis.host) ? redis.host : node.host;
   return { ...redis, ...node, tls: redis.tls && { ...redis.tls, name: redis.tls.name ?? name } };
 }
@@ -75,7 +75,10 @@ function atNode(redis: Redis, node: Node): Redis {
 const TLS_HINT = " --from-cacert names the CA of its certificate, and --from-sni the name in it.";
 
 /** Connects and sends the log-in, whose reply is the first that `work` reads. */
-async function talkTo<T>({ host, port, tls, login }: Redis, work: (socket: Socket) => Promise<T>): Promise<T> {
+async function talkTo<T>(
+  { host, port, tls, login }: RedisConnectionOptions,
+  work: (socket: Socket) => Promise<T>,
+): Promise<T> {
   const socket = tls ? connectTls(host, port, tls) : connect({ host, port });
   // Whoever reads the socket gets its error, even if that came earlier.
   socket.on("error", () => {});
@@ -104,7 +107,7 @@ async function talkTo<T>({ host, port, tls, login }: Redis, work: (socket: Socke
 const refused = (why: string): KvStoreError => new KvStoreError("refused", `it refused: ${why}`);
 
 /** The server itself, unless it is a node of a cluster. HELLO tells that even to a user who may not ask for the slots. */
-async function primariesOf(redis: Redis, socket: Socket): Promise<readonly Node[]> {
+async function primariesOf(redis: RedisConnectionOptions, socket: Socket): Promise<readonly RedisNode[]> {
   socket.write(
     Buffer.concat(
       [
@@ -120,7 +123,7 @@ async function primariesOf(redis: Redis, socket: Socket): Promise<readonly Node[
     if (itemsOf(hello).some((word) => String(word) === "cluster")) throw refused(slots.message);
     return [redis];
   }
-  const nodes = itemsOf(slots).map((range): Node => {
+  const nodes = itemsOf(slots).map((range): RedisNode => {
     const [host, port] = itemsOf(itemsOf(range)[2] ?? null);
     // A node that does not know its address leaves it out.
     return { host: String(host ?? "") || redis.host, port: Number(port) };

@@ -8,18 +8,18 @@ import type { Client } from "../client/client.ts";
 import type { TlsTarget } from "../client/tls-target.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { bytesOf, KeyCommands, type Words } from "../rdb/commands.ts";
-import { isDump, piecesInFile } from "../rdb/files.ts";
-import { shown } from "../rdb/format.ts";
+import { elementsInFile, isDump } from "../rdb/files.ts";
+import { printableName } from "../rdb/format.ts";
 import { type DumpLimits, problemOf } from "../rdb/limits.ts";
 import { unsupported } from "../rdb/primitives.ts";
-import type { KeyName, Piece, Unsupported } from "../rdb/types.ts";
+import type { KeyName, RdbElement, Unsupported } from "../rdb/types.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../resp/limits.ts";
 import { DATABASES } from "../store/databases/directory.ts";
 import { findBackup } from "./backup-file.ts";
 import { fetchDumps } from "./fetch-dumps.ts";
 import type { ReplaceOptions } from "./replace.ts";
 
-export interface Source {
+export interface DumpSource {
   /** A file or a folder. */
   readonly path: string;
   /** Further dumps, such as those of a cluster's other nodes. */
@@ -31,7 +31,12 @@ export interface Source {
 }
 
 /** The dumps that the source stands for; undefined if it is a backup of kvstore. */
-export async function findDumps({ path, more = [], from, fromTls }: Source): Promise<readonly string[] | undefined> {
+export async function findDumps({
+  path,
+  more = [],
+  from,
+  fromTls,
+}: DumpSource): Promise<readonly string[] | undefined> {
   const isUrl = /^rediss?:/.test(from);
   if (isUrl && more.length > 0) throw wrong("With the address of a Redis, name only the folder for its dumps");
   if (isUrl) return fetchDumps(from, path, fromTls);
@@ -93,15 +98,15 @@ export async function checkDumps(files: readonly string[], options: CheckOptions
   for (const file of files) {
     /** Undefined once nothing more is to be said about the key. */
     let name: KeyName | undefined;
-    const note = (piece: Piece): void => {
-      if (piece.kind === "key") [name, keys] = [isLive(piece, now) ? piece : undefined, keys + 1];
-      const { scope, reason } = problemOf(piece, limits) ?? conflictOf(piece, libraries) ?? {};
+    const note = (element: RdbElement): void => {
+      if (element.kind === "key") [name, keys] = [isLive(element, now) ? element : undefined, keys + 1];
+      const { scope, reason } = problemOf(element, limits) ?? conflictOf(element, libraries) ?? {};
       const subject = scope === "dump" ? file : scope && name && `the key ${describe(name)}`;
       if (!subject) return;
       if (++problems <= MAX_NAMED) skipped.push(`${subject} ${reason}${scope === "extra" ? WITHOUT : ""}`);
       if (scope === "key") name = undefined;
     };
-    for await (const pieces of piecesInFile(file)) pieces.forEach(note);
+    for await (const elements of elementsInFile(file)) elements.forEach(note);
   }
   if (problems > MAX_NAMED) skipped.push(`and ${problems - MAX_NAMED} more`);
   if (problems > 0 && !options.skipsUnsupported) throw cannotKeep(skipped);
@@ -109,11 +114,11 @@ export async function checkDumps(files: readonly string[], options: CheckOptions
 }
 
 /** The nodes of a cluster each have their own libraries, usually the same. `known` gets those that are seen. */
-function conflictOf(piece: Piece, known: Map<string, Buffer>): Unsupported | undefined {
-  if (piece.kind !== "library") return undefined;
-  const name = /\bname=(\w+)/i.exec(piece.code.toString("latin1"))?.[1] ?? "";
-  const isSame = known.get(name)?.equals(piece.code) ?? true;
-  known.set(name, Buffer.from(piece.code));
+function conflictOf(element: RdbElement, known: Map<string, Buffer>): Unsupported | undefined {
+  if (element.kind !== "library") return undefined;
+  const name = /\bname=(\w+)/i.exec(element.code.toString("latin1"))?.[1] ?? "";
+  const isSame = known.get(name)?.equals(element.code) ?? true;
+  known.set(name, Buffer.from(element.code));
   return isSame ? undefined : unsupported("dump", `replaces the library ${name} of an earlier dump by other code`);
 }
 
@@ -121,7 +126,8 @@ const WITHOUT = " (the key itself can be restored)";
 
 const isLive = ({ expiresAt }: KeyName, now: number): boolean => expiresAt === undefined || expiresAt > now;
 
-const describe = ({ key, database }: KeyName): string => `${shown(key)}${database ? ` of database ${database}` : ""}`;
+const describe = ({ key, database }: KeyName): string =>
+  `${printableName(key)}${database ? ` of database ${database}` : ""}`;
 
 const cannotKeep = (lines: readonly string[]): KvStoreError =>
   new KvStoreError(
@@ -137,15 +143,15 @@ type KeyFilter = (database: number, key: Buffer) => boolean;
 export const sendDumps =
   ({ files, limits }: CheckedDumps, now: () => number, keeps: KeyFilter = () => true): ReplaceOptions["send"] =>
   async (sendPart) => {
-    const batches = new Batches();
+    const batches = new CommandBatcher();
     const sendReady = async (): Promise<void> => {
       for (const { words, subject } of batches.takeReady())
         await sendPart("DO", ...words).catch((error: unknown) => Promise.reject(about(subject, error)));
     };
     for (const [index, file] of files.entries()) {
-      const converter = new Converter(batches, { limits, now, keeps, isFirst: index === 0 });
-      for await (const pieces of piecesInFile(file)) {
-        for (const piece of pieces) converter.add(piece);
+      const converter = new DumpConverter(batches, { limits, now, keeps, isFirst: index === 0 });
+      for await (const elements of elementsInFile(file)) {
+        for (const element of elements) converter.add(element);
         await sendReady();
       }
       converter.endKey();
@@ -168,29 +174,29 @@ interface Conversion {
   readonly isFirst: boolean;
 }
 
-/** Turns the pieces of one dump into commands. */
-class Converter {
-  readonly #batches: Batches;
+/** Turns the elements of one dump into commands. */
+class DumpConverter {
+  readonly #batches: CommandBatcher;
   readonly #options: Conversion;
   /** Undefined while a key is left out. */
   #open: { readonly name: KeyName; readonly commands: KeyCommands } | undefined;
 
-  constructor(batches: Batches, options: Conversion) {
+  constructor(batches: CommandBatcher, options: Conversion) {
     this.#batches = batches;
     this.#options = options;
   }
 
-  add(piece: Piece): void {
-    const isLost = problemOf(piece, this.#options.limits)?.scope === "key";
-    if (piece.kind === "library") this.#batches.addLibrary(piece.code);
-    else if (piece.kind === "key") {
+  add(element: RdbElement): void {
+    const isLost = problemOf(element, this.#options.limits)?.scope === "key";
+    if (element.kind === "library") this.#batches.addLibrary(element.code);
+    else if (element.kind === "key") {
       this.endKey();
-      if (!isLost) this.#begin(piece);
+      if (!isLost) this.#begin(element);
     } else if (this.#open && isLost) {
       // Its first elements may have been sent by now.
       this.#send([["DEL", this.#open.name.key]]);
       this.#open = undefined;
-    } else if (this.#open) this.#send(this.#open.commands.add(piece));
+    } else if (this.#open) this.#send(this.#open.commands.add(element));
   }
 
   endKey(): void {
@@ -215,15 +221,15 @@ class Converter {
 const BATCH_BYTES = 256 * 1024;
 const WORD_BYTES = 16;
 
-interface Batch {
+interface CommandBatch {
   readonly words: Words;
   /** What it is about, if it has only one command. */
   readonly subject: string | undefined;
 }
 
 /** Collects commands into the arguments of REPLACEMENT DO. Each batch begins in database 0. */
-class Batches {
-  readonly #ready: Batch[] = [];
+class CommandBatcher {
+  readonly #ready: CommandBatch[] = [];
   #words: Words[number][] = [];
   #sizeBytes = 0;
   #database = 0;
@@ -236,13 +242,13 @@ class Batches {
     this.#words.push(String(command.length));
     for (const word of command) this.#words.push(word);
     this.#sizeBytes += sizeBytes;
-    if (sizeBytes > BATCH_BYTES) this.close(`the key ${shown(command[1] as Buffer)}`);
+    if (sizeBytes > BATCH_BYTES) this.close(`the key ${printableName(command[1] as Buffer)}`);
   }
 
   addLibrary(code: Buffer): void {
     this.close();
     this.add(["FUNCTION", "LOAD", code]);
-    this.close(`the library ${shown(code)}`);
+    this.close(`the library ${printableName(code)}`);
   }
 
   close(subject?: string): void {
@@ -250,7 +256,7 @@ class Batches {
     [this.#words, this.#sizeBytes, this.#database] = [[], 0, 0];
   }
 
-  takeReady(): readonly Batch[] {
+  takeReady(): readonly CommandBatch[] {
     return this.#ready.splice(0);
   }
 }

@@ -7,7 +7,7 @@ import { type MemberStatus, readStatus } from "./status.ts";
 /** At most this many members behind one name are asked. */
 const MAX_MEMBERS = 100;
 
-interface Found {
+interface FoundMember {
   readonly target: Target;
   readonly status: MemberStatus;
 }
@@ -35,7 +35,7 @@ export async function replicaAmong(targets: readonly Target[], where: string): P
 }
 
 /** JSON has no Infinity, so an unknown staleness arrives as null. */
-const staleness = ({ status }: Found): number => status.staleMs ?? Number.POSITIVE_INFINITY;
+const staleness = ({ status }: FoundMember): number => status.staleMs ?? Number.POSITIVE_INFINITY;
 
 async function targetsBehind(target: Target): Promise<Target[]> {
   const addresses = await lookup(target.host, { all: true }).catch((cause: unknown) => {
@@ -45,7 +45,7 @@ async function targetsBehind(target: Target): Promise<Target[]> {
   return addresses.slice(0, MAX_MEMBERS).map(({ address }) => ({ ...target, host: address, tls }));
 }
 
-async function answering(targets: readonly Target[]): Promise<Found[]> {
+async function answering(targets: readonly Target[]): Promise<FoundMember[]> {
   const answers = await Promise.allSettled(
     targets.map(async (each) => ({ target: each, status: await readStatus(each) })),
   );

@@ -5,12 +5,12 @@
  */
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Client, callOnce, countKeys, following, type Target } from "../client/client.ts";
+import { type Client, callOnce, countKeys, followRedirects, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup } from "./backup.ts";
-import { backupContent, type Content } from "./backup-file.ts";
+import { type BackupRows, backupContent } from "./backup-file.ts";
 
 /** Sends one part of the data to restore. */
 export type SendPart = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
@@ -29,47 +29,48 @@ export interface ReplaceOptions {
 const KEEP_REPLACED = 2;
 const PAUSE_MS = 200;
 /** Errors that do not tell whether the log accepted the command. */
-const OPEN = /^(UNCERTAIN|CLUSTERDOWN this server|ERR internal|MISCONF the log)/;
+const UNCERTAIN_ERRORS = /^(UNCERTAIN|CLUSTERDOWN this server|ERR internal|MISCONF the log)/;
 
 /**
  * Resolves with the copy of the replaced data; undefined if there was none. If this rejects, nothing was changed,
- * unless the code is `uncertain`.
+ * unless the code is `uncertainError`.
  */
 export async function replaceAll(options: ReplaceOptions): Promise<string | undefined> {
-  let kept: string | undefined;
+  let safetyCopy: string | undefined;
   try {
-    await following(options.target, async (client, primary) => {
-      const lastStep = await stage(client, options.send);
+    await followRedirects(options.target, async (client, primary) => {
+      const commitCommand = await stageRestore(client, options.send);
       // Make the copy as late as possible, so that it includes what others have written meanwhile.
-      await forget(kept);
-      kept = (await countKeys(client)) > 0 ? await keep(primary, options.dir) : undefined;
-      await finish(client, lastStep, () => callOnce(options.target, ...lastStep), options.timeoutMs);
+      await removeSafetyCopy(safetyCopy);
+      safetyCopy = (await countKeys(client)) > 0 ? await saveSafetyCopy(primary, options.dir) : undefined;
+      await commitRestore(client, commitCommand, () => callOnce(options.target, ...commitCommand), options.timeoutMs);
     });
-    return kept;
+    return safetyCopy;
   } catch (error) {
-    if (error instanceof KvStoreError && error.code === "uncertain") throw uncertain(error, kept);
-    await forget(kept);
-    throw unchanged(error);
+    if (error instanceof KvStoreError && error.code === "uncertain") throw uncertainError(error, safetyCopy);
+    await removeSafetyCopy(safetyCopy);
+    throw unchangedError(error);
   }
 }
 
 /** The command that puts what was sent in the place of all keys. */
-export type LastStep = readonly (string | Uint8Array)[];
+export type CommitCommand = readonly (string | Uint8Array)[];
 
 /** Sends everything but the last step. The server drops it if the connection ends before that. */
-export async function stage(client: Client, send: ReplaceOptions["send"]): Promise<LastStep> {
+export async function stageRestore(client: Client, send: ReplaceOptions["send"]): Promise<CommitCommand> {
   const [id, maxBytes] = (await client.call("REPLACEMENT", "BEGIN")) as [Uint8Array, number];
   let parts = 0;
   await send((word, ...words) => client.call("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
   return ["REPLACEMENT", "FINISH", id, String(parts)];
 }
 
-export const keep = async (target: Target, dir: string): Promise<string> =>
+export const saveSafetyCopy = async (target: Target, dir: string): Promise<string> =>
   (await backup({ target, dir, keep: KEEP_REPLACED, kind: "replaced" })).file;
 
 /** Removes the copy, if the data was not replaced after all. */
-export async function forget(kept: string | undefined): Promise<void> {
-  for (const file of kept === undefined ? [] : [kept, `${kept}.sha256`]) await rm(file, { force: true });
+export async function removeSafetyCopy(safetyCopy: string | undefined): Promise<void> {
+  for (const file of safetyCopy === undefined ? [] : [safetyCopy, `${safetyCopy}.sha256`])
+    await rm(file, { force: true });
 }
 
 /** Sends a checked backup row by row, without expired keys. */
@@ -84,7 +85,7 @@ export const sendBackup =
   };
 
 export const sendContent =
-  (content: () => AsyncIterable<Content>, now: () => number): ReplaceOptions["send"] =>
+  (content: () => AsyncIterable<BackupRows>, now: () => number): ReplaceOptions["send"] =>
   async (sendPart, maxBytes) => {
     for await (const part of content()) {
       if ("parts" in part) {
@@ -118,52 +119,53 @@ function* restOf(value: Buffer, maxBytes: number): Generator<Buffer> {
 }
 
 /**
- * Sends the last step, and repeats it by `again` until a member tells the outcome. Rejects with `uncertain` if none does
- * in time.
+ * Sends the last step, and repeats it by `retry` until a member tells the outcome. Rejects with `uncertainError` if
+ * none does in time.
  */
-export async function finish(
+export async function commitRestore(
   client: Client,
-  lastStep: LastStep,
-  again: () => Promise<unknown>,
+  commitCommand: CommitCommand,
+  retry: () => Promise<unknown>,
   timeoutMs = 60_000,
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
-  let isOpen = false;
-  for (let attempt = (): Promise<unknown> => client.call(...lastStep); ; attempt = again) {
+  let isUncertain = false;
+  for (let attempt = (): Promise<unknown> => client.call(...commitCommand); ; attempt = retry) {
     try {
       await attempt();
       return;
     } catch (error) {
-      const isRefused = error instanceof KvStoreError && error.code === "refused" && !OPEN.test(error.message);
-      if (isRefused && (!isOpen || error.message.startsWith("GONE"))) throw error;
-      isOpen = true;
+      const isRefused =
+        error instanceof KvStoreError && error.code === "refused" && !UNCERTAIN_ERRORS.test(error.message);
+      if (isRefused && (!isUncertain || error.message.startsWith("GONE"))) throw error;
+      isUncertain = true;
       if (performance.now() > deadline) throw new KvStoreError("uncertain", messageOf(error), { cause: error });
     }
     await delay(PAUSE_MS);
   }
 }
 
-export const sentence = (error: unknown): string => `${messageOf(error).replace(/\.$/, "")}.`;
+export const asSentence = (error: unknown): string => `${messageOf(error).replace(/\.$/, "")}.`;
 
 /** What the errors of older versions mean. */
-const LACKS = {
+const OLD_VERSION_ERRORS = {
   "ERR unknown command": "can't replace everything in one step",
   "ERR 'SELECT' can't": "has only database 0",
   "ERR 'HPERSIST' can't": "can't read backups of version 3",
 };
 
-export function unchanged(cause: unknown): KvStoreError {
-  const lack = Object.entries(LACKS).find(([error]) => messageOf(cause).startsWith(error))?.[1];
+export function unchangedError(cause: unknown): KvStoreError {
+  const lack = Object.entries(OLD_VERSION_ERRORS).find(([error]) => messageOf(cause).startsWith(error))?.[1];
   const why = lack
     ? `This kvstore is of an older version, which ${lack}: upgrade it first.`
-    : `The restore did not take place: ${sentence(cause)}`;
+    : `The restore did not take place: ${asSentence(cause)}`;
   return new KvStoreError("refused", `${why} Nothing was changed.`, { cause });
 }
 
-function uncertain(cause: unknown, kept: string | undefined): KvStoreError {
-  const where = kept === undefined ? "" : ` A copy of what was there before is ${kept}.`;
+function uncertainError(cause: unknown, safetyCopy: string | undefined): KvStoreError {
+  const where = safetyCopy === undefined ? "" : ` A copy of what was there before is ${safetyCopy}.`;
   const text =
-    `No member says whether the backup took the place of all keys: ${sentence(cause)} Either all of it is there or nothing has changed. ` +
+    `No member says whether the backup took the place of all keys: ${asSentence(cause)} Either all of it is there or nothing has changed. ` +
     `Look at a key once kvstore answers; to run this again does no harm.${where}`;
   return new KvStoreError("uncertain", text, { cause });
 }

@@ -6,7 +6,7 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { loadConfig, silentLogger } from "@coracle/pod";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
-import { createLocalArbiter } from "../node/local-arbiter.ts";
+import { createLocalElection } from "../node/local-election.ts";
 import { startReplica } from "../node/replica.ts";
 import { SETTINGS } from "../node/settings.ts";
 import { STANDALONE_ID } from "../node/standalone.ts";
@@ -42,22 +42,22 @@ export async function restoreOffline(options: OfflineOptions): Promise<RestoreRe
 
 async function restoreInto({ dataDir, ...source }: OfflineOptions): Promise<RestoreResult> {
   const argv = ["--data-dir", dataDir, "--port", "0", "--replication-port", "0"];
-  const arbiter = createLocalArbiter(STANDALONE_ID);
+  const election = createLocalElection(STANDALONE_ID);
   const replica = await startReplica({
     id: STANDALONE_ID,
     settings: loadConfig(SETTINGS, { argv, env: {} }),
     host: HOST,
-    arbiter,
+    arbiter: election,
     peers: { peers: () => [], subscribe: () => () => undefined },
     logger: silentLogger,
     clientAddress: () => undefined,
   });
   try {
-    await arbiter.start((record) => replica.log.candidacy(record));
+    await election.start((record) => replica.log.candidacy(record));
     const target = { host: HOST, port: replica.server.port, timeoutMs: TIMEOUT_MS };
     return await restore({ ...source, target, replace: false });
   } finally {
-    await arbiter.stop();
+    await election.stop();
     await replica.stop();
   }
 }

@@ -6,30 +6,30 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { dirname } from "node:path";
-import { type Client, chunksFrom, countKeys, following, type Target } from "../client/client.ts";
+import { type Client, chunksFrom, countKeys, followRedirects, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
-import type { Found } from "../rdb/content.ts";
-import { spreadIdIn } from "../store/collections/head.ts";
-import { ownerOf } from "../store/collections/spread.ts";
+import type { SnapshotRows } from "../rdb/content.ts";
+import { collectionIdIn } from "../store/collections/head.ts";
+import { collectionIdOf } from "../store/collections/parts.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isMetadataKey } from "../store/metadata.ts";
-import { dueIn, expiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
+import { expiryIn, firstExpiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
-import { checkDumps, fetchMaxWordBytes, findDumps, type Source, sendDumps } from "./from-redis.ts";
+import { checkDumps, type DumpSource, fetchMaxWordBytes, findDumps, sendDumps } from "./from-redis.ts";
 import { type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
 import {
   contentOfShard,
   countKeysOf,
-  type HeldShard,
   keysOfShard,
-  type Owns,
+  type OwnsKey,
+  type PausedShard,
   replaceInShards,
-  withHeldShards,
+  withMovesPaused,
 } from "./restore-shards.ts";
-import { allEnded, readLayout } from "./shards/layout.ts";
+import { allSettledOrThrow, readLayout } from "./shards/layout.ts";
 import { keysIn } from "./snapshot-keys.ts";
 
-export interface RestoreOptions extends Source {
+export interface RestoreOptions extends DumpSource {
   readonly target: Target;
   /** Go on without what a dump of Redis has, but kvstore can't keep. */
   readonly skipsUnsupported?: boolean | undefined;
@@ -116,7 +116,7 @@ async function restoreBackupInShards(
 
 async function restoreDumpsInShards(options: RestoreOptions, files: readonly string[]): Promise<RestoreResult> {
   const { target, skipsUnsupported, now = Date.now } = options;
-  const maxWordBytes = await following(target, fetchMaxWordBytes);
+  const maxWordBytes = await followRedirects(target, fetchMaxWordBytes);
   const checked = await checkDumps(files, { maxWordBytes, databases: 1, skipsUnsupported, now: now() });
   const outcome = await intoShards(options, dirname(files[0] as string), {
     sendOf: (owns) => sendDumps(checked, now, (_, key) => owns(key)),
@@ -126,16 +126,16 @@ async function restoreDumpsInShards(options: RestoreOptions, files: readonly str
 }
 
 interface ShardSteps {
-  sendOf(owns: Owns): ReplaceOptions["send"];
+  sendOf(owns: OwnsKey): ReplaceOptions["send"];
   /** Resolves with the number of keys that were read back. */
-  verify(shard: HeldShard): Promise<number>;
+  verify(shard: PausedShard): Promise<number>;
 }
 
 const intoShards = ({ target, replace }: RestoreOptions, dir: string, { sendOf, verify }: ShardSteps) =>
-  withHeldShards(target, async (shards) => {
+  withMovesPaused(target, async (shards) => {
     if (!replace) refuseIfAny(await countKeysOf(shards));
     const replaced = await replaceInShards(shards, sendOf, { target, dir });
-    const counts = await allEnded(shards.map(verify)).catch((error: unknown) => {
+    const counts = await allSettledOrThrow(shards.map(verify)).catch((error: unknown) => {
       throw notEqual(error, false, replaced);
     });
     return { verified: counts.reduce((sum, count) => sum + count, 0), replaced };
@@ -166,7 +166,7 @@ function refuseIfAny(present: number): void {
  * before `work` has begun.
  */
 const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Promise<T> =>
-  following(target, async (client) => {
+  followRedirects(target, async (client) => {
     await client.call("DEL", PROBE_KEY);
     return work(client);
   });
@@ -174,7 +174,7 @@ const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Pro
 /** This key is never set. */
 const PROBE_KEY = "kvstore:restore:probe";
 
-async function compare(client: Client, content: AsyncIterable<Found>, now: () => number): Promise<number> {
+async function compare(client: Client, content: AsyncIterable<SnapshotRows>, now: () => number): Promise<number> {
   const cutoff = now() + SOON_MS;
   const changing = new Set<string>();
   const [wanted, found] = [
@@ -201,7 +201,7 @@ async function putAll(client: Client, rows: readonly Row[], now: number): Promis
   if (commands.length > 0) await client.callAll(commands);
 }
 
-async function* liveContent(client: Client): AsyncGenerator<Found> {
+async function* liveContent(client: Client): AsyncGenerator<SnapshotRows> {
   await client.call("SNAPSHOT");
   yield* keysIn(chunksFrom(client));
 }
@@ -211,12 +211,12 @@ async function* liveContent(client: Client): AsyncGenerator<Found> {
  * the hashes in which a field expires soon: once it is removed, their rows no longer show why they were left out.
  */
 async function digest(
-  content: AsyncIterable<Found>,
+  content: AsyncIterable<SnapshotRows>,
   cutoff: number,
   changing: Set<string>,
 ): Promise<{ sum: string; count: number }> {
   const changesSoon = (database: number, { key, stored }: Row): boolean => {
-    const isDue = (dueIn(stored) ?? Number.POSITIVE_INFINITY) <= cutoff;
+    const isDue = (firstExpiryIn(stored) ?? Number.POSITIVE_INFINITY) <= cutoff;
     const id = (): string => `${database}:${key.toString("latin1")}`;
     if (isDue && hasFieldTimes(stored)) changing.add(id());
     return isDue || (changing.size > 0 && changing.has(id()));
@@ -231,8 +231,8 @@ async function digest(
       // Leave out users and function libraries, which may be those from before the restore.
       const isLeftOut = isKeys
         ? changesSoon(part.database, { key, stored })
-        : soonGone.has(ownerOf(key)) || isMetadataKey(key);
-      if (isLeftOut) soonGone.add(spreadIdIn(stored) ?? -1);
+        : soonGone.has(collectionIdOf(key)) || isMetadataKey(key);
+      if (isLeftOut) soonGone.add(collectionIdIn(stored) ?? -1);
       else
         hash
           .update(`${isKeys ? part.database : ""}:${key.length}:${stored.length}:`)

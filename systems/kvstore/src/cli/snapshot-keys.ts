@@ -1,31 +1,31 @@
 /** Reads the keys of each database from a snapshot, skipping flushed or deleted data that awaits cleanup. */
 
-import type { Found } from "../rdb/content.ts";
-import { spreadIdIn } from "../store/collections/head.ts";
-import { ownerOf } from "../store/collections/spread.ts";
-import { areaOf, keyIn } from "../store/databases/area-rows.ts";
-import { FIRST_DIRECTORY, MAIN_AREA } from "../store/databases/directory.ts";
+import type { SnapshotRows } from "../rdb/content.ts";
+import { collectionIdIn } from "../store/collections/head.ts";
+import { collectionIdOf } from "../store/collections/parts.ts";
+import { FIRST_DIRECTORY, MAIN_DB } from "../store/databases/directory.ts";
+import { keyIn, physicalDbOf } from "../store/databases/physical-db-rows.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isMetadataKey } from "../store/metadata.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
 
-export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerator<Found> {
-  let { areas } = FIRST_DIRECTORY;
+export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerator<SnapshotRows> {
+  let { areas: physicalDbs } = FIRST_DIRECTORY;
   const owners = new Set<number | undefined>();
-  const keysOf = function* (area: number, rows: readonly Row[]): Generator<Found> {
-    const database = areas.indexOf(area);
+  const keysOf = function* (physicalDb: number, rows: readonly Row[]): Generator<SnapshotRows> {
+    const database = physicalDbs.indexOf(physicalDb);
     if (database < 0) return;
-    for (const { stored } of rows) owners.add(spreadIdIn(stored));
+    for (const { stored } of rows) owners.add(collectionIdIn(stored));
     yield { database, rows };
   };
   for await (const part of decodeSnapshot(snapshot)) {
     if ("header" in part) {
-      areas = part.header.areas ?? areas;
+      physicalDbs = part.header.areas ?? physicalDbs;
       yield part;
-    } else if ("rows" in part) yield* keysOf(MAIN_AREA, part.rows);
+    } else if ("rows" in part) yield* keysOf(MAIN_DB, part.rows);
     else if ("parts" in part) {
-      for (const [area, rows] of byArea(part.parts)) yield* keysOf(area, rows);
-      yield { parts: part.parts.filter(({ key }) => owners.has(ownerOf(key)) || isMetadataKey(key)) };
+      for (const [physicalDb, rows] of byArea(part.parts)) yield* keysOf(physicalDb, rows);
+      yield { parts: part.parts.filter(({ key }) => owners.has(collectionIdOf(key)) || isMetadataKey(key)) };
     }
   }
 }
@@ -33,10 +33,10 @@ export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerat
 function byArea(parts: readonly Row[]): ReadonlyMap<number, readonly Row[]> {
   const found = new Map<number, Row[]>();
   for (const { key, stored } of parts) {
-    const area = areaOf(key);
-    if (area === undefined) continue;
-    if (!found.has(area)) found.set(area, []);
-    found.get(area)?.push({ key: keyIn(key), stored });
+    const physicalDb = physicalDbOf(key);
+    if (physicalDb === undefined) continue;
+    if (!found.has(physicalDb)) found.set(physicalDb, []);
+    found.get(physicalDb)?.push({ key: keyIn(key), stored });
   }
   return found;
 }

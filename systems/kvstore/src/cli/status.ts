@@ -1,7 +1,7 @@
 /** `kvstore status`: shows role, primary, epoch and lag of the server that is asked. */
 import { columns } from "@coracle/base/cli";
 import type { LogStatus } from "@coracle/lease-log";
-import { callOnce, show, type Target } from "../client/client.ts";
+import { callOnce, formatReply, type Target } from "../client/client.ts";
 
 /**
  * The reply to STATUS. `pid` is the process id as the server sees it. `staleMs` is null if it is unknown, because JSON
@@ -14,12 +14,12 @@ export type MemberStatus = Omit<LogStatus, "staleMs"> & {
 };
 
 export async function readStatus(target: Target): Promise<MemberStatus> {
-  return JSON.parse(show(await callOnce(target, "STATUS"))) as MemberStatus;
+  return JSON.parse(formatReply(await callOnce(target, "STATUS"))) as MemberStatus;
 }
 
 /** Formats the status for people. */
 export function statusText(status: MemberStatus): string {
-  const facts: readonly (readonly [string, string | number])[] = [
+  const fields: readonly (readonly [string, string | number])[] = [
     ["id", status.id],
     ["role", status.role],
     ["primary", status.primary ?? "none"],
@@ -30,7 +30,7 @@ export function statusText(status: MemberStatus): string {
     ["keys", status.keys],
     ...(status.blocked === undefined ? [] : ([["writes blocked", status.blocked]] as const)),
   ];
-  const lines = facts.map(([name, value]) => `${name.padEnd(15)}${value}`);
+  const lines = fields.map(([name, value]) => `${name.padEnd(15)}${value}`);
   return [...lines, ...replicaTable(status)].join("\n");
 }
 

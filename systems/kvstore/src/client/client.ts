@@ -1,7 +1,7 @@
 /** The command line's connection to a server. It sends commands and follows redirections to the primary. */
 import { connect, type Socket } from "node:net";
 import { KvStoreError, messageOf } from "../errors.ts";
-import { type Reply, ReplyError, Status } from "../reply.ts";
+import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { DATABASES } from "../store/databases/directory.ts";
 import type { TlsTarget } from "./tls-target.ts";
@@ -119,13 +119,13 @@ export class Client implements AsyncDisposable {
 
 /** Runs one command. If the server points to the primary, runs it there. */
 export const callOnce = (target: Target, ...words: readonly Word[]): Promise<Reply> =>
-  following(target, (client) => client.call(...words));
+  followRedirects(target, (client) => client.call(...words));
 
 /**
  * Runs `work` with a connection to `target`. If the server points to the primary, runs it again from its beginning with
  * a connection there. `work` also receives the address.
  */
-export async function following<T>(target: Target, work: (client: Client, at: Target) => Promise<T>): Promise<T> {
+export async function followRedirects<T>(target: Target, work: (client: Client, at: Target) => Promise<T>): Promise<T> {
   let current = target;
   for (let left = MAX_REDIRECTIONS; ; left--) {
     try {
@@ -200,8 +200,8 @@ export function encodeRequest(words: readonly Word[]): Buffer {
 }
 
 /** Formats a reply for people. */
-export function show(reply: Reply): string {
-  if (reply instanceof Status) return reply.text;
+export function formatReply(reply: Reply): string {
+  if (reply instanceof SimpleString) return reply.text;
   if (reply instanceof Uint8Array) return Buffer.from(reply).toString("utf8");
   return String(reply);
 }

@@ -21,7 +21,7 @@ export class Arguments {
 
   text(position: number): string {
     const text = toText(this.at(position)) ?? this.#wrong(position, "string");
-    this.machine.sees(text.length);
+    this.machine.trackAllocation(text.length);
     return text;
   }
 

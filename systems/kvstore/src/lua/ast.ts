@@ -5,13 +5,13 @@
 import luaparse from "luaparse";
 import { LuaError } from "./values.ts";
 
-interface At {
+interface Located {
   readonly loc: { readonly start: { readonly line: number } };
   /** Parentheses reduce several values to the first one. */
   readonly inParens?: boolean;
 }
 
-type Node<Type extends string, Fields = object> = At & { readonly type: Type } & Fields;
+type Node<Type extends string, Fields = object> = Located & { readonly type: Type } & Fields;
 
 export type Identifier = Node<"Identifier", { readonly name: string }>;
 export type FunctionNode = Node<

@@ -23,7 +23,7 @@ import {
   type Evaluate,
   type EvaluateAll,
   type Frame,
-  givesMany,
+  isMultiValue,
   type Run,
   setterOf,
 } from "./frame.ts";
@@ -231,7 +231,7 @@ class Compiler {
   #list(nodes: readonly Expression[]): EvaluateAll {
     const last = nodes.at(-1);
     if (!last) return () => NOTHING;
-    if (!givesMany(last)) {
+    if (!isMultiValue(last)) {
       const evaluate = nodes.map((node) => this.#expression(node));
       return (frame) => evaluate.map((one) => one(frame));
     }
@@ -314,7 +314,7 @@ class Compiler {
 
   #table({ fields }: TableNode): Evaluate {
     const last = fields.at(-1);
-    const rest = last?.type === "TableValue" && givesMany(last.value) ? this.#many(last.value) : undefined;
+    const rest = last?.type === "TableValue" && isMultiValue(last.value) ? this.#many(last.value) : undefined;
     let position = 0;
     const puts = (rest ? fields.slice(0, -1) : fields).map((field) => {
       const value = this.#expression(field.value);

@@ -23,7 +23,7 @@ export function format(args: Arguments): string {
       const precision = digits === undefined ? undefined : Number(digits);
       return write(args, ++position, { flags, width: Number(width), precision });
     });
-  args.machine.room(text.length);
+  args.machine.checkStringLength(text.length);
   return text;
 }
 

@@ -42,7 +42,7 @@ export const boxOf = (reference: Reference, { slots, captured }: Frame): Box =>
 
 const CALLS = new Set(["CallExpression", "TableCallExpression", "StringCallExpression", "VarargLiteral"]);
 
-export const givesMany = (node: Expression): boolean => CALLS.has(node.type) && !node.inParens;
+export const isMultiValue = (node: Expression): boolean => CALLS.has(node.type) && !node.inParens;
 
 /** How Lua's error messages name the source of a value; empty if they don't. */
 export function describe(node: Expression, referenceOf: (name: Identifier) => Reference): string {

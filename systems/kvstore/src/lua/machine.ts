@@ -31,7 +31,7 @@ function usedBytes(): number {
 }
 
 /** The script needs more time or memory than its thread gives it. The script itself cannot catch this error. */
-export class OutOfTime extends Error {
+export class ScriptLimitError extends Error {
   override readonly name = "OutOfTime";
 }
 
@@ -65,7 +65,7 @@ export class Machine {
     this.name = name;
   }
 
-  /** Call this before each run of the program. The run ends with OutOfTime after `timeMs` of processor time. */
+  /** Call this before each run of the program. The run ends with ScriptLimitError after `timeMs` of processor time. */
   start(timeMs: number): void {
     this.#timeMs = timeMs;
     this.#usage = undefined;
@@ -96,29 +96,31 @@ export class Machine {
   }
 
   /** Call this for a string that the program works on. The longer its strings, the more often it is checked. */
-  sees(length: number): void {
+  trackAllocation(length: number): void {
     if (length * STEPS < UNCHECKED_BYTES) return;
     this.#interval = Math.min(this.#interval, Math.ceil(UNCHECKED_BYTES / length));
     this.#steps = Math.min(this.#steps, this.#interval);
     this.step();
   }
 
-  /** Throws OutOfTime if the run has no memory for so many more bytes. Garbage counts until it is collected. */
+  /** Throws ScriptLimitError if the run has no memory for so many more bytes. Garbage counts until it is collected. */
   expect(bytes: number): void {
     const used = usedBytes();
     this.#firstBytes ??= used;
     if (used + bytes - this.#firstBytes > maxRunBytes)
-      throw new OutOfTime(`it needs more than ${Math.round(maxRunBytes / 2 ** 20)} MiB of memory (MAX_COMMAND_MIB)`);
+      throw new ScriptLimitError(
+        `it needs more than ${Math.round(maxRunBytes / 2 ** 20)} MiB of memory (MAX_COMMAND_MIB)`,
+      );
   }
 
-  /** Throws OutOfTime if the time is over. */
+  /** Throws ScriptLimitError if the time is over. */
   checkDeadline(): void {
     if (performance.now() <= this.#deadline) return;
     // Only count processor time: the process may have had to wait for others.
     this.#usage ??= process.cpuUsage();
     const { user, system } = process.cpuUsage(this.#usage);
     const leftMs = this.#timeMs - (user + system) / 1000;
-    if (leftMs <= 0) throw new OutOfTime();
+    if (leftMs <= 0) throw new ScriptLimitError();
     this.#deadline = performance.now() + leftMs;
   }
 
@@ -148,8 +150,8 @@ export class Machine {
   }
 
   /** Throws if a string would become too long. */
-  room(length: number): void {
+  checkStringLength(length: number): void {
     if (length > MAX_TEXT) throw this.error("not enough memory");
-    this.sees(length);
+    this.trackAllocation(length);
   }
 }

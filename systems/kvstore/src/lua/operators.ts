@@ -59,7 +59,7 @@ export const isLess = (machine: Machine, a: Value, b: Value): boolean => isBelow
 function concat(machine: Machine, a: Value, b: Value): Value {
   const [left, right] = [toText(a), toText(b)];
   if (left !== undefined && right !== undefined) {
-    machine.room(left.length + right.length);
+    machine.checkStringLength(left.length + right.length);
     return left + right;
   }
   const result = callEvent("__concat", a, b);

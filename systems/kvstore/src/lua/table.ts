@@ -163,7 +163,7 @@ function nextOf(from: Entry | undefined): readonly [Value, Value] | undefined {
 }
 
 /** A value that can only be compared, such as cjson.null. */
-export class Token extends LuaTable {
+export class LightUserdata extends LuaTable {
   override readonly type = "userdata";
   override isReadonly = true;
 }

@@ -19,9 +19,9 @@ import {
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
 import { locateInCluster } from "./addresses.ts";
-import { Admission } from "./admission.ts";
 import { liveness, readiness } from "./health.ts";
 import { registerMetrics } from "./metrics.ts";
+import { PeerAuthRollout } from "./peer-auth.ts";
 import { PreferredPrimary } from "./preferred-primary.ts";
 import { startReplica } from "./replica.ts";
 import { announceRoles } from "./roles.ts";
@@ -43,7 +43,7 @@ export async function runInKubernetes(given: ServerSettings, logger: Logger): Pr
   const sharding = await Sharding.join({ kube, identity, settings: given, pods, health, logger });
   const settings = { ...given, leaseName: sharding.leaseName };
   const peers = pods && sharding.topology.peers;
-  const admission = new Admission({
+  const peerAuth = new PeerAuthRollout({
     id: identity.name,
     set: identity.set ?? identity.name,
     secret,
@@ -62,9 +62,9 @@ export async function runInKubernetes(given: ServerSettings, logger: Logger): Pr
     predecessor: settings.replicationMode === "sync" ? "release" : "succeed",
     candidacy: (record) => {
       if (!replica) return { abstain: "still starting", retryMs: START_RETRY_MS };
-      const reason = abstention(settings, preferred) ?? admission.abstention(record) ?? sharding.abstention(record);
+      const reason = abstention(settings, preferred) ?? peerAuth.abstention(record) ?? sharding.abstention(record);
       if (reason !== undefined) return { abstain: reason, retryMs: START_RETRY_MS };
-      return sharding.noted(record, admission.noted(record, replica.log.candidacy(record)));
+      return sharding.annotate(record, peerAuth.annotate(record, replica.log.candidacy(record)));
     },
     logger,
   });
@@ -78,7 +78,7 @@ export async function runInKubernetes(given: ServerSettings, logger: Logger): Pr
     arbiter: election,
     peers,
     topology: sharding.topology,
-    proof: admission.proof,
+    proof: peerAuth.proof,
     logger,
     clientAddress: addressesOf(settings, identity.namespace),
     locate: locateInCluster(
@@ -124,7 +124,7 @@ export async function runInKubernetes(given: ServerSettings, logger: Logger): Pr
       { name: "election", start: () => election.start(), stop: () => election.stop() },
       { name: "replica", stop: () => started.stop() },
       sharding.phase(election, started),
-      { name: "admission", start: () => admission.start(), stop: () => admission.stop() },
+      { name: "admission", start: () => peerAuth.start(), stop: () => peerAuth.stop() },
       { name: "preferred-primary", start: () => preferred.start(), stop: () => preferred.stop() },
     ],
   });

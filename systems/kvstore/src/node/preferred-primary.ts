@@ -1,13 +1,13 @@
 /**
- * Switches over to the pod that MASTER_ORDINAL names, while this member is the primary (preferred.ts has the rules). It
- * reads the setting every second, and backs off after a failure.
+ * Switches over to the pod that MASTER_ORDINAL names, while this member is the primary (preferred-rules.ts has the
+ * rules). It reads the setting every second, and backs off after a failure.
  */
 import { readFileSync } from "node:fs";
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Election, Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { readOrdinal } from "./ordinal.ts";
-import { HONOURED_ANNOTATION, headStart, nextPreferredStep } from "./preferred.ts";
+import { HONOURED_ANNOTATION, headStart, nextPreferredStep } from "./preferred-rules.ts";
 
 const POLL_MS = 1000;
 const RETRY_MS = 10_000;

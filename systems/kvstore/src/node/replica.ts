@@ -1,10 +1,10 @@
 /**
  * Starts one member of a kvstore: the store, the replicated log and the Redis server. The caller supplies the leader
- * election (an `Arbiter`).
+ * election (an `LeaderElection`).
  */
 import { join } from "node:path";
 import {
-  type Arbiter,
+  type LeaderElection,
   type OpenReplicatedLog,
   openReplicatedLog,
   type PeerDirectory,
@@ -18,7 +18,7 @@ import { queriesWith } from "../server/commands/commands.ts";
 import { ScanCursors } from "../server/cursors.ts";
 import { passwordsOf } from "../server/passwords.ts";
 import { startServer } from "../server/server.ts";
-import { openGate } from "../server/tls-gate.ts";
+import { openTlsTerminator } from "../server/tls-terminator.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { LongWrites } from "../server/writes/long-writes.ts";
 import { WireBus } from "../shards/bus.ts";
@@ -31,14 +31,14 @@ import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.t
 import type { Replica } from "./running-replica.ts";
 import { startSentinel } from "./sentinel.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
-import type { ShardBackend } from "./sharding/obstacles.ts";
+import type { ShardBackend } from "./sharding/move-blockers.ts";
 import { MemberShards } from "./sharding/shard-member.ts";
 
 export interface ReplicaOptions {
   readonly id: string;
   readonly settings: ServerSettings;
   readonly host: string;
-  readonly arbiter: Arbiter;
+  readonly arbiter: LeaderElection;
   /** Undefined for a member that runs alone, which opens no port for others. */
   readonly peers: PeerDirectory | undefined;
   /** How members prove who they are. Without it, everyone who reaches the port counts as a member. */
@@ -64,9 +64,9 @@ const SETTLING_MS = 30_000;
 /** Room for the framing around the longest value. */
 const COMMAND_MARGIN_BYTES = 1024 * 1024;
 
-/** Resolves once the member accepts connections as a replica. After that, the arbiter may make it the primary. */
+/** Resolves once the member accepts connections as a replica. After that, the election may make it the primary. */
 export async function startReplica(options: ReplicaOptions): Promise<Replica> {
-  const { id, settings, host, arbiter, peers, logger } = options;
+  const { id, settings, host, arbiter: election, peers, logger } = options;
   const limits = limitsOf(settings);
   const cursors = new ScanCursors();
   const workLimits = workLimitsOf(settings.maxCommandMib);
@@ -82,13 +82,13 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   let isServingAsPrimary = false;
   let changedAt = performance.now();
   try {
-    const gate = openGate(settings, logger);
+    const gate = openTlsTerminator(settings, logger);
     closers.push(() => gate?.certificate.stop());
     const passwords = passwordsOf(settings.password, settings.passwordsFile);
     log = await openReplicatedLog({
       id,
       dir: join(settings.dataDir, "log"),
-      arbiter,
+      arbiter: election,
       listen: peers !== undefined,
       peers: peers ?? NOBODY,
       proof: options.proof,

@@ -2,7 +2,7 @@
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Sentinel } from "../sentinel/sentinel.ts";
 import type { KvServer } from "../server/server.ts";
-import type { TlsGate } from "../server/tls-gate.ts";
+import type { TlsTerminator } from "../server/tls-terminator.ts";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
@@ -12,7 +12,7 @@ export interface Replica {
   readonly log: ReplicatedLog;
   readonly disk: DiskGuard;
   readonly server: KvServer;
-  readonly gate: TlsGate | undefined;
+  readonly gate: TlsTerminator | undefined;
   readonly sentinel: Sentinel | undefined;
   readonly shards: Shards | undefined;
   /** The port on which other members reach this one; 0 if it runs alone. */

@@ -8,15 +8,15 @@ import { Sentinel } from "../sentinel/sentinel.ts";
 import { split } from "../server/info/replication.ts";
 import { type Passwords, passwordsOf } from "../server/passwords.ts";
 import type { KvServer } from "../server/server.ts";
-import type { TlsGate } from "../server/tls-gate.ts";
+import type { TlsTerminator } from "../server/tls-terminator.ts";
 import type { Shards } from "../shards/types.ts";
 import type { ReplicaOptions } from "./replica.ts";
 
-interface Parts {
+interface MemberComponents {
   readonly log: ReplicatedLog;
   readonly peers: PeerDirectory;
   readonly shards: Pick<Shards, "isOn"> | undefined;
-  readonly gate: TlsGate | undefined;
+  readonly gate: TlsTerminator | undefined;
   readonly server: Pick<KvServer, "port" | "users">;
   readonly storePasswords: Passwords;
 }
@@ -25,7 +25,7 @@ const SWITCHOVER_TIMEOUT_MS = 30_000;
 const HAS_SHARDS = "this store has shards (SHARDS), so no single primary has all keys: use a client in cluster mode";
 
 /** Undefined without SENTINEL_PORT. */
-export async function startSentinel(options: ReplicaOptions, parts: Parts): Promise<Sentinel | undefined> {
+export async function startSentinel(options: ReplicaOptions, parts: MemberComponents): Promise<Sentinel | undefined> {
   const { id, settings, host, logger } = options;
   if (settings.sentinelPort === undefined) return undefined;
   // Sentinel's events separate their words by blanks, and its INFO by commas.
@@ -56,7 +56,7 @@ export async function startSentinel(options: ReplicaOptions, parts: Parts): Prom
 }
 
 /** A replica asks the primary, as a client with the members' own password and certificate. */
-async function switchover({ clientAddress, settings }: ReplicaOptions, parts: Parts): Promise<void> {
+async function switchover({ clientAddress, settings }: ReplicaOptions, parts: MemberComponents): Promise<void> {
   const { log, gate, storePasswords } = parts;
   const { id, primary, inSync } = log.status();
   if (primary === id) {

@@ -1,6 +1,6 @@
 /** `kvstore server` without Kubernetes: one primary on this machine, with the same store, log and commands. */
 import { type Logger, runPod, serveHealth } from "@coracle/pod";
-import { createLocalArbiter } from "./local-arbiter.ts";
+import { createLocalElection } from "./local-election.ts";
 import { startReplica } from "./replica.ts";
 import type { ServerSettings } from "./settings.ts";
 
@@ -9,12 +9,12 @@ export const STANDALONE_ID = "standalone";
 
 export async function runStandalone(settings: ServerSettings, logger: Logger): Promise<void> {
   const host = settings.host ?? "127.0.0.1";
-  const arbiter = createLocalArbiter(STANDALONE_ID);
+  const election = createLocalElection(STANDALONE_ID);
   const replica = await startReplica({
     id: STANDALONE_ID,
     settings,
     host,
-    arbiter,
+    arbiter: election,
     peers: undefined,
     logger,
     clientAddress: () => `${host}:${settings.port}`,
@@ -28,8 +28,8 @@ export async function runStandalone(settings: ServerSettings, logger: Logger): P
       { name: "health", stop: () => health.stop() },
       {
         name: "lead",
-        start: () => arbiter.start((record) => replica.log.candidacy(record)),
-        stop: () => arbiter.stop(),
+        start: () => election.start((record) => replica.log.candidacy(record)),
+        stop: () => election.stop(),
       },
       { name: "replica", stop: () => replica.stop() },
     ],

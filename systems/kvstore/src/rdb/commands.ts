@@ -1,6 +1,6 @@
 /** Converts the parsed elements of an RDB dump into the commands that create its keys. */
 import { textOfId } from "../store/collections/streams/ids.ts";
-import type { KeyName, Piece } from "./types.ts";
+import type { KeyName, RdbElement } from "./types.ts";
 
 type Word = string | Buffer;
 export type Words = readonly Word[];
@@ -32,25 +32,25 @@ export class KeyCommands {
     this.#maxWordBytes = maxWordBytes;
   }
 
-  /** The commands that are complete with this piece of the key's value. */
-  add(piece: Piece): readonly Words[] {
-    switch (piece.kind) {
+  /** The commands that are complete with this element of the key's value. */
+  add(element: RdbElement): readonly Words[] {
+    switch (element.kind) {
       case "string":
-        return this.#string(piece.value);
+        return this.#string(element.value);
       case "item":
-        return this.#gather(["RPUSH"], [piece.value]);
+        return this.#gather(["RPUSH"], [element.value]);
       case "member":
-        return this.#gather(["SADD"], [piece.value]);
+        return this.#gather(["SADD"], [element.value]);
       case "scored":
-        return this.#gather(["ZADD"], [piece.score, piece.member]);
+        return this.#gather(["ZADD"], [element.score, element.member]);
       case "field":
-        return this.#field(piece);
+        return this.#field(element);
       case "pending": {
-        const { group, consumer, id, deliveredAt, deliveries } = piece;
+        const { group, consumer, id, deliveredAt, deliveries } = element;
         return this.#gather(["RESTORE-PENDING", group, consumer], [textOfId(id), `${deliveredAt}`, `${deliveries}`]);
       }
       default:
-        return [...this.#close(), ...streamCommands(this.#key, piece)];
+        return [...this.#close(), ...streamCommands(this.#key, element)];
     }
   }
 
@@ -70,7 +70,7 @@ export class KeyCommands {
     return commands;
   }
 
-  #field({ field, value, expiresAt }: Piece & { kind: "field" }): readonly Words[] {
+  #field({ field, value, expiresAt }: RdbElement & { kind: "field" }): readonly Words[] {
     if (expiresAt !== undefined && expiresAt <= this.#now) return [];
     const complete = this.#gather(["HSET"], [field, value]);
     if (expiresAt === undefined) return complete;
@@ -101,22 +101,30 @@ export class KeyCommands {
   }
 }
 
-function streamCommands(key: Buffer, piece: Piece): readonly Words[] {
-  switch (piece.kind) {
+function streamCommands(key: Buffer, element: RdbElement): readonly Words[] {
+  switch (element.kind) {
     case "entry":
-      return [["XADD", key, textOfId(piece.id), ...piece.fields]];
+      return [["XADD", key, textOfId(element.id), ...element.fields]];
     case "stream": {
-      const counters = ["ENTRIESADDED", String(piece.added), "MAXDELETEDID", textOfId(piece.maxDeletedId)];
+      const counters = ["ENTRIESADDED", String(element.added), "MAXDELETEDID", textOfId(element.maxDeletedId)];
       // An entry that is trimmed at once leaves an empty stream.
-      const create = piece.isEmpty ? [["XADD", key, "MAXLEN", "0", "0-1", "x", "x"]] : [];
-      return [...create, ["XSETID", key, textOfId(piece.lastId), ...counters]];
+      const create = element.isEmpty ? [["XADD", key, "MAXLEN", "0", "0-1", "x", "x"]] : [];
+      return [...create, ["XSETID", key, textOfId(element.lastId), ...counters]];
     }
     case "group":
       return [
-        ["XGROUP", "CREATE", key, piece.name, textOfId(piece.lastId), "ENTRIESREAD", `${piece.entriesRead ?? -1}`],
+        [
+          "XGROUP",
+          "CREATE",
+          key,
+          element.name,
+          textOfId(element.lastId),
+          "ENTRIESREAD",
+          `${element.entriesRead ?? -1}`,
+        ],
       ];
     case "consumer":
-      return [["RESTORE-CONSUMER", key, piece.group, piece.name, `${piece.seenAt}`, `${piece.activeAt}`]];
+      return [["RESTORE-CONSUMER", key, element.group, element.name, `${element.seenAt}`, `${element.activeAt}`]];
     default:
       return [];
   }

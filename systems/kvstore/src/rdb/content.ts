@@ -3,23 +3,23 @@
  * arrive, then the large collections, whose rows come last.
  */
 import { readHash } from "../store/collections/hash-reader.ts";
-import { spreadIdIn, typeOf } from "../store/collections/head.ts";
+import { collectionIdIn, typeOf } from "../store/collections/head.ts";
 import { readList } from "../store/collections/list.ts";
 import { readMembers } from "../store/collections/members.ts";
-import { readSorted, scoredIn } from "../store/collections/sorted.ts";
-import { ownerOf } from "../store/collections/spread.ts";
+import { collectionIdOf } from "../store/collections/parts.ts";
+import { readSortedSet, scoredIn } from "../store/collections/sorted.ts";
 import { GroupsReader } from "../store/collections/streams/groups.ts";
 import { readStream, type StreamReader } from "../store/collections/streams/stream.ts";
-import type { ReadableKeyspace, ReadableParts, Row } from "../store/keyspace.ts";
+import type { ReadableKeyspace, ReadablePartsTable, Row } from "../store/keyspace.ts";
 import { libraryIn } from "../store/metadata.ts";
-import { passing } from "../store/meter.ts";
+import { withoutRetaining } from "../store/meter.ts";
 import type { SnapshotHeader } from "../store/snapshot.ts";
 import { expiryIn, valueIn } from "../store/value.ts";
 import { Spool } from "./spool.ts";
 import type { RdbKey, RdbLibrary, RdbValue } from "./types.ts";
 
 /** Some keys of one database, or some parts of collections and metadata. A key comes before its parts. */
-export type Found =
+export type SnapshotRows =
   | { readonly header: SnapshotHeader }
   | { readonly database: number; readonly rows: readonly Row[] }
   | { readonly parts: readonly Row[] };
@@ -30,7 +30,10 @@ type Head = readonly [database: number, row: Row];
  * Yields keys and function libraries. A value is valid until the next item is asked for. `spoolPath` is for a temporary
  * file, which grows to the size of the largest collection.
  */
-export async function* itemsIn(content: AsyncIterable<Found>, spoolPath: string): AsyncGenerator<RdbKey | RdbLibrary> {
+export async function* itemsIn(
+  content: AsyncIterable<SnapshotRows>,
+  spoolPath: string,
+): AsyncGenerator<RdbKey | RdbLibrary> {
   const large = new Map<number, Head>();
   const nothing = new Spool(spoolPath);
   let [owner, spool] = [0, nothing];
@@ -46,9 +49,9 @@ export async function* itemsIn(content: AsyncIterable<Found>, spoolPath: string)
       for (const part of "parts" in some ? some.parts : []) {
         const library = libraryIn(part);
         if (library) yield { library };
-        if (ownerOf(part.key) !== owner) {
+        if (collectionIdOf(part.key) !== owner) {
           yield* finish();
-          [owner, spool] = [ownerOf(part.key), new Spool(spoolPath)];
+          [owner, spool] = [collectionIdOf(part.key), new Spool(spoolPath)];
         }
         if (large.has(owner)) spool.add(part);
       }
@@ -63,19 +66,19 @@ export async function* itemsIn(content: AsyncIterable<Found>, spoolPath: string)
 
 /** Adds the other keys to `large`, by the id of their parts. */
 function* smallKeys(
-  { database, rows }: Extract<Found, { database: number }>,
+  { database, rows }: Extract<SnapshotRows, { database: number }>,
   large: Map<number, Head>,
-  parts: ReadableParts,
+  parts: ReadablePartsTable,
 ): Generator<RdbKey> {
   for (const row of rows) {
-    const id = spreadIdIn(row.stored);
+    const id = collectionIdIn(row.stored);
     if (id === undefined) yield keyOf([database, row], parts);
     // A view would keep the whole chunk of the snapshot in memory.
     else large.set(id, [database, { key: Buffer.from(row.key), stored: Buffer.from(row.stored) }]);
   }
 }
 
-function keyOf([database, { key, stored }]: Head, parts: ReadableParts): RdbKey {
+function keyOf([database, { key, stored }]: Head, parts: ReadablePartsTable): RdbKey {
   const space: ReadableKeyspace = { now: 0, size: 1, get: () => stored, range: () => [], parts };
   return { database, key, expiresAt: expiryIn(stored), value: valueFor(space, key, stored) };
 }
@@ -83,7 +86,7 @@ function keyOf([database, { key, stored }]: Head, parts: ReadableParts): RdbKey 
 /** Elements that are read anew for each walk. */
 const lazily = <T, U = T>(walk: () => Iterable<T>, convert = (item: T) => item as unknown as U): Iterable<U> => ({
   *[Symbol.iterator]() {
-    for (const item of passing(walk())) yield convert(item);
+    for (const item of withoutRetaining(walk())) yield convert(item);
   },
 });
 
@@ -117,7 +120,7 @@ export function valueFor(space: ReadableKeyspace, key: Buffer, stored: Buffer): 
       return { type, fields };
     }
     case "zset": {
-      const sorted = readSorted(space, key);
+      const sorted = readSortedSet(space, key);
       return { type, size: sorted.size, scored: lazily(() => sorted.from(0), scoredIn) };
     }
     case "stream":
@@ -126,7 +129,7 @@ export function valueFor(space: ReadableKeyspace, key: Buffer, stored: Buffer): 
 }
 
 function streamOf(stream: StreamReader): RdbValue {
-  const reader = new GroupsReader(stream.spread);
+  const reader = new GroupsReader(stream.parts);
   const groups = reader.all().map(({ name, lastId, read }) => ({
     name,
     lastId,
@@ -134,6 +137,6 @@ function streamOf(stream: StreamReader): RdbValue {
     pending: lazily(() => reader.pending(name)),
     consumers: reader.consumers(name).map((one) => ({ ...one, owned: lazily(() => reader.owned(name, one.name)) })),
   }));
-  const { size, oldest, facts } = stream;
-  return { type: "stream", size, oldest, entries: lazily(() => stream.range()), ...facts, groups };
+  const { size, oldest, meta } = stream;
+  return { type: "stream", size, oldest, entries: lazily(() => stream.range()), ...meta, groups };
 }

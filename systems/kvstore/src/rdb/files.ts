@@ -4,8 +4,8 @@ import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 import { AOF_ADVICE, badDump } from "./format.ts";
-import { piecesOf } from "./reader.ts";
-import type { Piece } from "./types.ts";
+import { elementsOf } from "./reader.ts";
+import type { RdbElement } from "./types.ts";
 
 const GZIP = "\x1f\x8b";
 /** Enough for the mark of a tar archive. */
@@ -43,10 +43,10 @@ export async function isDump(file: string): Promise<boolean> {
   }
 }
 
-/** Yields some pieces at a time. Rejects with `bad-snapshot`, the file's name and the reason. */
-export async function* piecesInFile(file: string): AsyncGenerator<readonly Piece[]> {
+/** Yields some elements at a time. Rejects with `bad-snapshot`, the file's name and the reason. */
+export async function* elementsInFile(file: string): AsyncGenerator<readonly RdbElement[]> {
   try {
-    yield* piecesOf(chunksOf(file, await isGzip(file)));
+    yield* elementsOf(chunksOf(file, await isGzip(file)));
   } catch (error) {
     throw refusal(file, error);
   }

@@ -56,5 +56,5 @@ export const AOF_ADVICE = "Start Redis on it, and restore from that server or fr
 const MAX_SHOWN_BYTES = 100;
 
 /** A key or another name, for messages. */
-export const shown = (name: Buffer): string =>
+export const printableName = (name: Buffer): string =>
   JSON.stringify(`${name.toString("utf8", 0, MAX_SHOWN_BYTES)}${name.length > MAX_SHOWN_BYTES ? "..." : ""}`);

@@ -3,7 +3,7 @@
  * version and a checksum.
  */
 import { badDump, OPCODE } from "./format.ts";
-import { openPayload, parsed, sealedPayload } from "./payload.ts";
+import { openPayload, parseAll, withFooter } from "./payload.ts";
 import { type Parser, readByte, readName } from "./primitives.ts";
 import { libraryParts } from "./writer.ts";
 
@@ -11,14 +11,14 @@ import { libraryParts } from "./writer.ts";
 const VERSION = 10;
 
 export const payloadOfLibraries = (codes: readonly Buffer[]): Buffer =>
-  sealedPayload(Buffer.concat(codes.flatMap((code) => [...libraryParts(code)])), VERSION);
+  withFooter(Buffer.concat(codes.flatMap((code) => [...libraryParts(code)])), VERSION);
 
 /** Undefined if the payload is invalid or its version unknown. Throws `bad-snapshot` if it has other content. */
 export function librariesIn(payload: Buffer): readonly Buffer[] | undefined {
   const opened = openPayload(payload);
   if (!opened) return undefined;
-  const pieces = [...parsed(readLibraries(), Buffer.concat([opened.content, Buffer.of(OPCODE.end)]))];
-  return pieces.flatMap((piece) => (piece.kind === "library" ? [piece.code] : []));
+  const elements = [...parseAll(readLibraries(), Buffer.concat([opened.content, Buffer.of(OPCODE.end)]))];
+  return elements.flatMap((element) => (element.kind === "library" ? [element.code] : []));
 }
 
 function* readLibraries(): Parser {

@@ -3,7 +3,7 @@ import { MAX_NAME_BYTES } from "../store/collections/streams/groups.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { bytesOf } from "./commands.ts";
 import { unsupported } from "./primitives.ts";
-import type { Piece, Unsupported } from "./types.ts";
+import type { RdbElement, Unsupported } from "./types.ts";
 
 export interface DumpLimits {
   /** The longest word that the server takes in a command. */
@@ -16,31 +16,31 @@ const REQUEST_BYTES = 8192;
 const WORD_BYTES = 8;
 const MAX_ENTRY_FIELDS = 32_768;
 
-/** Undefined if the piece can be kept. */
-export function problemOf(piece: Piece, limits: DumpLimits): Unsupported | undefined {
-  if (piece.kind === "unsupported") return piece;
-  const reason = reasonOf(piece, limits);
+/** Undefined if the element can be kept. */
+export function problemOf(element: RdbElement, limits: DumpLimits): Unsupported | undefined {
+  if (element.kind === "unsupported") return element;
+  const reason = reasonOf(element, limits);
   return reason === undefined ? undefined : unsupported("key", reason);
 }
 
-function reasonOf(piece: Piece, { maxWordBytes, databases }: DumpLimits): string | undefined {
-  switch (piece.kind) {
+function reasonOf(element: RdbElement, { maxWordBytes, databases }: DumpLimits): string | undefined {
+  switch (element.kind) {
     case "key":
-      if (piece.database > 0 && databases === 1) return "is not in database 0, the only one of a store with shards";
-      if (piece.database >= databases) return `is beyond the last database here, which is ${databases - 1}`;
-      return tooLong("a name", piece.key.length, MAX_KEY_BYTES);
+      if (element.database > 0 && databases === 1) return "is not in database 0, the only one of a store with shards";
+      if (element.database >= databases) return `is beyond the last database here, which is ${databases - 1}`;
+      return tooLong("a name", element.key.length, MAX_KEY_BYTES);
     case "item":
     case "member":
-      return tooLarge([piece.value], maxWordBytes);
+      return tooLarge([element.value], maxWordBytes);
     case "scored":
-      return tooLarge([piece.member], maxWordBytes);
+      return tooLarge([element.member], maxWordBytes);
     case "field":
-      return tooLarge([piece.field, piece.value], maxWordBytes);
+      return tooLarge([element.field, element.value], maxWordBytes);
     case "entry":
-      return tooLarge(piece.fields, maxWordBytes);
+      return tooLarge(element.fields, maxWordBytes);
     case "group":
     case "consumer":
-      return tooLong(`a ${piece.kind} with a name`, piece.name.length, MAX_NAME_BYTES);
+      return tooLong(`a ${element.kind} with a name`, element.name.length, MAX_NAME_BYTES);
     default:
       return undefined;
   }

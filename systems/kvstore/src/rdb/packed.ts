@@ -1,5 +1,5 @@
 /** Reads the items of Redis' packed collections: listpacks, the older ziplists and zipmaps, and sets of integers. */
-import { hold, OBJECT_BYTES } from "../store/meter.ts";
+import { chargeMemory, OBJECT_BYTES } from "../store/meter.ts";
 import { damaged } from "./format.ts";
 
 const bad = (): Error => damaged("a packed collection that can't be read");
@@ -41,7 +41,7 @@ export function* listpackItems(bytes: Buffer): Generator<Buffer> {
     const start = cursor.at;
     const tag = cursor.byte();
     if (tag === END) return;
-    hold(OBJECT_BYTES);
+    chargeMemory(OBJECT_BYTES);
     yield listpackItem(cursor, tag);
     skipBackLength(cursor, cursor.at - start);
   }
@@ -80,7 +80,7 @@ export function* ziplistItems(bytes: Buffer): Generator<Buffer> {
     const before = cursor.byte();
     if (before === END) return;
     if (before === LONG_BEFORE) cursor.take(4);
-    hold(OBJECT_BYTES);
+    chargeMemory(OBJECT_BYTES);
     yield ziplistItem(cursor, cursor.byte());
   }
 }
@@ -102,7 +102,7 @@ export function* zipmapItems(bytes: Buffer): Generator<Buffer> {
   for (;;) {
     const first = cursor.byte();
     if (first === END) return;
-    hold(2 * OBJECT_BYTES);
+    chargeMemory(2 * OBJECT_BYTES);
     yield cursor.take(length(first));
     const size = length(cursor.byte());
     const unused = cursor.byte();
@@ -116,7 +116,7 @@ export function* intsetItems(bytes: Buffer): Generator<Buffer> {
   const size = cursor.take(4).readUInt32LE();
   const count = cursor.take(4).readUInt32LE();
   if (![2, 4, 8].includes(size) || count * size > bytes.length) throw bad();
-  hold(count * OBJECT_BYTES);
+  chargeMemory(count * OBJECT_BYTES);
   for (let left = count; left > 0; left--) yield cursor.signed(size);
 }
 

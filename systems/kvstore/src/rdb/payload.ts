@@ -2,11 +2,11 @@
  * A single value in the format of DUMP and RESTORE: the value as in a dump file, then the file's version (16 bit) and a
  * checksum.
  */
-import { hold, OBJECT_BYTES, spend } from "../store/meter.ts";
+import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../store/meter.ts";
 import { Crc64 } from "./crc64.ts";
 import { badDump, type Dialect, dialectOf, OPCODE } from "./format.ts";
 import { type Parser, readByte, readKeyMetadata } from "./primitives.ts";
-import type { Piece, RdbValue } from "./types.ts";
+import type { RdbElement, RdbValue } from "./types.ts";
 import { readValue } from "./values.ts";
 import { encoded } from "./writer.ts";
 
@@ -22,15 +22,15 @@ export function payloadOf(value: RdbValue): Buffer {
   const { code, version, parts } = encoded(value, PAYLOAD_VERSION);
   const all: Uint8Array[] = [Buffer.of(code)];
   for (const part of parts) {
-    spend(0.25 + part.length / STEP_BYTES);
+    chargeSteps(0.25 + part.length / STEP_BYTES);
     // The part, and the copies in which the parts are joined and sealed.
-    hold(OBJECT_BYTES / 2 + 3 * part.length);
+    chargeMemory(OBJECT_BYTES / 2 + 3 * part.length);
     all.push(part);
   }
-  return sealedPayload(Buffer.concat(all), version);
+  return withFooter(Buffer.concat(all), version);
 }
 
-export function sealedPayload(content: Buffer, version: number): Buffer {
+export function withFooter(content: Buffer, version: number): Buffer {
   const footer = Buffer.alloc(2);
   footer.writeUInt16LE(version);
   const body = Buffer.concat([content, footer]);
@@ -44,9 +44,9 @@ function checksumOf(body: Buffer): Buffer {
 }
 
 /** Undefined if the payload is invalid or its version unknown. The walk throws `bad-snapshot` if the value is damaged. */
-export function piecesInPayload(payload: Buffer): Iterable<Piece> | undefined {
+export function elementsInPayload(payload: Buffer): Iterable<RdbElement> | undefined {
   const opened = openPayload(payload);
-  return opened && opened.content.length > 0 ? parsed(readTyped(opened.dialect), opened.content) : undefined;
+  return opened && opened.content.length > 0 ? parseAll(readTyped(opened.dialect), opened.content) : undefined;
 }
 
 function* readTyped(dialect: Dialect): Parser {
@@ -66,14 +66,14 @@ export function openPayload(payload: Buffer): { readonly content: Buffer; readon
 }
 
 /** Runs the parser on bytes that are all present. */
-export function* parsed(parser: Parser, bytes: Buffer): Generator<Piece> {
+export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement> {
   let at = 0;
   for (let next = parser.next(); !next.done; ) {
     const start = at;
     if (typeof next.value === "number") at += next.value;
     else yield next.value;
     if (at > bytes.length) throw badDump("is cut short");
-    spend(0.25);
+    chargeSteps(0.25);
     next = parser.next(bytes.subarray(start, at));
   }
 }

@@ -2,16 +2,16 @@
  * Parses the primitives of the RDB format: lengths, strings and times.
  *
  * A parser is a generator. It yields how many bytes it needs, and continues when it receives them; and it yields each
- * piece that it has read. So it is written as if all data were there, but holds only one element in memory.
+ * element that it has read. So it is written as if all data were there, but holds only one element in memory.
  */
-import { hold, OBJECT_BYTES, spend } from "../store/meter.ts";
+import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../store/meter.ts";
 import { MAX_VALUE_BYTES } from "../store/operations.ts";
 import { MAX_TIME_MS } from "../store/value.ts";
 import { damaged } from "./format.ts";
 import { decompress } from "./lzf.ts";
-import type { Piece, Unsupported } from "./types.ts";
+import type { RdbElement, Unsupported } from "./types.ts";
 
-export type Parser<T = void> = Generator<number | Piece, T, Buffer>;
+export type Parser<T = void> = Generator<number | RdbElement, T, Buffer>;
 
 export const unsupported = (scope: Unsupported["scope"], reason: string): Unsupported => ({
   kind: "unsupported",
@@ -63,11 +63,11 @@ const SKIP_BYTES = 64 * 1024;
 /** The string; or only its length, if it is longer than any value here. */
 function* stringOrLength(): Parser<Buffer | number> {
   const first = yield* readByte();
-  hold(OBJECT_BYTES);
+  chargeMemory(OBJECT_BYTES);
   if (first >= ENCODED && first !== LZF) return yield* integerText(first - ENCODED);
   const storedBytes = first === LZF ? yield* readLength() : yield* lengthFrom(first);
   const length = first === LZF ? yield* readLength() : storedBytes;
-  hold(length);
+  chargeMemory(length);
   if (Math.max(storedBytes, length) <= MAX_VALUE_BYTES)
     return first === LZF ? decompress(yield storedBytes, length) : yield length;
   for (let left = storedBytes; left > 0; left -= SKIP_BYTES) yield Math.min(left, SKIP_BYTES);
@@ -116,7 +116,7 @@ export function* readModuleName(): Parser<string> {
 /** Modules tag everything that they write, so that others can pass over it. */
 export function* skipModuleData(): Parser {
   for (let tag = yield* readLength(); tag !== 0; tag = yield* readLength()) {
-    spend(1);
+    chargeSteps(1);
     if (tag <= 2) yield* readLength();
     else if (tag <= 4) yield tag === 3 ? 4 : 8;
     else if (tag === 5) yield* skipString();

@@ -8,8 +8,8 @@ import {
   dialectOf,
   HEADER_BYTES,
   OPCODE,
+  printableName,
   READABLE,
-  shown,
   versionIn,
 } from "./format.ts";
 import {
@@ -24,18 +24,18 @@ import {
   skipModuleData,
   unsupported,
 } from "./primitives.ts";
-import type { Piece, Unsupported } from "./types.ts";
+import type { RdbElement, Unsupported } from "./types.ts";
 import { readFieldNames, readValue } from "./values.ts";
 
 /** What the opcodes so far have said about the keys that follow. */
-interface State {
+interface ParserState {
   database: number;
   expiresAt?: number | undefined;
   metadata?: Unsupported | undefined;
   readonly templates: Map<number, readonly Buffer[]>;
 }
 
-type Opcodes = Readonly<Record<number, (state: State) => Parser>>;
+type Opcodes = Readonly<Record<number, (state: ParserState) => Parser>>;
 
 const SHARED: Opcodes = {
   *[OPCODE.select](state) {
@@ -91,7 +91,7 @@ function* readDump(): Parser<number> {
   if (version === undefined) throw badDump("does not begin as one of Redis does");
   const dialect = dialectOf(version);
   if (!dialect) throw badDump(`is of version ${version}, and this program reads ${READABLE}`);
-  const state: State = { database: 0, templates: new Map() };
+  const state: ParserState = { database: 0, templates: new Map() };
   for (let code = yield* readByte(); code !== OPCODE.end; code = yield* readByte()) {
     const read = OPCODES[dialect][code];
     yield* read ? read(state) : readKey(code, dialect, state);
@@ -99,7 +99,7 @@ function* readDump(): Parser<number> {
   return version;
 }
 
-function* readKey(code: number, dialect: Dialect, state: State): Parser {
+function* readKey(code: number, dialect: Dialect, state: ParserState): Parser {
   const { database, expiresAt, metadata, templates } = state;
   [state.expiresAt, state.metadata] = [undefined, undefined];
   yield { kind: "key", database, key: yield* readName(), expiresAt };
@@ -113,18 +113,18 @@ const CHECKSUM_BYTES = 8;
 /** The mark that ends a dump on its way to a replica. `redis-cli --rdb -` leaves it there. */
 const END_MARK = /^[0-9a-f]{40}$/;
 const TAIL_BYTES = 64;
-/** Awaiting each piece would take longer than reading it. */
-const MAX_PIECES = 1024;
+/** Awaiting each element would take longer than reading it. */
+const MAX_ELEMENTS = 1024;
 
 /**
- * Yields some pieces at a time. Rejects with `bad-snapshot` if the dump is damaged or cut short, which may show only at
- * its end. The message continues "The dump ...".
+ * Yields some elements at a time. Rejects with `bad-snapshot` if the dump is damaged or cut short, which may show only
+ * at its end. The message continues "The dump ...".
  */
-export async function* piecesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Piece[]> {
+export async function* elementsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly RdbElement[]> {
   const reader = new DumpReader();
   for await (const chunk of chunks) {
     reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
-    for (let pieces = reader.read(); pieces.length > 0; pieces = reader.read()) yield pieces;
+    for (let elements = reader.read(); elements.length > 0; elements = reader.read()) yield elements;
     if (reader.hasTail) break;
   }
   reader.end();
@@ -133,7 +133,7 @@ export async function* piecesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
 class DumpReader {
   readonly #parser = readDump();
   readonly #crc = new Crc64();
-  readonly #feed = new Feed();
+  readonly #feed = new InputBuffer();
   #next = this.#parser.next();
   #readBytes = 0;
   #lastKey: Buffer | undefined;
@@ -147,10 +147,10 @@ class DumpReader {
     this.#feed.push(chunk);
   }
 
-  /** Returns no pieces if it needs more bytes. */
-  read(): readonly Piece[] {
-    const pieces: Piece[] = [];
-    while (!this.#next.done && pieces.length < MAX_PIECES) {
+  /** Returns no elements if it needs more bytes. */
+  read(): readonly RdbElement[] {
+    const elements: RdbElement[] = [];
+    while (!this.#next.done && elements.length < MAX_ELEMENTS) {
       const wanted = this.#next.value;
       if (typeof wanted === "number") {
         const bytes = this.#feed.take(wanted);
@@ -159,12 +159,12 @@ class DumpReader {
         this.#readBytes += wanted;
         this.#resume(bytes);
       } else {
-        pieces.push(wanted);
+        elements.push(wanted);
         if (wanted.kind === "key") this.#lastKey = wanted.key;
         this.#resume(NOTHING);
       }
     }
-    return pieces;
+    return elements;
   }
 
   end(): void {
@@ -189,14 +189,14 @@ class DumpReader {
   }
 
   get #where(): string {
-    return this.#lastKey ? ` (at byte ${this.#readBytes}; the last key was ${shown(this.#lastKey)})` : "";
+    return this.#lastKey ? ` (at byte ${this.#readBytes}; the last key was ${printableName(this.#lastKey)})` : "";
   }
 }
 
 const NOTHING = Buffer.alloc(0);
 
 /** Holds the received bytes, and returns them in the sizes that the parser needs. */
-class Feed {
+class InputBuffer {
   size = 0;
   #held: Buffer[] = [];
 

@@ -6,7 +6,7 @@ import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { KvStoreError } from "../errors.ts";
 import { type Span, spanOf } from "../store/bytes.ts";
 import { firstIndex, itemsIn, runOf } from "../store/collections/runs.ts";
-import type { RangeQuery, ReadableParts, Row } from "../store/keyspace.ts";
+import type { RangeQuery, ReadablePartsTable, Row } from "../store/keyspace.ts";
 import { valueIn } from "../store/value.ts";
 
 const BLOCK_BYTES = 16 * 1024;
@@ -20,7 +20,7 @@ interface Block {
   rows?: Row[] | undefined;
 }
 
-export class Spool implements ReadableParts, Disposable {
+export class Spool implements ReadablePartsTable, Disposable {
   readonly #path: string;
   readonly #blocks: Block[] = [];
   #inMemory: Block[] = [];

@@ -39,12 +39,13 @@ export function* readStream(version: number): Parser {
       yield { kind: "entry", ...entry };
     }
   }
-  const facts = yield* readCounters(version);
-  yield { kind: "stream", isEmpty: size === 0, ...facts };
+  const counters = yield* readCounters(version);
+  yield { kind: "stream", isEmpty: size === 0, ...counters };
   for (let left = yield* readLength(); left > 0; left--) {
     const [name, lastId] = [yield* readName(), yield* readId()];
     // Redis 5 and 6 did not store how many entries a group has read.
-    const entriesRead = version >= HAS_COUNTERS ? yield* readEntriesRead() : countAt({ size, facts, oldest }, lastId);
+    const entriesRead =
+      version >= HAS_COUNTERS ? yield* readEntriesRead() : countAt({ size, meta: counters, oldest }, lastId);
     yield { kind: "group", name, lastId, entriesRead };
     yield* readConsumers(name, version);
   }

@@ -1,7 +1,7 @@
-/** The elements ("pieces") that the RDB parser yields, independent of how the dump encodes them. */
+/** The elements that the RDB parser yields, independent of how the dump encodes them. */
 import type { Consumer, PendingEntry } from "../store/collections/streams/groups.ts";
 import type { Id } from "../store/collections/streams/ids.ts";
-import type { StreamEntry, StreamFacts } from "../store/collections/streams/stream.ts";
+import type { StreamEntry, StreamMeta } from "../store/collections/streams/stream.ts";
 
 export interface KeyName {
   readonly database: number;
@@ -15,7 +15,7 @@ export interface HashField {
   readonly expiresAt: number | undefined;
 }
 
-export type StreamCounters = Omit<StreamFacts, "firstId">;
+export type StreamCounters = Omit<StreamMeta, "firstId">;
 
 export interface GroupName {
   readonly name: Buffer;
@@ -25,10 +25,10 @@ export interface GroupName {
 }
 
 /**
- * What is read from a dump, in its order. A key is followed by the pieces of its value, one for each element, so no
+ * What is read from a dump, in its order. A key is followed by the elements of its value, so no
  * collection is ever in memory as a whole.
  */
-export type Piece =
+export type RdbElement =
   | ({ readonly kind: "key" } & KeyName)
   | { readonly kind: "string" | "item" | "member"; readonly value: Buffer }
   | ({ readonly kind: "field" } & HashField)

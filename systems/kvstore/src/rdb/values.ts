@@ -16,7 +16,7 @@ import {
   unsupported,
 } from "./primitives.ts";
 import { readStream } from "./streams.ts";
-import type { Piece } from "./types.ts";
+import type { RdbElement } from "./types.ts";
 
 /** Redis 8.10 can store the names of fields once for many hashes. These are the lists of names, by their id. */
 export type Templates = ReadonlyMap<number, readonly Buffer[]>;
@@ -25,42 +25,42 @@ type Read = (templates: Templates) => Parser;
 type Unpack = (bytes: Buffer) => Iterable<Buffer>;
 
 /** How many items of a packed collection make one element, and which. */
-type Element = readonly [items: number, make: (...items: Buffer[]) => Piece];
+type PackedLayout = readonly [items: number, make: (...items: Buffer[]) => RdbElement];
 
-const field = (name: Buffer, value: Buffer, expiresAt?: number): Piece => ({
+const field = (name: Buffer, value: Buffer, expiresAt?: number): RdbElement => ({
   kind: "field",
   field: name,
   value,
   expiresAt: expiresAt === undefined ? undefined : Math.min(expiresAt, MAX_TIME_MS),
 });
 
-function scored(member: Buffer, score: number): Piece {
+function scored(member: Buffer, score: number): RdbElement {
   if (Number.isNaN(score)) throw damaged("a score that is not a number");
   return { kind: "scored", member, score: Object.is(score, -0) ? "-0" : String(score).replace("Infinity", "inf") };
 }
 
 const scoreIn = (text: Buffer): number => Number(text.toString("latin1").replace("inf", "Infinity"));
 
-const ITEM: Element = [1, (value) => ({ kind: "item", value })];
-const MEMBER: Element = [1, (value) => ({ kind: "member", value })];
-const FIELD: Element = [2, (name, value) => field(name, value)];
-const SCORED: Element = [2, (member, score) => scored(member, scoreIn(score))];
+const ITEM: PackedLayout = [1, (value) => ({ kind: "item", value })];
+const MEMBER: PackedLayout = [1, (value) => ({ kind: "member", value })];
+const FIELD: PackedLayout = [2, (name, value) => field(name, value)];
+const SCORED: PackedLayout = [2, (member, score) => scored(member, scoreIn(score))];
 /** The time is 0 for a field that never expires. */
-const EXPIRING_FIELD: Element = [3, (name, value, time) => field(name, value, Number(String(time)) || undefined)];
+const EXPIRING_FIELD: PackedLayout = [3, (name, value, time) => field(name, value, Number(String(time)) || undefined)];
 
 /** A count, then so many elements. */
-const each = (read: () => Parser<Piece>): Read =>
+const each = (read: () => Parser<RdbElement>): Read =>
   function* () {
     for (let left = yield* readLength(); left > 0; left--) yield yield* read();
   };
 
-const plain = ([size, make]: Element): Read =>
+const plain = ([size, make]: PackedLayout): Read =>
   each(function* () {
     const first = yield* readString();
     return size === 1 ? make(first) : make(first, yield* readString());
   });
 
-function* packed(unpack: Unpack, [size, make]: Element): Parser {
+function* packed(unpack: Unpack, [size, make]: PackedLayout): Parser {
   const some: Buffer[] = [];
   for (const item of yield* readPacked(unpack)) if (some.push(item) === size) yield make(...some.splice(0));
   if (some.length > 0) throw damaged("a packed collection with an incomplete element");
@@ -198,7 +198,7 @@ const READERS: Readonly<Record<Dialect, Readonly<Record<number, Read>>>> = {
   },
 };
 
-/** Yields the pieces of one value. Throws for an unknown encoding, since nothing tells where that ends. */
+/** Yields the elements of one value. Throws for an unknown encoding, since nothing tells where that ends. */
 export function readValue(code: number, dialect: Dialect, templates: Templates = new Map()): Parser {
   const read = READERS[dialect][code];
   if (!read) throw badDump(`has a value of kind ${code}, which this program can neither read nor pass over`);

@@ -1,33 +1,33 @@
 /** Encodes replies as RESP2, RESP3 or plain lines of text. */
 import {
-  Decimal,
-  Encoded,
+  EncodedReply,
+  MultipleReplies,
   NO_LIST,
-  Push,
+  PushMessage,
   type Reply,
   ReplyByKey,
+  ReplyDouble,
   ReplyError,
   ReplyMap,
   ReplyPairs,
   ReplySet,
-  Report,
-  Several,
-  Status,
+  SimpleString,
+  VerbatimString,
 } from "../reply.ts";
 import { escaped } from "./inline.ts";
-import type { Output } from "./output.ts";
+import type { OutputBuffer } from "./output.ts";
 
 export type RespVersion = 2 | 3;
 
-export function writeReply(out: Output, reply: Reply, version: RespVersion): void {
+export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion): void {
   if (reply === null) out.ascii(version === 3 ? "_\r\n" : "$-1\r\n");
   else if (reply === NO_LIST) out.ascii(version === 3 ? "_\r\n" : "*-1\r\n");
   else if (reply instanceof Uint8Array) writeBulk(out, reply);
-  else if (reply instanceof Status) out.ascii(`+${reply.text}\r\n`);
+  else if (reply instanceof SimpleString) out.ascii(`+${reply.text}\r\n`);
   else if (typeof reply === "number" || typeof reply === "bigint") out.ascii(`:${reply}\r\n`);
   else if (typeof reply === "string") writeBulk(out, Buffer.from(reply));
   else if (reply instanceof ReplyError) writeLine(out, `-${reply.message}`);
-  else if (reply instanceof Report) writeReport(out, reply, version);
+  else if (reply instanceof VerbatimString) writeVerbatim(out, reply, version);
   else if (reply instanceof ReplyMap) writeMap(out, reply, version);
   else if (reply instanceof ReplyPairs)
     if (version === 3) writeList(out, reply.pairs, 3);
@@ -36,25 +36,25 @@ export function writeReply(out: Output, reply: Reply, version: RespVersion): voi
     if (version === 3) writeMap(out, reply, 3);
     else writeList(out, reply.pairs, 2);
   else if (reply instanceof ReplySet) writeList(out, reply.items, version, version === 3 ? "~" : "*");
-  else if (reply instanceof Decimal) writeDecimal(out, reply, version);
-  else if (reply instanceof Push) writeList(out, reply.items, version, version === 3 ? ">" : "*");
-  else if (reply instanceof Encoded) out.bytes(reply.bytes);
-  else if (reply instanceof Several) for (const one of reply.replies) writeReply(out, one, version);
+  else if (reply instanceof ReplyDouble) writeDecimal(out, reply, version);
+  else if (reply instanceof PushMessage) writeList(out, reply.items, version, version === 3 ? ">" : "*");
+  else if (reply instanceof EncodedReply) out.bytes(reply.bytes);
+  else if (reply instanceof MultipleReplies) for (const one of reply.replies) writeReply(out, one, version);
   else writeList(out, reply, version);
 }
 
-function writeDecimal(out: Output, { text }: Decimal, version: RespVersion): void {
+function writeDecimal(out: OutputBuffer, { text }: ReplyDouble, version: RespVersion): void {
   out.ascii(version === 3 ? `,${text}\r\n` : `$${text.length}\r\n${text}\r\n`);
 }
 
-function writeBulk(out: Output, bytes: Uint8Array): void {
+function writeBulk(out: OutputBuffer, bytes: Uint8Array): void {
   out.ascii(`$${bytes.length}\r\n`);
   out.bytes(bytes);
   out.ascii("\r\n");
 }
 
 /** RESP3 calls this a verbatim string; `txt` is its format. */
-function writeReport(out: Output, { text }: Report, version: RespVersion): void {
+function writeVerbatim(out: OutputBuffer, { text }: VerbatimString, version: RespVersion): void {
   const bytes = Buffer.from(version === 3 ? `txt:${text}` : text);
   out.ascii(`${version === 3 ? "=" : "$"}${bytes.length}\r\n`);
   out.bytes(bytes);
@@ -62,24 +62,24 @@ function writeReport(out: Output, { text }: Report, version: RespVersion): void 
 }
 
 /** UTF-8, since errors may quote what the client sent. */
-function writeLine(out: Output, line: string): void {
+function writeLine(out: OutputBuffer, line: string): void {
   out.bytes(Buffer.from(`${line}\r\n`));
 }
 
-function writeMap(out: Output, { pairs }: Pick<ReplyMap, "pairs">, version: RespVersion): void {
+function writeMap(out: OutputBuffer, { pairs }: Pick<ReplyMap, "pairs">, version: RespVersion): void {
   out.ascii(version === 3 ? `%${pairs.length}\r\n` : `*${pairs.length * 2}\r\n`);
   writePairs(out, pairs, version);
 }
 
 /** Without a flat copy, which would take much time and memory for a large reply. */
-function writePairs(out: Output, pairs: ReplyMap["pairs"], version: RespVersion): void {
+function writePairs(out: OutputBuffer, pairs: ReplyMap["pairs"], version: RespVersion): void {
   for (const [first, second] of pairs) {
     writeReply(out, first, version);
     writeReply(out, second, version);
   }
 }
 
-function writeList(out: Output, list: readonly Reply[], version: RespVersion, mark = "*"): void {
+function writeList(out: OutputBuffer, list: readonly Reply[], version: RespVersion, mark = "*"): void {
   out.ascii(`${mark}${list.length}\r\n`);
   for (const reply of list) writeReply(out, reply, version);
 }
@@ -88,21 +88,21 @@ function writeList(out: Output, list: readonly Reply[], version: RespVersion, ma
  * Writes a reply as one line of text, in which the items of lists are separated by `||`. Numbers become OK, or
  * NOT_FOUND if they are 0.
  */
-export function writePlain(out: Output, reply: Reply): void {
-  out.bytes(reply instanceof Encoded ? reply.bytes : Buffer.from(`${plain(reply)}\n`, "latin1"));
+export function writePlain(out: OutputBuffer, reply: Reply): void {
+  out.bytes(reply instanceof EncodedReply ? reply.bytes : Buffer.from(`${plain(reply)}\n`, "latin1"));
 }
 
 function plain(reply: Reply): string {
   if (reply === null || reply === NO_LIST || reply === 0) return "NOT_FOUND";
   if (typeof reply === "number" || typeof reply === "bigint") return "OK";
-  if (reply instanceof Status) return reply.text;
+  if (reply instanceof SimpleString) return reply.text;
   if (reply instanceof ReplyError) return `ERROR: ${reply.message}`;
   if (reply instanceof ReplyMap || reply instanceof ReplyPairs || reply instanceof ReplyByKey)
     return reply.pairs.flat().map(plain).join("||");
-  if (reply instanceof ReplySet || reply instanceof Push) return reply.items.map(plain).join("||");
-  if (reply instanceof Several) return reply.replies.map(plain).join("\n");
-  if (reply instanceof Report || reply instanceof Decimal) return escaped(reply.text);
-  if (reply instanceof Encoded) return latin1(reply.bytes);
+  if (reply instanceof ReplySet || reply instanceof PushMessage) return reply.items.map(plain).join("||");
+  if (reply instanceof MultipleReplies) return reply.replies.map(plain).join("\n");
+  if (reply instanceof VerbatimString || reply instanceof ReplyDouble) return escaped(reply.text);
+  if (reply instanceof EncodedReply) return latin1(reply.bytes);
   if (typeof reply === "string") return escaped(reply);
   return reply instanceof Uint8Array ? escaped(latin1(reply)) : reply.map(plain).join("||");
 }

@@ -8,7 +8,7 @@
  */
 import { KvStoreError } from "../errors.ts";
 
-const ORIGINAL_VERBS = new Set(["put", "read", "delete", "readrange", "batchput"]);
+const LEGACY_VERBS = new Set(["put", "read", "delete", "readrange", "batchput"]);
 
 export interface InlineRequest {
   readonly args: readonly Buffer[];
@@ -21,13 +21,13 @@ export function parseInline(line: Buffer): InlineRequest | undefined {
   const text = line.toString("latin1");
   const verb = /^[ \t\r\n\v\f]*([^ \t\r\n\v\f]+)/.exec(text)?.[1];
   if (verb === undefined) return undefined;
-  if (ORIGINAL_VERBS.has(verb.toLowerCase())) return { args: originalWords(text).map(toBytes), isPlain: true };
+  if (LEGACY_VERBS.has(verb.toLowerCase())) return { args: legacyWords(text).map(toBytes), isPlain: true };
   return { args: redisWords(text).map(toBytes), isPlain: false };
 }
 
 const toBytes = (text: string): Buffer => Buffer.from(text, "latin1");
 
-function originalWords(line: string): string[] {
+function legacyWords(line: string): string[] {
   const [, verb = "", key, rest] =
     /^[ \t\r\n]*([^ \t\r\n]+)(?:[ \t]+([^ \t\r\n]+)(?:[ \t](.*))?)?[ \t\r\n]*$/s.exec(line) ?? [];
   return [

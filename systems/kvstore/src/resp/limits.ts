@@ -23,7 +23,7 @@ export const DEFAULT_REQUEST_LIMITS: RequestLimits = {
  * Limits before log-in, which are enough for HELLO with all of its options. Values and error text are those of Redis
  * (networking.c).
  */
-export const STRANGER_LIMITS: RequestLimits = {
+export const UNAUTHENTICATED_LIMITS: RequestLimits = {
   maxBulkBytes: 16_384,
   maxArguments: 10,
   maxInlineBytes: 16_384,

@@ -7,7 +7,7 @@ const SHORT = 24;
 /** From this size on, a copy costs more than writing the piece separately. */
 export const LARGE_BYTES = 4 * 1024;
 
-export class Output {
+export class OutputBuffer {
   #pieces: Uint8Array[] = [];
   #page: Buffer = Buffer.alloc(0);
   #start = 0;

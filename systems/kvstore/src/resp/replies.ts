@@ -1,6 +1,6 @@
 /** Parses RESP2 replies from a byte stream, for the command line's client. */
 import { KvStoreError } from "../errors.ts";
-import { type Reply, ReplyError, Status } from "../reply.ts";
+import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 
 const MAX_DEPTH = 8;
 const MAX_REPLY_BYTES = 128 * 1024 * 1024;
@@ -58,7 +58,7 @@ export class ReplyParser {
     const rest = line.slice(1);
     switch (line[0]) {
       case "+":
-        return new Status(rest);
+        return new SimpleString(rest);
       case "-":
         return new ReplyError(rest);
       case ":":

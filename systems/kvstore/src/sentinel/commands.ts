@@ -1,14 +1,24 @@
 /**
  * Dispatches commands on the Redis Sentinel port: SENTINEL, and others that clients send there, such as AUTH and PING.
  */
-import { OK, Push, type Reply, ReplyError, ReplyMap, Report, Several, Status, wrongArity } from "../reply.ts";
+import {
+  MultipleReplies,
+  OK,
+  PushMessage,
+  type Reply,
+  ReplyError,
+  ReplyMap,
+  SimpleString,
+  VerbatimString,
+  wrongArity,
+} from "../reply.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
 import { compileGlob } from "../server/glob.ts";
 import { DEFAULT_USER } from "../server/session/client-state.ts";
 import { VERSION } from "../server/version.ts";
-import { sentinelCommand } from "./questions.ts";
 import { replicasOf, sentinelsOf } from "./reports.ts";
 import type { SentinelSession } from "./session.ts";
+import { sentinelCommand } from "./subcommands.ts";
 import { CHANNELS } from "./view.ts";
 
 interface Row {
@@ -88,7 +98,7 @@ async function info(session: SentinelSession, args: Args): Promise<Reply> {
   const wanted = args.map(keyword);
   const isAll = wanted.length === 0 || wanted.some((name) => ["DEFAULT", "ALL", "EVERYTHING"].includes(name));
   const shown = Object.entries(sections).filter(([title]) => isAll || wanted.includes(title.toUpperCase()));
-  return new Report(shown.map(([title, lines]) => `# ${title}\r\n${lines.join("\r\n")}\r\n`).join("\r\n"));
+  return new VerbatimString(shown.map(([title, lines]) => `# ${title}\r\n${lines.join("\r\n")}\r\n`).join("\r\n"));
 }
 
 const subscribe = (word: string, kind: "channels" | "patterns"): Row => ({
@@ -104,9 +114,9 @@ const subscribe = (word: string, kind: "channels" | "patterns"): Row => ({
         name,
         CHANNELS.filter((channel) => glob?.matches(channel) ?? channel === name),
       );
-      return new Push([word, arg, session.subscriptions]);
+      return new PushMessage([word, arg, session.subscriptions]);
     });
-    return new Several(replies);
+    return new MultipleReplies(replies);
   },
 });
 
@@ -114,17 +124,17 @@ const unsubscribe = (word: string, kind: "channels" | "patterns"): Row => ({
   arity: -1,
   run: (session, args) => {
     const names = args.length > 0 ? args : [...session[kind].keys()].map((name) => Buffer.from(name, "latin1"));
-    if (names.length === 0) return new Push([word, null, session.subscriptions]);
+    if (names.length === 0) return new PushMessage([word, null, session.subscriptions]);
     const replies = names.map((name) => {
       session[kind].delete(name.toString("latin1"));
-      return new Push([word, name, session.subscriptions]);
+      return new PushMessage([word, name, session.subscriptions]);
     });
-    return new Several(replies);
+    return new MultipleReplies(replies);
   },
 });
 
 const ping: Row["run"] = ({ respVersion, subscriptions }, [text]) =>
-  respVersion === 2 && subscriptions > 0 ? ["pong", text ?? ""] : (text ?? new Status("PONG"));
+  respVersion === 2 && subscriptions > 0 ? ["pong", text ?? ""] : (text ?? new SimpleString("PONG"));
 
 function quit(session: SentinelSession): Reply {
   session.isEnding = true;

@@ -7,12 +7,12 @@
 import { createHash } from "node:crypto";
 import { ReplyMap } from "../reply.ts";
 import type { Address } from "./group.ts";
-import { DOWN_AFTER_MS, type Primary, type SentinelEvent, type View } from "./view.ts";
+import { DOWN_AFTER_MS, type GroupView, type Primary, type SentinelEvent } from "./view.ts";
 
 /** A view as one client gets it. */
 export interface ClientView {
   readonly masterName: string;
-  readonly view: View;
+  readonly view: GroupView;
   readonly replicasAnswerReads: boolean;
   addressOf(id: string, port: "client" | "sentinel"): Address | undefined;
 }

@@ -10,10 +10,10 @@ import { createServer, type Socket } from "node:net";
 import type { Logger } from "@coracle/pod";
 import type { Passwords } from "../server/passwords.ts";
 import { listen, rejectConnection } from "../server/sockets.ts";
-import type { TlsGate } from "../server/tls-gate.ts";
+import type { TlsTerminator } from "../server/tls-terminator.ts";
 import type { Group } from "./group.ts";
 import { SentinelSession } from "./session.ts";
-import { eventsBetween, isDown, nextView, type Primary, type View } from "./view.ts";
+import { eventsBetween, type GroupView, isDown, nextView, type Primary } from "./view.ts";
 
 export interface SentinelOptions {
   readonly group: Group;
@@ -23,7 +23,7 @@ export interface SentinelOptions {
   readonly storePasswords: Passwords;
   /** Called for each wrong password. `client` is in the format of CLIENT INFO. */
   readonly onDeniedLogIn: (client: string, user: string) => void;
-  readonly gate?: TlsGate | undefined;
+  readonly gate?: TlsTerminator | undefined;
   readonly maxClients: number;
   readonly logger: Pick<Logger, "error">;
   /** In milliseconds. Default: `performance.now`. */
@@ -40,7 +40,7 @@ export class Sentinel {
   readonly storePasswords: Passwords;
   readonly onDeniedLogIn: SentinelOptions["onDeniedLogIn"];
   readonly logger: SentinelOptions["logger"];
-  view: View;
+  view: GroupView;
   /** 0 until it listens. */
   port = 0;
   readonly #options: SentinelOptions;
@@ -115,7 +115,7 @@ export class Sentinel {
     return this.#confirming;
   }
 
-  #viewAfter(before: View | undefined): View {
+  #viewAfter(before: GroupView | undefined): GroupView {
     return nextView(before, this.group.log.status(), this.group.peers.peers(), this.#now());
   }
 

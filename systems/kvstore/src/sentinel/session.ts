@@ -7,11 +7,11 @@
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { KvStoreError } from "../errors.ts";
-import { Push, type Reply, ReplyError } from "../reply.ts";
+import { PushMessage, type Reply, ReplyError } from "../reply.ts";
 import { type RespVersion, writeReply } from "../resp/encode.ts";
 import { parseInline } from "../resp/inline.ts";
 import type { RequestLimits } from "../resp/limits.ts";
-import { Output } from "../resp/output.ts";
+import { OutputBuffer } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
 import { drained } from "../server/drained.ts";
 import { isOneOf } from "../server/passwords.ts";
@@ -43,7 +43,7 @@ export class SentinelSession {
   readonly #socket: Socket;
   readonly #caller: Caller;
   readonly #parser = new RequestParser(LIMITS);
-  readonly #output = new Output();
+  readonly #output = new OutputBuffer();
   #isRunning = false;
 
   constructor(id: number, socket: Socket & { readonly servername?: string | false | null }, sentinel: Sentinel) {
@@ -106,10 +106,10 @@ export class SentinelSession {
   notify(event: SentinelEvent): void {
     const text = this.subscriptions > 0 ? eventText(this.clientView, event) : undefined;
     if (text === undefined) return;
-    if (this.channels.has(event.channel)) this.#send(new Push(["message", event.channel, text]));
+    if (this.channels.has(event.channel)) this.#send(new PushMessage(["message", event.channel, text]));
     for (const [pattern, channels] of this.patterns)
       if (channels.includes(event.channel))
-        this.#send(new Push(["pmessage", Buffer.from(pattern, "latin1"), event.channel, text]));
+        this.#send(new PushMessage(["pmessage", Buffer.from(pattern, "latin1"), event.channel, text]));
     if (this.#socket.writableLength > MAX_UNSENT_BYTES) this.destroy();
   }
 

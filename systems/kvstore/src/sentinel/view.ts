@@ -19,7 +19,7 @@ export interface Primary {
   readonly isLeading: boolean;
 }
 
-export interface View {
+export interface GroupView {
   /** The member that has this view. */
   readonly self: string;
   /** Undefined until this member has known one. */
@@ -41,7 +41,12 @@ export type SentinelEvent =
 type Status = Pick<LogStatus, "id" | "primary" | "epoch">;
 type Peer = ReturnType<PeerDirectory["peers"]>[number] & { readonly ready?: boolean; readonly terminating?: boolean };
 
-export function nextView(before: View | undefined, status: Status, peers: readonly Peer[], nowMs: number): View {
+export function nextView(
+  before: GroupView | undefined,
+  status: Status,
+  peers: readonly Peer[],
+  nowMs: number,
+): GroupView {
   const members = new Map(peers.map(({ id, ready, terminating }) => [id, ready !== false && !terminating]));
   if (!members.has(status.id)) members.set(status.id, true);
   return { self: status.id, primary: nextPrimary(before?.primary, status, nowMs), members };
@@ -61,7 +66,7 @@ export const isDown = ({ changedAtMs, isLeading }: Primary, staleMs: number, now
  * After `+switch-master`, a Sentinel finds the new primary's replicas, and reports each with `+slave`. node-redis
  * listens only to these.
  */
-export function eventsBetween(before: View, after: View): readonly SentinelEvent[] {
+export function eventsBetween(before: GroupView, after: GroupView): readonly SentinelEvent[] {
   const { primary, members, self } = after;
   if (!primary) return [];
   const isSwitch = before.primary?.id !== primary.id;

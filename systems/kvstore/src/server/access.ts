@@ -16,14 +16,14 @@
 import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
-import { KNOWS_DATABASES, KNOWS_SHARDS } from "../store/versions.ts";
+import { DATABASES_VERSION, SHARDS_VERSION } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
-import type { Frees } from "./command.ts";
+import type { FreesSpace } from "./command.ts";
 
 const MAX_WAITING_FILL = 0.5;
 
 /** Why a write is refused here now; undefined when it is accepted. */
-export function refuseWrite(backend: Backend, frees: Frees | undefined): ReplyError | undefined {
+export function refuseWrite(backend: Backend, frees: FreesSpace | undefined): ReplyError | undefined {
   const { log, disk, store } = backend;
   const refusal = log.refusal();
   if (refusal) return failureReply(backend, refusal);
@@ -36,7 +36,7 @@ export function refuseWrite(backend: Backend, frees: Frees | undefined): ReplyEr
  * Refuses a command for which all members need at least `version` of store/versions.ts. A member that does not know the
  * operation would stop there and no longer take part.
  */
-export function refuseForOlder({ log }: Backend, version: number): ReplyError | undefined {
+export function refuseIfMembersOutdated({ log }: Backend, version: number): ReplyError | undefined {
   if (log.commandsVersion() >= version) return undefined;
   const older = log
     .status()
@@ -51,19 +51,19 @@ export function refuseForOlder({ log }: Backend, version: number): ReplyError | 
 export function refuseDatabases(backend: Backend): ReplyError | undefined {
   const { store } = backend;
   if (store.reader().hasDatabases) return undefined;
-  return refuseNewFormat(backend, KNOWS_DATABASES, store.hasHadDatabases, "a database other than 0");
+  return refuseNewFormat(backend, DATABASES_VERSION, store.hasHadDatabases, "a database other than 0");
 }
 
 /** Refuses what older programs can't read because of store/format-mark.ts. */
 export const refuseShardsFormat = (backend: Backend): ReplyError | undefined =>
-  refuseNewFormat(backend, KNOWS_SHARDS, backend.store.hasHadShardsFormat, "this command");
+  refuseNewFormat(backend, SHARDS_VERSION, backend.store.hasHadShardsFormat, "this command");
 
 /**
  * A format's first use ends the way back for good. So then it is not enough that no older member is connected: each must
  * have told its version.
  */
 function refuseNewFormat(backend: Backend, version: number, wasUsed: boolean, what: string): ReplyError | undefined {
-  const older = refuseForOlder(backend, version);
+  const older = refuseIfMembersOutdated(backend, version);
   if (older || wasUsed) return older;
   const outdated = backend.log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
   if (outdated.length === 0) return undefined;
@@ -74,19 +74,19 @@ function refuseNewFormat(backend: Backend, version: number, wasUsed: boolean, wh
 }
 
 /** While the data file has no room, removals may wait in memory, as long as that has room. */
-const canWait = ({ problem, fill }: Backend["store"], frees: Frees | undefined): boolean =>
+const canWait = ({ problem, fill }: Backend["store"], frees: FreesSpace | undefined): boolean =>
   problem?.code === "disk-full" && (frees === "all" || (frees === "now" && fill < MAX_WAITING_FILL));
 
 /** Whether a read can be answered at once, as is nearly always the case on the primary. */
 export const canReadNow = ({ log, store }: Backend): boolean => log.canRead() && !store.isRestoring;
 
 /** Refuses commands that only the primary may run. For commands that do not use the log. */
-export function refuseElsewhere(backend: Backend): ReplyError | undefined {
+export function refuseUnlessPrimary(backend: Backend): ReplyError | undefined {
   const { role, primary } = backend.log.status();
-  return role === "primary" ? undefined : elsewhere(backend, primary);
+  return role === "primary" ? undefined : redirectToPrimary(backend, primary);
 }
 
-export function elsewhere(backend: Backend, primary: string | undefined): ReplyError {
+export function redirectToPrimary(backend: Backend, primary: string | undefined): ReplyError {
   const address = primary === undefined ? undefined : backend.clientAddress(primary);
   return address === undefined
     ? new ReplyError("CLUSTERDOWN there is no primary now; one is being elected, try again")
@@ -101,7 +101,7 @@ export function failureReply(backend: Backend, error: unknown): ReplyError {
   if (!(error instanceof LeaseLogError)) return new ReplyError(`ERR internal error: ${messageOf(error)}`);
   switch (error.code) {
     case "not-primary":
-      return elsewhere(backend, error.primary ?? backend.log.status().primary);
+      return redirectToPrimary(backend, error.primary ?? backend.log.status().primary);
     case "indeterminate":
       return new ReplyError(
         "UNCERTAIN the primary changed before this write was confirmed: it may or may not be stored; read before you retry",

@@ -33,7 +33,7 @@ function resolve(name: string, args: Args, session: Session, isPlain: boolean): 
     return { kind: "session", command: HTTP_REQUEST, name, args, isPlain };
   if (command) session.lastCommand = command.subcommands ? fullNameOf(command, args) : command.name;
   const refusal = command ? checkCall(command, args, session) : unknownCommand(name, args);
-  if (command && refusal) session.server.activity.rejected(command, args);
+  if (command && refusal) session.server.commandStats.rejected(command, args);
   if (refusal) return refuse(command, refusal, session, isPlain);
   const found = command as Command;
   const isQueued = session.transaction.isOpen && !(found.kind === "session" && found.insideMulti);
@@ -47,7 +47,7 @@ function refuse(command: Command | undefined, reason: ReplyError, session: Sessi
   // Run this in order, since the commands before it may not be queued yet.
   if (command?.name === "exec")
     return { kind: "session", command: refusedExec(reason), name: "exec", args: [], isPlain };
-  session.transaction.spoil();
+  session.transaction.abort();
   return { kind: "reply", reply: reason, isPlain };
 }
 

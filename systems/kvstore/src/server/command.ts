@@ -2,21 +2,21 @@
 import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
-import { isTooLarge, Meter, metered, stepsSoFar, type WorkLimits } from "../store/meter.ts";
+import { isTooLarge, metered, stepsSoFar, type WorkLimits, WorkMeter } from "../store/meter.ts";
 import { refusalOf } from "../store/operations.ts";
+import type { CommandTraits, Flag, Group } from "./command-flags.ts";
 import type { ScanCursors } from "./cursors.ts";
-import type { Metadata } from "./metadata.ts";
+import type { MetadataWriter } from "./metadata.ts";
 import type { Offload } from "./proposal.ts";
-import type { Flag, Group, Traits } from "./traits.ts";
 
 /** The arguments after the command's name. */
 export type Args = readonly Buffer[];
 
-export interface Subcommand extends Traits {
+export interface Subcommand extends CommandTraits {
   readonly arity: number;
 }
 
-interface CommandBase extends Traits {
+interface CommandBase extends CommandTraits {
   /** Lower case. */
   readonly name: string;
   /** The number of words including the name, as in Redis: exactly n, or at least -n when negative. */
@@ -52,21 +52,21 @@ export interface ReadCommand extends CommandBase {
 export interface WriteCommand extends CommandBase {
   readonly kind: "write";
   /** `now` is in milliseconds since 1970. `database` is the selected one. Returns an error for invalid arguments. */
-  plan(args: Args, now: number, metadata: Metadata, database: number): Operation | ReplyError;
+  plan(args: Args, now: number, metadata: MetadataWriter, database: number): Operation | ReplyError;
   answer?(reply: Reply): Reply;
   /** Returns a read command if these arguments change nothing, such as SORT without STORE. That saves a log entry. */
   asRead?(args: Args): ReadCommand | undefined;
   /** The version of store/versions.ts that all members must have. Absent: any. */
   readonly since?: number | ((args: Args) => number | undefined);
   /** Whether the command frees room, so that a nearly full disk still accepts it. Absent: it does not. */
-  readonly frees?: Frees | ((args: Args, now: number) => Frees);
+  readonly frees?: FreesSpace | ((args: Args, now: number) => FreesSpace);
 }
 
 /**
  * `later`: sets an expiry, which needs a little room first. `now`: removes keys. `all`: removes everything, which works
  * even on a completely full disk.
  */
-export type Frees = "later" | "now" | "all";
+export type FreesSpace = "later" | "now" | "all";
 
 /** The data and the time that a command sees while it runs. */
 export interface ExecutionContext {
@@ -76,14 +76,14 @@ export interface ExecutionContext {
   /** In the time of `performance.now`. */
   readonly deadline: number;
   /** Given if the plan may take long. */
-  readonly aside?: Offload;
+  readonly offload?: Offload;
 }
 
-export interface Outcome {
+export interface CommandResult {
   readonly reply: Reply;
   readonly operations: readonly Operation[];
   /** Actions that others notice, such as messages. They run only once the operations are safe. */
-  readonly afterwards?: readonly (() => void)[];
+  readonly afterCommit?: readonly (() => void)[];
   /** For SELECT: the database of the commands that follow in the script or transaction. */
   readonly database?: number;
 }
@@ -95,7 +95,7 @@ export const contextIn = (context: ExecutionContext, database: number | undefine
     : { ...context, space: context.space.database(database) };
 
 /** The outcome of a subcommand. Those that change nothing may return only their reply. */
-export const asOutcome = (result: Reply | Outcome): Outcome =>
+export const asCommandResult = (result: Reply | CommandResult): CommandResult =>
   typeof result === "object" && result !== null && "operations" in result ? result : { reply: result, operations: [] };
 
 /** What is known of a command about the connection or the server without a session to run it on. */
@@ -129,7 +129,7 @@ export function answerInPlace(
   args: Args,
   { cursors, workLimits }: { readonly cursors: ScanCursors; readonly workLimits: WorkLimits },
 ): Reply {
-  const meter = new Meter(workLimits);
+  const meter = new WorkMeter(workLimits);
   meter.steps = stepsSoFar();
   try {
     return metered(meter, () => answerRead(command, space, args, cursors));

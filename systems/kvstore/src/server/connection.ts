@@ -1,9 +1,9 @@
 /**
- * A client's connection. Pipelined requests are executed in "rows": runs of consecutive reads, or of consecutive
- * writes. Each row waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
+ * A client's connection. Pipelined requests are executed in groups of consecutive reads, or of consecutive
+ * writes. Each group waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
  * while every command still sees the effects of those before it.
  *
- * Bounds: while a row is being executed, only a little more is read from the socket. While the client does not accept
+ * Bounds: while a group is being executed, only a little more is read from the socket. While the client does not accept
  * its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself and takes
  * at most a few megabytes here.
  *
@@ -12,28 +12,28 @@
  */
 import type { Socket } from "node:net";
 import { KvStoreError } from "../errors.ts";
-import { Push, type Reply, ReplyError, Several } from "../reply.ts";
+import { MultipleReplies, PushMessage, type Reply, ReplyError } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
-import { ARGUMENT_BYTES, type RequestLimits, STRANGER_LIMITS } from "../resp/limits.ts";
-import { LARGE_BYTES, Output } from "../resp/output.ts";
+import { ARGUMENT_BYTES, type RequestLimits, UNAUTHENTICATED_LIMITS } from "../resp/limits.ts";
+import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
 import { callOf } from "./calls.ts";
 import { hasFlag } from "./command.ts";
 import { drained } from "./drained.ts";
-import { BEHIND_BYTES } from "./outflow.ts";
+import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call } from "./session/call.ts";
 import { isLeftUnanswered } from "./session/read-access.ts";
 import type { Session } from "./session/session.ts";
-import { streamSnapshot } from "./stream.ts";
+import { streamSnapshot } from "./snapshot-stream.ts";
 
-/** The most calls in one row. */
-const MAX_ROW = 1024;
-/** The most scripts in one row. Their replies may be large, and more would not fit into one log entry anyway. */
+/** The most calls in one group. */
+const MAX_GROUP_CALLS = 1024;
+/** The most scripts in one group. Their replies may be large, and more would not fit into one log entry anyway. */
 const MAX_SCRIPTS = 32;
 /** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
 /** The same limit for clients that have not logged in. */
-const STRANGER_OUTPUT_BYTES = 16 * 1024;
+const UNAUTHENTICATED_OUTPUT_BYTES = 16 * 1024;
 
 /** A client is disconnected when more than this much output is waiting for it. */
 const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
@@ -42,7 +42,7 @@ const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
  * How long to wait after a MOVED reply, so that requests which the client sent meanwhile are still answered, and after
  * the last reply, so that it arrives.
  */
-const FAREWELL_MS = 100;
+const CLOSE_TIMEOUT_MS = 100;
 
 /** After a protocol error, a client has this long to finish sending its request. Only then will it read the error. */
 const LINGER_MS = 2000;
@@ -50,7 +50,7 @@ const LINGER_MS = 2000;
 /** After this time, the further requests of a client wait until others have had their turn. */
 const TURN_MS = 10;
 
-/** How much is read ahead while a row is being executed. */
+/** How much is read ahead while a group is being executed. */
 const READ_AHEAD_BYTES = 16 * 1024;
 
 /**
@@ -59,7 +59,7 @@ const READ_AHEAD_BYTES = 16 * 1024;
  */
 const DROPPED = new KvStoreError("closed", "The server has dropped the connection.");
 
-interface Row {
+interface CallGroup {
   kind: Call["kind"];
   readonly calls: Call[];
 }
@@ -69,13 +69,13 @@ export class Connection {
   readonly #socket: Socket;
   readonly #parser: RequestParser;
   readonly #limits: RequestLimits;
-  readonly #output = new Output();
+  readonly #output = new OutputBuffer();
   /**
-   * Calls that were parsed but did not fit into the previous row, either because they are of another kind or because
+   * Calls that were parsed but did not fit into the previous group, either because they are of another kind or because
    * its replies grew too large. The next one comes last.
    */
   #left: Call[] = [];
-  /** Chunks that arrived while a row was being executed, and the memory that they take. */
+  /** Chunks that arrived while a group was being executed, and the memory that they take. */
   readonly #ahead: Buffer[] = [];
   #aheadBytes = 0;
   /** How many clients share the memory of the last message. */
@@ -95,7 +95,7 @@ export class Connection {
     this.#limits = limits;
     this.#parser = new RequestParser(limits);
     socket.on("data", (chunk) => this.#receive(chunk));
-    socket.on("drain", () => session.server.outflow.review(this));
+    socket.on("drain", () => session.server.outputBudget.update(this));
     socket.on("end", () => (this.#isHeld ? this.destroy() : this.retire()));
   }
 
@@ -129,7 +129,7 @@ export class Connection {
    * so reach the primary. In cluster mode, all clients understand it.
    */
   #retireSoon(): void {
-    this.#farewell ??= setTimeout(() => this.retire(), FAREWELL_MS).unref();
+    this.#farewell ??= setTimeout(() => this.retire(), CLOSE_TIMEOUT_MS).unref();
   }
 
   push(reply: Reply, sharers = 1): void {
@@ -141,12 +141,12 @@ export class Connection {
     if (this.unsentBytes > MAX_PUSHED_BYTES) {
       this.session.server.stats.slowReaders++;
       this.destroy();
-    } else if (this.#output.sizeBytes >= BEHIND_BYTES) this.#send();
+    } else if (this.#output.sizeBytes >= MIN_COUNTED_BYTES) this.#send();
     else this.#sendSoon();
   }
 
   /** A large message is in memory once for all subscribers. The unsent messages are taken to be like the last one. */
-  get outflowBytes(): number {
+  get outputBytes(): number {
     return this.#socket.destroyed ? 0 : Math.ceil(this.unsentBytes / this.#sharers);
   }
 
@@ -175,7 +175,7 @@ export class Connection {
       this.#parser.push(chunk);
       this.#run();
     }
-    const cutOff = this.session.server.inputBudget.review(this);
+    const cutOff = this.session.server.inputBudget.update(this);
     if (cutOff)
       this.session.server.logger.warn("requests took too much memory: disconnected the client that used the most");
   }
@@ -190,13 +190,13 @@ export class Connection {
     else this.#socket.pause();
   }
 
-  /** Executes rows until one has to wait; `#execute` and `#follow` then continue later. */
+  /** Executes groups until one has to wait; `#execute` and `#follow` then continue later. */
   #run(): void {
     this.#isRunning = true;
     try {
       let turnEndsAt: number | undefined;
-      for (let row = this.#collect(); row; row = this.#collect()) {
-        if (!this.#execute(row) || !this.#follow()) return;
+      for (let group = this.#collect(); group; group = this.#collect()) {
+        if (!this.#execute(group) || !this.#follow()) return;
         if (this.#left.length === 0 && this.pendingBytes === 0) continue;
         turnEndsAt ??= performance.now() + TURN_MS;
         if (performance.now() < turnEndsAt) continue;
@@ -227,38 +227,38 @@ export class Connection {
     if (this.#socket.isPaused()) this.#socket.resume();
   }
 
-  /** Returns whether the row is already answered. If not, execution continues by itself once it is. */
-  #execute(row: Row): boolean {
+  /** Returns whether the group is already answered. If not, execution continues by itself once it is. */
+  #execute(group: CallGroup): boolean {
     let isWaiting = false;
     let isAnswered = false;
-    this.session.execute(row.kind, row.calls, (replies) => {
-      this.#answer(row, replies);
+    this.session.execute(group.kind, group.calls, (replies) => {
+      this.#answer(group, replies);
       this.session.pushHeld();
       isAnswered = true;
       if (isWaiting && this.#follow()) this.#run();
     });
     isWaiting = !isAnswered;
-    // Send the replies that are ready, instead of holding them back until this row is done.
+    // Send the replies that are ready, instead of holding them back until this group is done.
     if (isWaiting) this.#sendSoon();
     return isAnswered;
   }
 
-  /** Called after each row. Returns whether the next row may follow at once. */
+  /** Called after each group. Returns whether the next group may follow at once. */
   #follow(): boolean {
-    if (this.session.takeOver || this.session.isEnding) {
+    if (this.session.replyStream || this.session.isEnding) {
       void this.#leaveRequests();
       return false;
     }
-    if (this.unsentBytes < BEHIND_BYTES) return true;
+    if (this.unsentBytes < MIN_COUNTED_BYTES) return true;
     this.#sharers = 1;
     this.#send();
-    const room = this.session.isAuthenticated ? OUTPUT_BYTES : STRANGER_OUTPUT_BYTES;
+    const room = this.session.isAuthenticated ? OUTPUT_BYTES : UNAUTHENTICATED_OUTPUT_BYTES;
     if (this.#socket.writableLength <= room) return true;
     void drained(this.#socket).then(() => this.#run());
     return false;
   }
 
-  #answer({ calls }: Row, replies: readonly Reply[]): void {
+  #answer({ calls }: CallGroup, replies: readonly Reply[]): void {
     for (let i = calls.length - 1; i >= replies.length; i--) this.#left.push(calls[i] as Call);
     for (let i = 0; i < replies.length; i++) {
       const reply = replies[i] ?? null;
@@ -269,7 +269,7 @@ export class Connection {
         }
         if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
       }
-      // A CLIENT REPLY command is always the last one of its row.
+      // A CLIENT REPLY command is always the last one of its group.
       if (i === calls.length - 1) this.#silence = this.session.client.takeSilence() ?? this.#silence;
       if (this.#silence > 0 && this.#silence-- && !isMessage(reply)) continue;
       if (calls[i]?.isPlain) writePlain(this.#output, reply);
@@ -280,8 +280,8 @@ export class Connection {
   /** Streams a snapshot and then returns to requests, or ends the connection. */
   async #leaveRequests(): Promise<void> {
     this.#send();
-    const { takeOver } = this.session;
-    this.session.takeOver = undefined;
+    const { replyStream: takeOver } = this.session;
+    this.session.replyStream = undefined;
     try {
       if (takeOver) await streamSnapshot(this.#socket, takeOver());
     } catch (error) {
@@ -296,40 +296,40 @@ export class Connection {
    * Ends the connection even if the client keeps its side open. Closing at once could cost the client the last reply,
    * if it has sent more requests.
    */
-  #end(lingerMs = FAREWELL_MS): void {
+  #end(lingerMs = CLOSE_TIMEOUT_MS): void {
     this.#socket.end(() => setTimeout(() => this.#socket.destroy(), lingerMs).unref());
   }
 
   /**
-   * Collects the next calls of one kind. A session command has a row of its own, since it may change how later requests
-   * are understood. Scripts can't, so consecutive ones share a row, and with it a log entry.
+   * Collects the next calls of one kind. A session command has a group of its own, since it may change how later
+   * requests are understood. Scripts can't, so consecutive ones share a group, and with it a log entry.
    */
-  #collect(): Row | undefined {
+  #collect(): CallGroup | undefined {
     if (this.#socket.destroyed) return undefined;
-    const maxCalls = Math.min(MAX_ROW, this.session.server.backend.store.maxOperations);
-    let row: Row | undefined;
-    while (row === undefined || row.calls.length < maxCalls) {
+    const maxCalls = Math.min(MAX_GROUP_CALLS, this.session.server.backend.store.maxOperations);
+    let group: CallGroup | undefined;
+    while (group === undefined || group.calls.length < maxCalls) {
       const call = this.#nextCall();
       if (!call) break;
       const isAlone =
         call.kind === "session" ? !isScript(call) : call.kind === "read" && !hasFlag(call.command, "fast");
-      if (row && (isAlone || (call.kind !== row.kind && call.kind !== "reply" && row.kind !== "reply"))) {
+      if (group && (isAlone || (call.kind !== group.kind && call.kind !== "reply" && group.kind !== "reply"))) {
         this.#left.push(call);
         break;
       }
-      row ??= { kind: call.kind, calls: [] };
-      if (row.kind === "reply") row.kind = call.kind;
-      row.calls.push(call);
-      if (isAlone || (call.kind === "session" && row.calls.length >= MAX_SCRIPTS)) break;
+      group ??= { kind: call.kind, calls: [] };
+      if (group.kind === "reply") group.kind = call.kind;
+      group.calls.push(call);
+      if (isAlone || (call.kind === "session" && group.calls.length >= MAX_SCRIPTS)) break;
     }
-    return row;
+    return group;
   }
 
   #nextCall(): Call | undefined {
     const call = this.#left.pop();
     if (call || this.#broken || this.session.isEnding) return call;
     try {
-      this.#parser.limits = this.session.isAuthenticated ? this.#limits : STRANGER_LIMITS;
+      this.#parser.limits = this.session.isAuthenticated ? this.#limits : UNAUTHENTICATED_LIMITS;
       for (let request = this.#nextRequest(); request; request = this.#nextRequest()) {
         const found = callOf(request, this.session);
         if (found) return found;
@@ -372,11 +372,11 @@ export class Connection {
       for (const piece of pieces) this.#socket.write(piece);
       this.#socket.uncork();
     }
-    this.session.server.outflow.review(this);
+    this.session.server.outputBudget.update(this);
   }
 }
 
 const isScript = (call: Call & { kind: "session" }): boolean => call.command.planLong !== undefined;
 
 /** Whether the reply is a message or confirms a subscription; CLIENT REPLY does not affect these. */
-const isMessage = (reply: Reply): boolean => reply instanceof Push || reply instanceof Several;
+const isMessage = (reply: Reply): boolean => reply instanceof PushMessage || reply instanceof MultipleReplies;

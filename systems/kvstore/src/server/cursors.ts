@@ -12,8 +12,8 @@
  * keys, as Redis allows, and skips none.
  */
 import { MAX_KEY_BYTES, type ReadableKeyspace, type Row } from "../store/keyspace.ts";
-import { passing } from "../store/meter.ts";
-import { checksum } from "../store/seal.ts";
+import { withoutRetaining } from "../store/meter.ts";
+import { checksum } from "../store/row-checksum.ts";
 
 const TAIL_BYTES = 3;
 const STEM_CHECKSUMS = 2 ** 10;
@@ -96,7 +96,7 @@ const startsWith = (key: Buffer, prefix: Buffer): boolean => prefix.equals(key.s
 function* prefixes(space: ReadableKeyspace, stem: Buffer, length: number): Generator<Buffer> {
   let last: Buffer | undefined;
   for (let start: Buffer | undefined = stem; start; ) {
-    const rows: Iterable<Row> = passing(space.range({ start, keysOnly: true }));
+    const rows: Iterable<Row> = withoutRetaining(space.range({ start, keysOnly: true }));
     let repeats = 0;
     start = undefined;
     for (const { key } of rows) {

@@ -4,7 +4,7 @@
  * many replies cost only one wake-up. This does not delay clients, because nothing else happens between the turn's last
  * request and the first reply.
  */
-export class Flusher {
+export class ReplyFlusher {
   #waiting: (() => void)[] = [];
 
   /** Calls `send` at the end of this turn. */

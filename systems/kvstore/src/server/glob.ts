@@ -6,7 +6,7 @@
  * the pattern is. So a pattern like `a*a*a*a*b` cannot block the server.
  */
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
-import { spend } from "../store/meter.ts";
+import { chargeSteps } from "../store/meter.ts";
 
 export interface Glob {
   /** The literal text with which every match begins. */
@@ -88,7 +88,7 @@ function matcher(steps: readonly Step[]): (text: string) => boolean {
   }
   const state = new Uint32Array(words);
   return (text) => {
-    spend((text.length * words) / WORDS_PER_STEP);
+    chargeSteps((text.length * words) / WORDS_PER_STEP);
     state.fill(0);
     state[0] = 1;
     for (let at = 0; at < text.length; at++)

@@ -3,7 +3,7 @@
  * things that kvstore does not have, such as Redis' allocator, are absent.
  */
 import { totalmem } from "node:os";
-import { usedBytes } from "./activity/growth.ts";
+import { usedBytes } from "./activity/counter-rates.ts";
 import { commandStats, errorStats, latencyStats } from "./info/activity.ts";
 import { type Fields, humanBytes } from "./info/fields.ts";
 import { keyspace } from "./info/keyspace.ts";
@@ -87,8 +87,16 @@ function clients({ sessions, maxClients, waiters, watchers, pause, tracking, con
   };
 }
 
-function memory({ growth, sessions, connectionOf, scripts, libraries, backend, eviction }: ServerContext): Fields {
-  const [used, peak, rss] = [usedBytes(), growth.peakBytes, process.memoryUsage.rss()];
+function memory({
+  counterRates,
+  sessions,
+  connectionOf,
+  scripts,
+  libraries,
+  backend,
+  eviction,
+}: ServerContext): Fields {
+  const [used, peak, rss] = [usedBytes(), counterRates.peakBytes, process.memoryUsage.rss()];
   const { evictor, settings } = eviction;
   let ofClients = 0;
   for (const session of sessions) {
@@ -144,8 +152,8 @@ function persistence(server: ServerContext): Fields {
 export const lastSaveSeconds = ({ backend, startedAt }: ServerContext): number =>
   Math.floor(Math.max(startedAt, backend.store.timeMs) / 1000);
 
-function stats({ growth, lookups, channels, tracking, activity, users }: ServerContext): Fields {
-  const { total, perSecond } = growth;
+function stats({ counterRates, lookups, channels, tracking, commandStats, users }: ServerContext): Fields {
+  const { total, perSecond } = counterRates;
   return {
     total_connections_received: total.connections,
     total_commands_processed: total.commands,
@@ -166,7 +174,7 @@ function stats({ growth, lookups, channels, tracking, activity, users }: ServerC
     tracking_total_keys: tracking.keys,
     tracking_total_items: tracking.items,
     tracking_total_prefixes: tracking.prefixes,
-    total_error_replies: activity.errorCount,
+    total_error_replies: commandStats.errorCount,
     client_output_buffer_limit_disconnections: total.slowReaders,
     ...users.denialCounts,
   };

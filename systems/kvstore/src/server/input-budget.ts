@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics } from "node:v8";
 
-export interface Holder {
+export interface InputClient {
   readonly heldBytes: number;
   destroy(): void;
 }
@@ -15,7 +15,7 @@ export const defaultInputBudgetBytes = (): number => getHeapStatistics().heap_si
 
 export class InputBudget {
   readonly #maxBytes: number;
-  readonly #holders = new Map<Holder, number>();
+  readonly #holders = new Map<InputClient, number>();
   #sizeBytes = 0;
 
   constructor(maxBytes: number) {
@@ -25,7 +25,7 @@ export class InputBudget {
   /**
    * Call this when the memory that a client takes may have changed. Returns the client that was disconnected, if any.
    */
-  review(holder: Holder): Holder | undefined {
+  update(holder: InputClient): InputClient | undefined {
     const { heldBytes } = holder;
     this.#sizeBytes += heldBytes - (this.#holders.get(holder) ?? 0);
     if (heldBytes > 0) this.#holders.set(holder, heldBytes);
@@ -37,7 +37,7 @@ export class InputBudget {
     return largest;
   }
 
-  forget(holder: Holder): void {
+  forget(holder: InputClient): void {
     this.#sizeBytes -= this.#holders.get(holder) ?? 0;
     this.#holders.delete(holder);
   }

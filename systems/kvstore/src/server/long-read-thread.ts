@@ -4,31 +4,31 @@ import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
-import { Output } from "../resp/output.ts";
+import { OutputBuffer } from "../resp/output.ts";
 import { type DecodedOperation, decodeEntry } from "../store/entry.ts";
 import type { ReadableDatabase, ReadableKeyspace } from "../store/keyspace.ts";
-import { isTooLarge, Meter, metered } from "../store/meter.ts";
-import { openTree } from "../store/tree.ts";
-import { readTree } from "../store/tree-reader.ts";
+import { openLmdb } from "../store/lmdb-file.ts";
+import { readLmdb } from "../store/lmdb-reader.ts";
+import { isTooLarge, metered, WorkMeter } from "../store/meter.ts";
 import { answerRead, type ReadCommand } from "./command.ts";
 import { findCommand } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
-import type { Answer, Job, ThreadData } from "./reads/long-reads.ts";
+import type { ReadJob, ReadResult, ThreadData } from "./reads/long-reads.ts";
 
 const NICE = 10;
 const { dir, limits } = workerData as ThreadData;
 // On Linux this only affects this thread. The thread that serves clients has priority.
 if (process.platform === "linux") setPriority(Math.max(NICE, getPriority()));
-const tree = openTree(dir);
+const lmdb = openLmdb(dir);
 
-parentPort?.on("message", (job: Job) => {
+parentPort?.on("message", (job: ReadJob) => {
   const answer = attempt(job);
   parentPort?.postMessage(answer, answer.bytes ? [answer.bytes.buffer] : []);
 });
 
-function attempt(job: Job): Answer {
+function attempt(job: ReadJob): ReadResult {
   try {
-    return readTree(tree, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
+    return readLmdb(lmdb, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
   } catch (error) {
     const code = error instanceof KvStoreError ? error.code : "failed";
     return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
@@ -36,11 +36,11 @@ function attempt(job: Job): Answer {
 }
 
 /** The reads share their steps and the room for replies. What one has read is free again when the next begins. */
-function answerAll(space: ReadableDatabase, { reads, encoding, position }: Job): Answer {
+function answerAll(space: ReadableDatabase, { reads, encoding, position }: ReadJob): ReadResult {
   const cursors = new ScanCursors();
   if (position !== undefined) cursors.keep(position);
-  const meter = new Meter(limits);
-  const output = new Output();
+  const meter = new WorkMeter(limits);
+  const output = new OutputBuffer();
   let heldBytes = 0;
   const replies = decodeEntry(reads).operations.map((read) => {
     const { sizeBytes } = output;
@@ -61,7 +61,7 @@ function answerAll(space: ReadableDatabase, { reads, encoding, position }: Job):
 function answer(
   space: ReadableKeyspace,
   { args: [name, ...args] }: DecodedOperation,
-  meter: Meter,
+  meter: WorkMeter,
   cursors: ScanCursors,
 ): Reply {
   const found = findCommand(String(name));
@@ -75,7 +75,7 @@ function answer(
 }
 
 /** In a buffer of its own, which can be handed to the other thread. */
-function joined(output: Output): Uint8Array<ArrayBuffer> {
+function joined(output: OutputBuffer): Uint8Array<ArrayBuffer> {
   const bytes = Buffer.allocUnsafeSlow(output.sizeBytes);
   let at = 0;
   for (const piece of output.take()) {

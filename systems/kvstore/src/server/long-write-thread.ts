@@ -1,23 +1,23 @@
 /** The worker thread that precomputes the effects of slow writes (see writes/long-writes.ts). */
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
-import { Encoded, replyBytes } from "../reply.ts";
+import { EncodedReply, replyBytes } from "../reply.ts";
 import { writeReply } from "../resp/encode.ts";
-import { Output } from "../resp/output.ts";
+import { OutputBuffer } from "../resp/output.ts";
+import { DryRun } from "../store/dry-run.ts";
 import { decodeEntry } from "../store/entry.ts";
-import { dropped } from "../store/garbage.ts";
+import { reportGarbage } from "../store/garbage.ts";
+import { openLmdb } from "../store/lmdb-file.ts";
+import { keyspaceIn } from "../store/lmdb-reader.ts";
 import { everySteps } from "../store/meter.ts";
 import { type Query, runOperation } from "../store/operations.ts";
 import { buffersOf } from "../store/overlay.ts";
-import { Notices } from "../store/prepared.ts";
+import { NotificationBuffer } from "../store/prepared.ts";
 import { isRestoreOperation } from "../store/staged-restore.ts";
-import { openTree } from "../store/tree.ts";
-import { keyspaceIn } from "../store/tree-reader.ts";
-import { Trial } from "../store/trial.ts";
 import { queriesWith } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
-import type { Answer, Job, Replies, ThreadData } from "./writes/long-writes.ts";
-import { packed } from "./writes/packed-reply.ts";
+import type { ReplyMode, ThreadData, WriteAnswer, WriteJob } from "./writes/long-writes.ts";
+import { packReply } from "./writes/packed-reply.ts";
 
 /** The memory of an argument as an object. */
 const WORD_BYTES = 100;
@@ -30,30 +30,33 @@ const SMALL_REPLY_BYTES = 16 * 1024;
 const { dir, limits, progress } = workerData as ThreadData;
 const report = (): void => void Atomics.add(progress, 0, 1);
 report();
-const tree = openTree(dir);
+const lmdb = openLmdb(dir);
 
-parentPort?.on("message", (job: Job) => {
+parentPort?.on("message", (job: WriteJob) => {
   const answer = attempt(job);
   if ("failure" in answer) return parentPort?.postMessage(answer);
-  const { changes, notices } = answer;
-  parentPort?.postMessage(answer, [...buffersOf(changes.rows, changes.parts), ...notices.map(({ buffer }) => buffer)]);
+  const { changes, notifications } = answer;
+  parentPort?.postMessage(answer, [
+    ...buffersOf(changes.rows, changes.parts),
+    ...notifications.map(({ buffer }) => buffer),
+  ]);
   // Only once this function has returned is the job garbage.
-  setImmediate(dropped, answer.heldBytes);
+  setImmediate(reportGarbage, answer.heldBytes);
 });
 
-function attempt(job: Job): Answer {
-  tree.renew();
+function attempt(job: WriteJob): WriteAnswer {
+  lmdb.renew();
   try {
     return everySteps(REPORT_STEPS, report, () => prepare(job));
   } catch (error) {
     const code = error instanceof KvStoreError ? error.code : "failed";
     return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
   } finally {
-    tree.release();
+    lmdb.release();
   }
 }
 
-function queryFor(replies: Replies): Query {
+function queryFor(replies: ReplyMode): Query {
   if (replies === "none") return () => null;
   const query = queriesWith(new ScanCursors(), limits);
   if (replies === "values") return query;
@@ -61,33 +64,33 @@ function queryFor(replies: Replies): Query {
     const reply = query(space, name, args);
     report();
     if (replyBytes(reply) <= SMALL_REPLY_BYTES) return reply;
-    const output = new Output();
+    const output = new OutputBuffer();
     writeReply(output, reply, replies);
-    return new Encoded(Buffer.concat(output.take()));
+    return new EncodedReply(Buffer.concat(output.take()));
   };
 }
 
-function prepare({ command, base, replies: wanted }: Job): Answer {
+function prepare({ command, base, replies: wanted }: WriteJob): WriteAnswer {
   const entry = decodeEntry(command);
   report();
   if (entry.operations.some(isRestoreOperation)) throw new KvStoreError("failed", "A restore can't be prepared.");
-  const data = keyspaceIn(tree, base.live, base.generations);
+  const data = keyspaceIn(lmdb, base.live, base.generations);
   const space = data.scratch();
-  const notices = new Notices();
+  const notifications = new NotificationBuffer();
   const timeMs = Math.max(base.timeMs, entry.timeMs);
-  Object.assign(space, { now: timeMs, tellsNew: base.tellsNew, onChange: notices.add });
+  Object.assign(space, { now: timeMs, tellsNew: base.tellsNew, onChange: notifications.add });
   const query = queryFor(wanted);
   // Steps depend on what is cached, so a write that the primary has admitted may take more of them here.
   const allowed = wanted === "none" ? { ...limits, maxSteps: Number.POSITIVE_INFINITY } : limits;
-  const trial = new Trial({ scratch: () => space, stagedScratch: () => data.scratch() }, query, allowed, timeMs);
-  const replies = entry.operations.map((operation) => runOperation(trial.space, operation, query));
+  const dryRun = new DryRun({ scratch: () => space, stagedScratch: () => data.scratch() }, query, allowed, timeMs);
+  const replies = entry.operations.map((operation) => runOperation(dryRun.space, operation, query));
   const words = entry.operations.reduce((sum, { args }) => sum + args.length, 0);
   return {
     timeMs,
-    steps: trial.steps,
+    steps: dryRun.steps,
     changes: space.changes,
-    notices: notices.take(),
-    replies: wanted === "none" ? [] : replies.map(packed),
-    heldBytes: data.changedBytes + trial.peakBytes / 2 + words * WORD_BYTES,
+    notifications: notifications.take(),
+    replies: wanted === "none" ? [] : replies.map(packReply),
+    heldBytes: data.changedBytes + dryRun.peakBytes / 2 + words * WORD_BYTES,
   };
 }

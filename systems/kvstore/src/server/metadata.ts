@@ -4,15 +4,15 @@ import { ReplyError } from "../reply.ts";
 import type { DecodedOperation, Operation } from "../store/entry.ts";
 import { hasMetadata, type MetadataChange, type MetadataKind, metadataArguments } from "../store/metadata.ts";
 import { operation, operationOn, type Query, runOperation } from "../store/operations.ts";
-import { KNOWS_LOADED_SCRIPTS, KNOWS_METADATA } from "../store/versions.ts";
-import { refuseForOlder, refuseWrite } from "./access.ts";
+import { LOADED_SCRIPTS_VERSION, METADATA_VERSION } from "../store/versions.ts";
+import { refuseIfMembersOutdated, refuseWrite } from "./access.ts";
 import type { Backend } from "./backend.ts";
 import type { ExecutionContext } from "./command.ts";
 
 const MARK_BYTES = 8;
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' does not change a note`);
 
-export class Metadata {
+export class MetadataWriter {
   readonly #backend: Backend;
   /** Whether this server has made a change, which the store may not show yet. */
   #wereChanged = false;
@@ -23,12 +23,12 @@ export class Metadata {
 
   /** Whether loaded scripts can become data now: writes are accepted, and all members know such data. */
   get takeScripts(): boolean {
-    return (this.refusal() ?? refuseForOlder(this.#backend, KNOWS_LOADED_SCRIPTS)) === undefined;
+    return (this.refusal() ?? refuseIfMembersOutdated(this.#backend, LOADED_SCRIPTS_VERSION)) === undefined;
   }
 
   /** Why changes are refused now; undefined when they are accepted. */
   refusal(): ReplyError | undefined {
-    return refuseWrite(this.#backend, undefined) ?? refuseForOlder(this.#backend, KNOWS_METADATA);
+    return refuseWrite(this.#backend, undefined) ?? refuseIfMembersOutdated(this.#backend, METADATA_VERSION);
   }
 
   /** Like `change`, but also makes the changes in the context's throwaway overlay. */

@@ -5,7 +5,7 @@ import type { Operation } from "../store/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import type { ChangeListener } from "../store/layered-keyspace.ts";
 
-export type Obstacle = () => Promise<void> | undefined;
+export type WriteBarrier = () => Promise<void> | undefined;
 
 /** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
 export interface Proposal {
@@ -17,14 +17,14 @@ export interface Proposal {
    */
   readonly isDivisible?: boolean;
   /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
-  readonly isCalledOff?: (() => boolean) | undefined;
+  readonly isCancelled?: (() => boolean) | undefined;
   /**
-   * Asked just before the operations join a batch (a "round"). If it returns a promise, they stay out: they queue again
+   * Asked just before the operations join a batch. If it returns a promise, they stay out: they queue again
    * when it resolves, and fail with its error.
    */
-  readonly obstacle?: Obstacle | undefined;
-  /** Whether later proposals must wait for the next round, so that their `obstacle` sees what this one changes. */
-  readonly endsRound?: boolean;
+  readonly barrier?: WriteBarrier | undefined;
+  /** Whether later proposals must wait for the next batch, so that their `barrier` sees what this one changes. */
+  readonly endsBatch?: boolean;
   /** If given, large answers to the reads of a transaction may come encoded in this version. */
   readonly respVersion?: RespVersion | undefined;
   acknowledged(replies: readonly Reply[], first: number, count: number): void;
@@ -37,8 +37,8 @@ export interface Proposal {
  */
 export type Plan = (space: Keyspace, now: number) => readonly Operation[];
 
-/** A plan that takes long. Other work runs meanwhile, but no other round, so `space` stays valid. */
-export type LongPlan = (space: Keyspace, now: number, aside: Offload) => Promise<readonly Operation[]>;
+/** A plan that takes long. Other work runs meanwhile, but no other batch, so `space` stays valid. */
+export type LongPlan = (space: Keyspace, now: number, offload: Offload) => Promise<readonly Operation[]>;
 
 /** How a long plan keeps a long command off the thread that serves clients. */
 export interface Offload {
@@ -47,42 +47,42 @@ export interface Offload {
   run(operation: Operation): Promise<Reply>;
 }
 
-export interface Waiting {
+export interface QueuedWrite {
   readonly operations: readonly Operation[] | Plan;
   readonly sizeBytes: number;
   readonly proposal: Proposal;
 }
 
-/** What the member itself puts before the clients' writes of a round. */
-export interface Opening extends Waiting {
-  /** Whether those must wait for a later round. */
-  readonly isAlone: boolean;
+/** What the member itself puts before the clients' writes of a batch. */
+export interface PriorityWrite extends QueuedWrite {
+  /** Whether those must wait for a later batch. */
+  readonly needsOwnBatch: boolean;
 }
 
-/** What has a round of its own: a long plan, or a long write (writes/long-writes.ts). */
-export interface LongWaiting {
+/** What has a batch of its own: a long plan, or a long write (writes/long-writes.ts). */
+export interface QueuedLongWrite {
   readonly work: LongPlan | Operation;
   readonly proposal: Proposal;
 }
 
-export interface Planned {
+export interface PlannedWrite {
   readonly operations: readonly Operation[];
   readonly proposal: Proposal;
 }
 
-/** Clients that wait for the writes of others, and are served in the same round. */
-export interface Followers {
+/** Clients that wait for the writes of others, and are served in the same batch. */
+export interface BlockedClients {
   /** Whether somebody may be waiting for a key that these operations write. */
-  concerns(operations: readonly Operation[]): boolean;
-  /** Called for each key that changes while a round is planned, or in a long write. */
+  mayUnblock(operations: readonly Operation[]): boolean;
+  /** Called for each key that changes while a batch is planned, or in a long write. */
   readonly touched: ChangeListener;
   /** Whether keys were touched for which somebody waits. */
-  isDue(): boolean;
+  hasReadyKeys(): boolean;
   /**
-   * Serves the waiting clients from the present data and adds their operations to the round. Returns false if `space`
+   * Serves the waiting clients from the present data and adds their operations to the batch. Returns false if `space`
    * can no longer be used.
    */
-  follow(space: Keyspace, now: number, round: Planned[]): boolean;
-  /** Call this if `follow` is not possible: the clients are then served in rounds of their own. */
-  followLater(): void;
+  serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean;
+  /** Call this if `serve` is not possible: the clients are then served in batches of their own. */
+  serveLater(): void;
 }

@@ -1,82 +1,86 @@
 /**
  * Group commit: batches the writes of all clients into log entries, so that many writes share one checksum, one disk
- * write and one message per replica. A batch (a "round") contains the writes that arrive in one turn of the event loop,
+ * write and one message per replica. A batch contains the writes that arrive in one turn of the event loop,
  * or while the previous entry is under way. So the busier the log is, the larger its entries are and the less each
  * write costs.
  */
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
+import { DryRun, ENTRY_SHARE } from "../store/dry-run.ts";
 import { encodeEntry, type Operation, operationSize } from "../store/entry.ts";
-import { Estimate, isWide } from "../store/estimate.ts";
-import { dropped } from "../store/garbage.ts";
+import { CostEstimate, hasManyArguments } from "../store/estimate.ts";
+import { reportGarbage } from "../store/garbage.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import type { Query } from "../store/operations.ts";
 import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
-import { ENTRY_SHARE, Trial } from "../store/trial.ts";
 import { GroupCommitDelay } from "./group-commit-delay.ts";
-import { MAX_ENTRY_BYTES, planRound, refuse, withoutObstacles } from "./planning.ts";
+import { MAX_ENTRY_BYTES, planBatch, refuse, withoutDelayed } from "./planning.ts";
 import type {
-  Followers,
+  BlockedClients,
   LongPlan,
-  LongWaiting,
   Offload,
-  Opening,
   Plan,
-  Planned,
+  PlannedWrite,
+  PriorityWrite,
   Proposal,
-  Waiting,
+  QueuedLongWrite,
+  QueuedWrite,
 } from "./proposal.ts";
-import type { LongWrites, Replies } from "./writes/long-writes.ts";
+import type { LongWrites, ReplyMode } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
-/** Up to this fill of the store's buffer, rounds follow each other without a pause. */
-export const EASY_FILL = 0.5;
+/** Up to this fill of the store's buffer, batches follow each other without a pause. */
+export const THROTTLE_FILL = 0.5;
 const MAX_PAUSE_MS = 10;
 /** With more changes than this waiting to be flushed to LMDB, a write of very many words waits for them. */
-const EASY_PENDING_BYTES = 16 * 1024 * 1024;
+const THROTTLE_PENDING_BYTES = 16 * 1024 * 1024;
 /** The most entries under way at once. */
-const MAX_ROUNDS = 1;
-/** The most bytes of operations that may wait for a round. Further ones are refused. */
+const MAX_BATCHES_IN_FLIGHT = 1;
+/** The most bytes of operations that may wait for a batch. Further ones are refused. */
 const MAX_WAITING_BYTES = 128 * 1024 * 1024;
 
 /**
- * The assumed size of what a plan will write, for filling a round. Most scripts write less. A round ends early if its
+ * The assumed size of what a plan will write, for filling a batch. Most scripts write less. A batch ends early if its
  * plans have written more.
  */
 const PLAN_BYTES = 1024;
 
 /** Writes nothing, but the clients that wait for keys are served behind it. */
-const FOLLOWING: Waiting = { operations: () => [], sizeBytes: 0, proposal: { acknowledged() {}, failed() {} } };
+const SERVE_BLOCKED_CLIENTS: QueuedWrite = {
+  operations: () => [],
+  sizeBytes: 0,
+  proposal: { acknowledged() {}, failed() {} },
+};
 
 type ProposerStore = Pick<
   Store,
-  "fill" | "use" | "flush" | "maxOperations" | "reader" | "holdTime" | "scratch" | "stagedScratch"
+  "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
 >;
 
 export class Proposer {
-  /** Asked before each round of ordinary writes, when the store shows the data that the round will find. */
-  open: (() => Opening | undefined) | undefined;
+  /** Asked before each batch of ordinary writes, when the store shows the data that the batch will find. */
+  takePriorityWrite: (() => PriorityWrite | undefined) | undefined;
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
   readonly #now: () => number;
   readonly #store: ProposerStore;
   readonly #query: Query;
   readonly #limits: WorkLimits;
   readonly #longWrites: Pick<LongWrites, "attempt" | "runIn">;
-  readonly #followers: Followers | undefined;
-  #waiting: Waiting[] = [];
+  readonly #blockedClients: BlockedClients | undefined;
+  #waiting: QueuedWrite[] = [];
   #waitingBytes = 0;
-  #asideBytes = 0;
-  #long: LongWaiting | undefined;
+  #deferredBytes = 0;
+  #long: QueuedLongWrite | undefined;
   #hasLongWrite = false;
-  #rounds = 0;
-  /** The round that is under way. */
-  #sent: readonly Planned[] = [];
+  #batchesInFlight = 0;
+  /** The batch that is under way. */
+  #sent: readonly PlannedWrite[] = [];
   #isScheduled = false;
   #startedAt = 0;
   readonly #commitDelay = new GroupCommitDelay();
-  /** Runs while the next round waits for more writes. */
-  #gatherTimer: NodeJS.Timeout | undefined;
+  /** Runs while the next batch waits for more writes. */
+  #commitDelayTimer: NodeJS.Timeout | undefined;
 
   constructor(
     log: Pick<ReplicatedLog, "propose" | "readBarrier">,
@@ -84,7 +88,7 @@ export class Proposer {
     query: Query,
     limits: WorkLimits,
     longWrites: Pick<LongWrites, "attempt" | "runIn">,
-    followers?: Followers,
+    blockedClients?: BlockedClients,
     now: () => number = Date.now,
   ) {
     this.#log = log;
@@ -92,11 +96,11 @@ export class Proposer {
     this.#query = query;
     this.#limits = limits;
     this.#longWrites = longWrites;
-    this.#followers = followers;
+    this.#blockedClients = blockedClients;
     this.#now = now;
   }
 
-  /** Whether the round that is under way is a long write. Tell the followers of its changes as it is applied. */
+  /** Whether the batch that is under way is a long write. Tell the blocked clients of its changes as it is applied. */
   get hasLongWrite(): boolean {
     return this.#hasLongWrite;
   }
@@ -105,35 +109,35 @@ export class Proposer {
     let sizeBytes = 0;
     if (typeof operations === "function") sizeBytes = PLAN_BYTES;
     else for (const operation of operations) sizeBytes += operationSize(operation);
-    const heldBytes = this.#waitingBytes + this.#asideBytes;
+    const heldBytes = this.#waitingBytes + this.#deferredBytes;
     if (heldBytes > 0 && heldBytes + sizeBytes > MAX_WAITING_BYTES) {
       proposal.failed(new LeaseLogError("overloaded", `${this.#waiting.length} clients' writes are waiting already`));
       return;
     }
     const waiting = { operations, sizeBytes, proposal };
     const isAnyWide = typeof operations !== "function" && operations.some(this.#isWide);
-    if (isAnyWide && this.#store.use.pendingBytes > EASY_PENDING_BYTES) void this.#enqueueAfterFlush(waiting);
+    if (isAnyWide && this.#store.use.pendingBytes > THROTTLE_PENDING_BYTES) void this.#enqueueAfterFlush(waiting);
     else this.#enqueue(waiting);
   }
 
-  readonly #isWide = (operation: Operation): boolean => isWide(operation, this.#limits);
+  readonly #isWide = (operation: Operation): boolean => hasManyArguments(operation, this.#limits);
 
-  #enqueue(waiting: Waiting): void {
+  #enqueue(waiting: QueuedWrite): void {
     this.#waiting.push(waiting);
     this.#waitingBytes += waiting.sizeBytes;
     this.#schedule();
   }
 
-  /** Others go first meanwhile. If wide writes filled the store's buffer, all writers would wait for the tree. */
-  async #enqueueAfterFlush(waiting: Waiting): Promise<void> {
-    this.#asideBytes += waiting.sizeBytes;
+  /** Others go first meanwhile. If wide writes filled the store's buffer, all writers would wait for LMDB. */
+  async #enqueueAfterFlush(waiting: QueuedWrite): Promise<void> {
+    this.#deferredBytes += waiting.sizeBytes;
     await this.#store.flush().catch(() => {});
-    this.#asideBytes -= waiting.sizeBytes;
+    this.#deferredBytes -= waiting.sizeBytes;
     this.#enqueue(waiting);
   }
 
   /**
-   * Gives the plan the next round alone. Only call this while a plan is being told that it has failed, so that there is
+   * Gives the plan the next batch alone. Only call this while a plan is being told that it has failed, so that there is
    * only one long plan.
    */
   proposeLong(plan: LongPlan, proposal: Proposal): void {
@@ -141,7 +145,7 @@ export class Proposer {
     this.#schedule();
   }
 
-  /** Fails all proposals that wait for a round. */
+  /** Fails all proposals that wait for a batch. */
   refuseWaiting(reason: unknown): void {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -150,33 +154,33 @@ export class Proposer {
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#rounds >= MAX_ROUNDS) return;
+    if (this.#isScheduled || this.#batchesInFlight >= MAX_BATCHES_IN_FLIGHT) return;
     this.#isScheduled = true;
     setImmediate(() => {
       this.#isScheduled = false;
-      this.#sendBatch();
+      this.#sendWhenReady();
     });
   }
 
-  /** Begins the next round, unless it has room and waits for more writes. */
-  #sendBatch(): void {
-    if (this.#rounds >= MAX_ROUNDS || this.#waiting.length === 0) {
+  /** Begins the next batch, unless it has room and waits for more writes. */
+  #sendWhenReady(): void {
+    if (this.#batchesInFlight >= MAX_BATCHES_IN_FLIGHT || this.#waiting.length === 0) {
       this.#send();
       return;
     }
     const isFull = this.#long !== undefined || this.#waitingBytes >= MAX_ENTRY_BYTES;
     const leftMs = isFull ? 0 : this.#commitDelay.leftMs(this.#waiting.length, performance.now());
     if (leftMs > 0) {
-      this.#gatherTimer ??= setTimeout(() => this.#endCommitDelay(false), leftMs);
+      this.#commitDelayTimer ??= setTimeout(() => this.#endCommitDelay(false), leftMs);
       return;
     }
-    if (this.#gatherTimer) this.#endCommitDelay(true);
+    if (this.#commitDelayTimer) this.#endCommitDelay(true);
     else this.#send();
   }
 
   #endCommitDelay(isComplete: boolean): void {
-    clearTimeout(this.#gatherTimer);
-    this.#gatherTimer = undefined;
+    clearTimeout(this.#commitDelayTimer);
+    this.#commitDelayTimer = undefined;
     this.#commitDelay.waited(isComplete);
     this.#send();
   }
@@ -192,27 +196,27 @@ export class Proposer {
   }
 
   #send(): void {
-    while ((this.#waiting.length > 0 || this.#long) && this.#rounds < MAX_ROUNDS) {
-      const opening = this.#long ? undefined : this.open?.();
-      const taken = this.#long || opening?.isAlone ? [] : this.#takeRound();
-      const round = withoutObstacles(opening ? [opening, ...taken] : taken, (item) => this.#enqueue(item));
+    while ((this.#waiting.length > 0 || this.#long) && this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
+      const priority = this.#long ? undefined : this.takePriorityWrite?.();
+      const taken = this.#long || priority?.needsOwnBatch ? [] : this.#takeBatch();
+      const batch = withoutDelayed(priority ? [priority, ...taken] : taken, (item) => this.#enqueue(item));
       if (this.#long) this.#sendLong(this.#long);
-      else if (round.length > 0) this.#sendRound(round);
+      else if (batch.length > 0) this.#sendOrdinary(batch);
     }
   }
 
-  #sendLong({ work, proposal }: LongWaiting): void {
+  #sendLong({ work, proposal }: QueuedLongWrite): void {
     this.#long = undefined;
-    this.#rounds++;
+    this.#batchesInFlight++;
     const now = this.#now();
     // Reads come before this write. One that saw a key expire meanwhile would be contradicted if the write renews it.
-    this.#store.holdTime(now);
+    this.#store.freezeClock(now);
     if (typeof work === "function") this.#sendLongPlan(work, proposal, now);
     else this.#sendLongWrite({ operations: [work], proposal }, now, proposal.respVersion ?? "values");
   }
 
-  #sendLongWrite({ operations, proposal }: Planned, now: number, answers: Replies): void {
-    const marked: Planned = {
+  #sendLongWrite({ operations, proposal }: PlannedWrite, now: number, answers: ReplyMode): void {
+    const marked: PlannedWrite = {
       operations: [LONG_MARK, ...operations],
       proposal: {
         ...proposal,
@@ -229,23 +233,23 @@ export class Proposer {
   }
 
   #sendLongPlan(plan: LongPlan, proposal: Proposal, now: number): void {
-    const trial = this.#trial(now);
-    const aside: Offload = { isLong: (one) => trial.isLong(one), run: (one) => this.#longWrites.runIn(trial, one) };
-    plan(trial.space, now, aside).then(
+    const dryRun = this.#dryRun(now);
+    const offload: Offload = { isLong: (one) => dryRun.isLong(one), run: (one) => this.#longWrites.runIn(dryRun, one) };
+    plan(dryRun.space, now, offload).then(
       (operations) => {
-        if (trial.steps > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY))
+        if (dryRun.steps > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY))
           return this.#sendLongWrite({ operations, proposal }, now, "none");
-        const round: Planned[] = [{ operations, proposal }];
-        trial.begin();
-        if (this.#followers?.follow(trial.space, now, round) === false) this.#followers.followLater();
-        this.#commit(round, now);
+        const batch: PlannedWrite[] = [{ operations, proposal }];
+        dryRun.begin();
+        if (this.#blockedClients?.serve(dryRun.space, now, batch) === false) this.#blockedClients.serveLater();
+        this.#commit(batch, now);
       },
       (error: unknown) => this.#failed([{ operations: [], proposal }], error),
     );
   }
 
   /** As many proposals as fit into one entry, but at least one. */
-  #takeRound(): readonly Waiting[] {
+  #takeBatch(): readonly QueuedWrite[] {
     const maxOperations = this.#maxOperations;
     let [count, operations, sizeBytes] = [0, 0, 0];
     for (const item of this.#waiting) {
@@ -254,7 +258,7 @@ export class Proposer {
       if (count > 0 && (operations > maxOperations || sizeBytes > MAX_ENTRY_BYTES)) break;
       count++;
       this.#waitingBytes -= item.sizeBytes;
-      if (item.proposal.endsRound) break;
+      if (item.proposal.endsBatch) break;
     }
     if (count < this.#waiting.length) return this.#waiting.splice(0, count);
     const all = this.#waiting;
@@ -266,33 +270,33 @@ export class Proposer {
     return Math.min(MAX_ENTRY_OPERATIONS, this.#store.maxOperations);
   }
 
-  #sendRound(waiting: readonly Waiting[]): void {
+  #sendOrdinary(waiting: readonly QueuedWrite[]): void {
     const last = this.#isCheap(waiting) ? waiting.findLastIndex(this.#isPlanned) : waiting.length - 1;
     const now = this.#now();
-    const [round, peakBytes] = last < 0 ? [waiting as readonly Planned[], 0] : this.#plan(waiting, last, now);
-    dropped(peakBytes);
-    this.#rounds++;
-    this.#commit(round, now);
+    const [batch, peakBytes] = last < 0 ? [waiting as readonly PlannedWrite[], 0] : this.#plan(waiting, last, now);
+    reportGarbage(peakBytes);
+    this.#batchesInFlight++;
+    this.#commit(batch, now);
   }
 
-  #commit(round: readonly Planned[], now: number): void {
+  #commit(batch: readonly PlannedWrite[], now: number): void {
     const operations: Operation[] = [];
     // `flatMap` takes fifteen times as long.
-    for (const item of round) for (const operation of item.operations) operations.push(operation);
-    this.#sent = round;
+    for (const item of batch) for (const operation of item.operations) operations.push(operation);
+    this.#sent = batch;
     this.#startedAt = performance.now();
     // If the plans only read, the replies are valid if this member is still the primary.
     const done: Promise<unknown> =
       operations.length === 0
         ? this.#log.readBarrier().then(() => [])
         : this.#log.propose(encodeEntry(now, operations), { isGathered: true });
-    this.#await(round, done);
+    this.#await(batch, done);
   }
 
-  #await(round: readonly Planned[], done: Promise<unknown>): void {
+  #await(batch: readonly PlannedWrite[], done: Promise<unknown>): void {
     done.then(
-      (replies) => this.#acknowledged(round, replies as readonly Reply[]),
-      (error: unknown) => this.#failed(round, error),
+      (replies) => this.#acknowledged(batch, replies as readonly Reply[]),
+      (error: unknown) => this.#failed(batch, error),
     );
   }
 
@@ -300,14 +304,14 @@ export class Proposer {
    * Whether the proposal must be dry-run first: it reads before it writes, like a script (a "plan"), it depends on the
    * writes before it, or somebody waits for what it writes.
    */
-  readonly #isPlanned = ({ operations, proposal }: Waiting): boolean =>
+  readonly #isPlanned = ({ operations, proposal }: QueuedWrite): boolean =>
     typeof operations === "function" ||
-    proposal.isCalledOff !== undefined ||
-    this.#followers?.concerns(operations) === true;
+    proposal.isCancelled !== undefined ||
+    this.#blockedClients?.mayUnblock(operations) === true;
 
   /** Whether the operations are known to be cheap together. Nobody knows that of a plan. */
-  #isCheap(waiting: readonly Waiting[]): boolean {
-    const estimate = new Estimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
+  #isCheap(waiting: readonly QueuedWrite[]): boolean {
+    const estimate = new CostEstimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
     for (const { operations } of waiting) {
       if (typeof operations === "function") return false;
       for (const operation of operations) if (this.#isWide(operation) || !estimate.add(operation)) return false;
@@ -315,42 +319,46 @@ export class Proposer {
     return true;
   }
 
-  #plan(waiting: readonly Waiting[], last: number, now: number): [round: readonly Planned[], peakBytes: number] {
-    const trial = this.#trial(now);
+  #plan(
+    waiting: readonly QueuedWrite[],
+    last: number,
+    now: number,
+  ): [batch: readonly PlannedWrite[], peakBytes: number] {
+    const dryRun = this.#dryRun(now);
     const defer = (work: Operation, proposal: Proposal): void => {
       this.#long = { work, proposal };
     };
-    const planning = { trial, followers: this.#followers, now, maxOperations: this.#maxOperations, defer };
-    const { round, rest } = planRound(waiting, last, planning);
-    if (rest.length > 0) this.#putBack(rest);
-    return [round, trial.peakBytes];
+    const planning = { dryRun, blockedClients: this.#blockedClients, now, maxOperations: this.#maxOperations, defer };
+    const { batch, rest } = planBatch(waiting, last, planning);
+    if (rest.length > 0) this.#requeue(rest);
+    return [batch, dryRun.peakBytes];
   }
 
-  #trial(now: number): Trial {
-    const trial = new Trial(this.#store, this.#query, this.#limits, now);
-    trial.space.onChange = this.#followers?.touched;
-    return trial;
+  #dryRun(now: number): DryRun {
+    const dryRun = new DryRun(this.#store, this.#query, this.#limits, now);
+    dryRun.space.onChange = this.#blockedClients?.touched;
+    return dryRun;
   }
 
-  #putBack(waiting: readonly Waiting[]): void {
+  #requeue(waiting: readonly QueuedWrite[]): void {
     this.#waiting = [...waiting, ...this.#waiting];
     for (const { sizeBytes } of waiting) this.#waitingBytes += sizeBytes;
   }
 
-  #acknowledged(round: readonly Planned[], replies: readonly Reply[]): void {
+  #acknowledged(batch: readonly PlannedWrite[], replies: readonly Reply[]): void {
     const writers = this.#writers;
     let first = 0;
-    for (const { operations, proposal } of round) {
+    for (const { operations, proposal } of batch) {
       proposal.acknowledged(replies, first, operations.length);
       first += operations.length;
     }
-    this.#endRound(writers);
+    this.#endBatch(writers);
   }
 
-  #failed(round: readonly Planned[], error: unknown): void {
+  #failed(batch: readonly PlannedWrite[], error: unknown): void {
     const writers = this.#writers;
-    for (const { proposal } of round) proposal.failed(error);
-    this.#endRound(writers);
+    for (const { proposal } of batch) proposal.failed(error);
+    this.#endBatch(writers);
   }
 
   /** How many clients are writing. Read this before they are answered, because some then write again at once. */
@@ -359,33 +367,33 @@ export class Proposer {
   }
 
   /**
-   * The next round leaves one turn of the event loop after the replies, and then waits for the clients that have just
-   * been answered (group-commit-delay.ts). Disk and replicas are idle meanwhile. But most of a write's cost is its share of the
-   * round, so fewer and larger rounds are faster (bench/results/kvstore.md).
+   * The next batch leaves one turn of the event loop after the replies, and then waits for the clients that have just
+   * been answered (group-commit-delay.ts). Disk and replicas are idle meanwhile. But most of a write's cost is its
+   * share of the batch, so fewer and larger batches are faster (bench/results/kvstore.md).
    */
-  #endRound(writers: number): void {
+  #endBatch(writers: number): void {
     this.#commitDelay.ended(writers, this.#startedAt, performance.now());
     this.#sent = [];
-    this.#store.holdTime();
-    if (this.#hasLongWrite && this.#followers?.isDue()) this.#putBack([FOLLOWING]);
+    this.#store.freezeClock();
+    if (this.#hasLongWrite && this.#blockedClients?.hasReadyKeys()) this.#requeue([SERVE_BLOCKED_CLIENTS]);
     this.#hasLongWrite = false;
-    setImmediate(() => setImmediate(() => this.#nextRound()));
+    setImmediate(() => setImmediate(() => this.#nextBatch()));
   }
 
   /**
-   * If clients write faster than the tree can, each round is delayed: the less room there is, the longer. Without room,
-   * no round is sent.
+   * If clients write faster than LMDB can, each batch is delayed: the less room there is, the longer. Without room,
+   * no batch is sent.
    */
-  #nextRound(): void {
+  #nextBatch(): void {
     const { fill } = this.#store;
-    if (fill >= 1) setTimeout(() => this.#nextRound(), MAX_PAUSE_MS).unref();
-    else if (fill > EASY_FILL)
-      setTimeout(() => this.#release(), (MAX_PAUSE_MS * (fill - EASY_FILL)) / (1 - EASY_FILL)).unref();
+    if (fill >= 1) setTimeout(() => this.#nextBatch(), MAX_PAUSE_MS).unref();
+    else if (fill > THROTTLE_FILL)
+      setTimeout(() => this.#release(), (MAX_PAUSE_MS * (fill - THROTTLE_FILL)) / (1 - THROTTLE_FILL)).unref();
     else this.#release();
   }
 
   #release(): void {
-    this.#rounds--;
-    this.#sendBatch();
+    this.#batchesInFlight--;
+    this.#sendWhenReady();
   }
 }

@@ -7,7 +7,7 @@ import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
 import type { ChangeListener } from "../store/layered-keyspace.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
-import { Growth } from "./activity/growth.ts";
+import { CounterRates } from "./activity/counter-rates.ts";
 import type { Backend } from "./backend.ts";
 import { receiveMessages } from "./cluster/messages.ts";
 import { COMMANDS, findCommand, queriesWith } from "./commands/commands.ts";
@@ -15,35 +15,35 @@ import { abandonRestore } from "./commands/staged-restore.ts";
 import { Connection } from "./connection.ts";
 import type { ScanCursors } from "./cursors.ts";
 import { type EvictionSettings, NO_EVICTION } from "./eviction/settings.ts";
-import { Flusher } from "./flusher.ts";
+import { ReplyFlusher } from "./flusher.ts";
 import { defaultInputBudgetBytes, InputBudget } from "./input-budget.ts";
-import { Metadata } from "./metadata.ts";
-import { Outflow } from "./outflow.ts";
+import { MetadataWriter } from "./metadata.ts";
+import { OutputBudget } from "./output-budget.ts";
 import { type Passwords, passwordsIn } from "./passwords.ts";
 import { Proposer } from "./proposer.ts";
 import { LongReads } from "./reads/long-reads.ts";
+import { RuntimeConfig } from "./runtime-config.ts";
 import { ScriptCache } from "./scripts/cache.ts";
 import { Libraries } from "./scripts/libraries.ts";
 import { LongScript } from "./scripts/long-script.ts";
-import { Activity } from "./session/activity.ts";
+import { CommandStats } from "./session/activity.ts";
 import { Channels, isSubscribed } from "./session/channels.ts";
 import type { ServerContext } from "./session/context.ts";
 import { EVICTED, KeyEvents } from "./session/events.ts";
 import { Eviction } from "./session/eviction.ts";
-import { Lookups } from "./session/lookups.ts";
+import { LookupCounter } from "./session/lookup-counter.ts";
 import { Monitors } from "./session/monitors.ts";
-import { Pause } from "./session/pause.ts";
+import { ClientPause } from "./session/pause.ts";
 import { Router } from "./session/router.ts";
 import { Session } from "./session/session.ts";
-import { notifySlotsLeft } from "./session/slots-left.ts";
+import { notifySlotsMoved } from "./session/slots-moved.ts";
 import { Tracking } from "./session/tracking.ts";
 import { Users } from "./session/users.ts";
 import { Waiters } from "./session/waiters.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
 import { isEncrypted, listen, rejectConnection } from "./sockets.ts";
 import type { ServerStats } from "./stats.ts";
-import type { TlsGate } from "./tls-gate.ts";
-import { Tuning } from "./tuning.ts";
+import type { TlsTerminator } from "./tls-terminator.ts";
 import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
 import { LongWrites } from "./writes/long-writes.ts";
@@ -77,7 +77,7 @@ export interface ServerOptions {
   /** Clients that have not logged in after this time are disconnected. Default: 60 s. */
   readonly loginTimeoutMs?: number;
   /** Without it, there is no TLS. */
-  readonly gate?: TlsGate | undefined;
+  readonly gate?: TlsTerminator | undefined;
 }
 
 export interface KvServer {
@@ -133,11 +133,11 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const port = await listen(server, options.host, options.port);
   Object.assign(context, { port });
   const { shards } = options.backend;
-  shards?.onSlotsLeft((slots) => notifySlotsLeft(context, slots));
+  shards?.onSlotsLeft((slots) => notifySlotsMoved(context, slots));
   if (shards) receiveMessages(shards, context.channels);
   let stopped: Promise<void> | undefined;
   const retireClients = (): void => {
-    for (const session of connections.keys()) session.isDeposed = true;
+    for (const session of connections.keys()) session.isDemoted = true;
     context.longScript.stop(NOT_PRIMARY);
     context.waiters.endAll(UNBLOCKED);
     context.pause.end();
@@ -160,7 +160,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     },
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
-      context.growth.stop();
+      context.counterRates.stop();
       context.eviction.stop();
       gate?.drop(accepted);
       stopped ??= stop(server, connections, retireClients, drainMs).then(async () => {
@@ -178,49 +178,49 @@ function contextOf(
   const { backend, logger, workLimits, longWrites } = options;
   const query = queriesWith(options.cursors, workLimits);
   const passwords = options.passwords ?? (() => passwordsIn(options.password ?? ""));
-  const tuning = new Tuning();
-  const tracking = new Tracking(tuning);
+  const config = new RuntimeConfig();
+  const tracking = new Tracking(config);
   const stats = { ...NO_STATS };
   const channels = new Channels();
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
   const watchers = new Watchers();
-  const touched: ChangeListener = (key, stored, doing, _, database) => {
-    const isSwap = doing?.code === OPERATIONS.swap.code;
+  const touched: ChangeListener = (key, stored, operation, _, database) => {
+    const isSwap = operation?.code === OPERATIONS.swap.code;
     if (database !== undefined && (key || isSwap)) watchers.changed(database, key);
     waiters.touched(database, key, !stored && !isSwap);
   };
   const proposer = new Proposer(backend.log, backend.store, query, workLimits, longWrites, {
-    concerns: (operations) => waiters.concerns(operations),
+    mayUnblock: (operations) => waiters.mayUnblock(operations),
     touched,
-    isDue: () => waiters.isDue(),
-    follow: (space, now, round) => waiters.follow(space, now, round),
-    followLater: () => waiters.followLater(),
+    hasReadyKeys: () => waiters.hasReadyKeys(),
+    serve: (space, now, round) => waiters.serve(space, now, round),
+    serveLater: () => waiters.serveLater(),
   });
-  const pause = new Pause();
+  const pause = new ClientPause();
   const eviction = new Eviction(
     { backend, proposer, maxAccessBytes: workLimits.maxBytes / 4, isPaused: () => pause.isOn },
     options.eviction ?? NO_EVICTION,
   );
   backend.store.isListening = () =>
     waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn || eviction.evictor !== undefined;
-  backend.store.onChange = (key, stored, doing, isNew, database) => {
-    const isReaped = doing?.code === OPERATIONS.reap.code;
-    const isEvicted = eviction.changed(key, stored, doing, database);
-    // Waiting clients learn of other clients' writes earlier, while the round is planned, unless it is a long write.
-    if (proposer.hasLongWrite && !isReaped) touched(key, stored, doing, isNew, database);
+  backend.store.onChange = (key, stored, operation, isNew, database) => {
+    const isReaped = operation?.code === OPERATIONS.reap.code;
+    const isEvicted = eviction.changed(key, stored, operation, database);
+    // Waiting clients learn of other clients' writes earlier, while the batch is planned, unless it is a long write.
+    if (proposer.hasLongWrite && !isReaped) touched(key, stored, operation, isNew, database);
     else if (!key || isReaped) waiters.changed(database, key, stored === undefined);
     if (!key || database === undefined) {
-      if (database !== undefined && doing?.code === OPERATIONS.swap.code) watchers.changed(database);
+      if (database !== undefined && operation?.code === OPERATIONS.swap.code) watchers.changed(database);
       tracking.changedAll();
       return;
     }
-    if (doing?.expiredFields) stats.expiredFields += doing.expiredFields;
+    if (operation?.expiredFields) stats.expiredFields += operation.expiredFields;
     else if (isReaped) stats.expiredKeys++;
     else if (isEvicted) stats.evictedKeys++;
     if (!isReaped) watchers.changed(database, key);
     if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
-    if (events.isOn) events.notify(key, stored, isEvicted ? EVICTED : doing, isNew, database);
+    if (events.isOn) events.notify(key, stored, isEvicted ? EVICTED : operation, isNew, database);
   };
   return {
     backend,
@@ -228,9 +228,9 @@ function contextOf(
     query,
     findCommand,
     proposer,
-    flusher: new Flusher(),
+    flusher: new ReplyFlusher(),
     inputBudget: new InputBudget(options.maxInputBytes ?? defaultInputBudgetBytes()),
-    outflow: new Outflow(workLimits.maxBytes / 2, () => {
+    outputBudget: new OutputBudget(workLimits.maxBytes / 2, () => {
       stats.slowReaders++;
       logger.warn("unread replies took too much memory: disconnected the client that was behind longest");
     }),
@@ -242,18 +242,18 @@ function contextOf(
     events,
     waiters,
     watchers,
-    tuning,
+    config,
     tracking,
-    activity: new Activity(tuning),
-    growth: new Growth(stats),
-    lookups: new Lookups(backend.store, eviction),
+    commandStats: new CommandStats(config),
+    counterRates: new CounterRates(stats),
+    lookups: new LookupCounter(backend.store, eviction),
     pause,
     eviction,
     monitors: new Monitors(),
-    longScript: new LongScript(tuning, (reason) => proposer.refuseWaiting(reason)),
-    metadata: new Metadata(backend),
+    longScript: new LongScript(config, (reason) => proposer.refuseWaiting(reason)),
+    metadata: new MetadataWriter(backend),
     libraries: new Libraries(logger),
-    users: new Users({ backend, tuning, commands: COMMANDS, passwords }),
+    users: new Users({ backend, config, commands: COMMANDS, passwords }),
     stats,
     get sessions() {
       return new Set(connections.keys());
@@ -298,7 +298,7 @@ function accept(
   socket.on("close", () => {
     clearTimeout(deadline);
     context.inputBudget.forget(connection);
-    context.outflow.forget(connection);
+    context.outputBudget.forget(connection);
     connections.delete(session);
     context.channels.forget(session);
     context.monitors.remove(session);
@@ -307,21 +307,21 @@ function accept(
     // An EXEC that is under way must still learn of changes; it ends the watching itself.
     if (!session.transaction.isExecuting) session.transaction.unwatch();
     if (session.client.tracking) context.tracking.stop(session);
-    session.heldMoves?.abort();
-    if (session.replacement !== undefined) void abandonRestore(context, session.replacement);
+    session.movePause?.abort();
+    if (session.restoreId !== undefined) void abandonRestore(context, session.restoreId);
   });
   socket.setKeepAlive(true, 60_000);
   // Do not disconnect clients that are silent for a good reason: during a restore, which first copies the present data,
   // or while they are subscribed or waiting for a key.
   socket.setTimeout(idleTimeoutMs, () => {
     const isListening = isSubscribed(session) || context.monitors.has(session);
-    if (session.replacement === undefined && !isListening && !context.waiters.isWaiting(session)) connection.destroy();
+    if (session.restoreId === undefined && !isListening && !context.waiters.isWaiting(session)) connection.destroy();
   });
 }
 
 /**
- * Disconnects the client that has waited longest without logging in. So strangers cannot keep out clients that have the
- * password.
+ * Disconnects the client that has waited longest without logging in. So unauthenticated clients cannot keep out clients
+ * that have the password.
  */
 function evictUnauthenticated(connections: Map<Session, Connection>): boolean {
   for (const [session, connection] of connections) {

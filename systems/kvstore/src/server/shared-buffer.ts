@@ -12,7 +12,7 @@ import { Socket } from "node:net";
 const BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** The part of a socket that Node's types omit. */
-interface Accepted {
+interface SocketInternals {
   _handle?: object | null;
   allowHalfOpen: boolean;
 }
@@ -22,18 +22,18 @@ interface Accepted {
  * usual.
  */
 export function onSharedBuffer(socket: Socket): Socket {
-  const accepted = socket as unknown as Accepted;
+  const accepted = socket as unknown as SocketInternals;
   const handle = accepted._handle;
   // Windows fills the buffer before the data is processed, so sockets cannot share one there.
   if (!handle || !("useUserBuffer" in handle) || process.platform === "win32") return socket.resume();
   accepted._handle = null;
   const callback = (length: number): boolean => {
-    quick.emit("data", Buffer.from(BUFFER.subarray(0, length)));
+    wrapped.emit("data", Buffer.from(BUFFER.subarray(0, length)));
     return true;
   };
   const options = { handle, allowHalfOpen: accepted.allowHalfOpen, onread: { buffer: BUFFER, callback } };
-  const quick: Socket = new Socket(options);
+  const wrapped: Socket = new Socket(options);
   // The server tracks its own socket, and waits for that to close.
-  quick.once("close", () => socket.destroy());
-  return quick;
+  wrapped.once("close", () => socket.destroy());
+  return wrapped;
 }

@@ -6,7 +6,7 @@ import type { Logger } from "@coracle/pod";
 import { createEndpoint, type WireEndpoint, type WireOptions } from "@coracle/wire";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { ShardGroup } from "./topology.ts";
-import type { Bus } from "./types.ts";
+import type { ClusterBus } from "./types.ts";
 
 export interface BusOptions extends Pick<WireOptions, "id" | "host" | "port" | "proof" | "tls"> {
   readonly maxMessageBytes: number;
@@ -16,10 +16,10 @@ export interface BusOptions extends Pick<WireOptions, "id" | "host" | "port" | "
 /** Each other member opens one. */
 const MAX_CONNECTIONS = 4096;
 
-type Listener = Parameters<Bus["onMessage"]>[1];
-type Handler = Parameters<Bus["onRequest"]>[1];
+type Listener = Parameters<ClusterBus["onMessage"]>[1];
+type Handler = Parameters<ClusterBus["onRequest"]>[1];
 
-export class WireBus implements Bus {
+export class WireBus implements ClusterBus {
   /** Called for each new connection to a member. */
   onConnected: ((member: string) => void) | undefined;
   readonly #endpoint: WireEndpoint;
@@ -78,7 +78,7 @@ export class WireBus implements Bus {
     for (const member of this.#others) this.#endpoint.send(member, prefix, body);
   }
 
-  readonly request: Bus["request"] = (member, topic, body, options) =>
+  readonly request: ClusterBus["request"] = (member, topic, body, options) =>
     this.#endpoint.request(member, topic, body, options);
 
   onMessage(topic: string, listener: Listener): void {

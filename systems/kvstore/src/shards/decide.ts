@@ -2,11 +2,18 @@
  * Decides a shard's next step in a slot migration from the other shard's state (its "record", see record.ts). Each step
  * rests on a fact that stays true once it is committed, so it does not matter how old that state is.
  */
-import { type Change, hasAccepted, hasReleased, type Incoming, type Outgoing, type ShardRecord } from "./record.ts";
-import type { Statuses } from "./status.ts";
+import {
+  hasAccepted,
+  hasReleased,
+  type IncomingMove,
+  type OutgoingMove,
+  type RecordChange,
+  type ShardRecord,
+} from "./record.ts";
+import type { StatusTable } from "./status.ts";
 
 /** What the source does once the target has stored all rows ("sealed") or accepted the slots. */
-export function sourceStep({ move, stage }: Outgoing, target: ShardRecord | undefined): Change | undefined {
+export function sourceStep({ move, stage }: OutgoingMove, target: ShardRecord | undefined): RecordChange | undefined {
   if (!target) return undefined;
   if (stage === "released") return hasAccepted(target, move) ? { type: "finish", id: move.id } : undefined;
   const isSealed = target.incoming?.move.id === move.id && target.incoming.isSealed;
@@ -16,7 +23,10 @@ export function sourceStep({ move, stage }: Outgoing, target: ShardRecord | unde
 }
 
 /** What the target does once the source has decided. */
-export function targetStep({ move, isSealed }: Incoming, source: ShardRecord | undefined): Change | undefined {
+export function targetStep(
+  { move, isSealed }: IncomingMove,
+  source: ShardRecord | undefined,
+): RecordChange | undefined {
   if (source?.incarnation !== move.source || source.version < move.begunIn) return undefined;
   if (isSealed && hasReleased(source, move)) return { type: "accept", id: move.id };
   return source.outgoing?.move.id === move.id ? undefined : { type: "discard", id: move.id };
@@ -26,6 +36,6 @@ export function targetStep({ move, isSealed }: Incoming, source: ShardRecord | u
  * Whether shard 0, which has no record, is really the first: all of `others` have said in this `term` that they have none
  * either. Otherwise it has lost its data, and others own slots.
  */
-export const isFirst = (statuses: Statuses, others: readonly number[], term: string): boolean =>
+export const isFirst = (statuses: StatusTable, others: readonly number[], term: string): boolean =>
   statuses.all().every(({ record }) => record === undefined) &&
   others.every((shard) => statuses.of(shard)?.heardTerm === term);

@@ -7,33 +7,40 @@ import { isFirst, sourceStep, targetStep } from "./decide.ts";
 import { planMoves } from "./plan.ts";
 import {
   applyChange,
-  type Change,
-  type Incoming,
+  type IncomingMove,
   type Move,
-  type Outgoing,
+  type OutgoingMove,
   ownClaims,
+  type RecordChange,
   type ShardRecord,
 } from "./record.ts";
-import { type Copy, MAX_PENDING_BATCHES, Sender } from "./sender.ts";
+import { MAX_PENDING_BATCHES, MoveSender, type RowSource } from "./sender.ts";
 import { countSlots, SLOTS, type SlotRanges } from "./slot.ts";
-import { type Message, type Obstacles, type Order, STATUS_EVERY_MS, type Status, type Statuses } from "./status.ts";
+import {
+  type Message,
+  type MoveBlockers,
+  type MoveOrder,
+  type ShardStatus,
+  STATUS_EVERY_MS,
+  type StatusTable,
+} from "./status.ts";
 
 /** Finds the keys of slots that the shard does not own, a slice at a time. */
-export type Sweep = () => { readonly keys: Uint8Array; readonly isLast: boolean };
+export type LeftoverScan = () => { readonly keys: Uint8Array; readonly isLast: boolean };
 
 export interface MoverPorts {
   readonly shard: number;
   readonly member: string;
   /** Never used before, by any member. */
   readonly term: string;
-  readonly statuses: Statuses;
+  readonly statuses: StatusTable;
   /** Monotonic, in milliseconds. */
   now(): number;
   /** Whether `record` has all that any primary of this shard has committed. */
   isCurrent(): boolean;
   record(): ShardRecord | undefined;
   /** Logs the change, and later tells `done` whether it is known to have fitted. */
-  commit(change: Change, rows: Uint8Array | undefined, done: (hasFitted: boolean) => void): void;
+  commit(change: RecordChange, rows: Uint8Array | undefined, done: (hasFitted: boolean) => void): void;
   /** To the primary of another shard. */
   send(shard: number, message: Message, rows?: Uint8Array): void;
   /** To all other members. */
@@ -41,12 +48,12 @@ export interface MoverPorts {
   wanted(): number | undefined;
   /** The shards that must be heard before shard 0 takes all slots; undefined while it may not take them at all. */
   witnesses(): readonly number[] | undefined;
-  obstacles(): Obstacles;
+  blockers(): MoveBlockers;
   /** Whether so many changes wait for the data file that more would slow down all writers. */
   isBacklogged(): boolean;
   countKeys(): number;
-  startCopy(slots: SlotRanges, withMetadata: boolean): Copy;
-  startSweep(): Sweep;
+  startCopy(slots: SlotRanges, withMetadata: boolean): RowSource;
+  startSweep(): LeftoverScan;
   /** For the member's log. */
   report(event: "begun" | "moved" | "aborted", move: Move, reason?: string): void;
 }
@@ -60,27 +67,27 @@ const MAX_RETRY_MS = 300_000;
 const KEPT_PAUSES = 16;
 const OVERTAKEN = "a flush, a restore, or a change of a frozen slot, a user or a library came in between";
 
-type Step = { readonly change: Change; readonly rows?: Uint8Array | undefined } | undefined;
+type Step = { readonly change: RecordChange; readonly rows?: Uint8Array | undefined } | undefined;
 
-const stepOf = (change: Change | undefined): Step => change && { change };
+const stepOf = (change: RecordChange | undefined): Step => change && { change };
 
-export class Mover {
+export class SlotMover {
   readonly #ports: MoverPorts;
   #isCommitting = false;
   #isStopped = false;
   #announced = { summary: "", at: Number.NEGATIVE_INFINITY };
   #moves = 0;
-  #order: Order | undefined;
-  #sender: Sender | undefined;
+  #order: MoveOrder | undefined;
+  #sender: MoveSender | undefined;
   #frozenAt: number | undefined;
   #maxSlots = SLOTS;
   #failure: string | undefined;
   #retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
   #pausesMs: readonly number[] = [];
   /** Those that wait for their turn. */
-  #batches: { readonly change: Change & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
+  #batches: { readonly change: RecordChange & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
   #batchAt: number;
-  #sweep: { readonly next: Sweep; version: number } | undefined;
+  #sweep: { readonly next: LeftoverScan; version: number } | undefined;
 
   constructor(ports: MoverPorts) {
     this.#ports = ports;
@@ -139,7 +146,7 @@ export class Mover {
     const order = this.#order;
     this.#order = undefined;
     if (!record) return stepOf(this.#join());
-    const { obstacle, noRoom } = this.#ports.obstacles();
+    const { obstacle, noRoom } = this.#ports.blockers();
     const mayTake = (obstacle ?? noRoom) === undefined;
     const batch = this.#nextBatch(record, mayTake);
     if (batch) return batch;
@@ -163,18 +170,18 @@ export class Mover {
     return undefined;
   }
 
-  #join(): Change | undefined {
+  #join(): RecordChange | undefined {
     const { shard, term, statuses } = this.#ports;
-    const join = (storeId: string): Change => ({ type: "join", storeId, shard, incarnation: term });
+    const join = (storeId: string): RecordChange => ({ type: "join", storeId, shard, incarnation: term });
     if (shard === 0) {
       const witnesses = this.#ports.witnesses();
       return witnesses && isFirst(statuses, witnesses, term) ? join(term) : undefined;
     }
     const first = statuses.isReachable(0) ? statuses.of(0)?.record : undefined;
-    return first && this.#ports.obstacles().obstacle === undefined ? join(first.storeId) : undefined;
+    return first && this.#ports.blockers().obstacle === undefined ? join(first.storeId) : undefined;
   }
 
-  #begin({ storeId, version }: ShardRecord, order: Order): Change | undefined {
+  #begin({ storeId, version }: ShardRecord, order: MoveOrder): RecordChange | undefined {
     const target = this.#ports.statuses.of(order.to)?.record;
     if (order.version !== version || target?.storeId !== storeId || this.#ports.now() < this.#retry.at)
       return undefined;
@@ -188,7 +195,7 @@ export class Mover {
     return `${this.#ports.term}-${this.#moves}`;
   }
 
-  #give(outgoing: Outgoing, obstacle: string | undefined): Change | undefined {
+  #give(outgoing: OutgoingMove, obstacle: string | undefined): RecordChange | undefined {
     const { move, stage } = outgoing;
     const target = this.#ports.statuses.of(move.to);
     const decided = sourceStep(outgoing, target?.record);
@@ -208,11 +215,11 @@ export class Mover {
     return { type: "freeze", id: move.id };
   }
 
-  #startCopy(move: Move, target: Status | undefined): Sender {
+  #startCopy(move: Move, target: ShardStatus | undefined): MoveSender {
     const isNew = target?.record !== undefined && ownClaims(target.record).length === 0;
     this.#ports.report("begun", move);
     const copy = this.#ports.startCopy(move.slots, isNew);
-    return new Sender(move, copy, (message, rows) => this.#ports.send(move.to, message, rows));
+    return new MoveSender(move, copy, (message, rows) => this.#ports.send(move.to, message, rows));
   }
 
   #endCopy(): void {
@@ -221,7 +228,7 @@ export class Mover {
     this.#frozenAt = undefined;
   }
 
-  #abort(move: Move, reason: string, isLasting = false): Change {
+  #abort(move: Move, reason: string, isLasting = false): RecordChange {
     // Its id is never used for a copy again, even if the log refuses this step.
     if (move.id === this.#moveId) this.#moves++;
     this.#endCopy();
@@ -232,7 +239,7 @@ export class Mover {
     return { type: "abort", id: move.id };
   }
 
-  #halve(move: Move, why: string): Change {
+  #halve(move: Move, why: string): RecordChange {
     this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);
     return this.#abort(move, `${why}, so it moves ${this.#maxSlots} at a time`, this.#maxSlots === 1);
   }
@@ -246,7 +253,7 @@ export class Mover {
     this.#ports.report("moved", move);
   }
 
-  #take(incoming: Incoming, mayTake: boolean): Change | undefined {
+  #take(incoming: IncomingMove, mayTake: boolean): RecordChange | undefined {
     const decided = targetStep(incoming, this.#ports.statuses.of(incoming.move.from)?.record);
     if (decided || incoming.isSealed) return decided;
     const isSilent = this.#ports.now() - this.#batchAt > IMPORT_TIMEOUT_MS;
@@ -280,10 +287,10 @@ export class Mover {
 
   #statusMessage(): Message {
     const { shard, member, term, statuses } = this.#ports;
-    const status: Status = {
+    const status: ShardStatus = {
       ...{ shard, member, term, heardTerm: statuses.of(0)?.term, record: this.#ports.record() },
       ...{ keys: this.#ports.countKeys(), keysCopied: this.#sender?.copy.keys ?? 0 },
-      ...{ failure: this.#failure, pausesMs: this.#pausesMs, ...this.#ports.obstacles() },
+      ...{ failure: this.#failure, pausesMs: this.#pausesMs, ...this.#ports.blockers() },
     };
     statuses.hear(status);
     return { type: "status", status };

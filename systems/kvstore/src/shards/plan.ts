@@ -1,15 +1,15 @@
 /** Plans the rebalancing of hash slots: which shard gives how many slots to which. */
 import { hasAccepted, isBusy, ownSlots, type ShardRecord } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
-import type { Order, Status, Statuses } from "./status.ts";
+import type { MoveOrder, ShardStatus, StatusTable } from "./status.ts";
 
 /** How many slots the shard should own. */
 export const quotaOf = (shard: number, wanted: number): number =>
   shard >= wanted ? 0 : Math.floor(SLOTS / wanted) + (shard < SLOTS % wanted ? 1 : 0);
 
-export type Joined = Status & { readonly record: ShardRecord };
+export type Joined = ShardStatus & { readonly record: ShardRecord };
 
-export const joinedTo = (storeId: string | undefined, statuses: Statuses): readonly Joined[] =>
+export const joinedTo = (storeId: string | undefined, statuses: StatusTable): readonly Joined[] =>
   statuses
     .all()
     .filter((status): status is Joined => status.record !== undefined && status.record.storeId === storeId)
@@ -32,7 +32,7 @@ export function slotsAfterMoves(records: readonly ShardRecord[]): ReadonlyMap<nu
  * The moves to begin now. Slots only go from shards above their quota to shards below it, so none moves twice. There are
  * no orders while the records don't add up, because some are old or missing.
  */
-export function planMoves(storeId: string, statuses: Statuses, wanted: number): readonly Order[] {
+export function planMoves(storeId: string, statuses: StatusTable, wanted: number): readonly MoveOrder[] {
   const joined = joinedTo(storeId, statuses);
   const counts = slotsAfterMoves(joined.map(({ record }) => record));
   if ([...counts.values()].reduce((sum, count) => sum + count, 0) !== SLOTS) return [];

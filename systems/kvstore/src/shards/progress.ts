@@ -4,18 +4,18 @@
 import { type Joined, joinedTo, quotaOf, slotsAfterMoves } from "./plan.ts";
 import { isBusy, ownSlots } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
-import type { Statuses } from "./status.ts";
-import type { MoveProgress, Progress, ShardProgress } from "./types.ts";
+import type { StatusTable } from "./status.ts";
+import type { MoveProgress, ReshardProgress, ShardProgress } from "./types.ts";
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
 
 /** `present` are the shards that have members. */
 export function progressOf(
   storeId: string | undefined,
-  statuses: Statuses,
+  statuses: StatusTable,
   wanted: number | undefined,
   present: readonly number[],
-): Progress {
+): ReshardProgress {
   const joined = joinedTo(storeId, statuses);
   const numbers = new Set([...Array(wanted ?? 0).keys(), ...present, ...joined.map(({ shard }) => shard)]);
   const shards = [...numbers]
@@ -51,7 +51,7 @@ export function progressOf(
   };
 }
 
-function rowOf(shard: number, joined: readonly Joined[], statuses: Statuses): ShardProgress {
+function rowOf(shard: number, joined: readonly Joined[], statuses: StatusTable): ShardProgress {
   const status = joined.find((other) => other.shard === shard);
   // A target that has stored all rows must wait for its source's decision.
   const isNeeded = joined.some(({ record }) => record.incoming?.move.from === shard);
@@ -70,7 +70,7 @@ function moveOf({ record: { outgoing }, keysCopied }: Joined): readonly MoveProg
   return [{ from, to, slots: countSlots(slots), stage: outgoing.stage, keysCopied }];
 }
 
-function problemsOf(shard: number, storeId: string | undefined, statuses: Statuses): readonly string[] {
+function problemsOf(shard: number, storeId: string | undefined, statuses: StatusTable): readonly string[] {
   const status = statuses.of(shard);
   if (!status || !statuses.isReachable(shard)) return [`shard ${shard} has no primary that can be reached`];
   const { record, obstacle, noRoom, failure } = status;

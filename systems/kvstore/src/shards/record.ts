@@ -10,7 +10,7 @@
  * 3. A released move is never given up, and a sealed one only on its source's word.
  */
 import { countSlots, highestSlots, intersection, SLOTS, type SlotRanges, without } from "./slot.ts";
-import type { Claim } from "./types.ts";
+import type { SlotClaim } from "./types.ts";
 
 export interface Move {
   /** Never used again. */
@@ -27,12 +27,12 @@ export interface Move {
   readonly begunIn: number;
 }
 
-export interface Outgoing {
+export interface OutgoingMove {
   readonly move: Move;
   readonly stage: "copying" | "frozen" | "released";
 }
 
-export interface Incoming {
+export interface IncomingMove {
   readonly move: Move;
   /** How many batches of rows are stored. */
   readonly batches: number;
@@ -47,9 +47,9 @@ export interface ShardRecord {
   /** Grows with each change. */
   readonly version: number;
   /** The slots that the shard owns or has given away, in order. */
-  readonly claims: readonly Claim[];
-  readonly outgoing?: Outgoing | undefined;
-  readonly incoming?: Incoming | undefined;
+  readonly claims: readonly SlotClaim[];
+  readonly outgoing?: OutgoingMove | undefined;
+  readonly incoming?: IncomingMove | undefined;
   /** Whether there may be keys of other shards' slots, apart from those of `incoming`. */
   readonly hasLeftovers: boolean;
   /** How many keys are incoming or left over. Not known after a restore. */
@@ -58,7 +58,7 @@ export interface ShardRecord {
   readonly hiddenBytes: number;
 }
 
-export type Change =
+export type RecordChange =
   /** Shard 0 takes all slots with this; any other shard takes none. */
   | { readonly type: "join"; readonly storeId: string; readonly shard: number; readonly incarnation: string }
   // The source's steps:
@@ -73,10 +73,10 @@ export type Change =
 
 const NONE_HIDDEN = { hiddenKeys: 0, hiddenBytes: 0 };
 
-export const ownClaims = ({ claims, shard }: ShardRecord): readonly Claim[] =>
+export const ownClaims = ({ claims, shard }: ShardRecord): readonly SlotClaim[] =>
   claims.filter((claim) => claim.shard === shard);
 
-const slotsOf = (claims: readonly Claim[]): SlotRanges => claims.map(({ first, last }) => [first, last]);
+const slotsOf = (claims: readonly SlotClaim[]): SlotRanges => claims.map(({ first, last }) => [first, last]);
 
 export const ownSlots = (record: ShardRecord): SlotRanges => slotsOf(ownClaims(record));
 
@@ -94,26 +94,26 @@ export const hasReleased = ({ claims }: ShardRecord, { to, slots, epoch }: Move)
     slots,
   ) === epoch;
 
-const latestEpoch = (claims: readonly Claim[], slots: SlotRanges): number =>
+const latestEpoch = (claims: readonly SlotClaim[], slots: SlotRanges): number =>
   claims
     .filter(({ first, last }) => intersection([[first, last]], slots).length > 0)
     .reduce((latest, { epoch }) => Math.max(latest, epoch), 0);
 
 /** Returns undefined if the change does not fit. */
-export function applyChange(record: ShardRecord | undefined, change: Change): ShardRecord | undefined {
+export function applyChange(record: ShardRecord | undefined, change: RecordChange): ShardRecord | undefined {
   if (change.type === "join") return record ? undefined : joined(change);
   const fields = record && changedFields(record, change);
   return record && fields && { ...record, ...fields, version: record.version + 1 };
 }
 
-function joined({ storeId, shard, incarnation }: Change & { type: "join" }): ShardRecord {
+function joined({ storeId, shard, incarnation }: RecordChange & { type: "join" }): ShardRecord {
   const claims = shard === 0 ? [{ first: 0, last: SLOTS - 1, shard, epoch: 1 }] : [];
   return { storeId, shard, incarnation, version: 1, claims, hasLeftovers: false, ...NONE_HIDDEN };
 }
 
 type Fields = Partial<ShardRecord> | undefined;
 
-function changedFields(record: ShardRecord, change: Exclude<Change, { type: "join" }>): Fields {
+function changedFields(record: ShardRecord, change: Exclude<RecordChange, { type: "join" }>): Fields {
   if (change.type === "begin") return begun(record, change);
   if (change.type === "stage") return staged(record, change);
   if (change.type === "sweep") {
@@ -137,7 +137,7 @@ function changedFields(record: ShardRecord, change: Exclude<Change, { type: "joi
   return mayDrop ? { incoming: undefined, hasLeftovers: true } : undefined;
 }
 
-function begun(record: ShardRecord, { version, count, id, to, target }: Change & { type: "begin" }): Fields {
+function begun(record: ShardRecord, { version, count, id, to, target }: RecordChange & { type: "begin" }): Fields {
   const slots = highestSlots(ownSlots(record), count);
   if (version !== record.version || isBusy(record) || to === record.shard || countSlots(slots) === 0) return undefined;
   const epoch = latestEpoch(record.claims, slots) + 1;
@@ -145,7 +145,7 @@ function begun(record: ShardRecord, { version, count, id, to, target }: Change &
   return { outgoing: { move, stage: "copying" } };
 }
 
-function staged(record: ShardRecord, { move, batch, isLast }: Change & { type: "stage" }): Fields {
+function staged(record: ShardRecord, { move, batch, isLast }: RecordChange & { type: "stage" }): Fields {
   const { incoming } = record;
   const fits =
     batch === 0
@@ -159,13 +159,13 @@ const mayTake = (record: ShardRecord, move: Move): boolean =>
   !hasAccepted(record, move) &&
   intersection(ownSlots(record), move.slots).length === 0;
 
-function claimsAfter(claims: readonly Claim[], { slots, to, epoch }: Move): readonly Claim[] {
+function claimsAfter(claims: readonly SlotClaim[], { slots, to, epoch }: Move): readonly SlotClaim[] {
   const kept = claims.flatMap((claim) =>
     without([[claim.first, claim.last]], slots).map(([first, last]) => ({ ...claim, first, last })),
   );
-  const merged: Claim[] = [];
+  const merged: SlotClaim[] = [];
   for (const [first, last] of slots) {
-    const start = merged.at(-1)?.last === first - 1 ? (merged.pop() as Claim).first : first;
+    const start = merged.at(-1)?.last === first - 1 ? (merged.pop() as SlotClaim).first : first;
     merged.push({ first: start, last, shard: to, epoch });
   }
   return [...kept, ...merged].sort((a, b) => a.first - b.first);
@@ -175,7 +175,7 @@ function claimsAfter(claims: readonly Claim[], { slots, to, epoch }: Move): read
  * The record after all keys were removed or replaced, which ends a copy in either direction. Undefined if that must
  * not happen now: the keys of a sealed move may already be this shard's, or may stay the source's.
  */
-export function afterWipe(record: ShardRecord, hasLeftovers: boolean): ShardRecord | undefined {
+export function afterFlush(record: ShardRecord, hasLeftovers: boolean): ShardRecord | undefined {
   if (record.incoming?.isSealed) return undefined;
   const outgoing = record.outgoing?.stage === "released" ? record.outgoing : undefined;
   return { ...record, version: record.version + 1, outgoing, incoming: undefined, hasLeftovers, ...NONE_HIDDEN };

@@ -2,7 +2,7 @@
 import { latestClaims } from "./map.ts";
 import { ownSlots, type ShardRecord } from "./record.ts";
 import { SLOTS, type SlotRanges } from "./slot.ts";
-import type { Claim, Route } from "./types.ts";
+import type { Route, SlotClaim } from "./types.ts";
 
 const SERVE: Route = { kind: "serve" };
 const WAIT: Route = { kind: "wait" };
@@ -13,9 +13,9 @@ interface Routes {
   readonly writes: readonly Route[];
 }
 
-export class Router {
+export class SlotRouter {
   /** In order of the slots. */
-  claims: readonly Claim[] = [];
+  claims: readonly SlotClaim[] = [];
   readonly #shard: number;
   #routes: Routes = { reads: [], writes: [] };
   /** What the claims and the routes were made from. */
@@ -50,7 +50,7 @@ const stampOf = ({ incarnation, claims }: ShardRecord): string =>
 function routesOf(
   shard: number,
   record: ShardRecord | undefined,
-  claims: readonly Claim[],
+  claims: readonly SlotClaim[],
   throttled?: SlotRanges,
 ): Routes {
   const reads = new Array<Route>(SLOTS).fill(UNKNOWN);

@@ -2,11 +2,11 @@
  * The source's side of a slot migration, until the target has stored everything ("sealed"): sends the batches of rows,
  * and decides when to stop writes to the slots ("freeze").
  */
-import { isBusy, type Move, type Outgoing } from "./record.ts";
-import type { Message, Status } from "./status.ts";
+import { isBusy, type Move, type OutgoingMove } from "./record.ts";
+import type { Message, ShardStatus } from "./status.ts";
 
 /** The rows of some slots, while clients go on writing (store/slots/copy.ts). */
-export interface Copy {
+export interface RowSource {
   /** The next batch. The target must store them all, in order. */
   next(isFrozen: boolean): Uint8Array;
   /** Whether all keys were walked, and few changes are left, or they don't get fewer. */
@@ -21,7 +21,7 @@ export interface Copy {
   stop(): void;
 }
 
-export type Verdict =
+export type SendDecision =
   | { readonly kind: "wait" | "freeze" }
   /** The slots change faster than a freeze can catch up with. */
   | { readonly kind: "overrun" }
@@ -35,16 +35,16 @@ interface Batch {
 
 /** So the source reads a batch while the target stores the one before. */
 export const MAX_PENDING_BATCHES = 2;
-const WAIT: Verdict = { kind: "wait" };
+const WAIT: SendDecision = { kind: "wait" };
 const RESEND_MS = 1000;
 /** How long the target may take for a batch. */
 const BATCH_TIMEOUT_MS = 15_000;
 /** How long it may take for all batches after the freeze, since writers wait meanwhile. */
 export const MAX_FROZEN_MS = 2500;
 
-export class Sender {
+export class MoveSender {
   readonly move: Move;
-  readonly copy: Copy;
+  readonly copy: RowSource;
   readonly #send: (message: Message, rows: Uint8Array) => void;
   /** The batches that the target is not known to have stored, the oldest first. */
   #pending: readonly Batch[] = [];
@@ -54,18 +54,18 @@ export class Sender {
   #resendAt = 0;
   #frozen: { readonly at: number; readonly sent: number } | undefined;
 
-  constructor(move: Move, copy: Copy, send: (message: Message, rows: Uint8Array) => void) {
+  constructor(move: Move, copy: RowSource, send: (message: Message, rows: Uint8Array) => void) {
     this.move = move;
     this.copy = copy;
     this.#send = send;
   }
 
-  step(stage: Outgoing["stage"], target: Status | undefined, now: number): Verdict {
+  step(stage: OutgoingMove["stage"], target: ShardStatus | undefined, now: number): SendDecision {
     const { move } = this;
     const incoming = target?.record?.incoming;
     const stored = incoming?.move.id === move.id ? incoming.batches : 0;
     const sent = this.#sent;
-    const abort = (why: string, isLasting = false): Verdict => ({
+    const abort = (why: string, isLasting = false): SendDecision => ({
       kind: "abort",
       reason: `shard ${move.to} ${why}`,
       isLasting,
@@ -86,7 +86,7 @@ export class Sender {
     return this.#goOn(stage === "frozen");
   }
 
-  #goOn(isFrozen: boolean): Verdict {
+  #goOn(isFrozen: boolean): SendDecision {
     while (this.#pending.length < MAX_PENDING_BATCHES && !this.#pending.at(-1)?.message.isLast) {
       // Writers should not have to wait for batches from before the freeze.
       if (!isFrozen && this.#sent > 0 && this.copy.isCaughtUp)

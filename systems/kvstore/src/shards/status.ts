@@ -1,15 +1,15 @@
 /** The status messages that the shards' primaries exchange, and a member's table of the latest ones. */
-import type { Change, ShardRecord } from "./record.ts";
+import type { RecordChange, ShardRecord } from "./record.ts";
 
 /** Why a shard takes no part in moves now, as ends of sentences for the operator. */
-export interface Obstacles {
+export interface MoveBlockers {
   /** Keeps it from giving and from taking slots. */
   readonly obstacle?: string | undefined;
   /** Keeps it only from taking them. */
   readonly noRoom?: string | undefined;
 }
 
-export interface Status extends Obstacles {
+export interface ShardStatus extends MoveBlockers {
   readonly shard: number;
   /** The primary's id. */
   readonly member: string;
@@ -27,7 +27,7 @@ export interface Status extends Obstacles {
 }
 
 /** From the coordinator. It only holds for that version of the source's record. */
-export interface Order {
+export interface MoveOrder {
   readonly from: number;
   readonly to: number;
   readonly count: number;
@@ -35,24 +35,24 @@ export interface Order {
 }
 
 export type Message =
-  | { readonly type: "status"; readonly status: Status }
-  | ({ readonly type: "order" } & Order)
+  | { readonly type: "status"; readonly status: ShardStatus }
+  | ({ readonly type: "order" } & MoveOrder)
   /** The target answers with its status. */
-  | (Change & { readonly type: "stage" });
+  | (RecordChange & { readonly type: "stage" });
 
 export const STATUS_EVERY_MS = 1000;
 const SILENCE_MS = 5 * STATUS_EVERY_MS;
 
-export class Statuses {
+export class StatusTable {
   readonly #now: () => number;
-  readonly #known = new Map<number, { readonly status: Status; readonly heardAt: number }>();
+  readonly #known = new Map<number, { readonly status: ShardStatus; readonly heardAt: number }>();
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
   /** Keeps the status unless a newer one is known. The versions of two incarnations tell nothing, so silence decides. */
-  hear(status: Status): void {
+  hear(status: ShardStatus): void {
     const [known, heard] = [this.of(status.shard)?.record, status.record];
     const isNewer =
       known === undefined ||
@@ -60,11 +60,11 @@ export class Statuses {
     if (isNewer) this.#known.set(status.shard, { status, heardAt: this.#now() });
   }
 
-  of(shard: number): Status | undefined {
+  of(shard: number): ShardStatus | undefined {
     return this.#known.get(shard)?.status;
   }
 
-  all(): readonly Status[] {
+  all(): readonly ShardStatus[] {
     return Array.from(this.#known.values(), ({ status }) => status);
   }
 

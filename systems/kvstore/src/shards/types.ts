@@ -3,7 +3,7 @@ import type { SlotRanges } from "./slot.ts";
 import type { Topology } from "./topology.ts";
 
 /** Slots that a shard got in one move. Of two claims to a slot, the one with the higher epoch is the later. */
-export interface Claim {
+export interface SlotClaim {
   readonly first: number;
   readonly last: number;
   readonly shard: number;
@@ -25,7 +25,7 @@ export interface SnapshotSlots {
   readonly storeId: string;
   readonly shard: number;
   /** The slots that the shard owned, in order. */
-  readonly claims: readonly Claim[];
+  readonly claims: readonly SlotClaim[];
 }
 
 export interface MoveProgress {
@@ -47,7 +47,7 @@ export interface ShardProgress {
 }
 
 /** How far the store is from the wanted number of shards, as far as one member knows. Plain JSON. */
-export interface Progress {
+export interface ReshardProgress {
   /** The setting SHARDS; null while it is not set. */
   readonly wanted: number | null;
   /** Whether exactly the wanted shards own all slots evenly, all of them are reachable, and none is busy. */
@@ -68,7 +68,7 @@ export interface Progress {
 }
 
 /** Connections to all other members of all shards, by their ids in the topology. There are none while `Shards.isOn` is false. */
-export interface Bus {
+export interface ClusterBus {
   /** Messages to one member arrive in order, or not at all. Returns false if it is not connected, or reads too slowly. */
   send(member: string, topic: string, body: Uint8Array): boolean;
   /** Sends to every other member, those of this shard too. */
@@ -92,13 +92,13 @@ export interface Shards {
   /** How many slots the shard of this member owns. */
   readonly ownedSlots: number;
   /** The best-known owners, in order of the slots. Slots without one are left out. The same array until it changes. */
-  map(): readonly Claim[];
-  progress(): Progress;
+  map(): readonly SlotClaim[];
+  progress(): ReshardProgress;
   /** Calls the listener after `isOn`, `isHandingOver`, a route or the map may have changed. Returns the function that ends this. */
   subscribe(listener: () => void): () => void;
   /** Calls the listener, on every member of the shard, once `route` says that these slots have moved. */
   onSlotsLeft(listener: (slots: SlotRanges) => void): () => void;
-  readonly bus: Bus;
+  readonly bus: ClusterBus;
   /**
    * On a primary: gives up a copy that is under way, and takes part in no move until the signal is aborted or another
    * member leads. Resolves once the shard's slots can't change any more; rejects if the signal is aborted before.

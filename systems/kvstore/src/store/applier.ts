@@ -1,6 +1,6 @@
 /**
- * Applies the operations of a log entry in bounded memory. The primary keeps its entries small (trial.ts), but the log
- * may have larger ones, from an earlier version or from a primary with more memory. Such an entry must not end the
+ * Applies the operations of a log entry in bounded memory. The primary keeps its entries small (dry-run.ts), but the
+ * log may have larger ones, from an earlier version or from a primary with more memory. Such an entry must not end the
  * member, which would meet it again at every start.
  *
  * So once the changes in memory grow too large, they are spilled to LMDB in the middle of the entry, together with how
@@ -10,34 +10,34 @@
 import type { Position } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
 import type { DecodedOperation } from "./entry.ts";
-import { unguarded } from "./guards.ts";
-import type { Runner } from "./keyspace.ts";
+import type { OperationRunner } from "./keyspace.ts";
 import { OPERATIONS } from "./operations.ts";
+import { withoutGuards } from "./watch-guards.ts";
 
 /** How much of the entry at this position is done. */
-export interface Progress extends Position {
+export interface EntryProgress extends Position {
   /** The operations of the entry before this index are done. */
   readonly place: number;
   /** So are this many operations inside the transaction at that index. */
   readonly done: number;
 }
 
-export interface Spilling {
+export interface SpillHooks {
   /** Whether the changes in memory must be written before more are made. */
   isFull(): boolean;
-  spill(progress: Progress): void;
+  spill(progress: EntryProgress): void;
 }
 
-export class Applier implements Runner {
+export class EntryApplier implements OperationRunner {
   /** The index of the operation under way. */
-  place = 0;
-  readonly #spilling: Spilling;
+  operationIndex = 0;
+  readonly #spilling: SpillHooks;
   #entry: Position = { epoch: 0, index: 0 };
   #done = 0;
   /** How many operations at this index were done before a crash. */
   #skipped = 0;
 
-  constructor(spilling: Spilling) {
+  constructor(spilling: SpillHooks) {
     this.#spilling = spilling;
   }
 
@@ -45,18 +45,18 @@ export class Applier implements Runner {
   apply(
     entry: Position,
     operations: readonly DecodedOperation[],
-    resumed: Progress | undefined,
+    resumed: EntryProgress | undefined,
     run: (operation: DecodedOperation) => Reply,
   ): readonly Reply[] {
     this.#entry = entry;
     return operations.map((operation, index) => {
       if (resumed && index < resumed.place) return null;
-      this.place = index;
+      this.operationIndex = index;
       this.#done = 0;
       this.#skipped = index === resumed?.place ? resumed.done : 0;
       // The guards held, but the transaction itself may have changed their keys since.
       const isBegun = this.#skipped > 0 && operation.code === OPERATIONS.transaction.code;
-      return run(isBegun ? unguarded(operation) : operation);
+      return run(isBegun ? withoutGuards(operation) : operation);
     });
   }
 
@@ -73,6 +73,6 @@ export class Applier implements Runner {
   checkpoint(): void {
     if (!this.#spilling.isFull()) return;
     const { epoch, index } = this.#entry;
-    this.#spilling.spill({ epoch, index, place: this.place, done: this.#done });
+    this.#spilling.spill({ epoch, index, place: this.operationIndex, done: this.#done });
   }
 }

@@ -3,7 +3,7 @@ import { type Reply, SYNTAX_ERROR } from "../reply.ts";
 import { type Args, at, keyword, refusal } from "./collections/arguments.ts";
 import type { Edit } from "./edit.ts";
 import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
-import { spend } from "./meter.ts";
+import { chargeSteps } from "./meter.ts";
 import { parseInteger } from "./numbers.ts";
 import { expiryIn, storedValue, valueIn } from "./value.ts";
 
@@ -33,7 +33,7 @@ const combine: Edit = (space, [word, target, ...keys]) => {
   if (!join && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
   const [first = NOTHING, ...others] = keys.map((key) => stringAt(space, key));
   const result = Buffer.alloc(others.reduce((maxLength, { length }) => Math.max(maxLength, length), first.length));
-  spend((result.length * keys.length) / JOINED_PER_STEP);
+  chargeSteps((result.length * keys.length) / JOINED_PER_STEP);
   result.set(first);
   if (!join) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
   else
@@ -135,7 +135,7 @@ function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
   const before = old ? valueIn(old) : NOTHING;
   const ends = fields.map(({ name, offset, bits }) => (name === "GET" ? 0 : (offset + bits + 7) >> 3));
   const value = Buffer.alloc(ends.reduce((last, end) => Math.max(last, end), before.length));
-  spend(FIELD_STEPS * fields.length);
+  chargeSteps(FIELD_STEPS * fields.length);
   value.set(before);
   const replies = fields.map((field): Reply => {
     const current = read(value, field);

@@ -19,7 +19,7 @@ export function writeVarint(target: Buffer, value: number, offset: number): numb
   return at;
 }
 
-/** The value at `offset`. The bytes must be complete; `behindVarint` returns where the value ends. */
+/** The value at `offset`. The bytes must be complete; `varintEnd` returns where the value ends. */
 export function varintAt(bytes: Uint8Array, offset: number): number {
   const first = bytes[offset] as number;
   if (first < 0x80) return first;
@@ -31,7 +31,7 @@ export function varintAt(bytes: Uint8Array, offset: number): number {
   }
 }
 
-export function behindVarint(bytes: Uint8Array, offset: number): number {
+export function varintEnd(bytes: Uint8Array, offset: number): number {
   let at = offset;
   while ((bytes[at] as number) >= 0x80) at++;
   return at + 1;

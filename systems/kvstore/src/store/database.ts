@@ -1,91 +1,91 @@
 /** The `Keyspace` of a Redis database other than 0. It keeps no state, so it stays valid through SWAPDB and FLUSHDB. */
 
-import type { Fence } from "./fence.ts";
-import type { CurrentOperation, Keyspace, Parts, RangeQuery, Row, Runner } from "./keyspace.ts";
+import type { CurrentOperation, Keyspace, OperationRunner, PartsTable, RangeQuery, Row } from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
+import type { SlotOwnership } from "./slot-ownership.ts";
 
 export class Database implements Keyspace {
   readonly index: number;
-  readonly #all: LayeredKeyspace;
+  readonly #root: LayeredKeyspace;
 
-  constructor(all: LayeredKeyspace, index: number) {
-    this.#all = all;
+  constructor(root: LayeredKeyspace, index: number) {
+    this.#root = root;
     this.index = index;
   }
 
   get now(): number {
-    return this.#all.now;
+    return this.#root.now;
   }
 
   get size(): number {
-    return this.#all.rowsOf(this.index).size;
+    return this.#root.rowsOf(this.index).size;
   }
 
   get expiring(): number {
-    return this.#all.count(this.index).expiring;
+    return this.#root.count(this.index).expiring;
   }
 
   get hasDatabases(): boolean {
-    return this.#all.hasDatabases;
+    return this.#root.hasDatabases;
   }
 
-  get parts(): Parts {
-    return this.#all.parts;
+  get parts(): PartsTable {
+    return this.#root.parts;
   }
 
-  get fence(): Fence {
-    return this.#all.fence;
+  get ownership(): SlotOwnership {
+    return this.#root.ownership;
   }
 
-  get runner(): Runner | undefined {
-    return this.#all.runner;
+  get runner(): OperationRunner | undefined {
+    return this.#root.runner;
   }
 
-  get doing(): CurrentOperation | undefined {
-    return this.#all.doing;
+  get operation(): CurrentOperation | undefined {
+    return this.#root.operation;
   }
 
-  set doing(doing: CurrentOperation | undefined) {
-    this.#all.doing = doing;
+  set operation(operation: CurrentOperation | undefined) {
+    this.#root.operation = operation;
   }
 
   database(index: number): Keyspace {
-    return this.#all.database(index);
+    return this.#root.database(index);
   }
 
   get(key: Uint8Array): Buffer | undefined {
-    return this.#all.get(key, this.index);
+    return this.#root.get(key, this.index);
   }
 
   range(query: RangeQuery): Iterable<Row> {
-    return this.#all.range(query, this.index);
+    return this.#root.range(query, this.index);
   }
 
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void {
-    this.#all.put(key, stored, before, this.index);
+    this.#root.put(key, stored, before, this.index);
   }
 
   remove(key: Uint8Array): boolean {
-    return this.#all.remove(key, this.index);
+    return this.#root.remove(key, this.index);
   }
 
   move(from: Uint8Array, to: Uint8Array, target = this.index): void {
-    this.#all.move(from, to, target, this.index);
+    this.#root.move(from, to, target, this.index);
   }
 
   flush(): void {
-    this.#all.flush(this.index);
+    this.#root.flush(this.index);
   }
 
   swap(first: number, second: number): void {
-    this.#all.swap(first, second);
+    this.#root.swap(first, second);
   }
 
   clear(): void {
-    this.#all.clear();
+    this.#root.clear();
   }
 
   reap(limit: number): number {
-    return this.#all.reap(limit);
+    return this.#root.reap(limit);
   }
 }

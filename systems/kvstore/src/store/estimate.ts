@@ -1,5 +1,5 @@
 /**
- * Estimates the cost of write operations without running them. Most are cheap, and a dry run (a "trial", see trial.ts)
+ * Estimates the cost of write operations without running them. Most are cheap, and a dry run (dry-run.ts)
  * of each would double their cost on the primary. An operation that is not listed here gets a dry run, so a new one is
  * bounded from the start.
  */
@@ -20,18 +20,25 @@ import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
  * - `value`: the string at its key, which is looked up first.
  * - `items`: the items that it takes from a list, which are looked at first.
  * - `trimming`: how many entries a stream has too many.
- * - `trial`: nothing but the limits of its trial.
+ * - `dry-run`: nothing but the limits of its dry run.
  */
-export type Bound = "request" | "members" | "value" | "items" | "trimming" | "trial";
+export type CostBound = "request" | "members" | "value" | "items" | "trimming" | "dry-run";
 
-const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, Bound>> = {
+const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, CostBound>> = {
   ...{ put: "request", remove: "request", clear: "request", reap: "request", slots: "request" },
   ...{ putIf: "value", increment: "value", incrementFloat: "value", append: "value", overwrite: "value" },
   ...{ expireAt: "value", persist: "value", take: "value", setBit: "value" },
-  ...{ putAllIfAbsent: "trial", rename: "trial", copy: "trial", copyInto: "trial", move: "trial", swap: "trial" },
+  ...{
+    putAllIfAbsent: "dry-run",
+    rename: "dry-run",
+    copy: "dry-run",
+    copyInto: "dry-run",
+    move: "dry-run",
+    swap: "dry-run",
+  },
 };
 
-const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
+const OF_EDITS: ReadonlyMap<string, CostBound> = new Map([
   ...`hset hmset hsetnx hdel hincrby hincrbyfloat hexpire hpexpire hexpireat hpexpireat hpersist
     sadd srem smove zadd zincrby zrem geoadd`
     .split(/\s+/)
@@ -44,7 +51,7 @@ const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
   ["xadd", "trimming"],
 ]);
 
-const BY_CODE: (Bound | undefined)[] = [];
+const BY_CODE: (CostBound | undefined)[] = [];
 for (const [name, bound] of Object.entries(OF_OPERATIONS)) BY_CODE[OPERATIONS[name as OperationName].code] = bound;
 for (const { code } of Object.values(RESTORE_OPERATIONS)) BY_CODE[code] = "request";
 
@@ -60,10 +67,10 @@ const MAX_PACKED_BYTES = 64 * 1024;
 const text = (arg: Buffer | undefined): string => arg?.toString("latin1") ?? "";
 
 /** For a transaction, ask for each of its operations. */
-export function boundOf({ code, args }: DecodedOperation): Bound {
-  if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "trial";
-  if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "trial";
-  return args.length > MAX_EDIT_ARGUMENTS ? "trial" : (OF_EDITS.get(text(args[0])) ?? "trial");
+export function boundOf({ code, args }: DecodedOperation): CostBound {
+  if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "dry-run";
+  if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "dry-run";
+  return args.length > MAX_EDIT_ARGUMENTS ? "dry-run" : (OF_EDITS.get(text(args[0])) ?? "dry-run");
 }
 
 /** Whether the operation's cost has a bound whatever the data is. */
@@ -76,11 +83,11 @@ export function isBoundedByRequest(operation: DecodedOperation): boolean {
 const ARGUMENT_STEPS = 3;
 
 /** Whether the operation is long by the number of its arguments alone. A restore sizes its own steps. */
-export const isWide = (operation: Operation, { longSteps = Number.POSITIVE_INFINITY }: WorkLimits): boolean =>
+export const hasManyArguments = (operation: Operation, { longSteps = Number.POSITIVE_INFINITY }: WorkLimits): boolean =>
   operation.args.length * ARGUMENT_STEPS > longSteps && !isRestoreOperation(operation);
 
 /** The cost of the operations of one entry, which may depend on each other. */
-export class Estimate {
+export class CostEstimate {
   readonly #space: ReadableDatabase;
   #leftBytes: number;
   /** No string that the operations so far have made is longer, unless it was so before. */
@@ -104,7 +111,7 @@ export class Estimate {
     try {
       this.#add(operation as DecodedOperation, this.#space);
     } catch (error) {
-      // The trial finds out what a wrong type or argument leads to.
+      // The dry run finds out what a wrong type or argument leads to.
       if (!(error instanceof KvStoreError)) throw error;
       this.#leftBytes = -1;
     }
@@ -139,7 +146,7 @@ export class Estimate {
         return this.#ofItems(space, text(args[0]) === "rpop", args[1] as Buffer, args[2] ? Number(text(args[2])) : 1);
       case "trimming":
         return this.#ofTrimming(space, args[1] as Buffer, args.slice(2));
-      case "trial":
+      case "dry-run":
         return Number.POSITIVE_INFINITY;
     }
   }

@@ -20,12 +20,12 @@ export function expireAll(
 ): void {
   let left = maxFields;
   for (const [database, key] of due) {
-    const stored = space.rowsOf(database).outline(key) as Buffer;
+    const stored = space.rowsOf(database).getHeader(key) as Buffer;
     if (isExpired(stored, space.now)) {
-      const doing = operationFor(space, stored);
+      const operation = operationFor(space, stored);
       space.remove(key, database);
       // `remove` tells nobody, because an expired key is already invisible.
-      space.onChange?.(key, undefined, doing, false, database);
+      space.onChange?.(key, undefined, operation, false, database);
     } else if (left <= 0) return;
     else left -= reapFields(space.database(database), key, left) + Math.floor(stored.length / BYTES_PER_FIELD);
   }
@@ -33,9 +33,9 @@ export function expireAll(
 
 /** Listeners must know whether the key has expired itself, or goes with its last fields. */
 function operationFor(space: LayeredKeyspace, stored: Buffer): CurrentOperation | undefined {
-  if (!hasFieldTimes(stored) || (expiryIn(stored) ?? MAX_TIME_MS) <= space.now) return space.doing;
+  if (!hasFieldTimes(stored) || (expiryIn(stored) ?? MAX_TIME_MS) <= space.now) return space.operation;
   return {
-    ...(space.doing as CurrentOperation),
+    ...(space.operation as CurrentOperation),
     event: "hexpired",
     expiredFields: membersIn(space, headIn(stored, "hash")).size,
   };

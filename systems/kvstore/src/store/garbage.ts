@@ -6,13 +6,13 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 /** More than ordinary writes leave in one piece, so they never pay for a collection. */
-const MUCH_BYTES = 48 * 1024 * 1024;
+const COLLECT_AFTER_BYTES = 48 * 1024 * 1024;
 
 let collect: (() => void) | undefined;
 
 /** Call this when so many bytes have just become garbage on this thread. */
-export function dropped(bytes: number): void {
-  if (bytes < MUCH_BYTES) return;
+export function reportGarbage(bytes: number): void {
+  if (bytes < COLLECT_AFTER_BYTES) return;
   if (!collect) {
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("gc") as () => void;

@@ -12,7 +12,7 @@ import type { Reply } from "../reply.ts";
 import { OK } from "../reply.ts";
 import type { Edit } from "./edit.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
-import { spend } from "./meter.ts";
+import { chargeSteps } from "./meter.ts";
 import { expiryIn, storedValue, valueIn } from "./value.ts";
 
 const INDEX_BITS = 14;
@@ -37,7 +37,7 @@ function registersAt(space: ReadableKeyspace, key: Buffer): Uint8Array | undefin
   const isDense = value[4] === DENSE && value.length === DENSE_BYTES;
   if (value.length < HEADER_BYTES || !value.subarray(0, 4).equals(MAGIC) || !(isDense || value[4] === SPARSE))
     throw invalid("WRONGTYPE Key is not a valid HyperLogLog string value.");
-  spend(isDense ? REGISTERS / 16 : REGISTERS / 256);
+  chargeSteps(isDense ? REGISTERS / 16 : REGISTERS / 256);
   return isDense ? fromDense(value.subarray(HEADER_BYTES)) : fromSparse(value.subarray(HEADER_BYTES));
 }
 

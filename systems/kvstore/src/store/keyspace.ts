@@ -32,11 +32,11 @@ export interface Row {
 }
 
 /**
- * Rows beside those of the keys, for collections that are too large for one row (collections/spread.ts). They hold
+ * Rows beside those of the keys, for collections that are too large for one row (collections/parts.ts). They hold
  * strings in the format of value.ts, which never expire. Finish a walk before you change any of them, or any key: most
  * databases have their keys among them (databases/directory.ts).
  */
-export interface ReadableParts {
+export interface ReadablePartsTable {
   /** The string without its tag. */
   value(key: Uint8Array): Buffer | undefined;
   /** Where that string is. */
@@ -44,11 +44,11 @@ export interface ReadableParts {
   range(query: RangeQuery): Iterable<Row>;
 }
 
-export interface Parts extends ReadableParts {
+export interface PartsTable extends ReadablePartsTable {
   /** Stores a string of this length under the key and returns its buffer, which must be filled at once. */
-  roomFor(key: Uint8Array, length: number): Buffer;
+  allocate(key: Uint8Array, length: number): Buffer;
   /** Where the string is, for changes in place. Views that were read before may or may not show the change. */
-  own(key: Uint8Array): Span | undefined;
+  findWritable(key: Uint8Array): Span | undefined;
   /**
    * Replaces the string's bytes `from` (inclusive) to `to` (exclusive) by `length` others. Returns where the string is,
    * and those bytes must be filled at once. Views that were read before may or may not show the change.
@@ -73,11 +73,11 @@ export interface ReadableKeyspace {
   readonly size: number;
   get(key: Uint8Array): Buffer | undefined;
   range(query: RangeQuery): Iterable<Row>;
-  readonly parts: ReadableParts;
+  readonly parts: ReadablePartsTable;
 }
 
 /** Runs the operations on a keyspace. It sees those inside a transaction one by one, and not the transaction itself. */
-export interface Runner {
+export interface OperationRunner {
   /** `perform` does what the operation says. */
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply;
   /**
@@ -99,10 +99,10 @@ export interface ReadableDatabase extends ReadableKeyspace {
 
 export interface Keyspace extends ReadableDatabase {
   database(index: number): Keyspace;
-  readonly runner: Runner | undefined;
-  doing: CurrentOperation | undefined;
-  readonly parts: Parts;
-  readonly fence: KeyspaceFence;
+  readonly runner: OperationRunner | undefined;
+  operation: CurrentOperation | undefined;
+  readonly parts: PartsTable;
+  readonly ownership: KeyspaceOwnership;
   /** `before` is the key's present value, if known, which saves reading it again. */
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void;
   /** Returns whether the key existed. */
@@ -128,8 +128,8 @@ export interface Keyspace extends ReadableDatabase {
 export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer[]): boolean =>
   args.length > 0 && (space.index !== 0 || space.hasDatabases);
 
-/** What operations on many keys must tell the fence (fence.ts), which keeps them to this shard's slots. */
-export interface KeyspaceFence {
+/** What operations on many keys must tell `SlotOwnership`, which keeps them to this shard's slots. */
+export interface KeyspaceOwnership {
   endFreeze(): void;
-  keepThrough(wipe: () => void, mayBringForeignKeys?: boolean): void;
+  keepAcross(wipe: () => void, mayBringForeignKeys?: boolean): void;
 }

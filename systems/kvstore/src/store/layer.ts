@@ -1,17 +1,17 @@
 /**
- * An in-memory layer of changes over LMDB (the "tree") or over another layer. Expired keys are still visible here; the
- * keyspace on top hides them. Here, as in the overlay and the tree, a hash's expiry is that of its first field if that
- * is earlier (`dueIn`).
+ * An in-memory layer of changes over LMDB or over another layer. Expired keys are still visible here; the
+ * keyspace on top hides them. Here, as in the overlay and LMDB, a hash's expiry is that of its first field if that
+ * is earlier (`firstExpiryIn`).
  */
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { Overlay } from "./overlay.ts";
-import type { SetRow } from "./row-format.ts";
-import { dueIn } from "./value.ts";
+import type { ChangedRow } from "./row-format.ts";
+import { firstExpiryIn } from "./value.ts";
 
 /** A key and its expiry. */
-export interface Expiring {
+export interface ExpiringKey {
   readonly key: Buffer;
   readonly expiresAt: number;
 }
@@ -22,7 +22,7 @@ export type Presence = "absent" | { readonly expiresAt: number | undefined };
 /** See `RangeQuery.withRemoved`. */
 export const REMOVED = Buffer.alloc(0);
 
-export interface Beneath {
+export interface LowerLayer {
   readonly size: number;
   /** The number of keys with an expiry. */
   readonly expiring: number;
@@ -31,7 +31,7 @@ export interface Beneath {
   /** Where the value that `get` would return is. */
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined;
   /** Like `get`, but a long string may be cut behind its expiry. It costs the same for any value. */
-  outline(key: Uint8Array, hash: number): Buffer | undefined;
+  getHeader(key: Uint8Array, hash: number): Buffer | undefined;
   /** The length of what `get` would return. It costs the same for any value. */
   lengthOf(key: Uint8Array, hash: number): number | undefined;
   /** Tells what `get` would find, but does not cache the row. */
@@ -42,16 +42,16 @@ export interface Beneath {
    * Keys that expire before `time`, the earliest first, and those with equal expiry in key order. Those up to `after`
    * are left out.
    */
-  expiringBefore(time: number, after?: Expiring): Iterable<Expiring>;
+  expiringBefore(time: number, after?: ExpiringKey): Iterable<ExpiringKey>;
 }
 
-export class Layer implements Beneath {
+export class Layer implements LowerLayer {
   overlay: Overlay;
-  readonly #beneath: Beneath;
+  readonly #lower: LowerLayer;
 
-  constructor(overlay: Overlay, beneath: Beneath) {
+  constructor(overlay: Overlay, lower: LowerLayer) {
     this.overlay = overlay;
-    this.#beneath = beneath;
+    this.#lower = lower;
   }
 
   get size(): number {
@@ -65,24 +65,24 @@ export class Layer implements Beneath {
   get(key: Uint8Array, hash = hashOf(key), skipped = 0): Buffer | undefined {
     const position = this.overlay.positionOf(key, hash);
     if (position >= 0) return this.overlay.storedAt(position, skipped);
-    return this.overlay.hidesBeneath ? undefined : this.#beneath.get(key, hash, skipped);
+    return this.overlay.hidesLower ? undefined : this.#lower.get(key, hash, skipped);
   }
 
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined {
     const position = this.overlay.positionOf(key, hash);
     if (position >= 0) return this.overlay.spanAt(position, skipped);
-    return this.overlay.hidesBeneath ? undefined : this.#beneath.find(key, hash, skipped);
+    return this.overlay.hidesLower ? undefined : this.#lower.find(key, hash, skipped);
   }
 
-  outline(key: Uint8Array, hash: number): Buffer | undefined {
+  getHeader(key: Uint8Array, hash: number): Buffer | undefined {
     const position = this.overlay.positionOf(key, hash);
     if (position >= 0) return this.overlay.storedAt(position);
-    return this.overlay.hidesBeneath ? undefined : this.#beneath.outline(key, hash);
+    return this.overlay.hidesLower ? undefined : this.#lower.getHeader(key, hash);
   }
 
   lengthOf(key: Uint8Array, hash: number): number | undefined {
     const position = this.overlay.positionOf(key, hash);
-    if (position < 0) return this.overlay.hidesBeneath ? undefined : this.#beneath.lengthOf(key, hash);
+    if (position < 0) return this.overlay.hidesLower ? undefined : this.#lower.lengthOf(key, hash);
     const span = this.overlay.spanAt(position);
     return span && span.end - span.start;
   }
@@ -90,11 +90,11 @@ export class Layer implements Beneath {
   peek(key: Uint8Array): Presence {
     const position = this.overlay.positionOf(key, hashOf(key));
     if (position >= 0) return presenceOf(this.overlay.storedAt(position));
-    return this.overlay.hidesBeneath ? "absent" : this.#beneath.peek(key);
+    return this.overlay.hidesLower ? "absent" : this.#lower.peek(key);
   }
 
   rows(query: RangeQuery): Iterable<Row> {
-    return this.overlay.isEmpty ? this.#beneath.rows(query) : this.#merged(query);
+    return this.overlay.isEmpty ? this.#lower.rows(query) : this.#merged(query);
   }
 
   /** Merges the changes with the rows beneath. A changed row replaces the one with the same key. */
@@ -102,7 +102,7 @@ export class Layer implements Beneath {
     const changes = this.overlay.within(query);
     const direction = query.isReverse ? -1 : 1;
     let change = changes.next().value;
-    for (const row of this.overlay.hidesBeneath ? [] : this.#beneath.rows(query)) {
+    for (const row of this.overlay.hidesLower ? [] : this.#lower.rows(query)) {
       for (; change && direction * Buffer.compare(change.key, row.key) < 0; change = changes.next().value)
         if (isRow(change)) yield change;
         else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
@@ -115,17 +115,17 @@ export class Layer implements Beneath {
   }
 
   /**
-   * The keys that were just reaped come first beneath, until they are removed from the tree. So the overlay remembers
+   * The keys that were just reaped come first beneath, until they are removed from LMDB. So the overlay remembers
    * how far it hides them: passing them again for each entry would take longer than reaping.
    */
-  *expiringBefore(time: number, after?: Expiring): Generator<Expiring> {
+  *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
     const { overlay } = this;
     const changed = overlay.expiringBefore(time);
     let next = changed.next().value;
     while (after && next && !isBefore(after, next)) next = changed.next().value;
     const hidden = overlay.hiddenUntil;
     let isGapless = !after || (hidden !== undefined && !isBefore(hidden, after));
-    for (const row of overlay.hidesBeneath ? [] : this.#beneath.expiringBefore(time, isGapless ? hidden : after)) {
+    for (const row of overlay.hidesLower ? [] : this.#lower.expiringBefore(time, isGapless ? hidden : after)) {
       if (overlay.positionOf(row.key, hashOf(row.key)) >= 0) {
         if (isGapless) overlay.hiddenUntil = row;
         continue;
@@ -138,15 +138,15 @@ export class Layer implements Beneath {
   }
 
   #sum(): { readonly size: number; readonly expiring: number } {
-    const { size, expiring } = this.overlay.balance((key) => this.#beneath.peek(key));
-    if (this.overlay.hidesBeneath) return { size, expiring };
-    return { size: size + this.#beneath.size, expiring: expiring + this.#beneath.expiring };
+    const { size, expiring } = this.overlay.countDelta((key) => this.#lower.peek(key));
+    if (this.overlay.hidesLower) return { size, expiring };
+    return { size: size + this.#lower.size, expiring: expiring + this.#lower.expiring };
   }
 }
 
-const presenceOf = (stored: Buffer | undefined): Presence => (stored ? { expiresAt: dueIn(stored) } : "absent");
+const presenceOf = (stored: Buffer | undefined): Presence => (stored ? { expiresAt: firstExpiryIn(stored) } : "absent");
 
-const isRow = (change: SetRow): change is SetRow & Row => change.stored !== undefined;
+const isRow = (change: ChangedRow): change is ChangedRow & Row => change.stored !== undefined;
 
-const isBefore = (a: Expiring, b: Expiring): boolean =>
+const isBefore = (a: ExpiringKey, b: ExpiringKey): boolean =>
   a.expiresAt < b.expiresAt || (a.expiresAt === b.expiresAt && Buffer.compare(a.key, b.key) < 0);

@@ -4,32 +4,39 @@
  */
 import { KvStoreError, newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
-import { spreadIdIn } from "./collections/head.ts";
-import { dispose, hasDisposed, reapDisposed } from "./collections/spread.ts";
+import { collectionIdIn } from "./collections/head.ts";
+import { dispose, hasDisposed, reapDisposed } from "./collections/parts.ts";
 import { Database } from "./database.ts";
-import { AreaRows, areaOf, keyIn } from "./databases/area-rows.ts";
 import {
   DATABASES,
-  type Directory,
+  type DatabaseDirectory,
   FIRST_DIRECTORY,
-  MAIN_AREA,
+  MAIN_DB,
   readDirectory,
   writeDirectory,
 } from "./databases/directory.ts";
-import { disposeMarked, dropRow, flushed, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
+import { keyIn, PhysicalDbRows, physicalDbOf } from "./databases/physical-db-rows.ts";
+import {
+  directoryAfterFlush,
+  disposeMarked,
+  dropRow,
+  hasLeftovers,
+  reclaim,
+  spareUntilFlush,
+} from "./databases/reclaim.ts";
 import { expireAll } from "./expiry.ts";
-import { Fence } from "./fence.ts";
 import {
   type CurrentOperation,
   type Keyspace,
   MAX_KEY_BYTES,
+  type OperationRunner,
   type RangeQuery,
   type Row,
-  type Runner,
 } from "./keyspace.ts";
-import { type Counts, heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
-import { held, spend } from "./meter.ts";
+import { type KeyCounts, type KeyRows, type LayeredRows, ROW_STEPS, rowMemory } from "./layered-rows.ts";
+import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
+import { SlotOwnership } from "./slot-ownership.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 /**
@@ -39,7 +46,7 @@ import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 export type ChangeListener = (
   key: Uint8Array | undefined,
   stored: Buffer | undefined,
-  doing: CurrentOperation | undefined,
+  operation: CurrentOperation | undefined,
   isNew: boolean,
   database?: number,
 ) => void;
@@ -56,8 +63,8 @@ export interface KeyspaceChanges {
 export class LayeredKeyspace implements Keyspace {
   readonly index: number = 0;
   now = 0;
-  doing: CurrentOperation | undefined;
-  runner: Runner | undefined;
+  operation: CurrentOperation | undefined;
+  runner: OperationRunner | undefined;
   /** Called for each key that changes, as it happens. */
   onChange: ChangeListener | undefined;
   /** Whether to tell `onChange` which keys are new. This costs a lookup for each change. */
@@ -65,7 +72,7 @@ export class LayeredKeyspace implements Keyspace {
   /** Whether there has been a collection since the keyspace was last empty. */
   hasCollections = false;
   readonly parts: LayeredRows;
-  readonly fence: Fence;
+  readonly ownership: SlotOwnership;
   readonly #rows: LayeredRows;
   /** Whether there may be parts of removed collections. Looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
@@ -73,16 +80,16 @@ export class LayeredKeyspace implements Keyspace {
   /** Where `reapDisposed` goes on. Forget it whenever its id may come to mean another collection. */
   #lastReaped: Buffer | undefined;
   /** Null until it is read. Database 0 needs it for every key, and must not pay a lookup for it. */
-  #knownDirectory: Directory | undefined | null = null;
+  #knownDirectory: DatabaseDirectory | undefined | null = null;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
     this.#rows = rows;
     this.parts = parts;
-    this.fence = new Fence(this, rows);
+    this.ownership = new SlotOwnership(this, rows);
   }
 
   get size(): number {
-    return this.fence.visible(this.rowsOf(0).size);
+    return this.ownership.visibleCount(this.rowsOf(0).size);
   }
 
   get expiring(): number {
@@ -93,13 +100,13 @@ export class LayeredKeyspace implements Keyspace {
     return this.#directory !== undefined;
   }
 
-  get #directory(): Directory | undefined {
+  get #directory(): DatabaseDirectory | undefined {
     if (this.#knownDirectory === null)
       this.#knownDirectory = this.parts.isUnused ? undefined : readDirectory(this.parts);
     return this.#knownDirectory;
   }
 
-  set #directory(directory: Directory) {
+  set #directory(directory: DatabaseDirectory) {
     writeDirectory(this.parts, directory);
     this.#knownDirectory = directory;
   }
@@ -111,30 +118,30 @@ export class LayeredKeyspace implements Keyspace {
 
   /** Where the keys of a database are, until the next swap or flush. */
   rowsOf(database: number): KeyRows {
-    const area = this.areaOf(database);
-    return area === MAIN_AREA ? this.#rows : new AreaRows(this.parts, area);
+    const physicalDb = this.physicalDbOf(database);
+    return physicalDb === MAIN_DB ? this.#rows : new PhysicalDbRows(this.parts, physicalDb);
   }
 
-  areaOf(database: number): number {
+  physicalDbOf(database: number): number {
     return this.#directory?.areas[database] ?? database;
   }
 
   /** How many hashes of a database have fields that expire. */
   countExpiringHashes(database: number): number {
-    return hashCountsOf(this.parts, this.areaOf(database)).all;
+    return hashCountsOf(this.parts, this.physicalDbOf(database)).all;
   }
 
   /** The keys of a database, or of all. `main` may stand in for the table of keys, which takes long to count. */
-  count(database?: number, main: Counts = this.#rows): Counts {
-    const areas = this.#directory?.areas ?? [MAIN_AREA];
-    const tables = areas
+  count(database?: number, main: KeyCounts = this.#rows): KeyCounts {
+    const physicalDbs = this.#directory?.areas ?? [MAIN_DB];
+    const tables = physicalDbs
       .filter((_, index) => index === (database ?? index))
-      .map((area) => (area === MAIN_AREA ? main : new AreaRows(this.parts, area)));
-    const hashes = !this.parts.isUnused && tables.includes(main) ? hashCountsOf(this.parts, MAIN_AREA) : undefined;
-    const { fence } = this;
+      .map((physicalDb) => (physicalDb === MAIN_DB ? main : new PhysicalDbRows(this.parts, physicalDb)));
+    const hashes = !this.parts.isUnused && tables.includes(main) ? hashCountsOf(this.parts, MAIN_DB) : undefined;
+    const { ownership } = this;
     return {
       get size() {
-        return fence.visible(tables.reduce((sum, { size }) => sum + size, 0));
+        return ownership.visibleCount(tables.reduce((sum, { size }) => sum + size, 0));
       },
       get expiring() {
         return Math.max(0, tables.reduce((sum, { expiring }) => sum + expiring, 0) - (hashes?.withoutExpiry ?? 0));
@@ -149,10 +156,10 @@ export class LayeredKeyspace implements Keyspace {
 
   get(key: Uint8Array, database = 0): Buffer | undefined {
     if (key.length > MAX_KEY_BYTES) return undefined;
-    this.fence.checkRead(key);
+    this.ownership.checkRead(key);
     const stored = this.rowsOf(database).get(key);
     if (!this.#isVisible(stored)) return undefined;
-    held(stored.length);
+    chargeLoadedMemory(stored.length);
     return stored;
   }
 
@@ -163,11 +170,11 @@ export class LayeredKeyspace implements Keyspace {
   *range({ limit, ...span }: RangeQuery, database = 0): Generator<Row> {
     let left = limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
-    const { hasHidden } = this.fence;
+    const { hasHidden } = this.ownership;
     for (const row of this.rowsOf(database).rows(span)) {
-      spend(ROW_STEPS, row.stored.length);
-      if (isExpired(row.stored, this.now) || (hasHidden && this.fence.isForeign(row.key))) continue;
-      held(heldBy(row));
+      chargeSteps(ROW_STEPS, row.stored.length);
+      if (isExpired(row.stored, this.now) || (hasHidden && this.ownership.isForeign(row.key))) continue;
+      chargeLoadedMemory(rowMemory(row));
       yield row;
       if (--left <= 0) return;
     }
@@ -175,19 +182,19 @@ export class LayeredKeyspace implements Keyspace {
 
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer, database = 0): void {
     if (key.length > MAX_KEY_BYTES) throw new KvStoreError("corrupt", `a key is longer than ${MAX_KEY_BYTES} bytes`);
-    this.fence.checkWrite(key, database);
+    this.ownership.checkWrite(key, database);
     this.#replace(database, key, stored as Buffer, before);
   }
 
-  /** For a key of another shard's slot, whose row `before` outlines if it has one. `onChange` is not told. */
+  /** For a key of another shard's slot, whose row header is `before` if it has one. `onChange` is not told. */
   replaceHidden(key: Uint8Array, stored: Buffer | undefined, before: Buffer | undefined): void {
     this.#replace(0, key, stored, before, true);
   }
 
   remove(key: Uint8Array, database = 0): boolean {
     if (key.length > MAX_KEY_BYTES) return false;
-    this.fence.checkWrite(key, database);
-    const before = this.rowsOf(database).outline(key);
+    this.ownership.checkWrite(key, database);
+    const before = this.rowsOf(database).getHeader(key);
     const isVisible = this.#isVisible(before);
     this.#replace(database, key, undefined, before);
     return isVisible;
@@ -197,35 +204,35 @@ export class LayeredKeyspace implements Keyspace {
     const stored = this.get(from, source);
     if (!stored || (source === target && Buffer.compare(from, to) === 0)) return;
     const kept = Buffer.from(stored);
-    this.fence.checkWrite(to, target);
-    this.fence.checkWrite(from, source);
+    this.ownership.checkWrite(to, target);
+    this.ownership.checkWrite(from, source);
     // `remove` would also dispose of the parts, which the other key needs.
     this.rowsOf(source).remove(from, kept);
-    countHashes(this.parts, this.areaOf(source), kept, undefined);
-    this.onChange?.(from, undefined, this.doing, false, source);
+    countHashes(this.parts, this.physicalDbOf(source), kept, undefined);
+    this.onChange?.(from, undefined, this.operation, false, source);
     this.put(to, kept, undefined, target);
-    const id = source !== target && this.rowsOf(target) === this.#rows ? spreadIdIn(kept) : undefined;
-    if (id !== undefined) spareUntilFlush(this.parts, id, this.#directory as Directory);
+    const id = source !== target && this.rowsOf(target) === this.#rows ? collectionIdIn(kept) : undefined;
+    if (id !== undefined) spareUntilFlush(this.parts, id, this.#directory as DatabaseDirectory);
   }
 
   flush(database = 0): void {
     const rows = this.rowsOf(database);
-    clearHashCounts(this.parts, this.areaOf(database));
+    clearHashCounts(this.parts, this.physicalDbOf(database));
     if (rows === this.#rows) this.#rows.clear();
     if (rows === this.#rows || rows.size > 0)
-      this.#directory = flushed(this.parts, this.#directory ?? FIRST_DIRECTORY, database);
-    this.onChange?.(undefined, undefined, this.doing, false, database);
+      this.#directory = directoryAfterFlush(this.parts, this.#directory ?? FIRST_DIRECTORY, database);
+    this.onChange?.(undefined, undefined, this.operation, false, database);
   }
 
   swap(first: number, second: number): void {
-    this.fence.checkDatabases();
+    this.ownership.checkDatabases();
     const directory = this.#directory ?? FIRST_DIRECTORY;
-    const { areas } = directory;
+    const { areas: physicalDbs } = directory;
     this.#directory = {
       ...directory,
-      areas: areas.with(first, areas[second] as number).with(second, areas[first] as number),
+      areas: physicalDbs.with(first, physicalDbs[second] as number).with(second, physicalDbs[first] as number),
     };
-    for (const database of [first, second]) this.onChange?.(undefined, undefined, this.doing, false, database);
+    for (const database of [first, second]) this.onChange?.(undefined, undefined, this.operation, false, database);
   }
 
   clear(): void {
@@ -234,8 +241,8 @@ export class LayeredKeyspace implements Keyspace {
     this.#knownDirectory = undefined;
     this.#rows.clear();
     this.parts.clear();
-    this.fence.forget();
-    this.onChange?.(undefined, undefined, this.doing, false);
+    this.ownership.invalidate();
+    this.onChange?.(undefined, undefined, this.operation, false);
   }
 
   /** Exchanges all rows with the other keyspace. */
@@ -248,15 +255,15 @@ export class LayeredKeyspace implements Keyspace {
     [this.#lastReaped, other.#lastReaped] = [undefined, undefined];
     this.#knownDirectory = null;
     other.#knownDirectory = null;
-    for (const { fence } of [this, other]) fence.forget();
-    this.onChange?.(undefined, undefined, this.doing, false);
+    for (const { ownership } of [this, other]) ownership.invalidate();
+    this.onChange?.(undefined, undefined, this.operation, false);
   }
 
   /** A throwaway overlay of the data, for a dry run that nobody else sees. */
   scratch(): LayeredKeyspace {
     const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
     scratch.#knownDirectory = this.#directory;
-    scratch.fence.inherit(this.fence);
+    scratch.ownership.inherit(this.ownership);
     return scratch;
   }
 
@@ -270,8 +277,8 @@ export class LayeredKeyspace implements Keyspace {
   absorb({ rows, parts, hasCollections, hasDisposed }: KeyspaceChanges): void {
     this.#rows.absorb(rows);
     this.parts.absorb(parts);
-    this.fence.forget();
-    this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesBeneath);
+    this.ownership.invalidate();
+    this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesLower);
     this.#knownDirectory = null;
     this.#mayHaveDisposed ||= hasDisposed;
     this.#lastReaped = undefined;
@@ -285,7 +292,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#knownDirectory = null;
     this.#rows.renew();
     this.parts.renew();
-    this.fence.forget();
+    this.ownership.invalidate();
   }
 
   /** Stores a row of the parts as a backup has it. */
@@ -299,19 +306,19 @@ export class LayeredKeyspace implements Keyspace {
   abandon(): void {
     this.#rows.abandon();
     this.parts.abandon();
-    this.fence.abandon();
+    this.ownership.abandon();
     this.#knownDirectory = undefined;
   }
 
-  /** Finds the same keys on every replica, whether a replica still has them in memory or in the tree. */
+  /** Finds the same keys on every replica, whether a replica still has them in memory or in LMDB. */
   reap(limit: number): number {
     const directory = this.#directory;
-    const areas = (directory ?? FIRST_DIRECTORY).areas;
+    const physicalDbs = (directory ?? FIRST_DIRECTORY).areas;
     const due = this.#due(this.#rows, limit);
     const dueElsewhere = directory ? this.#due(this.parts, limit) : [];
-    const keys = due.map((key) => [areas.indexOf(MAIN_AREA), key] as const);
+    const keys = due.map((key) => [physicalDbs.indexOf(MAIN_DB), key] as const);
     for (const rowKey of dueElsewhere) {
-      const database = areas.indexOf(areaOf(rowKey) as number);
+      const database = physicalDbs.indexOf(physicalDbOf(rowKey) as number);
       if (database >= 0) keys.push([database, keyIn(rowKey)]);
       else dropRow(this.parts, rowKey);
     }
@@ -326,7 +333,7 @@ export class LayeredKeyspace implements Keyspace {
 
   #due(rows: LayeredRows, limit: number): readonly Buffer[] {
     const due: Buffer[] = [];
-    for (const { key } of this.fence.reapable(rows.byExpiry(this.now + 1))) {
+    for (const { key } of this.ownership.reapable(rows.byExpiry(this.now + 1))) {
       if (due.length >= limit) break;
       due.push(key);
     }
@@ -351,7 +358,7 @@ export class LayeredKeyspace implements Keyspace {
 
   /** The time at which the next key of any database expires, if any does. */
   nextExpiry(): number | undefined {
-    const [first] = this.fence.reapable(this.#rows.byExpiry());
+    const [first] = this.ownership.reapable(this.#rows.byExpiry());
     const times = [...(first ? [first.expiresAt] : []), ...(this.hasDatabases ? this.parts.expiries(1) : [])];
     return times.length === 0 ? undefined : Math.min(...times);
   }
@@ -366,10 +373,10 @@ export class LayeredKeyspace implements Keyspace {
     const isMain = rows === this.#rows;
     if (!isMain && stored && !this.hasDatabases) this.#directory = FIRST_DIRECTORY;
     const isOldNeeded = !this.parts.isUnused || (stored ? this.tellsNew : this.onChange !== undefined);
-    const old = (isMain ? before : undefined) ?? (isOldNeeded && !isHidden ? rows.outline(key) : undefined);
+    const old = (isMain ? before : undefined) ?? (isOldNeeded && !isHidden ? rows.getHeader(key) : undefined);
     if (!this.parts.isUnused) {
-      const id = old && spreadIdIn(old);
-      if (id !== undefined && !(stored && spreadIdIn(stored) === id)) {
+      const id = old && collectionIdIn(old);
+      if (id !== undefined && !(stored && collectionIdIn(stored) === id)) {
         (this.hasDatabases ? disposeMarked : dispose)(this.parts, id);
         this.#noteDisposed();
       }
@@ -378,9 +385,9 @@ export class LayeredKeyspace implements Keyspace {
     const isNew = this.tellsNew && stored !== undefined && !this.#isVisible(old);
     if (stored && isCollection(stored)) this.hasCollections = true;
     if ((stored && hasFieldTimes(stored)) || (old && hasFieldTimes(old)))
-      countHashes(this.parts, this.areaOf(database), old, stored);
+      countHashes(this.parts, this.physicalDbOf(database), old, stored);
     if (stored) rows.put(key, stored, old);
     else rows.remove(key, old);
-    if ((stored || isRemoval) && !isHidden) this.onChange?.(key, stored, this.doing, isNew, database);
+    if ((stored || isRemoval) && !isHidden) this.onChange?.(key, stored, this.operation, isNew, database);
   }
 }

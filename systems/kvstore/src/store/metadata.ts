@@ -1,18 +1,18 @@
 /**
  * Metadata: texts that belong to the store and not to a key, namely function libraries, users, and loaded scripts. They
- * are stored with the rows of large collections, under the id 0, which no collection has (collections/spread.ts). So
+ * are stored with the rows of large collections, under the id 0, which no collection has (collections/parts.ts). So
  * the log, snapshots and backups include them like any other data. FLUSHALL leaves them.
  *
  *     0 (48 bit) | kind (8 bit) | name        text
  *     0 (48 bit) | kind (8 bit)               a mark that differs after each change
  */
 import { OK, type Reply } from "../reply.ts";
-import { hasNoOwner, Spread, SpreadReader } from "./collections/spread.ts";
+import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
-import { clearsOneDatabase, type Keyspace, type ReadableParts, type Row } from "./keyspace.ts";
+import { clearsOneDatabase, type Keyspace, type ReadablePartsTable, type Row } from "./keyspace.ts";
 import { valueIn } from "./value.ts";
 
-/** Tables of id 0, whose numbers must never change; spread.ts defines the lower ones. */
+/** Tables of id 0, whose numbers must never change; parts.ts defines the lower ones. */
 const KINDS = { libraries: 2, users: 3, scripts: 4 } as const;
 export type MetadataKind = keyof typeof KINDS;
 export const METADATA_KINDS = Object.keys(KINDS) as readonly MetadataKind[];
@@ -26,27 +26,27 @@ const PREFIX_BYTES = 7;
  * The mark of the present texts; undefined while there has never been one. As long as it stays the same, texts that
  * were read before are still valid.
  */
-export const markOf = (parts: ReadableParts, kind: MetadataKind): Buffer | undefined =>
-  new SpreadReader(parts, OF_NOBODY).get(KINDS[kind], MARK);
+export const versionOf = (parts: ReadablePartsTable, kind: MetadataKind): Buffer | undefined =>
+  new PartsReader(parts, OF_NOBODY).get(KINDS[kind], MARK);
 
-export const hasMetadata = (parts: ReadableParts): boolean =>
-  METADATA_KINDS.some((kind) => markOf(parts, kind) !== undefined);
+export const hasMetadata = (parts: ReadablePartsTable): boolean =>
+  METADATA_KINDS.some((kind) => versionOf(parts, kind) !== undefined);
 
 /** The texts by name, in order of the names. */
-export const readAllMetadata = (parts: ReadableParts, kind: MetadataKind): ReadonlyMap<string, Buffer> =>
+export const readAllMetadata = (parts: ReadablePartsTable, kind: MetadataKind): ReadonlyMap<string, Buffer> =>
   new Map([...walkMetadata(parts, kind)].map(([name, text]) => [name, Buffer.from(text)]));
 
 /** Like `readAllMetadata`, but the texts are only valid until the next change. */
 export function* walkMetadata(
-  parts: ReadableParts,
+  parts: ReadablePartsTable,
   kind: MetadataKind,
 ): Generator<readonly [name: string, text: Buffer]> {
-  for (const { key, value } of new SpreadReader(parts, OF_NOBODY).range(KINDS[kind]))
+  for (const { key, value } of new PartsReader(parts, OF_NOBODY).range(KINDS[kind]))
     if (key.length > 0) yield [key.toString("latin1"), value];
 }
 
-export const readMetadata = (parts: ReadableParts, kind: MetadataKind, name: string): Buffer | undefined =>
-  new SpreadReader(parts, OF_NOBODY).get(KINDS[kind], Buffer.from(name, "latin1"));
+export const readMetadata = (parts: ReadablePartsTable, kind: MetadataKind, name: string): Buffer | undefined =>
+  new PartsReader(parts, OF_NOBODY).get(KINDS[kind], Buffer.from(name, "latin1"));
 
 /** The code of a function library, if the row holds one. */
 export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
@@ -54,10 +54,10 @@ export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
 
 /** Whether the row with that key is a text of this kind, or its mark. */
 export const isOf = (kind: MetadataKind, key: Buffer): boolean =>
-  key.length >= PREFIX_BYTES && hasNoOwner(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
+  key.length >= PREFIX_BYTES && isSystemRow(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
 
 /** Whether the row of a text is the mark of its kind. */
-export const isMark = (key: Buffer): boolean => key.length === PREFIX_BYTES;
+export const isVersionRow = (key: Buffer): boolean => key.length === PREFIX_BYTES;
 
 export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind) => isOf(kind, key));
 
@@ -77,10 +77,10 @@ export const metadataArguments = (
 
 /** Arguments: kind, mark, then names and texts in turn; an empty text removes the name. */
 const note: Edit = (space, [kind, mark, ...changes]) => {
-  const metadata = new Spread(space.parts, OF_NOBODY);
+  const metadata = new CollectionParts(space.parts, OF_NOBODY);
   const table = kind?.[0] ?? 0;
   // A new shard has its copy by now, and no client knows it yet. Only a missing script is sent again.
-  if (table !== KINDS.scripts) space.fence.endFreeze();
+  if (table !== KINDS.scripts) space.ownership.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
     if (text.length > 0) metadata.put(table, name, text);
@@ -93,15 +93,15 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
 /** Removes all keys but keeps the texts. */
 function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
   if (clearsOneDatabase(space, args)) {
-    space.fence.keepThrough(() => space.flush());
+    space.ownership.keepAcross(() => space.flush());
     return OK;
   }
-  const reader = new SpreadReader(space.parts, OF_NOBODY);
+  const reader = new PartsReader(space.parts, OF_NOBODY);
   const kept = Object.values(KINDS).flatMap((table) =>
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),
   );
-  space.fence.keepThrough(() => space.clear());
-  const metadata = new Spread(space.parts, OF_NOBODY);
+  space.ownership.keepAcross(() => space.clear());
+  const metadata = new CollectionParts(space.parts, OF_NOBODY);
   for (const [table, key, value] of kept) metadata.put(table, key, value);
   return OK;
 }

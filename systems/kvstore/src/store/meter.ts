@@ -3,7 +3,7 @@
  * where it passes, so a new command is bounded without doing anything.
  *
  * The figures are estimates, and differ between members: a row costs more if it is not cached. So they must never
- * decide what an entry of the log does. They stop reads, and the primary's dry run of a write (trial.ts).
+ * decide what an entry of the log does. They stop reads, and the primary's dry run of a write (dry-run.ts).
  *
  * Commands run one at a time and without an await, so the meter in use is a variable of this module. Passing it along
  * would change every function that touches data.
@@ -25,7 +25,7 @@ export const NO_LIMITS: WorkLimits = { maxBytes: Number.POSITIVE_INFINITY, maxSt
 export const OBJECT_BYTES = 200;
 const STEP_BYTES = 1024;
 
-export class Meter {
+export class WorkMeter {
   readonly limits: WorkLimits;
   bytes = 0;
   steps = 0;
@@ -48,14 +48,14 @@ const tooLarge = (limit: string): KvStoreError =>
 export const isTooLarge = (error: unknown): error is KvStoreError =>
   error instanceof KvStoreError && error.code === "too-large";
 
-const UNMETERED = new Meter(NO_LIMITS);
+const UNMETERED = new WorkMeter(NO_LIMITS);
 let current = UNMETERED;
 
 /** The steps of the meter in use, if there is one. */
 export const stepsSoFar = (): number => current.steps;
 
 /** Charges what `run` does to the meter. Its steps count for an enclosing meter too; its memory is free afterwards. */
-export function metered<T>(meter: Meter, run: () => T): T {
+export function metered<T>(meter: WorkMeter, run: () => T): T {
   const [outer, before] = [current, meter.steps];
   current = meter;
   try {
@@ -67,7 +67,7 @@ export function metered<T>(meter: Meter, run: () => T): T {
 }
 
 /** Charges work, and the time for copying `bytes`. */
-export function spend(steps: number, bytes = 0): void {
+export function chargeSteps(steps: number, bytes = 0): void {
   if (current === UNMETERED) return;
   current.steps += steps + bytes / STEP_BYTES;
   advance(steps + bytes / STEP_BYTES);
@@ -118,7 +118,7 @@ export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimi
 const COMPARISON_STEPS = 0.1;
 
 /** For sorting many items, which touches no row. It counts for `everySteps`, but not towards the limits. */
-export const comparing =
+export const meteredCompare =
   <T>(compare: (a: T, b: T) => number) =>
   (a: T, b: T): number => {
     advance(COMPARISON_STEPS);
@@ -126,19 +126,19 @@ export const comparing =
   };
 
 /** Charges memory that stays in use until the command ends. Call this before a large allocation. */
-export function hold(bytes: number): void {
+export function chargeMemory(bytes: number): void {
   if (current === UNMETERED) return;
   current.bytes += bytes;
   current.check();
 }
 
-/** Like `hold`, for what is in memory already. Only the next charge throws, so any single value can be read. */
-export function held(bytes: number): void {
+/** Like `chargeMemory`, for what is in memory already. Only the next charge throws, so any single value can be read. */
+export function chargeLoadedMemory(bytes: number): void {
   if (current !== UNMETERED) current.bytes += bytes;
 }
 
 /** The same items, for a walk that does not keep them: they cost steps, but no memory. */
-export function* passing<T>(items: Iterable<T>): Generator<T> {
+export function* withoutRetaining<T>(items: Iterable<T>): Generator<T> {
   let before = current.bytes;
   for (const item of items) {
     current.bytes = before;
@@ -148,7 +148,7 @@ export function* passing<T>(items: Iterable<T>): Generator<T> {
 }
 
 /** The same for one result that keeps nothing of what `run` has read. */
-export function briefly<T>(run: () => T): T {
+export function withTemporaryMemory<T>(run: () => T): T {
   const before = current.bytes;
   const result = run();
   current.bytes = before;

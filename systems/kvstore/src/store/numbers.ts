@@ -1,6 +1,6 @@
 /** Numbers in Redis' notation: 64-bit integers without blanks or leading zeros, and decimals. */
 import { NOT_A_FLOAT, ReplyError } from "../reply.ts";
-import { addDecimals } from "./extended.ts";
+import { addDecimals } from "./long-double.ts";
 
 const INTEGER = /^(0|-?[1-9][0-9]{0,18})$/;
 /** Undefined when the bytes are not a signed 64-bit integer in its shortest form. */

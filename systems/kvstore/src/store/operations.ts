@@ -14,16 +14,16 @@ import {
   TOO_LARGE_A_REPLY,
   WOULD_OVERFLOW,
 } from "../reply.ts";
-import { copied } from "./collections/copied.ts";
+import { copyValue } from "./collections/copy-value.ts";
 import { EDITS } from "./edits.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
-import type { Fence } from "./fence.ts";
-import { encodeGuards, GUARDS_CODE, type Guard, hold } from "./guards.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableKeyspace } from "./keyspace.ts";
-import { briefly } from "./meter.ts";
+import { withTemporaryMemory } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
+import type { SlotOwnership } from "./slot-ownership.ts";
 import { changeSlots } from "./slots/change.ts";
 import { expiryIn, isCollection, storedPadded, storedValue, valueIn, withExpiry } from "./value.ts";
+import { encodeGuards, GUARDS_CODE, guardsHold, type WatchGuard } from "./watch-guards.ts";
 
 type Args = readonly Buffer[];
 type Run = (space: Keyspace, args: Args, query: Query) => Reply;
@@ -68,7 +68,8 @@ function putIf(space: Keyspace, args: Args): Reply {
 
 /** Stores all of the keys or none: answers 1 if none of them existed before. */
 function putAllIfAbsent(space: Keyspace, args: Args): Reply {
-  for (let i = 0; i < args.length; i += 2) if (briefly(() => space.get(arg(args, i)) !== undefined)) return 0;
+  for (let i = 0; i < args.length; i += 2)
+    if (withTemporaryMemory(() => space.get(arg(args, i)) !== undefined)) return 0;
   put(space, args);
   return 1;
 }
@@ -176,7 +177,7 @@ function copy(space: Keyspace, args: Args, target = space): Reply {
   const [from, to] = [arg(args, 0), arg(args, 1)];
   const value = space.get(from);
   if (!value || (target.get(to) && text(args, 2) !== "R")) return 0;
-  target.put(to, copied(space, value));
+  target.put(to, copyValue(space, value));
   return 1;
 }
 
@@ -210,7 +211,7 @@ function setBit(space: Keyspace, args: Args): Reply {
 }
 
 function clear(space: Keyspace, args: Args): Reply {
-  space.fence.keepThrough(() => (clearsOneDatabase(space, args) ? space.flush() : space.clear()));
+  space.ownership.keepAcross(() => (clearsOneDatabase(space, args) ? space.flush() : space.clear()));
   return OK;
 }
 
@@ -229,7 +230,7 @@ function edit(space: Keyspace, args: Args): Reply {
 function transaction(space: Keyspace, args: Args, query: Query): Reply {
   const inner = args.map(decodeOperation);
   const guards = inner.filter(({ code }) => code === GUARDS_CODE);
-  return guards.every((some) => hold(space, some)) ? runAll(space, inner.slice(guards.length), query) : null;
+  return guards.every((some) => guardsHold(space, some)) ? runAll(space, inner.slice(guards.length), query) : null;
 }
 
 /**
@@ -279,7 +280,7 @@ export const OPERATIONS = {
   swap: { code: 22, run: swap },
   /** Like `copy`, with the database of `to` as a further argument. */
   copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
-  slots: { code: 48, run: (space, args) => changeSlots(space.fence as Fence, args) },
+  slots: { code: 48, run: (space, args) => changeSlots(space.ownership as SlotOwnership, args) },
 } as const satisfies Record<string, OperationRow>;
 
 export type OperationName = keyof typeof OPERATIONS;
@@ -299,7 +300,7 @@ export const operation = (name: OperationName, ...args: readonly (Uint8Array | s
 });
 
 /** Combines the operations into one that happens entirely or not at all, provided that the guards still hold. */
-export const transactionOf = (guards: readonly Guard[], operations: readonly Operation[]): Operation =>
+export const transactionOf = (guards: readonly WatchGuard[], operations: readonly Operation[]): Operation =>
   operationOn("transaction", [...encodeGuards(guards), ...operations.map(encodeOperation)]);
 
 /**
@@ -313,7 +314,7 @@ export function runOperation(space: Keyspace, operation: DecodedOperation, query
 
 function perform(space: Keyspace, operation: DecodedOperation, query: Query): Reply {
   const { code, args, database } = operation;
-  space.doing = operation;
+  space.operation = operation;
   const run = BY_CODE.get(code);
   if (!run) throw newerVersion(`operation ${code}`);
   try {

@@ -2,15 +2,15 @@
  * The memtable: changes that are applied but not yet written to LMDB. A later change of a key replaces the earlier one.
  */
 import type { Span } from "./bytes.ts";
-import { Due, type HeapEntry } from "./due.ts";
+import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
-import type { Expiring, Presence } from "./layer.ts";
-import { hold, OBJECT_BYTES, spend } from "./meter.ts";
-import { copyOfImage, type RowCopy, type RowImage, type SetRow } from "./row-format.ts";
+import type { ExpiringKey, Presence } from "./layer.ts";
+import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
+import { type ChangedRow, copyOfImage, type RowCopy, type RowImage } from "./row-format.ts";
 import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
-import { dueIn } from "./value.ts";
+import { firstExpiryIn } from "./value.ts";
 
 /** The approximate cost of a change beyond its bytes, in memory and in LMDB. */
 const CHANGE_BYTES = 120;
@@ -21,7 +21,7 @@ const PEEK_STEPS = 3;
 
 /** An overlay on its way to another thread. */
 export interface OverlayImage extends RowImage {
-  readonly hidesBeneath: boolean;
+  readonly hidesLower: boolean;
   readonly expiring: number;
 }
 
@@ -35,17 +35,17 @@ export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
 
 export class Overlay {
   /** In the order of expiry, every key beneath up to this one has a change here. */
-  hiddenUntil: Expiring | undefined;
+  hiddenUntil: ExpiringKey | undefined;
   #rows = new RowLog();
   /** What was beneath changed keys, as far as it was looked up, by the key as text. */
   #before = new Map<string, Presence>();
-  #due: Due = this.#dueOfChanges();
+  #due: ExpiryHeap = this.#dueOfChanges();
   /** The changed keys as text in order, once they were needed. */
   #sorted: SortedIds | undefined;
   /** Changed keys that are not in `#sorted` yet. */
   #unsorted: string[] = [];
   #expiring = 0;
-  #hidesBeneath = false;
+  #hidesLower = false;
 
   get count(): number {
     return this.#rows.count;
@@ -58,12 +58,12 @@ export class Overlay {
 
   /** Whether the data is the same as beneath. */
   get isEmpty(): boolean {
-    return this.#rows.count === 0 && !this.#hidesBeneath;
+    return this.#rows.count === 0 && !this.#hidesLower;
   }
 
   /** Whether everything beneath counts as removed. */
-  get hidesBeneath(): boolean {
-    return this.#hidesBeneath;
+  get hidesLower(): boolean {
+    return this.#hidesLower;
   }
 
   /** How many changed keys have an expiry. */
@@ -75,8 +75,8 @@ export class Overlay {
    * How many keys the changes add to those beneath, and how many keys with an expiry; negative when they remove more.
    * `peek` returns what was beneath.
    */
-  balance(peek: (key: Uint8Array) => Presence): { readonly size: number; readonly expiring: number } {
-    spend(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesBeneath ? 0 : this.#rows.count - this.#before.size));
+  countDelta(peek: (key: Uint8Array) => Presence): { readonly size: number; readonly expiring: number } {
+    chargeSteps(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesLower ? 0 : this.#rows.count - this.#before.size));
     let [size, expiring] = [0, this.#expiring];
     for (const position of this.#rows.positions()) {
       const before = this.#beforeOf(position, peek);
@@ -93,19 +93,19 @@ export class Overlay {
     return this.#rows;
   }
 
-  /** A copy of all changes, for the thread that writes to the tree. */
+  /** A copy of all changes, for the thread that writes to LMDB. */
   copy(): RowCopy {
     return this.#rows.copy();
   }
 
   /** No copy: see `RowLog.image`. */
   get image(): OverlayImage {
-    return { ...this.#rows.image, hidesBeneath: this.#hidesBeneath, expiring: this.#expiring };
+    return { ...this.#rows.image, hidesLower: this.#hidesLower, expiring: this.#expiring };
   }
 
   /** Takes over later changes, and their buffers. */
   absorb(image: OverlayImage): void {
-    if (image.hidesBeneath) this.clear();
+    if (image.hidesLower) this.clear();
     if (image.count === 0) return;
     const rows = this.#rows;
     const sorted = image.count * FEW > rows.count ? undefined : this.#sorted;
@@ -155,19 +155,19 @@ export class Overlay {
    * Stores a string that never expires under the key and returns its buffer, which must be filled at once. An older
    * value must be such a string too.
    */
-  room(key: Uint8Array, length: number, hash: number): Buffer {
+  allocate(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
-    const room = this.#rows.room(key, length, hash);
+    const room = this.#rows.allocate(key, length, hash);
     this.#noteNew(key, count);
     return room;
   }
 
-  /** Like `room`, for a string that `splice` will change often. */
-  elastic(key: Uint8Array, length: number, hash: number): Buffer {
+  /** Like `allocate`, for a string that `splice` will change often. */
+  resizable(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
-    const room = this.#rows.elastic(key, length, hash);
+    const room = this.#rows.resizable(key, length, hash);
     this.#noteNew(key, count);
     return room;
   }
@@ -185,11 +185,11 @@ export class Overlay {
     this.#sorted = undefined;
     this.#unsorted = [];
     this.#expiring = 0;
-    this.#hidesBeneath = true;
+    this.#hidesLower = true;
   }
 
   /** Changes in the order of their keys. */
-  *within({ start, afterStart, end, includeEnd = true, isReverse }: RangeQuery = {}): Generator<SetRow> {
+  *within({ start, afterStart, end, includeEnd = true, isReverse }: RangeQuery = {}): Generator<ChangedRow> {
     const [first, last] = [start && idOf(start), end && idOf(end)];
     for (const id of isReverse ? this.#inOrder().downwards(last) : this.#inOrder().upwards(first)) {
       if (isReverse ? first !== undefined && id < first : last !== undefined && id > last) return;
@@ -200,7 +200,7 @@ export class Overlay {
   }
 
   /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
-  *expiringBefore(time: number): Generator<Expiring> {
+  *expiringBefore(time: number): Generator<ExpiringKey> {
     for (const { id, expiresAt } of this.#due.before(time)) yield { key: keyOf(id), expiresAt };
   }
 
@@ -214,7 +214,7 @@ export class Overlay {
   }
 
   #beforeOf(position: number, peek: (key: Uint8Array) => Presence): Presence {
-    if (this.#hidesBeneath) return "absent";
+    if (this.#hidesLower) return "absent";
     const id = this.#rows.idAt(position);
     let before = this.#before.get(id);
     if (before === undefined) {
@@ -224,8 +224,8 @@ export class Overlay {
     return before;
   }
 
-  #dueOfChanges(): Due {
-    return new Due((id, expiresAt) => expiryOf(this.#storedOf(keyOf(id))) === expiresAt);
+  #dueOfChanges(): ExpiryHeap {
+    return new ExpiryHeap((id, expiresAt) => expiryOf(this.#storedOf(keyOf(id))) === expiresAt);
   }
 
   /**
@@ -243,13 +243,13 @@ export class Overlay {
   }
 }
 
-/** A change is in memory twice: here, and in the copy for the thread that writes to the tree. */
+/** A change is in memory twice: here, and in the copy for the thread that writes to LMDB. */
 function chargeChange(bytes: number): void {
-  spend(1, bytes);
-  hold(OBJECT_BYTES + 2 * bytes);
+  chargeSteps(1, bytes);
+  chargeMemory(OBJECT_BYTES + 2 * bytes);
 }
 
-const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && dueIn(stored as Buffer);
+const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && firstExpiryIn(stored as Buffer);
 
 const keyOf = (id: string): Buffer => Buffer.from(id, "latin1");
 

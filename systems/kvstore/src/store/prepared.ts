@@ -11,9 +11,9 @@ import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation, startsWith } from "./entry.ts";
 import type { CurrentOperation } from "./keyspace.ts";
 import type { ChangeListener, KeyspaceChanges } from "./layered-keyspace.ts";
+import type { TableSet } from "./lmdb-file.ts";
 import { OPERATIONS, operation } from "./operations.ts";
-import type { Bank } from "./tree.ts";
-import { FIELD_TIMES_BYTES, OUTLINE_BYTES } from "./value.ts";
+import { FIELD_TIMES_BYTES, MAX_HEADER_BYTES } from "./value.ts";
 
 /** The first operation of a long entry. It removes no keys, in all versions, and no client can send it. */
 export const LONG_MARK: Operation = operation("remove");
@@ -23,28 +23,28 @@ const MARK_BYTES = encodeOperation(LONG_MARK);
 export const isLongEntry = (command: Uint8Array): boolean => startsWith(command, MARK_BYTES);
 
 /** What another thread needs beside the LMDB file to see the data of one moment. */
-export interface Base {
+export interface BaseState {
   /** The store's `version` at that moment. */
   readonly version: number;
-  readonly live: Bank;
+  readonly live: TableSet;
   readonly timeMs: number;
   readonly tellsNew: boolean;
-  /** Copies of the changes that may not be in the tree, the oldest first. It does no harm if they are there by now. */
+  /** Copies of the changes that may not be in LMDB, the oldest first. It does no harm if they are there by now. */
   readonly generations: readonly Pick<KeyspaceChanges, "rows" | "parts">[];
 }
 
-export interface Prepared extends Pick<Base, "version" | "timeMs" | "tellsNew"> {
+export interface PreparedEntry extends Pick<BaseState, "version" | "timeMs" | "tellsNew"> {
   readonly command: Uint8Array;
   readonly changes: KeyspaceChanges;
-  /** From `Notices`. */
-  readonly notices: readonly Uint8Array[];
+  /** From `NotificationBuffer`. */
+  readonly notifications: readonly Uint8Array[];
   readonly replies: readonly Reply[];
 }
 
 const [OPERATION, ALL, REMOVED, CHANGED, NEW, DATABASE] = [0, 1, 2, 3, 4, 5];
 const CHUNK_BYTES = 256 * 1024;
 /** Enough of a value to tell its expiry and its type. */
-const NOTIFIED_BYTES = OUTLINE_BYTES + FIELD_TIMES_BYTES + 1;
+const NOTIFIED_BYTES = MAX_HEADER_BYTES + FIELD_TIMES_BYTES + 1;
 const NOTHING = Buffer.alloc(0);
 
 /**
@@ -53,21 +53,21 @@ const NOTHING = Buffer.alloc(0);
  *
  *     (OPERATION | event | operation), (DATABASE | its number, if any | nothing) or (other kind | key | start of the value)
  */
-export class Notices {
+export class NotificationBuffer {
   readonly #chunks: Buffer<ArrayBuffer>[] = [];
   #chunk = NOTHING;
   #at = 0;
-  #doing: CurrentOperation | undefined;
+  #operation: CurrentOperation | undefined;
   #database: number | undefined;
 
-  readonly add: ChangeListener = (key, stored, doing, isNew, database) => {
+  readonly add: ChangeListener = (key, stored, operation, isNew, database) => {
     if (database !== this.#database) this.#write(DATABASE, database === undefined ? NOTHING : Buffer.of(database));
     this.#database = database;
-    if (doing && doing !== this.#doing) {
+    if (operation && operation !== this.#operation) {
       // Only the events of collections depend on the arguments.
-      const args = doing.code === OPERATIONS.edit.code ? doing.args : [];
-      this.#write(OPERATION, Buffer.from(doing.event ?? ""), encodeOperation({ code: doing.code, args }));
-      this.#doing = doing;
+      const args = operation.code === OPERATIONS.edit.code ? operation.args : [];
+      this.#write(OPERATION, Buffer.from(operation.event ?? ""), encodeOperation({ code: operation.code, args }));
+      this.#operation = operation;
     }
     const kind = !key ? ALL : !stored ? REMOVED : isNew ? NEW : CHANGED;
     this.#write(
@@ -95,18 +95,18 @@ export class Notices {
 }
 
 /** Calls the listener as applying the entry would have, but with only the start of each value. */
-export function notify(notices: readonly Uint8Array[], listener: ChangeListener): void {
-  let doing: CurrentOperation | undefined;
+export function replayNotifications(notifications: readonly Uint8Array[], listener: ChangeListener): void {
+  let operation: CurrentOperation | undefined;
   let database: number | undefined;
-  for (const chunk of notices) {
+  for (const chunk of notifications) {
     for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
       const kind = reader.byte();
       const first = reader.sized();
       const length = reader.varint();
       const second = length === 0 ? undefined : reader.bytes(length);
-      if (kind === OPERATION) doing = currentOperationOf(second as Buffer, String(first));
+      if (kind === OPERATION) operation = currentOperationOf(second as Buffer, String(first));
       else if (kind === DATABASE) database = first[0];
-      else listener(kind === ALL ? undefined : first, second, doing, kind === NEW, database);
+      else listener(kind === ALL ? undefined : first, second, operation, kind === NEW, database);
     }
   }
 }

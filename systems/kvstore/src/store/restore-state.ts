@@ -1,8 +1,8 @@
 /** The state of a restore that is being uploaded, and the outcome of a finished one (staged-restore.ts). */
-import type { Bank } from "./tree.ts";
+import type { TableSet } from "./lmdb-file.ts";
 
 /** A staged restore whose content is still being staged. */
-export interface Staged {
+export interface PendingRestore {
   readonly id: string;
   /** The epoch of the primary to which the client is connected. */
   readonly epoch: number;
@@ -18,9 +18,9 @@ export interface FinishedRestore {
 
 /** Everything beside the rows on which all members agree. */
 export interface StagedRestoreState {
-  /** The set of LMDB tables (tree.ts) that clients read. */
-  readonly live: Bank;
-  readonly staged?: Staged | undefined;
+  /** The set of LMDB tables (lmdb-file.ts) that clients read. */
+  readonly live: TableSet;
+  readonly staged?: PendingRestore | undefined;
   /** The most recent ones, the newest last. */
   readonly replaced: readonly FinishedRestore[];
 }

@@ -3,92 +3,92 @@
  * so that an interrupted installation leaves an empty store and not half of one.
  */
 import type { Position } from "@coracle/lease-log";
-import { diskFull } from "./disk.ts";
+import { diskFull } from "./disk-errors.ts";
+import type { Row } from "./keyspace.ts";
+import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
+import { type LmdbTables, renew } from "./lmdb-table.ts";
 import {
-  type Features,
+  type FormatFeatures,
   isRestoring,
   markRestoring,
   unmarkRestoring,
   writePosition,
   writeRestoreState,
   writeTime,
-} from "./facts.ts";
-import type { Row } from "./keyspace.ts";
+} from "./meta-table.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
-import { otherBank } from "./staged-restore.ts";
-import { type Bank, partsOf, type Slot, type Tree } from "./tree.ts";
-import { renew, type Spaces } from "./tree-keyspace.ts";
+import { otherTableSet } from "./staged-restore.ts";
 
 /**
  * Resolves with the time of the last entry in the snapshot. Rejects with `bad-snapshot` or `disk-full`, and then leaves
- * the store empty. The store's metadata (facts.ts) says which tables are live afterwards. Nothing else may write to
- * LMDB meanwhile.
+ * the store empty. The store's metadata (meta-table.ts) says which tables are live afterwards. Nothing else may write
+ * to LMDB meanwhile.
  */
-export async function restoreTree(
-  tree: Tree,
-  spaces: Spaces,
+export async function installSnapshot(
+  lmdb: LmdbFile,
+  tables: LmdbTables,
   at: Position,
   chunks: AsyncIterable<Uint8Array>,
   dir: string,
 ): Promise<number> {
   let timeMs = 0;
-  let replacement = NONE;
-  let features: Features = "none";
-  empty(tree, spaces, markRestoring);
+  let restoreState = NONE;
+  let features: FormatFeatures = "none";
+  empty(lmdb, tables, markRestoring);
   try {
     for await (const part of decodeSnapshot(chunks)) {
       if ("header" in part) {
-        ({ timeMs, replacement = NONE } = part.header);
+        ({ timeMs, replacement: restoreState = NONE } = part.header);
         if (part.header.hasShardsFormat) features = "shards";
         else if (part.header.areas) features = "databases";
-      } else if (tree.isFull) throw diskFull(dir);
+      } else if (lmdb.isFull) throw diskFull(dir);
       else {
         if (features === "none" && ("parts" in part || "stagedParts" in part)) features = "collections";
-        tree.transact(() => putAll(spaces, replacement.live, part));
+        lmdb.transact(() => putAll(tables, restoreState.live, part));
       }
     }
   } catch (error) {
-    empty(tree, spaces, unmarkRestoring);
+    empty(lmdb, tables, unmarkRestoring);
     throw error;
   } finally {
-    renew(spaces);
+    renew(tables);
   }
-  tree.transact(() => {
-    writePosition(tree.facts, at, replacement.live, features);
-    writeTime(tree.facts, timeMs);
-    writeRestoreState(tree.facts, replacement);
-    unmarkRestoring(tree.facts);
+  lmdb.transact(() => {
+    writePosition(lmdb.meta, at, restoreState.live, features);
+    writeTime(lmdb.meta, timeMs);
+    writeRestoreState(lmdb.meta, restoreState);
+    unmarkRestoring(lmdb.meta);
   });
-  await tree.flush();
+  await lmdb.flush();
   return timeMs;
 }
 
 /** Empties the store if a restore was interrupted. Returns whether one was. Call this once the store is open. */
-export function finishCutOffRestore(tree: Tree, spaces: Spaces): boolean {
-  if (!isRestoring(tree.facts)) return false;
-  empty(tree, spaces, unmarkRestoring);
+export function clearInterruptedRestore(lmdb: LmdbFile, tables: LmdbTables): boolean {
+  if (!isRestoring(lmdb.meta)) return false;
+  empty(lmdb, tables, unmarkRestoring);
   return true;
 }
 
 const NONE: StagedRestoreState = { live: 0, replaced: [] };
 
-function empty(tree: Tree, spaces: Spaces, setMark: (facts: Tree["facts"]) => void): void {
-  tree.transact(() => {
-    for (const space of spaces) space.clear();
-    writePosition(tree.facts, { epoch: 0, index: 0 }, NONE.live, "none");
-    writeRestoreState(tree.facts, NONE);
-    writeTime(tree.facts, 0);
-    setMark(tree.facts);
+function empty(lmdb: LmdbFile, tables: LmdbTables, setMark: (meta: LmdbFile["meta"]) => void): void {
+  lmdb.transact(() => {
+    for (const space of tables) space.clear();
+    writePosition(lmdb.meta, { epoch: 0, index: 0 }, NONE.live, "none");
+    writeRestoreState(lmdb.meta, NONE);
+    writeTime(lmdb.meta, 0);
+    setMark(lmdb.meta);
   });
 }
 
-function putAll(spaces: Spaces, live: Bank, part: Exclude<SnapshotPart, { readonly header: unknown }>): void {
-  const put = (slot: Slot, rows: readonly Row[]): void => {
-    for (const { key, stored } of rows) spaces[slot].put(key, stored);
+function putAll(tables: LmdbTables, live: TableSet, part: Exclude<SnapshotPart, { readonly header: unknown }>): void {
+  const put = (tableIndex: TableIndex, rows: readonly Row[]): void => {
+    for (const { key, stored } of rows) tables[tableIndex].put(key, stored);
   };
   if ("rows" in part) put(live, part.rows);
   else if ("parts" in part) put(partsOf(live), part.parts);
-  else if ("staged" in part) put(otherBank(live), part.staged);
-  else put(partsOf(otherBank(live)), part.stagedParts);
+  else if ("staged" in part) put(otherTableSet(live), part.staged);
+  else put(partsOf(otherTableSet(live)), part.stagedParts);
 }

@@ -1,8 +1,8 @@
 /**
- * A cache of the rows that were recently read from LMDB (the "tree") or written to it. Reading a row from LMDB costs a
+ * A cache of the rows that were recently read from LMDB or written to it. Reading a row from LMDB costs a
  * call into native code, a copy and a checksum.
  *
- * The cache is a list of append-only logs (row-log.ts), the newest first. A full log, or one that the tree's writer
+ * The cache is a list of append-only logs (row-log.ts), the newest first. A full log, or one that the LMDB writer
  * hands over, moves the others back, and the last ones are forgotten when there is no more room. A row that is used in
  * the older half of the logs is copied into the newest one. This keeps the rows in use about as well as an LRU list
  * would, but a hit in the newer half changes nothing.
@@ -66,7 +66,7 @@ export class RowCache {
     for (const log of this.#logs) log.forget(key, hash);
   }
 
-  /** Takes over the rows that were just written to the tree, including removals. They replace older cached rows. */
+  /** Takes over the rows that were just written to LMDB, including removals. They replace older cached rows. */
   adopt(written: RowLog): void {
     if (written.sizeBytes > this.#maxBytes) this.clear();
     else if (written.count < MANY) written.each((key, stored, hash) => this.#add(key, stored, hash));

@@ -7,10 +7,10 @@
  * A row's position is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
  * part gets a part of its own.
  *
- * An elastic row has room for a string of `ELASTIC_BYTES`, whose length changes in place. Its second length always takes
- * three bytes, which no other row's length below 2^14 does.
+ * A resizable row has room for a string of `ELASTIC_BYTES`, whose length changes in place. Its second length always
+ * takes three bytes, which no other row's length below 2^14 does.
  */
-import { behindVarint, type Span, varintAt } from "./bytes.ts";
+import { type Span, varintAt, varintEnd } from "./bytes.ts";
 
 export const PART_BITS = 18;
 export const PART_BYTES = 1 << PART_BITS;
@@ -35,13 +35,13 @@ export const copyOfImage = ({ parts, table, count }: RowImage): RowImage => ({
   count,
 });
 
-export function writeElasticMark(bytes: Buffer, mark: number, at: number): void {
+export function writeResizableMark(bytes: Buffer, mark: number, at: number): void {
   bytes[at] = 0x80 | (mark & 0x7f);
   bytes[at + 1] = 0x80 | (mark >>> 7);
   bytes[at + 2] = 0;
 }
 
-export const isElasticAt = (bytes: Buffer, markAt: number): boolean =>
+export const isResizableAt = (bytes: Buffer, markAt: number): boolean =>
   (bytes[markAt] as number) >= 0x80 && (bytes[markAt + 1] as number) >= 0x80 && bytes[markAt + 2] === 0;
 
 /** The copy for the thread that writes to LMDB. */
@@ -50,14 +50,14 @@ export interface RowCopy {
   readonly positions: Int32Array<ArrayBuffer>;
 }
 
-export interface SetRow {
+export interface ChangedRow {
   readonly key: Buffer;
   /** Undefined for a removal. */
   readonly stored: Buffer | undefined;
 }
 
 /** The newest row of each key, in key order. The rows are views of the copy. */
-export function* newestRows({ parts, positions }: RowCopy): Generator<SetRow> {
+export function* newestRows({ parts, positions }: RowCopy): Generator<ChangedRow> {
   const buffers = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length));
   const partOf = (position: number): Buffer => buffers[position >>> PART_BITS] as Buffer;
   // Rows that were set in key order, as by a move of slots, then take one comparison each.
@@ -82,12 +82,12 @@ export function* keysIn({ parts, table }: RowImage): Generator<Buffer> {
 }
 
 export function keyIn(bytes: Buffer, at: number): Buffer {
-  const start = behindVarint(bytes, behindVarint(bytes, at));
+  const start = varintEnd(bytes, varintEnd(bytes, at));
   return bytes.subarray(start, start + varintAt(bytes, at));
 }
 
 export function idIn(bytes: Buffer, at: number): string {
-  const start = behindVarint(bytes, behindVarint(bytes, at));
+  const start = varintEnd(bytes, varintEnd(bytes, at));
   return bytes.toString("latin1", start, start + varintAt(bytes, at));
 }
 
@@ -97,9 +97,9 @@ export function storedIn(bytes: Buffer, at: number, skipped = 0): Buffer | undef
 }
 
 export function spanIn(bytes: Buffer, at: number, skipped: number): Span | undefined {
-  const markAt = behindVarint(bytes, at);
+  const markAt = varintEnd(bytes, at);
   const mark = varintAt(bytes, markAt);
   if (mark === 0) return undefined;
-  const start = behindVarint(bytes, markAt) + varintAt(bytes, at);
+  const start = varintEnd(bytes, markAt) + varintAt(bytes, at);
   return { bytes, start: start + skipped, end: start + mark - 1 };
 }

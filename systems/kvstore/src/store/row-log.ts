@@ -3,10 +3,10 @@
  * row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
  * lookup creates no string. row-format.ts describes the bytes.
  */
-import { behindVarint, type Span, varintAt, varintSize, writeVarint } from "./bytes.ts";
+import { type Span, varintAt, varintEnd, varintSize, writeVarint } from "./bytes.ts";
 import {
   idIn,
-  isElasticAt,
+  isResizableAt,
   keyIn,
   PART_BITS,
   PART_BYTES,
@@ -15,16 +15,16 @@ import {
   type RowImage,
   spanIn,
   storedIn,
-  writeElasticMark,
+  writeResizableMark,
 } from "./row-format.ts";
-import { LASTING } from "./value.ts";
+import { NO_EXPIRY_TAG } from "./value.ts";
 
 /** Small, since most logs hold only a few rows. */
 const FIRST_PART_BYTES = 4096;
 const FIRST_SLOTS = 64;
 /** As much as a leaf of a sequence may hold (collections/runs.ts). */
-const ELASTIC_BYTES = 2048;
-const ELASTIC_MARK_BYTES = 3;
+const RESIZABLE_BYTES = 2048;
+const RESIZABLE_MARK_BYTES = 3;
 /**
  * Marks a forgotten row in the table. The slot must stay taken: rows after it may have been put there because of it.
  */
@@ -76,36 +76,36 @@ export class RowLog {
    * Adds a row with a string that never expires (value.ts), and returns the string's buffer, which must be filled at
    * once.
    */
-  room(key: Uint8Array, length: number, hash: number): Buffer {
+  allocate(key: Uint8Array, length: number, hash: number): Buffer {
     const { bytes, usedBytes } = this.#begin(key, length + 2, hash);
-    bytes[usedBytes - length - 1] = LASTING;
+    bytes[usedBytes - length - 1] = NO_EXPIRY_TAG;
     return bytes.subarray(usedBytes - length, usedBytes);
   }
 
-  /** Like `room`, for a string that `splice` will change often. */
-  elastic(key: Uint8Array, length: number, hash: number): Buffer {
-    if (length > ELASTIC_BYTES) return this.room(key, length, hash);
+  /** Like `allocate`, for a string that `splice` will change often. */
+  resizable(key: Uint8Array, length: number, hash: number): Buffer {
+    if (length > RESIZABLE_BYTES) return this.allocate(key, length, hash);
     const { bytes, usedBytes } = this.#begin(key, length + 2, hash, true);
-    const start = usedBytes - ELASTIC_BYTES;
-    bytes[start - 1] = LASTING;
+    const start = usedBytes - RESIZABLE_BYTES;
+    bytes[start - 1] = NO_EXPIRY_TAG;
     return bytes.subarray(start, start + length);
   }
 
   /**
-   * Replaces the bytes `from` (inclusive) to `to` (exclusive) of an elastic string by `length` others. Returns where the
-   * string is, and those bytes must be filled at once; undefined, with nothing changed, if the row has no room.
+   * Replaces the bytes `from` (inclusive) to `to` (exclusive) of a resizable string by `length` others. Returns where
+   * the string is, and those bytes must be filled at once; undefined, with nothing changed, if the row has no room.
    */
   splice(position: number, from: number, to: number, length: number): Span | undefined {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const at = position & (PART_BYTES - 1);
-    const markAt = behindVarint(bytes, at);
-    if (!isElasticAt(bytes, markAt)) return undefined;
+    const markAt = varintEnd(bytes, at);
+    if (!isResizableAt(bytes, markAt)) return undefined;
     const before = varintAt(bytes, markAt) - 2;
     const after = before - (to - from) + length;
-    if (after > ELASTIC_BYTES) return undefined;
-    const start = markAt + ELASTIC_MARK_BYTES + varintAt(bytes, at) + 1;
+    if (after > RESIZABLE_BYTES) return undefined;
+    const start = markAt + RESIZABLE_MARK_BYTES + varintAt(bytes, at) + 1;
     if (to - from !== length) bytes.copyWithin(start + from + length, start + to, start + before);
-    writeElasticMark(bytes, after + 2, markAt);
+    writeResizableMark(bytes, after + 2, markAt);
     return { bytes, start, end: start + after };
   }
 
@@ -132,7 +132,7 @@ export class RowLog {
 
   isPresentAt(position: number): boolean {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    return bytes[behindVarint(bytes, position & (PART_BYTES - 1))] !== 0;
+    return bytes[varintEnd(bytes, position & (PART_BYTES - 1))] !== 0;
   }
 
   /** The key as text, which sorts as its bytes do. */
@@ -219,14 +219,14 @@ export class RowLog {
   }
 
   /** Writes a row except for its stored value. Returns the part, whose used bytes end with the row. */
-  #begin(key: Uint8Array, mark: number, hash: number, isElastic = false): Part {
-    const storedBytes = isElastic ? ELASTIC_BYTES + 1 : Math.max(0, mark - 1);
-    const markBytes = isElastic ? ELASTIC_MARK_BYTES : varintSize(mark);
+  #begin(key: Uint8Array, mark: number, hash: number, isResizable = false): Part {
+    const storedBytes = isResizable ? RESIZABLE_BYTES + 1 : Math.max(0, mark - 1);
+    const markBytes = isResizable ? RESIZABLE_MARK_BYTES : varintSize(mark);
     const length = varintSize(key.length) + markBytes + key.length + storedBytes;
     const part = this.#partFor(length);
     this.#record(key, hash, (this.#last << PART_BITS) + part.usedBytes);
     const markAt = writeVarint(part.bytes, key.length, part.usedBytes);
-    if (isElastic) writeElasticMark(part.bytes, mark, markAt);
+    if (isResizable) writeResizableMark(part.bytes, mark, markAt);
     else writeVarint(part.bytes, mark, markAt);
     part.bytes.set(key, markAt + markBytes);
     part.usedBytes += length;
@@ -279,9 +279,9 @@ export class RowLog {
   #lengthAt(position: number): number {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const at = position & (PART_BYTES - 1);
-    const markAt = behindVarint(bytes, at);
-    const start = behindVarint(bytes, markAt);
-    const storedBytes = isElasticAt(bytes, markAt) ? ELASTIC_BYTES + 1 : Math.max(0, varintAt(bytes, markAt) - 1);
+    const markAt = varintEnd(bytes, at);
+    const start = varintEnd(bytes, markAt);
+    const storedBytes = isResizableAt(bytes, markAt) ? RESIZABLE_BYTES + 1 : Math.max(0, varintAt(bytes, markAt) - 1);
     return start - at + varintAt(bytes, at) + storedBytes;
   }
 
@@ -309,7 +309,7 @@ export class RowLog {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const start = position & (PART_BYTES - 1);
     if (varintAt(bytes, start) !== key.length) return false;
-    const at = behindVarint(bytes, behindVarint(bytes, start));
+    const at = varintEnd(bytes, varintEnd(bytes, start));
     for (let i = 0; i < key.length; i++) if (bytes[at + i] !== key[i]) return false;
     return true;
   }

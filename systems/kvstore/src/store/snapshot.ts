@@ -10,9 +10,9 @@
  *             | "E" number of rows (48 bit)                               last: without it the snapshot was cut short
  *
  * Only members need to know of restores. In the header that they send each other, the state of restores follows as
- * length-prefixed JSON. If there are databases other than 0, the version is 2, and before that comes the area of each
- * database (databases/directory.ts) in the same form. Version 3 is for data with the mark of format-mark.ts; it always
- * has that item, which may be null.
+ * length-prefixed JSON. If there are databases other than 0, the version is 2, and before that comes the physical
+ * database of each database (databases/directory.ts) in the same form. Version 3 is for data with the mark of
+ * format-mark.ts; it always has that item, which may be null.
  */
 import { crc32 } from "node:zlib";
 import { KvStoreError } from "../errors.ts";
@@ -45,7 +45,10 @@ export interface SnapshotHeader {
   readonly timeMs: number;
   /** Only in snapshots between members. */
   readonly replacement?: StagedRestoreState | undefined;
-  /** Only with databases other than 0: the area of each. Area 0 has the `rows`; the others are among the `parts`. */
+  /**
+   * Only with databases other than 0: the physical database of each. Physical database 0 has the `rows`; the others are
+   * among the `parts`.
+   */
   readonly areas?: readonly number[] | undefined;
   readonly hasShardsFormat?: boolean;
   /** Only in the backup of a shard. It is the header's last JSON. */
@@ -130,10 +133,18 @@ function* rowsFrames(tag: number, rows: Iterable<Row>): Generator<Buffer, number
   return count;
 }
 
-function headerFrame({ epoch, index, timeMs, replacement, areas, hasShardsFormat, slots }: SnapshotHeader): Buffer {
-  const magic = hasShardsFormat ? SHARDS_MAGIC : areas ? DATABASES_MAGIC : MAGIC;
+function headerFrame({
+  epoch,
+  index,
+  timeMs,
+  replacement,
+  areas: physicalDbs,
+  hasShardsFormat,
+  slots,
+}: SnapshotHeader): Buffer {
+  const magic = hasShardsFormat ? SHARDS_MAGIC : physicalDbs ? DATABASES_MAGIC : MAGIC;
   const items = [
-    ...(magic === MAGIC ? [] : [areas ?? null]),
+    ...(magic === MAGIC ? [] : [physicalDbs ?? null]),
     ...(slots ? [null, slots] : replacement ? [replacement] : []),
   ];
   const more = items.map((value) => Buffer.from(JSON.stringify(value)));
@@ -212,8 +223,12 @@ function readHeader(payload: Buffer): SnapshotHeader {
   const reader = new ByteReader(payload, 1 + MAGIC.length);
   const json = () => JSON.parse(reader.sized().toString());
   const start = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };
-  const areas = magic.equals(MAGIC) ? null : json();
-  const header = { ...start, ...(areas && { areas }), ...(magic.equals(SHARDS_MAGIC) && { hasShardsFormat: true }) };
+  const physicalDbs = magic.equals(MAGIC) ? null : json();
+  const header = {
+    ...start,
+    ...(physicalDbs && { areas: physicalDbs }),
+    ...(magic.equals(SHARDS_MAGIC) && { hasShardsFormat: true }),
+  };
   if (reader.atEnd) return header;
   const replacement = json();
   return replacement ? { ...header, replacement } : { ...header, slots: json() };

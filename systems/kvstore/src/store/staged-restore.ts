@@ -1,6 +1,6 @@
 /**
- * Replaces the whole content of the store atomically, for a restore. LMDB holds two sets of tables ("banks"). The new
- * content is first staged, part by part, in the bank that nobody reads; then that bank becomes the live one. Every step
+ * Replaces the whole content of the store atomically, for a restore. LMDB holds two sets of tables. The new content is
+ * first staged, part by part, in the table set that nobody reads; then that table set becomes the live one. Every step
  * is an entry of the log. So all members switch at the same entry, even if some crash meanwhile. The old content is
  * removed later, bit by bit.
  *
@@ -9,16 +9,16 @@
  */
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./fence.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
+import type { TableSet } from "./lmdb-file.ts";
 import { MAX_VALUE_BYTES, type Query, runOperation } from "./operations.ts";
-import type { Staged, StagedRestoreState } from "./restore-state.ts";
-import type { Bank } from "./tree.ts";
+import type { PendingRestore, StagedRestoreState } from "./restore-state.ts";
+import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slot-ownership.ts";
 import { valueIn } from "./value.ts";
 
 const REMEMBERED = 4;
 
-export const otherBank = (bank: Bank): Bank => (bank === 0 ? 1 : 0);
+export const otherTableSet = (tableSet: TableSet): TableSet => (tableSet === 0 ? 1 : 0);
 
 const GONE = new ReplyError(
   "GONE this restore was given up, since its client went away, another one began or the primary changed; begin anew",
@@ -28,31 +28,31 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 const TOO_LONG = new ReplyError("ERR string exceeds maximum allowed size");
 
 type Args = readonly Buffer[];
-type Run = (replacement: StagedRestore, id: string, args: Args) => Reply;
+type Run = (restore: StagedRestore, id: string, args: Args) => Reply;
 
 /** These codes, like those in operations.ts, must never change. The first argument is always the restore's id. */
 export const RESTORE_OPERATIONS = {
   /** No more arguments. */
-  begin: { code: 32, run: (replacement, id) => replacement.begin(id) },
+  begin: { code: 32, run: (restore, id) => restore.begin(id) },
   /** Arguments: the part's number, from 0, then keys and stored values in turn. */
-  add: { code: 33, run: (replacement, id, [number, ...rows]) => replacement.add(id, Number(number), rows) },
+  add: { code: 33, run: (restore, id, [number, ...rows]) => restore.add(id, Number(number), rows) },
   /**
    * Appends to a value, which may be longer than a request. Arguments: the part's number, a key of an earlier part, and
    * the bytes to append.
    */
-  extend: { code: 34, run: (replacement, id, [number, ...row]) => replacement.extend(id, Number(number), row) },
+  extend: { code: 34, run: (restore, id, [number, ...row]) => restore.extend(id, Number(number), row) },
   /** Argument: how many parts there must be. Answers how many keys there are now. */
-  finish: { code: 35, run: (replacement, id, [parts]) => replacement.finish(id, Number(parts)) },
+  finish: { code: 35, run: (restore, id, [parts]) => restore.finish(id, Number(parts)) },
   /** No more arguments. */
-  drop: { code: 36, run: (replacement, id) => replacement.drop(id) },
+  drop: { code: 36, run: (restore, id) => restore.drop(id) },
   /** Like `add` and `extend`, for parts of collections. */
-  addParts: { code: 37, run: (replacement, id, [number, ...rows]) => replacement.addParts(id, Number(number), rows) },
-  extendPart: { code: 38, run: (replacement, id, [number, ...row]) => replacement.extendPart(id, Number(number), row) },
+  addParts: { code: 37, run: (restore, id, [number, ...rows]) => restore.addParts(id, Number(number), rows) },
+  extendPart: { code: 38, run: (restore, id, [number, ...row]) => restore.extendPart(id, Number(number), row) },
   /**
    * Runs encoded operations of operations.ts on the content staged so far. Arguments: the part's number, then the
    * operations.
    */
-  perform: { code: 39, run: (replacement, id, [number, ...rest]) => replacement.perform(id, Number(number), rest) },
+  perform: { code: 39, run: (restore, id, [number, ...rest]) => restore.perform(id, Number(number), rest) },
 } as const satisfies Record<string, { readonly code: number; readonly run: Run }>;
 
 const BY_CODE = new Map<number, Run>(Object.values(RESTORE_OPERATIONS).map(({ code, run }) => [code, run]));
@@ -163,9 +163,9 @@ export class StagedRestore {
     if (staged instanceof ReplyError) return staged;
     const refusal = this.#refusalOfShard();
     if (refusal) return refusal;
-    this.#live.fence.keepThrough(() => this.#live.exchange(this.#next), true);
+    this.#live.ownership.keepAcross(() => this.#live.exchange(this.#next), true);
     const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-REMEMBERED);
-    this.#state = { live: otherBank(this.#state.live), replaced };
+    this.#state = { live: otherTableSet(this.#state.live), replaced };
     this.#forget();
     return staged.keys;
   }
@@ -176,19 +176,19 @@ export class StagedRestore {
   }
 
   #refusalOfShard(): ReplyError | undefined {
-    const { record } = this.#live.fence;
+    const { record } = this.#live.ownership;
     if (record?.incoming?.isSealed) return new ReplyError(HANDING_OVER.message);
     const reason = record && whyNotOneDatabase(this.#next);
     return reason === undefined ? undefined : new ReplyError(`ERR this data can't be restored here: ${reason}`);
   }
 
-  #expect(id: string, parts: number): Staged | ReplyError {
+  #expect(id: string, parts: number): PendingRestore | ReplyError {
     const { staged } = this.#state;
     if (staged?.id !== id) return GONE;
     return staged.parts === parts ? staged : INCOMPLETE;
   }
 
-  #took(staged: Staged): Reply {
+  #took(staged: PendingRestore): Reply {
     this.#state = { ...this.#state, staged: { ...staged, parts: staged.parts + 1 } };
     return OK;
   }

@@ -4,22 +4,22 @@ import type { Entry, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
+import { detectCrashLoop } from "./crash-loop.ts";
 import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
-import { watchStart } from "./early-ends.ts";
-import type { Fence } from "./fence.ts";
 import type { Keyspace, ReadableDatabase } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
-import type { Counts } from "./layered-rows.ts";
+import type { KeyCounts } from "./layered-rows.ts";
+import { openLmdb } from "./lmdb-file.ts";
+import { LmdbStore } from "./lmdb-store.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
-import type { Base, Prepared } from "./prepared.ts";
-import type { Staged } from "./restore-state.ts";
-import { openTree } from "./tree.ts";
-import { TreeStore } from "./tree-store.ts";
+import type { BaseState, PreparedEntry } from "./prepared.ts";
+import type { PendingRestore } from "./restore-state.ts";
+import type { SlotOwnership } from "./slot-ownership.ts";
 
 /** A throwaway overlay of the data, for dry runs. */
-export type Scratch = Omit<Keyspace, "runner"> &
+export type ScratchKeyspace = Omit<Keyspace, "runner"> &
   Pick<LayeredKeyspace, "onChange" | "runner" | "changedBytes" | "changes" | "absorb" | "scratch">;
 
 /**
@@ -34,22 +34,22 @@ export interface Store extends StateMachine {
   /** Database 0, for reads. Valid until the next await. */
   reader(): ReadableDatabase;
   /** Stops the clock of reads at this time, until it is called without one. */
-  holdTime(timeMs?: number): void;
+  freezeClock(timeMs?: number): void;
   /** The data for trying changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
-  scratch(now: number): Scratch;
+  scratch(now: number): ScratchKeyspace;
   /** The same for the new content of a staged restore. */
-  stagedScratch(): Scratch;
+  stagedScratch(): ScratchKeyspace;
   /** Grows whenever the data may have changed. */
   readonly version: number;
   /** The present data, for preparing a long entry on another thread. */
-  base(): Base;
+  baseState(): BaseState;
   /** The next entry is applied from this, if it is that entry and the data is still the same. */
-  keep(prepared: Prepared): void;
+  setPrepared(prepared: PreparedEntry): void;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
   /** Which hash slots this shard owns. Don't use it while `isRestoring`. */
-  readonly fence: Fence;
-  /** Called at once after entries or a snapshot have changed `fence.record`. */
+  readonly ownership: SlotOwnership;
+  /** Called at once after entries or a snapshot have changed `ownership.record`. */
   onRecord: (() => void) | undefined;
   /** Whether `onChange` has anything to do now. If not, it is spared the changes of a long entry. */
   isListening: () => boolean;
@@ -71,7 +71,7 @@ export interface Store extends StateMachine {
    * The keys of a database, or of all, for reports. It never takes long: while very many changes are in memory, it leaves
    * them out as `written` does.
    */
-  count(database?: number): Counts;
+  count(database?: number): KeyCounts;
   /** How many hashes of a database have fields that expire. */
   countExpiringHashes(database: number): number;
   /** Whether the data has had databases other than 0 at any time since the store was opened. */
@@ -80,10 +80,10 @@ export interface Store extends StateMachine {
   readonly hasHadShardsFormat: boolean;
   /** The number of keys with an expiry, in all databases. */
   readonly expiring: number;
-  /** Why changes can't be written to the tree at present, if so. They are safe in the log and kept in memory. */
+  /** Why changes can't be written to LMDB at present, if so. They are safe in the log and kept in memory. */
   readonly problem: KvStoreError | undefined;
   /** The keys of all databases without the newest changes. Costs next to nothing, whereas `reader().size` looks at every change. */
-  readonly written: Counts;
+  readonly written: KeyCounts;
   /** How full the buffer of unwritten changes is. Slow down new writes from 0.5 on, and hold them back at 1. */
   readonly fill: number;
   /** How many operations one entry should hold at most. */
@@ -91,7 +91,7 @@ export interface Store extends StateMachine {
   /** How much the data file can take before it grows, and how many bytes of changes are not in it yet. */
   readonly use: FileUse & Pick<DiskUse, "pendingBytes">;
   /** The new content that a client has sent so far to replace the store's (staged-restore.ts). */
-  readonly staged: Staged | undefined;
+  readonly staged: PendingRestore | undefined;
   /** Like `snapshot`, but with the data alone. */
   backup(): ReturnType<StateMachine["snapshot"]>;
   close(): Promise<void>;
@@ -125,14 +125,14 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   const unlock = await lock(dir);
   try {
     await checkDataFile(dir);
-    const endedWell = await watchStart(dir);
-    const tree = openTree(dir);
+    const endedWell = await detectCrashLoop(dir);
+    const lmdb = openLmdb(dir);
     await markBoot(dir);
     const closed = async (): Promise<void> => {
       await endedWell();
       await unlock();
     };
-    return new TreeStore(tree, closed, options);
+    return new LmdbStore(lmdb, closed, options);
   } catch (error) {
     await unlock();
     throw error;

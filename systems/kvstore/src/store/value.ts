@@ -24,24 +24,24 @@ export interface FieldTimes {
 }
 
 /** The most bytes before a string. */
-export const OUTLINE_BYTES = 1 + EXPIRY_BYTES;
+export const MAX_HEADER_BYTES = 1 + EXPIRY_BYTES;
 
 /** The latest expiry that 48 bits can hold (the year 10889). */
 export const MAX_TIME_MS = 2 ** 48 - 1;
 
 /** `expiresAt` is in milliseconds since 1970; undefined for never. */
-export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => tagged(LASTING, value, expiresAt);
+export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => tagged(NO_EXPIRY_TAG, value, expiresAt);
 
 /** The stored form of a string of this length, which begins with `start`, and is followed by zeros. */
 export function storedPadded(start: Uint8Array, length: number, expiresAt?: number): Buffer {
-  const stored = roomFor(LASTING, length, expiresAt);
+  const stored = roomFor(NO_EXPIRY_TAG, length, expiresAt);
   const at = stored.length - length;
   stored.set(start, at);
   return stored.fill(0, at + start.length);
 }
 
 /** The tag of a string that never expires. Nothing else precedes the string. */
-export const LASTING = 0;
+export const NO_EXPIRY_TAG = 0;
 
 /** The stored form of a collection, whose body the caller must write into the last `length` bytes. */
 export function collectionOf(length: number, expiresAt?: number, times?: FieldTimes): Buffer {
@@ -96,7 +96,7 @@ export const fieldTimesIn = (stored: Buffer): FieldTimes | undefined =>
  * When the key, or the first of its fields, expires. The index of expiries lists the row under this time. So fields need
  * no index of their own, which RENAME, MOVE, SWAPDB and FLUSHDB would have to keep up.
  */
-export const dueIn = (stored: Buffer): number | undefined =>
+export const firstExpiryIn = (stored: Buffer): number | undefined =>
   hasFieldTimes(stored) ? Math.min(firstIn(stored), expiryIn(stored) ?? MAX_TIME_MS) : expiryIn(stored);
 
 /** Whether the value, or every one of its fields, has expired at `now`, even if it was not removed yet. */

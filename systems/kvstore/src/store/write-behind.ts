@@ -1,8 +1,8 @@
 /**
- * A write-behind buffer: writes applied changes from memory to LMDB (the "tree") in batches ("generations"): a separate
+ * A write-behind buffer: writes applied changes from memory to LMDB in batches ("generations"): a separate
  * thread writes one generation while the next one accumulates. Writing a page costs the same for one change as for
  * many. The more changes a generation holds, the more of them share a page, which decides what a change to a random key
- * costs. A generation's position, time and changes go in one transaction, so the tree holds the state at exactly one
+ * costs. A generation's position, time and changes go in one transaction, so LMDB holds the state at exactly one
  * entry, or says how far it has the next one (applier.ts). After a crash the log replays the rest, since every entry
  * was durable before it was applied.
  *
@@ -12,28 +12,28 @@
  * - `fill` tells how much has accumulated meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
  *   applies entries waits for the writing thread.
  * - A generation writes new pages before the old ones are free, so generations are small when the disk is short of room
- *   (`Room`).
+ *   (`GenerationLimits`).
  * - While the disk is full, changes stay in memory and the server refuses new writes. Entries that others had accepted
  *   may still arrive; beyond `LIMIT_BYTES` the member stops instead of growing further.
  * - An operation that removes everything makes the changes before it unnecessary, so it can free a full disk.
  *
- * There are two banks for the data, of which one is live (staged-restore.ts). Each bank has a table of keys and a table
- * of their parts. A generation has the changes of all tables and says which bank is live. The rows of a bank that is
- * no longer live are removed between generations, some at a time.
+ * There are two table sets for the data, of which one is live (staged-restore.ts). Each table set has a table of keys
+ * and a table of their parts. A generation has the changes of all tables and says which table set is live. The rows of
+ * a table set that is no longer live are removed between generations, some at a time.
  */
 import type { Position } from "@coracle/lease-log";
 import type { KvStoreError } from "../errors.ts";
-import type { Progress } from "./applier.ts";
+import type { EntryProgress } from "./applier.ts";
 import type { DiskGuard } from "./disk-guard.ts";
-import type { Features } from "./facts.ts";
-import { dropped } from "./garbage.ts";
+import { reportGarbage } from "./garbage.ts";
 import type { Layer } from "./layer.ts";
+import { type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
+import { type LmdbTable, renew } from "./lmdb-table.ts";
+import type { LmdbWriter } from "./lmdb-writer.ts";
+import type { FormatFeatures } from "./meta-table.ts";
 import { Overlay } from "./overlay.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
-import { otherBank } from "./staged-restore.ts";
-import { type Bank, partsOf, type Slots } from "./tree.ts";
-import { renew, type TreeKeyspace } from "./tree-keyspace.ts";
-import type { TreeWriter } from "./tree-writer.ts";
+import { otherTableSet } from "./staged-restore.ts";
 
 const WRITE_COUNT = 65_536;
 const WRITE_BYTES = 16 * 1024 * 1024;
@@ -45,13 +45,13 @@ const RETRY_MS = 250;
 /** The pause between two sweeps, which leaves most of the disk's time to others. */
 const SWEEP_MS = 50;
 
-export interface State {
+export interface AppliedState {
   readonly position: Position;
   readonly timeMs: number;
-  readonly replacement: StagedRestoreState;
-  readonly features: Features;
+  readonly restoreState: StagedRestoreState;
+  readonly features: FormatFeatures;
   /** Given if the changes include a part of the entry after `position`. */
-  readonly progress?: Progress | undefined;
+  readonly progress?: EntryProgress | undefined;
   /** The number of the `advance` call with this state. */
   readonly step: number;
 }
@@ -61,26 +61,26 @@ export interface Layers {
   readonly top: Layer;
   /** Holds the changes that are being written, or must be written again after a failure. */
   readonly middle: Layer;
-  readonly tree: TreeKeyspace;
+  readonly lmdb: LmdbTable;
 }
 
 /** How much one generation may hold. */
-type Room = Pick<DiskGuard, "maxChanges" | "maxChangeBytes">;
+type GenerationLimits = Pick<DiskGuard, "maxChanges" | "maxChangeBytes">;
 
 export class WriteBehind {
-  readonly #slots: Slots<Layers>;
-  readonly #writer: TreeWriter;
+  readonly #slots: PerTable<Layers>;
+  readonly #writer: LmdbWriter;
   readonly #delayMs: number;
-  readonly #disk: Room;
+  readonly #disk: GenerationLimits;
   #timer: NodeJS.Timeout | undefined;
   #sweepTimer: NodeJS.Timeout | undefined;
   /** Whether a generation became due while another write was under way. */
   #isLate = false;
   /** The state that includes the top layer; undefined when the top layer has no new entries. */
-  #top: State | undefined;
-  /** The state that includes the middle layer; undefined when the middle layer is in the tree. */
-  #middle: State | undefined;
-  /** The state of staged restores in the tree. */
+  #top: AppliedState | undefined;
+  /** The state that includes the middle layer; undefined when the middle layer is in LMDB. */
+  #middle: AppliedState | undefined;
+  /** The state of staged restores in LMDB. */
   #written: StagedRestoreState;
   #step = 0;
   #writtenStep = 0;
@@ -89,12 +89,12 @@ export class WriteBehind {
   #isBroken = false;
   #waiting: (() => void)[] = [];
 
-  /** `written` is the state of staged restores in the tree. */
+  /** `written` is the state of staged restores in LMDB. */
   constructor(
-    slots: Slots<Layers>,
-    writer: TreeWriter,
+    slots: PerTable<Layers>,
+    writer: LmdbWriter,
     written: StagedRestoreState,
-    { delayMs, disk }: { readonly delayMs: number; readonly disk: Room },
+    { delayMs, disk }: { readonly delayMs: number; readonly disk: GenerationLimits },
   ) {
     this.#slots = slots;
     this.#writer = writer;
@@ -117,7 +117,7 @@ export class WriteBehind {
     return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / (2 * maxChanges)));
   }
 
-  /** Bytes of changes that are not in the tree yet. */
+  /** Bytes of changes that are not in LMDB yet. */
   get pendingBytes(): number {
     return this.#pendingSize.sizeBytes + sizeOf(this.#slots.map(({ middle }) => middle)).sizeBytes;
   }
@@ -126,12 +126,12 @@ export class WriteBehind {
    * Call this when the top layers have reached a new entry. Throws the disk's error when memory cannot hold more
    * changes.
    */
-  advance(state: Omit<State, "step">): void {
+  advance(state: Omit<AppliedState, "step">): void {
     this.#top = { ...state, step: ++this.#step };
     if (this.#isLarge) this.#attempt();
     while (this.#pendingSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
       // A member that replays a long log serves nobody meanwhile, not even its probes.
-      this.#writer.hurry();
+      this.#writer.raisePriority();
       this.#writer.finish();
     }
     const isFull = this.#pendingSize.sizeBytes >= LIMIT_BYTES;
@@ -139,8 +139,8 @@ export class WriteBehind {
     this.#schedule();
   }
 
-  /** Writes all changes, and blocks until they are in the tree. Throws the disk's error. */
-  spill(state: Omit<State, "step">): void {
+  /** Writes all changes, and blocks until they are in LMDB. Throws the disk's error. */
+  spill(state: Omit<AppliedState, "step">): void {
     this.#top = { ...state, step: ++this.#step };
     while (this.#writtenStep < this.#step) {
       if (!this.#writer.isBusy) this.#begin();
@@ -150,7 +150,7 @@ export class WriteBehind {
   }
 
   /**
-   * Resolves once everything applied before the call is in the tree. Rejects with `disk-full`, `damaged` or `failed`,
+   * Resolves once everything applied before the call is in LMDB. Rejects with `disk-full`, `damaged` or `failed`,
    * and then keeps the changes in memory.
    */
   async drain(): Promise<void> {
@@ -178,7 +178,7 @@ export class WriteBehind {
     }
   }
 
-  /** Call this after `discard`, once a restore has filled the tree. */
+  /** Call this after `discard`, once a restore has filled LMDB. */
   restored(written: StagedRestoreState): void {
     this.#written = written;
     this.#scheduleSweep();
@@ -205,12 +205,12 @@ export class WriteBehind {
     this.#cancel();
     if (!this.#middle || (this.#top && this.#slots.every(isNeedless))) this.#shift();
     if (!this.#middle) return;
-    const { position, timeMs, replacement, features, progress } = this.#middle;
+    const { position, timeMs, restoreState, features, progress } = this.#middle;
     const changes = this.#slots.map(({ middle: { overlay } }) => ({
       rows: overlay.copy(),
-      clears: overlay.hidesBeneath,
+      clears: overlay.hidesLower,
     }));
-    this.#writer.write({ changes, position, timeMs, replacement, features, progress }, (failure) =>
+    this.#writer.write({ changes, position, timeMs, restoreState, features, progress }, (failure) =>
       this.#finished(failure),
     );
   }
@@ -231,14 +231,14 @@ export class WriteBehind {
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
       this.#writtenStep = this.#middle?.step ?? this.#writtenStep;
-      this.#written = this.#middle?.replacement ?? this.#written;
+      this.#written = this.#middle?.restoreState ?? this.#written;
       this.#middle = undefined;
-      for (const { middle, tree } of this.#slots) {
-        tree.adopt(middle.overlay);
+      for (const { middle, lmdb } of this.#slots) {
+        lmdb.adopt(middle.overlay);
         middle.overlay = new Overlay();
       }
       this.#renew();
-      dropped(sizeBytes);
+      reportGarbage(sizeBytes);
     }
     this.#goOn();
   }
@@ -252,7 +252,7 @@ export class WriteBehind {
 
   #renew(): void {
     const [keys, otherKeys, parts, otherParts] = this.#slots;
-    renew([keys.tree, otherKeys.tree, parts.tree, otherParts.tree]);
+    renew([keys.lmdb, otherKeys.lmdb, parts.lmdb, otherParts.lmdb]);
   }
 
   get #pendingSize(): Size {
@@ -265,13 +265,13 @@ export class WriteBehind {
     return count >= Math.min(WRITE_COUNT, maxChanges) || sizeBytes >= Math.min(WRITE_BYTES, maxChangeBytes);
   }
 
-  /** The bank that is not live but still has rows in the tree, if any. */
-  get #garbage(): Bank | undefined {
+  /** The table set that is not live but still has rows in LMDB, if any. */
+  get #garbage(): TableSet | undefined {
     const { live, staged } = this.#written;
-    const bank = otherBank(live);
-    const { size, expiring } = this.#slots[bank].tree;
-    const rows = size + expiring + this.#slots[partsOf(bank)].tree.size;
-    return staged || rows === 0 ? undefined : bank;
+    const tableSet = otherTableSet(live);
+    const { size, expiring } = this.#slots[tableSet].lmdb;
+    const rows = size + expiring + this.#slots[partsOf(tableSet)].lmdb.size;
+    return staged || rows === 0 ? undefined : tableSet;
   }
 
   #scheduleSweep(delayMs = SWEEP_MS): void {
@@ -334,4 +334,4 @@ function sizeOf(layers: readonly Layer[]): Size {
 }
 
 /** Whether writing the top layer makes the middle one unnecessary. */
-const isNeedless = ({ top, middle }: Layers): boolean => top.overlay.hidesBeneath || middle.overlay.isEmpty;
+const isNeedless = ({ top, middle }: Layers): boolean => top.overlay.hidesLower || middle.overlay.isEmpty;

@@ -68,7 +68,7 @@ export const SMALL_WRITES = lines(`
 
 /** Commands that have a bound of their own. */
 export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
-  "a trial of all their writes together": ["exec", "restore", "replacement", "evalsha"],
+  "a dry run of all their writes together": ["exec", "restore", "replacement", "evalsha"],
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
   "the size of a transaction": ["multi", "discard", "watch", "unwatch"],
   "the memory for unread output": ["publish", "spublish", "monitor"],

@@ -1,11 +1,11 @@
 /** Data with every type and encoding of Redis 7.0, and questions about it. */
-import type { Words } from "./beside.ts";
+import type { Words } from "./conversation.ts";
 
 export const many = (count: number, make: (i: number) => string[]) =>
   Array.from({ length: count }, (_, i) => make(i)).flat();
 
 /** Every encoding that Redis has for its types. */
-export const MADE: readonly Words[] = [
+export const SETUP_COMMANDS: readonly Words[] = [
   ["set", "text", "hello \xff\x00"],
   ["set", "number", "12345"],
   ["set", "small", "-7"],
@@ -38,7 +38,7 @@ export const MADE: readonly Words[] = [
  * Commands whose answers must be equal. Redis has its own order for large sets and hashes, so only some of their
  * members are compared.
  */
-export const ASKED: readonly Words[] = [
+export const READ_COMMANDS: readonly Words[] = [
   ["dbsize"],
   ["function", "list", "withcode"],
   ["fcall", "size", "0"],

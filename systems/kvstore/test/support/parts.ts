@@ -1,15 +1,15 @@
 /** Keeps parts in memory, for tests of collections without a store. */
 import { type Span, spanOf } from "../../src/store/bytes.ts";
-import type { Parts, RangeQuery, Row } from "../../src/store/keyspace.ts";
+import type { PartsTable, RangeQuery, Row } from "../../src/store/keyspace.ts";
 
-export class MemoryParts implements Parts {
+export class MemoryParts implements PartsTable {
   readonly rows = new Map<string, Buffer>();
 
   value(key: Uint8Array): Buffer | undefined {
     return this.rows.get(idOf(key))?.subarray(1);
   }
 
-  roomFor(key: Uint8Array, length: number): Buffer {
+  allocate(key: Uint8Array, length: number): Buffer {
     const stored = Buffer.alloc(1 + length);
     this.rows.set(idOf(key), stored);
     return stored.subarray(1);
@@ -20,13 +20,13 @@ export class MemoryParts implements Parts {
     return value && spanOf(value);
   }
 
-  own(key: Uint8Array): Span | undefined {
+  findWritable(key: Uint8Array): Span | undefined {
     return this.find(key);
   }
 
   splice(key: Uint8Array, from: number, to: number, length: number): Span {
     const before = this.value(key) ?? Buffer.alloc(0);
-    const changed = this.roomFor(key, before.length - (to - from) + length);
+    const changed = this.allocate(key, before.length - (to - from) + length);
     before.copy(changed, 0, 0, from);
     before.copy(changed, from + length, to);
     return spanOf(changed);

@@ -22,7 +22,7 @@ const SECRET = "a secret that only the members of this test know";
 
 export const shardsOf = ({ replica }: Member): Shards => replica.shards as Shards;
 
-export class Sharded implements AsyncDisposable {
+export class ShardedStore implements AsyncDisposable {
   readonly groups: Group[] = [];
   readonly #listeners = new Set<() => void>();
   readonly #members: number;
@@ -36,8 +36,8 @@ export class Sharded implements AsyncDisposable {
   }
 
   /** Resolves once each shard has a primary. Slots may still be moving: see `balanced`. */
-  static async create(options: ShardedOptions = {}): Promise<Sharded> {
-    const sharded = new Sharded(options);
+  static async create(options: ShardedOptions = {}): Promise<ShardedStore> {
+    const sharded = new ShardedStore(options);
     await Promise.all(Array.from({ length: options.shards ?? 2 }, (_, shard) => sharded.addShard(shard)));
     return sharded;
   }
@@ -81,7 +81,7 @@ export class Sharded implements AsyncDisposable {
   async balanced(): Promise<void> {
     const members = (): readonly Member[] => this.groups.flatMap((group) => group.members);
     const isDone = (member: Member): boolean =>
-      shardsOf(member).progress().isBalanced && member.replica.store.fence.record?.outgoing === undefined;
+      shardsOf(member).progress().isBalanced && member.replica.store.ownership.record?.outgoing === undefined;
     await until(() => members().every(isDone), "the slots to be even", 120_000);
   }
 
@@ -90,7 +90,7 @@ export class Sharded implements AsyncDisposable {
     const slot = slotOf(Buffer.from(key));
     const serves = (member: Member): boolean =>
       member.replica.log.status().role === "primary" &&
-      member.replica.store.fence.record !== undefined &&
+      member.replica.store.ownership.record !== undefined &&
       shardsOf(member).route(slot, true).kind === "serve";
     const find = (): Member | undefined => this.groups.flatMap((group) => group.members).find(serves);
     return (await poll(find, Boolean)) as Member;
@@ -133,7 +133,7 @@ export const connectTo = ({ replica }: Member): Promise<Client> =>
   Client.open({ host: HOST, port: replica.server.port, timeoutMs: 60_000 });
 
 /** Runs one command on a connection of its own. */
-export async function askOf(member: Member, ...words: readonly (string | Uint8Array)[]): Promise<Reply> {
+export async function callOn(member: Member, ...words: readonly (string | Uint8Array)[]): Promise<Reply> {
   await using client = await connectTo(member);
   return await client.call(...words);
 }

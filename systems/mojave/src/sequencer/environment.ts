@@ -3,7 +3,7 @@
  * alone.
  */
 import { connectKube } from "@coracle/kube";
-import type { Arbiter, Candidacy, PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
+import type { Candidacy, LeaderElection, PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
 import {
   createElection,
   discover,
@@ -23,7 +23,7 @@ export interface ClusterEnvironment {
   /** The name of this sequencer among the others. */
   readonly id: string;
   readonly lease: string;
-  readonly arbiter: Arbiter & Pick<Election, "start" | "stop">;
+  readonly arbiter: LeaderElection & Pick<Election, "start" | "stop">;
   readonly peers: PeerDirectory | undefined;
   readonly proof: ReplicatedLogOptions["proof"];
   /** The current address of another sequencer. */

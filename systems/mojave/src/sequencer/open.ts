@@ -13,7 +13,7 @@ import {
   WriteQueue,
 } from "@coracle/evm";
 import {
-  type Arbiter,
+  type LeaderElection,
   type OpenReplicatedLog,
   openReplicatedLog,
   type PeerDirectory,
@@ -47,7 +47,7 @@ export interface SequencerOptions
   readonly network: Network;
   /** The name of the Lease that decides who leads. The other sequencers' log must have the same name. */
   readonly lease: string;
-  readonly arbiter: Arbiter;
+  readonly arbiter: LeaderElection;
   /** Undefined if this sequencer is alone. It then opens no port for others. */
   readonly peers: PeerDirectory | undefined;
   readonly host: string;

@@ -7,7 +7,7 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client, chunksFrom, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
-import type { Found } from "../../rdb/content.ts";
+import type { SnapshotRows } from "../../rdb/content.ts";
 import type { ShardLayout } from "../../server/cluster/layout.ts";
 import { SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
 import type { SnapshotHeader } from "../../store/snapshot.ts";
@@ -15,19 +15,19 @@ import { PARTIAL } from "../backup-file.ts";
 import type { BackupOptions, Snapshot } from "../backup-options.ts";
 import { replicaAmong } from "../members.ts";
 import { keysIn } from "../snapshot-keys.ts";
-import { allEnded, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
-import { mergeCopies, type ShardCopy, surveyOf } from "./merge.ts";
+import { allSettledOrThrow, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
+import { mergeCopies, type ShardCopy, summarizeSnapshot } from "./merge.ts";
 
 /** Slots count as missing once so many attempts in a row have not found them. A handover hides them for less. */
 const MISSES = 4;
 const ADVICE = "If a shard is lost for good, --allow-missing-slots saves the others.";
 
 /** A snapshot of which only the header has been read. */
-interface Begun extends AsyncDisposable {
+interface OpenSnapshot extends AsyncDisposable {
   readonly host: string;
   readonly file: string;
   readonly header: SnapshotHeader;
-  readonly content: AsyncIterable<Found>;
+  readonly content: AsyncIterable<SnapshotRows>;
 }
 
 /** The copies of the shards lie in the folder until the snapshot is disposed of. */
@@ -70,8 +70,12 @@ function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
       const begun = all.filter(({ header }) => slotsIn(header).length > 0);
       const missing = missingIn(begun.map(({ header }) => header));
       if (!missing || begun.length === 0 || !mayLack(missing)) return undefined;
-      const copies = begun.map(async ({ file, header, content }) => ({ file, header, ...(await surveyOf(content)) }));
-      return { copies: await allEnded(copies), missing, from: begun.map(({ host }) => host).join(", ") };
+      const copies = begun.map(async ({ file, header, content }) => ({
+        file,
+        header,
+        ...(await summarizeSnapshot(content)),
+      }));
+      return { copies: await allSettledOrThrow(copies), missing, from: begun.map(({ host }) => host).join(", ") };
     } finally {
       for (const one of all) await one[Symbol.asyncDispose]();
     }
@@ -80,7 +84,7 @@ function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
 
 const isUnreachable = (error: unknown): boolean => error instanceof KvStoreError && error.code === "connection";
 
-async function begin({ target, fromReplica }: BackupOptions, shard: ShardLayout, file: string): Promise<Begun> {
+async function begin({ target, fromReplica }: BackupOptions, shard: ShardLayout, file: string): Promise<OpenSnapshot> {
   const members = shard.members.map((member) => targetAt(target, member));
   const member: Target = fromReplica
     ? await replicaAmong(members, `of shard ${shard.shard}`)

@@ -1,11 +1,11 @@
 /** The CLI's `readrange` and `batchput` for a sharded store, where their keys may be in several shards. */
 
-import { callOnce, following, type Target } from "../../client/client.ts";
+import { callOnce, followRedirects, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import { itemsOf, OK, type Reply } from "../../reply.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
 import { slotOf } from "../../shards/slot.ts";
-import { allEnded, coverAllSlots, jsonIn, primaryTarget, withAllSlots } from "./layout.ts";
+import { allSettledOrThrow, coverAllSlots, jsonIn, primaryTarget, withAllSlots } from "./layout.ts";
 
 const LAYOUT = ["CLUSTER", "LAYOUT"];
 
@@ -16,8 +16,8 @@ const pairsOf = <T>(items: readonly T[]): (readonly [T, T])[] =>
 export function readRange(target: Target, words: readonly string[]): Promise<Reply> {
   return withAllSlots(target, async (owners) => {
     const primaries = owners.map((shard) => primaryTarget(target, shard));
-    const answers = await allEnded(
-      primaries.map((primary) => following(primary, (client) => client.callAll([LAYOUT, words, LAYOUT]))),
+    const answers = await allSettledOrThrow(
+      primaries.map((primary) => followRedirects(primary, (client) => client.callAll([LAYOUT, words, LAYOUT]))),
     );
     const servedAt = (index: number) => answers.map((replies) => jsonIn<Layout>(replies[index]).served);
     const [before, after] = [servedAt(0), servedAt(2)];

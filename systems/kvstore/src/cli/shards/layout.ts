@@ -1,6 +1,6 @@
 /** Finds the shards of a kvstore through any of its members. */
 import { setTimeout as delay } from "node:timers/promises";
-import { callOnce, show, type Target } from "../../client/client.ts";
+import { callOnce, formatReply, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
@@ -10,7 +10,7 @@ import type { ShardMember } from "../../shards/topology.ts";
 /** The errors of a kvstore without the setting SHARDS, and of older versions. */
 const NO_SHARDS = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/;
 
-export const jsonIn = <T>(reply: Reply | undefined): T => JSON.parse(show(reply ?? null)) as T;
+export const jsonIn = <T>(reply: Reply | undefined): T => JSON.parse(formatReply(reply ?? null)) as T;
 
 /** Undefined for a kvstore without shards. */
 export const readLayout = (target: Target): Promise<Layout | undefined> =>
@@ -66,7 +66,7 @@ export async function withAllSlots<T>(
 }
 
 /** Like `Promise.all`, but rejects only once all have ended, so that the caller can clean up behind them. */
-export async function allEnded<T>(work: readonly Promise<T>[]): Promise<T[]> {
+export async function allSettledOrThrow<T>(work: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(work);
   return Promise.all(work);
 }

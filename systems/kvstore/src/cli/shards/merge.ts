@@ -2,44 +2,44 @@
  * Joins the snapshots of all shards into one, as a store without shards would have made it. So a backup has one format,
  * and goes into any number of shards.
  *
- * Each shard numbers its large collections from 1 (store/collections/spread.ts). They get new ids without gaps, in the
+ * Each shard numbers its large collections from 1 (store/collections/parts.ts). They get new ids without gaps, in the
  * order of the shards and the old ids, so that their rows stay sorted.
  */
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
-import type { Found } from "../../rdb/content.ts";
-import { decode, encode, type Kind, spreadIdIn, typeOf } from "../../store/collections/head.ts";
-import { hasNoOwner, ownerOf } from "../../store/collections/spread.ts";
+import type { SnapshotRows } from "../../rdb/content.ts";
+import { type CollectionType, collectionIdIn, decode, encode, typeOf } from "../../store/collections/head.ts";
+import { collectionIdOf, isSystemRow } from "../../store/collections/parts.ts";
 import { FORMAT_MARK_KEY } from "../../store/format-mark.ts";
 import type { Row } from "../../store/keyspace.ts";
-import { isMark } from "../../store/metadata.ts";
+import { isVersionRow } from "../../store/metadata.ts";
 import { encodeInPieces, type SnapshotHeader } from "../../store/snapshot.ts";
 import { expiryIn, storedValue } from "../../store/value.ts";
-import type { Content } from "../backup-file.ts";
+import type { BackupRows } from "../backup-file.ts";
 import { keysIn } from "../snapshot-keys.ts";
 
 const ID_BYTES = 6;
 const MARK_BYTES = 8;
 
-interface Survey {
+interface SnapshotSummary {
   /** Those of the large collections, in order. */
   readonly ids: readonly number[];
   /** Users, function libraries and loaded scripts. */
   readonly metadata: readonly Row[];
 }
 
-export interface ShardCopy extends Survey {
+export interface ShardCopy extends SnapshotSummary {
   readonly file: string;
   readonly header: SnapshotHeader;
 }
 
 /** Reads a snapshot to its end. */
-export async function surveyOf(content: AsyncIterable<Found>): Promise<Survey> {
+export async function summarizeSnapshot(content: AsyncIterable<SnapshotRows>): Promise<SnapshotSummary> {
   const ids: number[] = [];
   const metadata: Row[] = [];
   for await (const part of content) {
-    if ("parts" in part) for (const row of part.parts) if (hasNoOwner(row.key)) metadata.push(row);
-    if ("rows" in part) ids.push(...part.rows.flatMap(({ stored }) => spreadIdIn(stored) ?? []));
+    if ("parts" in part) for (const row of part.parts) if (isSystemRow(row.key)) metadata.push(row);
+    if ("rows" in part) ids.push(...part.rows.flatMap(({ stored }) => collectionIdIn(stored) ?? []));
   }
   return { ids: ids.sort((a, b) => a - b), metadata };
 }
@@ -53,14 +53,15 @@ export function mergeCopies(copies: readonly ShardCopy[]): AsyncGenerator<Buffer
   return encodeInPieces({ epoch, index, timeMs, hasShardsFormat }, mergedContent(copies, hasShardsFormat));
 }
 
-async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boolean): AsyncGenerator<Content> {
+async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boolean): AsyncGenerator<BackupRows> {
   let lastId = 0;
   const renumbered = copies.map(({ file, ids }) => ({ file, newIds: new Map(ids.map((id) => [id, ++lastId])) }));
   for await (const rows of inKeyOrder(renumbered.map(({ file, newIds }) => rowsIn(file, newIds)))) yield { rows };
   yield { parts: [...ownRows(lastId, hasShardsFormat), ...mergedMetadata(copies)].sort(byKey) };
   for (const { file, newIds } of renumbered)
     for await (const part of keysIn(createReadStream(file)))
-      if ("parts" in part) yield { parts: part.parts.flatMap((row) => partWith(newIds.get(ownerOf(row.key)), row)) };
+      if ("parts" in part)
+        yield { parts: part.parts.flatMap((row) => partWith(newIds.get(collectionIdOf(row.key)), row)) };
 }
 
 /** The rows that the store keeps about its collections and its format, and that `keysIn` leaves out. */
@@ -78,7 +79,7 @@ function mergedMetadata(copies: readonly ShardCopy[]): readonly Row[] {
   const metadata = copies.toReversed().flatMap((copy) => copy.metadata);
   const byName = new Map(metadata.map((row) => [row.key.toString("latin1"), row]));
   return [...byName.values()].map((row) =>
-    isMark(row.key) ? { key: row.key, stored: storedValue(randomBytes(MARK_BYTES)) } : row,
+    isVersionRow(row.key) ? { key: row.key, stored: storedValue(randomBytes(MARK_BYTES)) } : row,
   );
 }
 
@@ -86,9 +87,9 @@ async function* rowsIn(file: string, newIds: ReadonlyMap<number, number>): Async
   for await (const part of keysIn(createReadStream(file)))
     if ("rows" in part && part.rows.length > 0)
       yield part.rows.map(({ key, stored }) => {
-        const id = newIds.get(spreadIdIn(stored) ?? 0);
+        const id = newIds.get(collectionIdIn(stored) ?? 0);
         if (id === undefined) return { key, stored };
-        return { key, stored: encode(typeOf(stored) as Kind, { ...decode(stored), id }, expiryIn(stored)) };
+        return { key, stored: encode(typeOf(stored) as CollectionType, { ...decode(stored), id }, expiryIn(stored)) };
       });
 }
 

@@ -2,19 +2,19 @@
 
 import { callOnce, type Target } from "../../client/client.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
-import type { Progress } from "../../shards/types.ts";
+import type { ReshardProgress } from "../../shards/types.ts";
 import { tableOf } from "../status.ts";
 import { jsonIn, readLayout } from "./layout.ts";
 
 export interface ShardsStatus {
   readonly layout: Layout;
-  readonly progress: Progress;
+  readonly progress: ReshardProgress;
 }
 
 /** Undefined for a kvstore without shards. */
 export async function readShardsStatus(target: Target): Promise<ShardsStatus | undefined> {
   const layout = await readLayout(target);
-  return layout && { layout, progress: jsonIn<Progress>(await callOnce(target, "CLUSTER", "PROGRESS")) };
+  return layout && { layout, progress: jsonIn<ReshardProgress>(await callOnce(target, "CLUSTER", "PROGRESS")) };
 }
 
 export function shardsText({ layout, progress }: ShardsStatus): string {

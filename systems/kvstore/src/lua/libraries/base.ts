@@ -1,7 +1,7 @@
 /** Lua's basic functions, which are global. */
 import type { Arguments, Library } from "../arguments.ts";
 import type { Machine } from "../machine.ts";
-import { OutOfTime } from "../machine.ts";
+import { ScriptLimitError } from "../machine.ts";
 import { call } from "../operators.ts";
 import { LuaTable } from "../table.ts";
 import { isTrue, LuaError, type LuaFunction, numberIn, toText, typeOf, type Value } from "../values.ts";
@@ -36,7 +36,7 @@ function protectedCall(machine: Machine, run: LuaFunction, handler?: LuaFunction
   try {
     return [true, ...run([])];
   } catch (error) {
-    if (error instanceof OutOfTime) throw error;
+    if (error instanceof ScriptLimitError) throw error;
     const value = caught(machine, error);
     machine.reset(depth);
     return [false, ...(handler ? handler([value]) : [value])];

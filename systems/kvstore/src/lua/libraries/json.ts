@@ -1,10 +1,10 @@
 /** The Lua library `cjson`, as in Redis: encodes and decodes JSON. */
 import type { Arguments, Library } from "../arguments.ts";
-import { LuaTable, Token } from "../table.ts";
+import { LightUserdata, LuaTable } from "../table.ts";
 import { shortText, typeOf, type Value } from "../values.ts";
 import { JSON_SETTERS } from "./json-settings.ts";
 
-export const JSON_NULL = new Token();
+export const JSON_NULL = new LightUserdata();
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: those are the ones.
 const SPECIAL = /["\\/\x00-\x1f\x7f]/g;
@@ -113,7 +113,7 @@ function fromJson(args: Arguments, value: unknown, depth: number): Value {
 export const JSON_LIBRARY: Library = {
   encode: (args) => {
     const text = encode(args, args.any(1), 0);
-    args.machine.room(text.length);
+    args.machine.checkStringLength(text.length);
     return [text];
   },
   decode: (args) => [decode(args)],

@@ -53,7 +53,7 @@ function replace(args: Arguments): readonly Value[] {
     const old = text.slice(match.start, match.end);
     result += text.slice(kept, match.start) + substitute(match, old);
     kept = match.end;
-    args.machine.room(result.length);
+    args.machine.checkStringLength(result.length);
     if (++count >= limit) break;
   }
   return [result + text.slice(kept), count];
@@ -109,7 +109,7 @@ export const STRING_LIBRARY: Library = {
   lower: (args) => [shifted(args.text(1), 0x41, 0x20)],
   rep: (args) => {
     const [text, count] = [args.text(1), Math.max(0, args.integer(2))];
-    args.machine.room(text.length * count);
+    args.machine.checkStringLength(text.length * count);
     return [text === "" ? "" : text.repeat(count)];
   },
   reverse: (args) => [Buffer.from(args.text(1), "latin1").reverse().toString("latin1")],

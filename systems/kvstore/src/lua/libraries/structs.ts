@@ -85,7 +85,7 @@ function pack(args: Arguments): readonly Value[] {
             : integerBytes(args.number(++position), item);
     const padding = paddingAt(offset, item);
     offset += padding + bytes.length;
-    args.machine.room(offset);
+    args.machine.checkStringLength(offset);
     parts.push(Buffer.alloc(padding), bytes);
   }
   return [Buffer.concat(parts).toString("latin1")];

@@ -15,7 +15,7 @@ function concat(args: Arguments): readonly Value[] {
     if (part === undefined)
       throw args.machine.error(`invalid value (${typeOf(table.get(at))}) at index ${at} in table for 'concat'`);
     length += part.length + separator.length;
-    args.machine.room(length);
+    args.machine.checkStringLength(length);
     parts.push(part);
   }
   return [parts.join(separator)];

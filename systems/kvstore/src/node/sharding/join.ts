@@ -8,7 +8,7 @@ import { replaceFile } from "@coracle/wal";
 import { KvStoreError, systemCode } from "../../errors.ts";
 import type { ServerSettings } from "../settings.ts";
 import { type Layout, layoutFrom, layoutIn } from "./layout.ts";
-import { type FirstLease, type Membership, type Placement, type PlacementFacts, placeMember } from "./placement.ts";
+import { type FirstLease, type Membership, type Placement, type PlacementInputs, placeMember } from "./placement.ts";
 import { readShardSettings } from "./shard-settings.ts";
 
 const MEMBERSHIP_FILE = "shard.json";
@@ -24,14 +24,14 @@ export interface JoinOptions {
   readonly logger: Logger;
 }
 
-export interface Joined {
+export interface JoinedShard {
   readonly shard: number;
   /** Undefined while the store has no shards. */
   readonly layout: Layout | undefined;
 }
 
 /** Waits as long as it must, and says why in the log and to the readiness probe. */
-export async function joinShard(options: JoinOptions): Promise<Joined> {
+export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
   const { settings, health, logger } = options;
   let lastReason = "";
   let renewedAt: string | undefined;
@@ -56,7 +56,7 @@ export async function joinShard(options: JoinOptions): Promise<Joined> {
 
 async function decide(
   { set, ordinal, settings }: JoinOptions,
-  seen: Pick<PlacementFacts, "lease" | "isRenewed" | "dataId">,
+  seen: Pick<PlacementInputs, "lease" | "isRenewed" | "dataId">,
 ): Promise<Placement> {
   return placeMember({
     set,
@@ -80,7 +80,7 @@ const readLease = (access: JoinOptions["firstLease"]): Promise<ReadLease | undef
   );
 
 /** The membership is written last. So after a crash, what is left of the data is deleted at the next start. */
-async function startEmpty(dataDir: string, { shard, layout }: Joined & { layout: Layout }) {
+async function startEmpty(dataDir: string, { shard, layout }: JoinedShard & { layout: Layout }) {
   for (const folder of ["state", "log"]) await rm(join(dataDir, folder), { recursive: true, force: true });
   await writeMembership(dataDir, { shard, ...layout });
 }

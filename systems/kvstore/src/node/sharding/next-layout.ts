@@ -3,12 +3,12 @@
  */
 import type { LogStatus } from "@coracle/lease-log";
 import { SLOTS } from "../../shards/slot.ts";
-import type { Progress } from "../../shards/types.ts";
-import { KNOWS_SHARDS } from "../../store/versions.ts";
+import type { ReshardProgress } from "../../shards/types.ts";
+import { SHARDS_VERSION } from "../../store/versions.ts";
 import { type Layout, podNames } from "./layout.ts";
 import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
 
-export interface LayoutFacts {
+export interface LayoutInputs {
   /** The name of the StatefulSet. */
   readonly set: string;
   readonly settings: ShardSettings;
@@ -31,12 +31,12 @@ export interface NextLayout {
   readonly waitsFor?: string;
 }
 
-export function nextLayout(facts: LayoutFacts): NextLayout {
-  const { set, settings, layout, ready } = facts;
+export function nextLayout(inputs: LayoutInputs): NextLayout {
+  const { set, settings, layout, ready } = inputs;
   const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD } = settings;
   if (shards === undefined) return { layout };
   if (layout === undefined) {
-    const obstacle = obstacleOf(facts, shards, membersPerShard);
+    const obstacle = blockerOf(inputs, shards, membersPerShard);
     if (obstacle !== undefined) return { layout, waitsFor: `SHARDS is set, but ${obstacle}` };
     // The pods of other shards wait for a layout, so none of them is ready yet.
     return { layout: { membersPerShard, shards: 1 } };
@@ -50,17 +50,17 @@ export function nextLayout(facts: LayoutFacts): NextLayout {
 }
 
 /** The first layout is final, and takes members out of shard 0. So it is only written if shard 0 is well without them. */
-function obstacleOf(facts: LayoutFacts, shards: number, members: number): string | undefined {
-  const { set, log, minInSync, isReplicated } = facts;
+function blockerOf(inputs: LayoutInputs, shards: number, members: number): string | undefined {
+  const { set, log, minInSync, isReplicated } = inputs;
   if (!isReplicated) return "REPLICATION_ENABLED is false. For shards without replicas, set MEMBERS_PER_SHARD to 1.";
   if (log.mode === "async" && shards > 1) return "slots can't move while REPLICATION_MODE is async.";
   if (minInSync > members) return `MIN_IN_SYNC is ${minInSync}, and a shard would have only ${members} members.`;
   const behind = podNames(set, 0, members).filter((name) => !log.inSync.includes(name));
   if (behind.length > 0) return `shard 0 needs ${behind.join(", ")} in sync first (MEMBERS_PER_SHARD is ${members}).`;
   const older = log.replicas
-    .filter(({ id, commandsVersion }) => commandsVersion < KNOWS_SHARDS && log.inSync.includes(id))
+    .filter(({ id, commandsVersion }) => commandsVersion < SHARDS_VERSION && log.inSync.includes(id))
     .map(({ id }) => id);
-  return older.length > 0 ? `${older.join(", ")} must run this version first.` : facts.whyNotData()?.concat(".");
+  return older.length > 0 ? `${older.join(", ")} must run this version first.` : inputs.whyNotData()?.concat(".");
 }
 
 /**
@@ -70,7 +70,7 @@ function obstacleOf(facts: LayoutFacts, shards: number, members: number): string
 export function neededReplicas(
   layout: Layout,
   before: number | undefined,
-  progress: Progress | undefined,
+  progress: ReshardProgress | undefined,
 ): number | undefined {
   const wanted = layout.shards * layout.membersPerShard;
   if (progress?.isBalanced && progress.wanted === layout.shards) return wanted;

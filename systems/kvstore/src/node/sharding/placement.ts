@@ -19,7 +19,7 @@ export interface FirstLease {
   readonly data: { readonly dataId: string; readonly members: readonly string[] } | undefined;
 }
 
-export interface PlacementFacts {
+export interface PlacementInputs {
   readonly set: string;
   readonly ordinal: number;
   readonly settings: ShardSettings;
@@ -41,11 +41,11 @@ export type Placement =
 const wait = (reason: string): Placement => ({ kind: "wait", reason });
 const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start", shard: 0, layout });
 
-export function placeMember(facts: PlacementFacts): Placement {
-  const { ordinal, membership, lease } = facts;
+export function placeMember(inputs: PlacementInputs): Placement {
+  const { ordinal, membership, lease } = inputs;
   if (membership) return asBefore(ordinal, membership, lease?.layout);
-  if (!lease?.layout) return withoutLayout(facts);
-  return shardOf(ordinal, lease.layout) === 0 ? inFirstShard(lease.layout) : inLaterShard(facts, lease.layout);
+  if (!lease?.layout) return withoutLayout(inputs);
+  return shardOf(ordinal, lease.layout) === 0 ? inFirstShard(lease.layout) : inLaterShard(inputs, lease.layout);
 }
 
 function asBefore(ordinal: number, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
@@ -56,7 +56,7 @@ function asBefore(ordinal: number, { shard, ...layout }: Membership, current: La
   );
 }
 
-function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementFacts): Placement {
+function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementInputs): Placement {
   const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD } = settings;
   if (shards === undefined || dataId !== undefined) return inFirstShard(undefined);
   if (lease === undefined) return wait("SHARDS is set, and the Lease of shard 0 can't be read");
@@ -67,7 +67,7 @@ function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementFacts
   return inFirstShard(lease.data === undefined ? { membersPerShard, shards } : undefined);
 }
 
-function inLaterShard({ set, ordinal, dataId, lease, isRenewed }: PlacementFacts, layout: Layout): Placement {
+function inLaterShard({ set, ordinal, dataId, lease, isRenewed }: PlacementInputs, layout: Layout): Placement {
   const shard = shardOf(ordinal, layout);
   if (dataId === undefined) return { kind: "start-empty", shard, layout };
   if (dataId !== lease?.data?.dataId)

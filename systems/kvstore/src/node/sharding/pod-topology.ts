@@ -5,7 +5,7 @@
 import { inSyncOf, type PeerDirectory } from "@coracle/lease-log";
 import type { Discovery, LeaseRecord, Peer } from "@coracle/pod";
 import type { Endpoint, ShardGroup, ShardMember, Topology } from "../../shards/topology.ts";
-import type { Joined } from "./join.ts";
+import type { JoinedShard } from "./join.ts";
 import { type Annotations, type Layout, layoutIn, ordinalOf, SHARD_LABEL, shardOf } from "./layout.ts";
 
 /**
@@ -17,7 +17,7 @@ export const PRIMARY_ROLES = { serving: "master", idle: "idle" } as const;
 /** An annotation of a pod: where clients reach it, as HOST:PORT, if not at the pod's own address. */
 const ADDRESS_ANNOTATION = "coracle.dev/announce-address";
 
-export interface PodTopologyOptions extends Joined {
+export interface PodTopologyOptions extends JoinedShard {
   readonly set: string;
   readonly pods: Pick<Discovery, "peers" | "subscribe">;
   readonly clientPort: number;

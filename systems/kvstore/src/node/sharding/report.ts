@@ -1,6 +1,6 @@
 /** Builds the report that `/shards` on the health port serves to `coracle status`, `scale` and `drill`. Pure. */
 import type { ShardGroup } from "../../shards/topology.ts";
-import type { Progress } from "../../shards/types.ts";
+import type { ReshardProgress } from "../../shards/types.ts";
 import type { Layout } from "./layout.ts";
 import type { ShardSettings } from "./shard-settings.ts";
 
@@ -16,7 +16,7 @@ export interface ShardsReport {
   /** With fewer pods, slots may be unavailable. 0 while that is not known. */
   readonly minReplicas: number;
   readonly shards: readonly ShardRow[];
-  readonly moves: Progress["moves"];
+  readonly moves: ReshardProgress["moves"];
   readonly slotsLeft: number;
   readonly slotsUnavailable: number;
   /** What needs the operator if it lasts, as sentences. */
@@ -31,7 +31,7 @@ export interface ShardRow {
   readonly keys: number;
 }
 
-export interface ReportFacts {
+export interface ReportInputs {
   readonly set: string;
   readonly settings: ShardSettings;
   readonly layout: Layout | undefined;
@@ -40,19 +40,19 @@ export interface ReportFacts {
   readonly waitsFor: string | undefined;
   readonly minReplicas: number;
   readonly groups: readonly ShardGroup[];
-  readonly progress: Progress | undefined;
+  readonly progress: ReshardProgress | undefined;
 }
 
-export function reportOf(facts: ReportFacts): ShardsReport {
-  const { settings, layout, isCoordinator, minReplicas, progress, waitsFor } = facts;
-  const problems = [settings.problem, waitsFor, ...(layout ? mistakesOf(facts, layout) : [])];
+export function reportOf(inputs: ReportInputs): ShardsReport {
+  const { settings, layout, isCoordinator, minReplicas, progress, waitsFor } = inputs;
+  const problems = [settings.problem, waitsFor, ...(layout ? mistakesOf(inputs, layout) : [])];
   return {
     setting: settings.shards ?? null,
     layout: layout ?? null,
     isCoordinator,
     isBalanced: progress?.isBalanced === true && progress.wanted === layout?.shards,
     minReplicas,
-    shards: layout ? rowsOf(facts) : [],
+    shards: layout ? rowsOf(inputs) : [],
     moves: progress?.moves ?? [],
     slotsLeft: progress?.slotsLeft ?? 0,
     slotsUnavailable: progress?.slotsUnavailable ?? 0,
@@ -62,7 +62,7 @@ export function reportOf(facts: ReportFacts): ShardsReport {
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
-function rowsOf({ groups, progress }: ReportFacts): ShardRow[] {
+function rowsOf({ groups, progress }: ReportInputs): ShardRow[] {
   const numbers = new Set([...groups, ...(progress?.shards ?? [])].map(({ shard }) => shard));
   return [...numbers]
     .sort((a, b) => a - b)
@@ -74,7 +74,7 @@ function rowsOf({ groups, progress }: ReportFacts): ShardRow[] {
     });
 }
 
-function mistakesOf({ set, settings, groups, minReplicas }: ReportFacts, layout: Layout): (string | undefined)[] {
+function mistakesOf({ set, settings, groups, minReplicas }: ReportInputs, layout: Layout): (string | undefined)[] {
   const { membersPerShard = layout.membersPerShard } = settings;
   const isLastPodThere =
     minReplicas === 0 || groups.some(({ members }) => members.some(({ id }) => id === `${set}-${minReplicas - 1}`));

@@ -5,23 +5,23 @@
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import { EASY_FILL } from "../../server/proposer.ts";
+import { THROTTLE_FILL } from "../../server/proposer.ts";
 import type { KvServer } from "../../server/server.ts";
 import type { WireBus } from "../../shards/bus.ts";
-import { Mover, type MoverPorts, TICK_MS } from "../../shards/mover.ts";
+import { type MoverPorts, SlotMover, TICK_MS } from "../../shards/mover.ts";
 import { joinedTo } from "../../shards/plan.ts";
 import { progressOf } from "../../shards/progress.ts";
 import { ownSlots, type ShardRecord } from "../../shards/record.ts";
-import { Router } from "../../shards/routes.ts";
+import { SlotRouter } from "../../shards/routes.ts";
 import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
-import { type Message, Statuses } from "../../shards/status.ts";
+import { type Message, StatusTable } from "../../shards/status.ts";
 import type { Topology } from "../../shards/topology.ts";
-import type { Claim, Progress, Route, Shards } from "../../shards/types.ts";
+import type { ReshardProgress, Route, Shards, SlotClaim } from "../../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
 import { operation } from "../../store/operations.ts";
 import { SlotCopy } from "../../store/slots/copy.ts";
 import { startSweep } from "../../store/slots/sweep.ts";
-import { obstaclesOf, type ShardBackend, whyNotSharded } from "./obstacles.ts";
+import { moveBlockersOf, type ShardBackend, whyNotSharded } from "./move-blockers.ts";
 
 export interface ShardMemberOptions extends ShardBackend {
   readonly id: string;
@@ -42,14 +42,14 @@ export class MemberShards implements Shards {
   readonly bus: WireBus;
   isOn = false;
   readonly #options: ShardMemberOptions;
-  readonly #statuses = new Statuses(() => performance.now());
+  readonly #statuses = new StatusTable(() => performance.now());
   readonly #listeners = new Set<() => void>();
   readonly #leftListeners = new Set<(slots: SlotRanges) => void>();
   /** One for each hold: tells the holder if the slots are at rest. */
   readonly #holds = new Set<() => void>();
   #server: Server | undefined;
   #subscriptions: readonly (() => void)[] = [];
-  #mover: Mover | undefined;
+  #mover: SlotMover | undefined;
   #epoch = 0;
   #timer: NodeJS.Timeout | undefined;
   #opening: Promise<void> | undefined;
@@ -57,7 +57,7 @@ export class MemberShards implements Shards {
   #wasAlone = false;
   #refusal: string | undefined;
   /** Undefined while `isOn` is false. */
-  #router: Router | undefined;
+  #router: SlotRouter | undefined;
   #owned: SlotRanges = [];
 
   constructor(options: ShardMemberOptions) {
@@ -95,7 +95,7 @@ export class MemberShards implements Shards {
     const { role, epoch } = this.#options.log.status();
     if (role !== "primary" || epoch !== this.#epoch) this.#endTerm();
     this.#epoch = epoch;
-    if (role === "primary") this.#mover ??= new Mover(this.#portsFor(this.#server));
+    if (role === "primary") this.#mover ??= new SlotMover(this.#portsFor(this.#server));
   }
 
   async stop(): Promise<void> {
@@ -124,11 +124,11 @@ export class MemberShards implements Shards {
     return this.#router?.route(slot, isWrite) ?? SERVE;
   }
 
-  map(): readonly Claim[] {
+  map(): readonly SlotClaim[] {
     return this.#router?.claims ?? NO_CLAIMS;
   }
 
-  progress(): Progress {
+  progress(): ReshardProgress {
     const present = this.topology.groups().map(({ shard }) => shard);
     return progressOf(this.#storeId, this.#statuses, this.topology.wanted(), present);
   }
@@ -161,7 +161,7 @@ export class MemberShards implements Shards {
   }
 
   get #record(): ShardRecord | undefined {
-    return this.#options.store.fence.record;
+    return this.#options.store.ownership.record;
   }
 
   get #storeId(): string | undefined {
@@ -224,7 +224,7 @@ export class MemberShards implements Shards {
     const record = this.#record;
     for (const check of this.#holds) check();
     this.isOn = record !== undefined || this.#isOnWithoutRecord();
-    this.#router = this.isOn ? (this.#router ?? new Router(this.topology.shard)) : undefined;
+    this.#router = this.isOn ? (this.#router ?? new SlotRouter(this.topology.shard)) : undefined;
     const heard = joinedTo(this.#storeId, this.#statuses).map((status) => status.record);
     if (!this.#router?.update(record, heard, this.#mover?.throttled)) return;
     const owned = record ? ownSlots(record) : [];
@@ -269,7 +269,7 @@ export class MemberShards implements Shards {
         const end = (hasFitted: boolean): void => void setImmediate(() => this.#safely(() => done(hasFitted)));
         const step = operation("slots", JSON.stringify(change), rows ?? NOTHING);
         proposer.propose([step], {
-          endsRound: change.type === "freeze",
+          endsBatch: change.type === "freeze",
           acknowledged: (replies, first) => end(replies[first] === 1),
           failed: () => end(false),
         });
@@ -281,15 +281,15 @@ export class MemberShards implements Shards {
       broadcast: (message) => this.bus.broadcast(TOPIC, encode(message)),
       wanted: () => topology.wanted(),
       witnesses: () => this.#witnesses(),
-      obstacles: () =>
-        obstaclesOf(this.#options, topology.shard, {
+      blockers: () =>
+        moveBlockersOf(this.#options, topology.shard, {
           isHeld: this.#holds.size > 0,
           wouldOverflow: eviction.evictor?.wouldOverflow === true,
         }),
-      isBacklogged: () => store.fill >= EASY_FILL,
+      isBacklogged: () => store.fill >= THROTTLE_FILL,
       countKeys: () => store.written.size,
-      startCopy: (slots, withMetadata) => new SlotCopy(store.fence, slots, withMetadata),
-      startSweep: () => startSweep(store.fence),
+      startCopy: (slots, withMetadata) => new SlotCopy(store.ownership, slots, withMetadata),
+      startSweep: () => startSweep(store.ownership),
       report: (event, { to, slots }, reason) =>
         logger[event === "aborted" ? "warn" : "info"](EVENTS[event], { to, slots: countSlots(slots), reason }),
     };
@@ -297,7 +297,7 @@ export class MemberShards implements Shards {
 }
 
 const SERVE: Route = { kind: "serve" };
-const NO_CLAIMS: readonly Claim[] = [];
+const NO_CLAIMS: readonly SlotClaim[] = [];
 
 /** The message as JSON, then the rows, each with its length. */
 function encode(message: Message, rows: Uint8Array = NOTHING): Buffer {

@@ -15,7 +15,7 @@ import {
 import { messageOf } from "../../errors.ts";
 import type { Replica } from "../running-replica.ts";
 import type { ServerSettings } from "../settings.ts";
-import { type Joined, joinShard } from "./join.ts";
+import { type JoinedShard, joinShard } from "./join.ts";
 import { annotationsOf, layoutIn, leaseOf } from "./layout.ts";
 import { registerShardMetrics } from "./metrics.ts";
 import { PodTopology, PRIMARY_ROLES } from "./pod-topology.ts";
@@ -59,7 +59,7 @@ export class Sharding {
     }
   }
 
-  private constructor(options: ShardingOptions, set: string, { shard, layout }: Joined) {
+  private constructor(options: ShardingOptions, set: string, { shard, layout }: JoinedShard) {
     const { settings, identity, pods = NO_PODS } = options;
     const { serviceName, clusterDomain, port: clientPort, busPort } = settings;
     const hostnameOf = (id: string): string => `${id}.${serviceName}.${identity.namespace}.svc.${clusterDomain}`;
@@ -87,7 +87,7 @@ export class Sharding {
   }
 
   /** Adds the layout to a candidacy for a Lease of shard 0 that lacks it. */
-  noted(record: LeaseRecord | undefined, candidacy: Candidacy): Candidacy {
+  annotate(record: LeaseRecord | undefined, candidacy: Candidacy): Candidacy {
     const { shard, layout } = this.topology;
     if (shard > 0 || !layout || layoutIn(record?.annotations) || "abstain" in candidacy) return candidacy;
     return { ...candidacy, annotations: { ...candidacy.annotations, ...annotationsOf(layout) } };
@@ -111,7 +111,7 @@ export class Sharding {
     const { topology } = this;
     const label = (labels: object) =>
       kube.patch(resources.pods, id, { metadata: { labels } }, { namespace, timeoutMs: LABEL_TIMEOUT_MS });
-    const member = { id, set: this.#set, settings, log, shards, whyNotData: () => store.fence.whyNotJoin(0) };
+    const member = { id, set: this.#set, settings, log, shards, whyNotData: () => store.ownership.whyNotJoin(0) };
     const supervisor = new ShardSupervisor({ ...member, topology, election, label, logger });
     const stopping = new AbortController();
     health.tell("/shards", () => supervisor.report());

@@ -5,7 +5,7 @@
 import { inSyncOf, type ReplicatedLog } from "@coracle/lease-log";
 import type { Election, Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import type { Progress, Shards } from "../../shards/types.ts";
+import type { ReshardProgress, Shards } from "../../shards/types.ts";
 import type { ServerSettings } from "../settings.ts";
 import { writeMembership } from "./join.ts";
 import { annotationsOf, type Layout, minReplicasIn, SHARD_LABEL } from "./layout.ts";
@@ -94,7 +94,7 @@ export class ShardSupervisor {
     return this.#options.topology.shard === 0 && this.#options.election.term !== undefined;
   }
 
-  #progress(): Progress | undefined {
+  #progress(): ReshardProgress | undefined {
     const { shards, topology } = this.#options;
     return topology.layout && shards?.progress();
   }

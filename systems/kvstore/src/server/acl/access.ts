@@ -1,7 +1,7 @@
 /** Whether a command reads or writes each of its keys, for users who may only read some keys and write others. */
 import { type Args, type CommandSpec, subcommandOf } from "../command.ts";
+import type { KeyAccess } from "../command-flags.ts";
 import { keysOf } from "../keys-of.ts";
-import type { KeyAccess } from "../traits.ts";
 
 export const READ = 1;
 export const WRITE = 2;

@@ -1,7 +1,7 @@
 /** Redis' ACL categories, such as `@read`. They are derived from each command's kind, group and flags. */
 
 import type { CommandSpec } from "../command.ts";
-import type { Flag, Group } from "../traits.ts";
+import type { Flag, Group } from "../command-flags.ts";
 
 /** In Redis' order. */
 export const CATEGORIES: readonly string[] = [

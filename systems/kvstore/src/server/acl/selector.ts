@@ -7,12 +7,12 @@ import { type Args, type CommandSpec, fullNameOf, hasFlag } from "../command.ts"
 import { compileGlob, type Glob } from "../glob.ts";
 import { type Access, accessedKeys, BOTH, READ, WRITE } from "./access.ts";
 import { CATEGORIES, categoriesOf } from "./categories.ts";
-import { isMissing } from "./missing.ts";
+import { isUnimplemented } from "./unimplemented.ts";
 
 /** Every command by its full name, including subcommands. */
-export type Universe = ReadonlyMap<string, CommandSpec>;
+export type CommandCatalog = ReadonlyMap<string, CommandSpec>;
 
-export const universeOf = (commands: readonly CommandSpec[]): Universe =>
+export const catalogOf = (commands: readonly CommandSpec[]): CommandCatalog =>
   new Map(
     commands.flatMap((command) => {
       const inner = Object.keys(command.subcommands ?? {}).map((word) => `${command.name}|${word.toLowerCase()}`);
@@ -21,14 +21,14 @@ export const universeOf = (commands: readonly CommandSpec[]): Universe =>
   );
 
 /** Worked out once, since one request may have thousands of rules. */
-const CATEGORIZED = new WeakMap<Universe, (readonly [name: string, categories: readonly string[]])[]>();
+const CATEGORIZED = new WeakMap<CommandCatalog, (readonly [name: string, categories: readonly string[]])[]>();
 
 /** The full names of the commands in a category. */
-export function namesIn(category: string, universe: Universe): readonly string[] {
-  let categorized = CATEGORIZED.get(universe);
+export function namesIn(category: string, catalog: CommandCatalog): readonly string[] {
+  let categorized = CATEGORIZED.get(catalog);
   if (!categorized) {
-    categorized = [...universe].map(([name, command]) => [name, categoriesOf(command, name)]);
-    CATEGORIZED.set(universe, categorized);
+    categorized = [...catalog].map(([name, command]) => [name, categoriesOf(command, name)]);
+    CATEGORIZED.set(catalog, categorized);
   }
   return categorized.filter(([, categories]) => categories.includes(category)).map(([name]) => name);
 }
@@ -60,7 +60,7 @@ const MARKS = ["", "%R~", "%W~", "~"] as const;
 const latin1 = (word: Buffer): string => word.toString("latin1");
 
 export class Selector {
-  readonly #universe: Universe;
+  readonly #catalog: CommandCatalog;
   /** The rules about commands in the order in which they were given, without those that later rules override. */
   #rules: string[] = ["-@all"];
   #allowed = new Set<string>();
@@ -71,8 +71,8 @@ export class Selector {
   #allChannels = false;
   #channels = new Map<string, Glob>();
 
-  constructor(universe: Universe) {
-    this.#universe = universe;
+  constructor(catalog: CommandCatalog) {
+    this.#catalog = catalog;
   }
 
   /** Rules that produce the same rights when they are applied to a new selector. */
@@ -161,7 +161,7 @@ export class Selector {
   #resetCommands(rule: "+@all" | "-@all"): void {
     this.#rules = [rule];
     this.#firstWords = new Map();
-    this.#allowed = new Set(rule === "+@all" ? this.#universe.keys() : []);
+    this.#allowed = new Set(rule === "+@all" ? this.#catalog.keys() : []);
   }
 
   /** `~pattern`, `%R~pattern`, `%W~pattern`, `%RW~pattern` */
@@ -185,27 +185,27 @@ export class Selector {
   #setCategory(rule: string): void {
     const category = rule.slice(2);
     if (!CATEGORIES.includes(category)) throw wrongRule(UNKNOWN);
-    for (const name of namesIn(category, this.#universe)) this.#allow(name, rule.startsWith("+"));
+    for (const name of namesIn(category, this.#catalog)) this.#allow(name, rule.startsWith("+"));
     this.#record(rule);
   }
 
   /** `+name`, `-name`, `+name|subcommand`, `+name|first-argument` */
   #setCommand(rule: string): void {
     const [isAdded, name] = [rule.startsWith("+"), rule.slice(1)];
-    if (isMissing(name, isAdded)) {
+    if (isUnimplemented(name, isAdded)) {
       this.#record(rule);
       return;
     }
     const [parent = "", word, ...more] = name.split("|");
-    const command = this.#universe.get(parent);
+    const command = this.#catalog.get(parent);
     if (!command) throw wrongRule(UNKNOWN);
     if (more.length > 0)
       throw wrongRule(
-        this.#universe.has(`${parent}|${word}`) ? "Allowing first-arg of a subcommand is not supported" : UNKNOWN,
+        this.#catalog.has(`${parent}|${word}`) ? "Allowing first-arg of a subcommand is not supported" : UNKNOWN,
       );
     if (word === undefined || command.subcommands) {
-      if (!this.#universe.has(name)) throw wrongRule(word === "" ? SYNTAX : UNKNOWN);
-      for (const other of this.#universe.keys())
+      if (!this.#catalog.has(name)) throw wrongRule(word === "" ? SYNTAX : UNKNOWN);
+      for (const other of this.#catalog.keys())
         if (other === name || other.startsWith(`${name}|`)) this.#allow(other, isAdded);
     } else if (!isAdded || word === "") throw wrongRule(isAdded ? SYNTAX : UNKNOWN);
     else this.#firstWords.set(parent, (this.#firstWords.get(parent) ?? new Set()).add(word));

@@ -4,7 +4,7 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Args, CommandSpec } from "../command.ts";
-import { type Denial, Selector, type Universe, wrongRule } from "./selector.ts";
+import { type CommandCatalog, type Denial, Selector, wrongRule } from "./selector.ts";
 
 const HASH = /^[0-9a-f]{64}$/;
 
@@ -22,17 +22,17 @@ const isFurther = (a: Denial, b: Denial): boolean =>
 
 export class User {
   readonly name: string;
-  readonly #universe: Universe;
+  readonly #catalog: CommandCatalog;
   #isOn = false;
   #needsNoPassword = false;
   #sanitizes: "sanitize-payload" | "skip-sanitize-payload" | undefined = undefined;
   #hashes = new Set<string>();
   #selectors: [Selector, ...Selector[]];
 
-  constructor(name: string, universe: Universe) {
+  constructor(name: string, catalog: CommandCatalog) {
     this.name = name;
-    this.#universe = universe;
-    this.#selectors = [new Selector(universe)];
+    this.#catalog = catalog;
+    this.#selectors = [new Selector(catalog)];
   }
 
   get flags(): readonly string[] {
@@ -113,7 +113,7 @@ export class User {
   }
 
   #addSelector(rules: string): void {
-    const selector = new Selector(this.#universe);
+    const selector = new Selector(this.#catalog);
     for (const rule of rules.split(/\s+/).filter(Boolean)) selector.apply(rule);
     this.#selectors.push(selector);
   }
@@ -123,6 +123,6 @@ export class User {
     this.#needsNoPassword = false;
     this.#sanitizes = "sanitize-payload";
     this.#hashes = new Set();
-    this.#selectors = [new Selector(this.#universe)];
+    this.#selectors = [new Selector(this.#catalog)];
   }
 }

@@ -6,10 +6,10 @@ export const MAX_WAIT_MS = 5000;
 
 interface Waiter {
   readonly isOver: () => boolean;
-  readonly goOn: (isOver: boolean) => void;
+  readonly resume: (isOver: boolean) => void;
 }
 
-export class Handovers {
+export class HandoverWaiters {
   #waiters: Waiter[] = [];
   #timer: NodeJS.Timeout | undefined;
   /**
@@ -26,7 +26,7 @@ export class Handovers {
   until(isOver: () => boolean): Promise<boolean> {
     if (this.#isOverdueOver || isOver()) return Promise.resolve(isOver());
     this.#timer ??= setTimeout(() => this.#giveUp(), MAX_WAIT_MS).unref();
-    return new Promise((goOn) => this.#waiters.push({ isOver, goOn }));
+    return new Promise((goOn) => this.#waiters.push({ isOver, resume: goOn }));
   }
 
   #review(): void {
@@ -34,7 +34,7 @@ export class Handovers {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiters)
-      if (waiter.isOver()) waiter.goOn(true);
+      if (waiter.isOver()) waiter.resume(true);
       else this.#waiters.push(waiter);
     if (this.#waiters.length > 0) return;
     clearTimeout(this.#timer);
@@ -44,6 +44,6 @@ export class Handovers {
   #giveUp(): void {
     this.#timer = undefined;
     this.#isOverdueOver = this.#waiters[0]?.isOver;
-    for (const { goOn } of this.#waiters.splice(0)) goOn(false);
+    for (const { resume: goOn } of this.#waiters.splice(0)) goOn(false);
   }
 }

@@ -17,11 +17,11 @@ export function slotOfCommand(command: CommandSpec, args: Args): FoundSlot {
 
 export function slotOfKeys(keys: Args): FoundSlot {
   let found: FoundSlot;
-  for (const key of keys) found = common(found, slotOf(key));
+  for (const key of keys) found = commonSlot(found, slotOf(key));
   return found;
 }
 
-export const common = (a: FoundSlot, b: FoundSlot): FoundSlot =>
+export const commonSlot = (a: FoundSlot, b: FoundSlot): FoundSlot =>
   a === undefined || b === undefined || a === b ? (a ?? b) : CROSS_SLOT;
 
 const notAllowed = (what: string): ReplyError => new ReplyError(`ERR ${what} is not allowed in cluster mode`);

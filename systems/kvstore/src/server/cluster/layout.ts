@@ -1,7 +1,7 @@
 /** The shards, their slots and their members, as one member knows them. */
 import type { SlotRange, SlotRanges } from "../../shards/slot.ts";
 import type { ShardGroup, ShardMember } from "../../shards/topology.ts";
-import type { Claim, Shards } from "../../shards/types.ts";
+import type { Shards, SlotClaim } from "../../shards/types.ts";
 import type { Backend } from "../backend.ts";
 
 export interface ShardLayout extends ShardGroup {
@@ -30,7 +30,7 @@ interface AskingSession {
 
 export function layoutOf(shards: Shards, session: AskingSession): Layout {
   const { topology } = shards;
-  const claims = new Map<number, Claim[]>(topology.groups().map(({ shard }) => [shard, []]));
+  const claims = new Map<number, SlotClaim[]>(topology.groups().map(({ shard }) => [shard, []]));
   for (const claim of shards.map()) {
     if (!claims.has(claim.shard)) claims.set(claim.shard, []);
     claims.get(claim.shard)?.push(claim);
@@ -73,7 +73,7 @@ export const servedRanges = (shards: Shards): SlotRanges =>
   rangesOf(shards.map().filter(({ first }) => shards.route(first, false).kind === "serve"));
 
 /** Joins neighbours. */
-function rangesOf(claims: readonly Claim[]): SlotRanges {
+function rangesOf(claims: readonly SlotClaim[]): SlotRanges {
   const ranges: SlotRange[] = [];
   for (const { first, last } of claims) {
     const before = ranges.at(-1);

@@ -2,8 +2,8 @@
 import { ReplyError } from "../../reply.ts";
 import { activeShards, type Backend } from "../backend.ts";
 import type { Args, CommandSpec } from "../command.ts";
-import { fenceReply, isFrozen } from "./fence.ts";
 import { refuseInCluster, slotOfCommand, slotOfKeys } from "./keys.ts";
+import { isFrozen, wrongSlotReply } from "./wrong-slot.ts";
 
 /** Returns why the script may not call this command. */
 export type CallCheck = (command: CommandSpec, args: Args) => ReplyError | undefined;
@@ -35,7 +35,7 @@ export function callCheckOf(
       );
     const { kind } = shards.route(slot, false);
     if (kind === "moved" || kind === "unknown") return kind === "moved" ? NOT_LOCAL : NOT_SERVED;
-    if (kind === "wait" || (command.kind !== "read" && isFrozen(shards, slot))) return fenceReply(slot);
+    if (kind === "wait" || (command.kind !== "read" && isFrozen(shards, slot))) return wrongSlotReply(slot);
     used ??= slot;
     return slot === used || flags.includes("allow-cross-slot-keys") ? undefined : OTHER_SLOT;
   };

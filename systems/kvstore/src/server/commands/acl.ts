@@ -1,7 +1,7 @@
 /** ACL: users and what they may do. */
 import { randomBytes } from "node:crypto";
 import { messageOf } from "../../errors.ts";
-import { Decimal, NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
+import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
 import { readAllMetadata } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { CATEGORIES } from "../acl/categories.ts";
@@ -71,7 +71,7 @@ const planSet: PlanCommand = (session, [, ...words], context) => {
   const refusal = metadata.refusal() ?? (known.size >= MAX_USERS ? new ReplyError("ERR too many users") : undefined);
   if (refusal) return refused(refusal);
   const operations = metadata.changeNow("users", [[name, textOfUser(user)]], context);
-  return { reply: OK, operations, afterwards: [() => cutOffListeners(session, user)] };
+  return { reply: OK, operations, afterCommit: [() => cutOffListeners(session, user)] };
 };
 
 /**
@@ -109,7 +109,7 @@ const planRemove: PlanCommand = (session, [, ...words], context) => {
   return {
     reply: found.length,
     operations: metadata.changeNow("users", changes, context),
-    afterwards: [() => cutOff(session, names)],
+    afterCommit: [() => cutOff(session, names)],
   };
 };
 
@@ -141,7 +141,7 @@ const categories: Row = ({ server }, args) => {
   if (args.length > 2) return wrongNumber(args);
   const wanted = latin1(args[1]).toLowerCase();
   if (!CATEGORIES.includes(wanted)) return new ReplyError(`ERR Unknown category '${latin1(args[1]).slice(0, 128)}'`);
-  return namesIn(wanted, server.users.universe);
+  return namesIn(wanted, server.users.catalog);
 };
 
 const wrongNumber = ([word]: Args): ReplyError =>
@@ -182,7 +182,7 @@ const log: Row = ({ server: { users } }, args) => {
         ["context", context],
         ["object", bytesOf(object)],
         ["username", bytesOf(user)],
-        ["age-seconds", new Decimal(String((Date.now() - atMs) / 1000))],
+        ["age-seconds", new ReplyDouble(String((Date.now() - atMs) / 1000))],
         ["client-info", bytesOf(client)],
         ["entry-id", id],
         ["timestamp-created", firstAtMs],

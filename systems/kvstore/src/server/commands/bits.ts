@@ -8,7 +8,7 @@ import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
 import { type Args, at, EMPTY_ARG, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { edit, unless } from "./edits.ts";
+import { edit, readUnless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
 
 const BAD_OFFSET = new ReplyError("ERR bit offset is not an integer or out of range");
@@ -134,7 +134,7 @@ export const BIT_COMMANDS: readonly Command[] = [
     arity: -2,
     access: (args) => [hasWord(args.slice(1), "SET", "INCRBY") ? "rw" : "r"],
     summary: "Reads and changes numbers of any width.",
-    asRead: unless(["SET", "INCRBY"], BITFIELD_RO),
+    asRead: readUnless(["SET", "INCRBY"], BITFIELD_RO),
   }),
   BITFIELD_RO,
   edit({

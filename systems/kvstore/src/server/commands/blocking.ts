@@ -3,48 +3,48 @@
  * wait.
  */
 import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
-import { type Kind, typeOf } from "../../store/collections/head.ts";
+import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { Meter, metered } from "../../store/meter.ts";
+import { metered, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
-import { type Args, at, type ExecutionContext, keysCounted, type Outcome } from "../command.ts";
+import { type Args, at, type CommandResult, type ExecutionContext, keysCounted } from "../command.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { Command, SessionCommand } from "../session/command.ts";
 import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
 /** What a call waits for. */
-export interface Wanted {
+export interface BlockingRequest {
   readonly keys: readonly Buffer[];
   /** 0: wait for ever. Negative: do not wait. */
   readonly timeoutMs: number;
   /** The reply if there is nothing to return. */
-  readonly nothing: Reply;
+  readonly timeoutReply: Reply;
   readonly waitGroup?: string;
   /** Whether the client must also be told when a key is removed. */
   readonly noticesRemoval?: boolean;
   /**
    * Takes something, or returns undefined if there is nothing. A client that already waits ignores keys of other types.
    */
-  take(session: Session, context: ExecutionContext, isWaiting: boolean): Outcome | undefined;
+  take(session: Session, context: ExecutionContext, isWaiting: boolean): CommandResult | undefined;
 }
 
 export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan"> {
-  readonly read: (args: Args) => Wanted | ReplyError;
+  readonly read: (args: Args) => BlockingRequest | ReplyError;
 }
 
 export function blocking({ read, ...row }: BlockingRow): SessionCommand {
   const once = (
-    wanted: Wanted,
+    wanted: BlockingRequest,
     session: Session,
     args: Args,
     context: ExecutionContext,
     isWaiting = false,
-  ): Outcome => {
+  ): CommandResult => {
     session.server.eviction.used(session, command, args, context.space.index);
     try {
-      const taken = metered(new Meter(session.server.workLimits), () => wanted.take(session, context, isWaiting));
-      return taken ?? { reply: wanted.nothing, operations: [] };
+      const taken = metered(new WorkMeter(session.server.workLimits), () => wanted.take(session, context, isWaiting));
+      return taken ?? { reply: wanted.timeoutReply, operations: [] };
     } catch (error) {
       const refusal = refusalOf(error);
       if (refusal) return { reply: refusal, operations: [] };
@@ -63,13 +63,13 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
       const wanted = read(args);
       if (wanted instanceof ReplyError) return wanted;
       const first = await runPlanned((_, __, context) => once(wanted, session, args, context), session, args);
-      if (first !== wanted.nothing || wanted.timeoutMs < 0 || session.hasLeft) return first;
-      const tryServe = (context: ExecutionContext): Outcome | undefined => {
+      if (first !== wanted.timeoutReply || wanted.timeoutMs < 0 || session.hasLeft) return first;
+      const tryServe = (context: ExecutionContext): CommandResult | undefined => {
         // The user may have lost its rights while it waited.
         const denial = session.client.user !== DEFAULT_USER && session.server.users.denial(session, command, args);
         if (denial) return { reply: denial, operations: [] };
         const outcome = once(wanted, session, args, context, true);
-        return outcome.reply === wanted.nothing ? undefined : outcome;
+        return outcome.reply === wanted.timeoutReply ? undefined : outcome;
       };
       return session.server.waiters.wait({ waitGroup: undefined, noticesRemoval: false, ...wanted, session, tryServe });
     },
@@ -77,7 +77,7 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
   return command;
 }
 
-export function isOfKind(space: ReadableKeyspace, key: Buffer, kind: Kind): boolean {
+export function isOfKind(space: ReadableKeyspace, key: Buffer, kind: CollectionType): boolean {
   const stored = space.get(key);
   return stored !== undefined && typeOf(stored) === kind;
 }
@@ -97,7 +97,7 @@ function timeoutIn(arg: Buffer): number | ReplyError {
 type Find = (name: string) => Command | undefined;
 
 /** Runs an ordinary command, by its name. */
-type Write = (session: Session, context: ExecutionContext, name: string, args: Args) => Outcome;
+type Write = (session: Session, context: ExecutionContext, name: string, args: Args) => CommandResult;
 
 export function blockingCommands(find: Find): readonly SessionCommand[] {
   const write: Write = (session, context, name, args) => {
@@ -113,7 +113,7 @@ export function blockingCommands(find: Find): readonly SessionCommand[] {
 interface PopRow {
   readonly name: string;
   readonly of: string;
-  readonly kind: Kind;
+  readonly kind: CollectionType;
   readonly summary: string;
 }
 
@@ -145,7 +145,7 @@ const popping = ({ name, of, kind, summary }: PopRow, write: Write): SessionComm
       const timeoutMs = timeoutIn(args.at(-1) as Buffer);
       if (typeof timeoutMs !== "number") return timeoutMs;
       const keys = args.slice(0, -1);
-      const take: Wanted["take"] = (session, context, isWaiting) => {
+      const take: BlockingRequest["take"] = (session, context, isWaiting) => {
         const { space } = context;
         const key = keys.find((one) => (isWaiting ? isOfKind(space, one, kind) : space.get(one) !== undefined));
         if (!key) return undefined;
@@ -154,24 +154,24 @@ const popping = ({ name, of, kind, summary }: PopRow, write: Write): SessionComm
         const rest: readonly Reply[] = kind === "zset" ? itemsOf(reply) : [reply as Reply];
         return { reply: [key, ...rest], operations };
       };
-      return { keys, timeoutMs, nothing: NO_LIST, waitGroup: kind, take };
+      return { keys, timeoutMs, timeoutReply: NO_LIST, waitGroup: kind, take };
     },
   });
 
 /** The ordinary command `of`, with a time-out before or after its arguments. */
 interface TimedRow extends Pick<BlockingRow, "name" | "arity" | "group" | "flags" | "access" | "keys" | "summary"> {
   readonly of: string;
-  readonly kind: Kind;
+  readonly kind: CollectionType;
   /** Whether the time-out comes before the other arguments. */
   readonly isFirst: boolean;
-  readonly nothing: Reply;
+  readonly timeoutReply: Reply;
   readonly keysIn: (args: Args) => Args;
   /** The arguments for a single one of the keys. */
   readonly only: (args: Args, key: Buffer) => Args;
 }
 
 const timed = (row: TimedRow, write: Write): SessionCommand => {
-  const { of, isFirst, nothing, kind, keysIn, only, ...rest } = row;
+  const { of, isFirst, timeoutReply: nothing, kind, keysIn, only, ...rest } = row;
   return blocking({
     ...rest,
     ...(isFirst && { keysIn: (args: Args) => keysIn(args.slice(1)) }),
@@ -179,14 +179,14 @@ const timed = (row: TimedRow, write: Write): SessionCommand => {
       const timeoutMs = timeoutIn(isFirst ? at(words, 0) : (words.at(-1) as Buffer));
       if (typeof timeoutMs !== "number") return timeoutMs;
       const args = isFirst ? words.slice(1) : words.slice(0, -1);
-      const take: Wanted["take"] = (session, context, isWaiting) => {
+      const take: BlockingRequest["take"] = (session, context, isWaiting) => {
         const ready = isWaiting ? keysIn(args).find((key) => isOfKind(context.space, key, kind)) : undefined;
         if (isWaiting && !ready) return undefined;
         const outcome = write(session, context, of, ready ? only(args, ready) : args);
         const isNothing = outcome.reply === null || outcome.reply === NO_LIST;
         return isNothing ? undefined : outcome;
       };
-      return { keys: keysIn(args), timeoutMs, nothing, waitGroup: kind, take };
+      return { keys: keysIn(args), timeoutMs, timeoutReply: nothing, waitGroup: kind, take };
     },
   });
 };
@@ -195,7 +195,7 @@ const timed = (row: TimedRow, write: Write): SessionCommand => {
 const MOVE = {
   kind: "list",
   isFirst: false,
-  nothing: null,
+  timeoutReply: null,
   keysIn: (args: Args): Args => args.slice(0, 1),
   only: (args: Args): Args => args,
 } as const;
@@ -208,7 +208,7 @@ const COUNTED = {
   arity: -5,
   flags: ["write"],
   isFirst: true,
-  nothing: NO_LIST,
+  timeoutReply: NO_LIST,
   keysIn: counted,
   only: (args: Args, key: Buffer): Args => [ONE, key, ...args.slice(1 + counted(args).length)],
 } as const;

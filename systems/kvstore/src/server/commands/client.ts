@@ -1,5 +1,5 @@
 /** CLIENT: shows, names and ends connections, and changes their settings. */
-import { NOT_AN_INTEGER, OK, type Reply, ReplyError, Report, SYNTAX_ERROR } from "../../reply.ts";
+import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { isSubscribed } from "../session/channels.ts";
@@ -50,7 +50,7 @@ function list({ server }: Session, args: Args): Reply {
   const filter = listFilter(args);
   return filter instanceof ReplyError
     ? filter
-    : new Report([...server.sessions].filter(filter).map(clientLine).join(""));
+    : new VerbatimString([...server.sessions].filter(filter).map(clientLine).join(""));
 }
 
 function listFilter(args: Args): Filter | ReplyError {
@@ -137,7 +137,7 @@ const isOnOff = (word: Buffer | undefined): boolean => ["ON", "OFF"].includes(ke
  */
 function keep({ client }: Session, args: Args): Reply {
   if (!isOnOff(args[1])) return SYNTAX_ERROR;
-  client.isKept = keyword(args[1]) === "ON";
+  client.isNoEvict = keyword(args[1]) === "ON";
   return OK;
 }
 
@@ -190,7 +190,7 @@ const CLIENT: Subcommands<(session: Session, args: Args) => Reply> = {
   GETNAME: { arity: 2, run: ({ name }) => (name === "" ? null : name) },
   SETNAME: { arity: 3, run: (session, args) => setName(session, at(args, 1)) },
   SETINFO: { arity: 4, run: setInfo },
-  INFO: { arity: 2, run: (session) => new Report(clientLine(session)) },
+  INFO: { arity: 2, run: (session) => new VerbatimString(clientLine(session)) },
   LIST: { arity: -2, flags: ["admin"], run: list },
   KILL: { arity: -3, flags: ["admin"], run: kill },
   UNBLOCK: { arity: -3, flags: ["admin"], run: unblock },

@@ -1,9 +1,17 @@
 /** CLUSTER, READONLY and related commands. Without the setting SHARDS, they answer like a Redis without cluster mode. */
-import { MAX_REPLY_BYTES, NOT_AN_INTEGER, OK, type Reply, ReplyError, Report, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import {
+  MAX_REPLY_BYTES,
+  NOT_AN_INTEGER,
+  OK,
+  type Reply,
+  ReplyError,
+  TOO_LARGE_A_REPLY,
+  VerbatimString,
+} from "../../reply.ts";
 import { SLOTS, slotOf } from "../../shards/slot.ts";
 import type { Shards } from "../../shards/types.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
+import { chargeMemory, OBJECT_BYTES, withoutRetaining } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { activeShards } from "../backend.ts";
 import { type Layout, layoutOf } from "../cluster/layout.ts";
@@ -24,7 +32,7 @@ const ofLayout =
     reply(layoutOf(shards, session), session, args, shards);
 
 const nodesText = ({ id, shards }: Layout): Reply =>
-  new Report(shards.flatMap((shard) => nodesOf(shard).map((node) => `${nodeLine(node, id)}\n`)).join(""));
+  new VerbatimString(shards.flatMap((shard) => nodesOf(shard).map((node) => `${nodeLine(node, id)}\n`)).join(""));
 
 function replicas({ id, shards }: Layout, _: Session, [, wanted]: Args): Reply {
   const nodes = shards.flatMap(nodesOf);
@@ -38,14 +46,14 @@ function walkSlot(space: ReadableKeyspace, args: Args): Reply {
   const [slot, limit] = [Number(String(args[1])), args[2] && Number(String(args[2]))];
   const keys: Buffer[] = [];
   let [count, sizeBytes] = [0, 0];
-  for (const { key } of passing(space.range({}))) {
+  for (const { key } of withoutRetaining(space.range({}))) {
     if (count === limit) break;
     if (slotOf(key) !== slot) continue;
     count++;
     if (limit === undefined) continue;
     sizeBytes += key.length;
     if (sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
-    hold(key.length + OBJECT_BYTES);
+    chargeMemory(key.length + OBJECT_BYTES);
     keys.push(Buffer.from(key));
   }
   return limit === undefined ? count : keys;
@@ -71,7 +79,7 @@ const ANSWERED: Subcommands<Row> = {
   GETKEYSINSLOT: { arity: 4, run: keysInSlot },
   INFO: {
     arity: 2,
-    run: ofLayout((layout, _, __, shards) => new Report(infoText(layout, shards.progress().slotsUnavailable))),
+    run: ofLayout((layout, _, __, shards) => new VerbatimString(infoText(layout, shards.progress().slotsUnavailable))),
   },
   KEYSLOT: { arity: 3, run: (_, args) => slotOf(at(args, 1)) },
   MYID: { arity: 2, run: ({ server }) => nodeIdOf(server.backend.log.status().id) },

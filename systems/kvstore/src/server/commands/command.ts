@@ -1,5 +1,5 @@
 /** COMMAND: describes the commands to clients, proxies and redis-cli's hints. */
-import { type Reply, ReplyError, ReplyMap, ReplySet, Status, SYNTAX_ERROR } from "../../reply.ts";
+import { type Reply, ReplyError, ReplyMap, ReplySet, SimpleString, SYNTAX_ERROR } from "../../reply.ts";
 import { categoriesOf } from "../acl/categories.ts";
 import { type Args, hasArity, keyword } from "../command.ts";
 import { compileGlob } from "../glob.ts";
@@ -90,8 +90,8 @@ function row(command: Command | undefined): Reply {
   const categories = categoriesOf(command, name);
   // Cluster clients look for channels in place of keys if a command has the flag `pubsub`.
   const more = [...(categories.includes("pubsub") ? ["pubsub"] : []), ...(keysIn ? ["movablekeys"] : [])];
-  const flags = [...FLAGS[kind], ...more].map((flag) => new Status(flag));
-  const acl = new ReplySet(categories.map((category) => new Status(`@${category}`)));
+  const flags = [...FLAGS[kind], ...more].map((flag) => new SimpleString(flag));
+  const acl = new ReplySet(categories.map((category) => new SimpleString(`@${category}`)));
   return [name, arity, new ReplySet(flags), ...keys, acl, [], [], innerOf(command).map(row)];
 }
 

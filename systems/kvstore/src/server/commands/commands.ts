@@ -3,10 +3,9 @@ import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
 import { answerInPlace } from "../command.ts";
+import type { Group } from "../command-flags.ts";
 import type { ScanCursors } from "../cursors.ts";
 import type { Command } from "../session/command.ts";
-import type { Group } from "../traits.ts";
-import { ABSENT_COMMANDS } from "./absent.ts";
 import { ACL_COMMAND } from "./acl.ts";
 import { BIT_COMMANDS } from "./bits.ts";
 import { blockingCommands } from "./blocking.ts";
@@ -22,14 +21,15 @@ import { GEO_COMMANDS } from "./geo.ts";
 import { HASH_COMMANDS } from "./hashes.ts";
 import { KEY_COMMANDS } from "./keys.ts";
 import { LCS_COMMAND } from "./lcs.ts";
-import { ORIGINAL_COMMANDS } from "./legacy.ts";
+import { LEGACY_COMMANDS } from "./legacy.ts";
 import { LIST_COMMANDS } from "./lists.ts";
+import { MODULE_COMMANDS } from "./modules.ts";
 import { OBJECT_COMMANDS } from "./objects.ts";
 import { PUBSUB_COMMANDS } from "./pubsub.ts";
 import { scriptCommands } from "./scripts.ts";
 import { SERVER_COMMANDS } from "./server.ts";
 import { SET_COMMANDS } from "./sets.ts";
-import { SLOWNESS_COMMANDS } from "./slowlog.ts";
+import { LATENCY_COMMANDS } from "./slowlog.ts";
 import { SORTED_SET_COMMANDS } from "./sorted-sets.ts";
 import { STAGED_RESTORE_COMMAND } from "./staged-restore.ts";
 import { STREAM_COMMANDS } from "./streams.ts";
@@ -42,7 +42,7 @@ const inGroup = (group: Group, ...rows: readonly Command[]): Command[] => rows.m
 const find = (name: string): Command | undefined => findCommand(name);
 
 export const COMMANDS: readonly Command[] = [
-  ...inGroup("string", ...STRING_COMMANDS, LCS_COMMAND, ...ORIGINAL_COMMANDS),
+  ...inGroup("string", ...STRING_COMMANDS, LCS_COMMAND, ...LEGACY_COMMANDS),
   ...inGroup("bitmap", ...BIT_COMMANDS),
   ...inGroup("hash", ...HASH_COMMANDS),
   ...inGroup("set", ...SET_COMMANDS),
@@ -66,7 +66,7 @@ export const COMMANDS: readonly Command[] = [
     ...CONNECTION_COMMANDS,
     commandCommand(() => COMMANDS),
   ),
-  ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...SLOWNESS_COMMANDS, ACL_COMMAND, ...ABSENT_COMMANDS),
+  ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, ...MODULE_COMMANDS),
   ...inGroup("server", STAGED_RESTORE_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
 ];

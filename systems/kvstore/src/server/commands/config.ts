@@ -28,7 +28,7 @@ const EVENTS = "notify-keyspace-events";
 const all = (session: Session): Readonly<Record<string, string>> => ({
   ...fixed(session),
   [EVENTS]: session.server.events.flags,
-  ...session.server.tuning.texts,
+  ...session.server.config.texts,
   ...Object.fromEntries(
     [...EVICTION_CONFIG].map(([name, [key]]) => [name, `${session.server.eviction.settings[key]}`]),
   ),
@@ -48,14 +48,14 @@ const failed = (name: string, why: string): ReplyError =>
 
 /** Changes a setting. Returns the reason if the value is invalid. */
 function setOne(session: Session, name: string, text: string): string | undefined {
-  const { events, tuning } = session.server;
+  const { events, config } = session.server;
   if (name === EVENTS) {
     if (!events.set(text)) return WRONG_EVENTS;
     session.server.backend.store.tellsNew = events.tellsNew;
     return undefined;
   }
   if (EVICTION_CONFIG.has(name)) return session.server.eviction.set(name, text);
-  if (tuning.has(name)) return tuning.set(name, text);
+  if (config.has(name)) return config.set(name, text);
   return fixed(session)[name] === text.toLowerCase() ? undefined : FIXED;
 }
 
@@ -81,9 +81,9 @@ function set(session: Session, [, ...words]: Args): Reply {
   return OK;
 }
 
-function resetStatistics({ server: { activity, growth, lookups } }: Session): Reply {
-  activity.reset();
-  growth.reset();
+function resetStatistics({ server: { commandStats, counterRates, lookups } }: Session): Reply {
+  commandStats.reset();
+  counterRates.reset();
   lookups.reset();
   return OK;
 }

@@ -1,5 +1,5 @@
 /** Commands about the connection itself. */
-import { OK, type Reply, ReplyError, ReplyMap, Status, wrongArity } from "../../reply.ts";
+import { OK, type Reply, ReplyError, ReplyMap, SimpleString, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { isOneOf } from "../passwords.ts";
@@ -15,7 +15,7 @@ const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row
 function ping(session: Session, args: Args): Reply {
   if (args.length > 1) return wrongArity("ping");
   if (session.respVersion === 2 && isSubscribed(session)) return ["pong", args[0] ?? ""];
-  return args[0] ?? new Status("PONG");
+  return args[0] ?? new SimpleString("PONG");
 }
 
 const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
@@ -99,7 +99,7 @@ function reset(session: Session): Reply {
   session.database = 0;
   session.name = "";
   session.isAuthenticated = session.server.passwords().length === 0;
-  return new Status("RESET");
+  return new SimpleString("RESET");
 }
 
 function quit(session: Session): Reply {

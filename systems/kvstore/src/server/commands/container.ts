@@ -1,5 +1,5 @@
 /** Commands with subcommands, such as OBJECT, CLIENT and CONFIG. */
-import { type Reply, Status } from "../../reply.ts";
+import { type Reply, SimpleString } from "../../reply.ts";
 import { type Args, keyword, type Subcommand } from "../command.ts";
 
 /** Rows by subcommand, in upper case. `arity` counts the command and the subcommand too. */
@@ -17,7 +17,7 @@ export function container<Context, Rest extends readonly unknown[], R>(
   rows: Subcommands<Running<Context, Rest, R | Reply>>,
 ): { subcommands: typeof rows; run: Running<Context, Rest, R | Reply> } {
   const lines = [`${name.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`, ...Object.keys(rows), "HELP"];
-  const help = lines.map((line) => new Status(line));
+  const help = lines.map((line) => new SimpleString(line));
   const subcommands: typeof rows = { ...rows, HELP: { arity: 2, run: () => help } };
   return {
     subcommands,

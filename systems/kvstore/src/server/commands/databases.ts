@@ -2,7 +2,7 @@
 import { NO_SUCH_DB, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { operation } from "../../store/operations.ts";
-import { KNOWS_DATABASES } from "../../store/versions.ts";
+import { DATABASES_VERSION } from "../../store/versions.ts";
 import { type Args, at, keyword, type WriteCommand } from "../command.ts";
 import { databaseIn, exists, integerIn } from "../databases.ts";
 import type { Command } from "../session/command.ts";
@@ -93,7 +93,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
     flags: ["fast", "allow-oom"],
     keys: [1, 1, 1],
     summary: "Moves a key to another database.",
-    since: KNOWS_DATABASES,
+    since: DATABASES_VERSION,
     plan: (args, _, __, database) => planMove(args, database),
   }),
   write({
@@ -101,7 +101,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
     arity: 3,
     flags: ["fast", "@dangerous", "allow-oom"],
     summary: "Exchanges the keys of two databases.",
-    since: (args) => (at(args, 0).equals(at(args, 1)) ? undefined : KNOWS_DATABASES),
+    since: (args) => (at(args, 0).equals(at(args, 1)) ? undefined : DATABASES_VERSION),
     plan: planSwap,
     answer: () => OK,
   }),
@@ -114,7 +114,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
     summary: "Copies a value and its expiry.",
     since: (args) => {
       const options = copyOptions(args);
-      return options instanceof ReplyError || !options.target ? undefined : KNOWS_DATABASES;
+      return options instanceof ReplyError || !options.target ? undefined : DATABASES_VERSION;
     },
     plan: (args, _, __, database) => planCopy(args, database),
   }),

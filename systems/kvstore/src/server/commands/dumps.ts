@@ -2,15 +2,15 @@
 import { KvStoreError } from "../../errors.ts";
 import { KeyCommands, type Words } from "../../rdb/commands.ts";
 import { valueFor } from "../../rdb/content.ts";
-import { payloadOf, piecesInPayload } from "../../rdb/payload.ts";
+import { elementsInPayload, payloadOf } from "../../rdb/payload.ts";
 import { OK, ReplyError } from "../../reply.ts";
 import { at, integer, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
-import { Meter, metered } from "../../store/meter.ts";
+import { metered, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
-import { KNOWS_SHARDS } from "../../store/versions.ts";
-import type { Args, ExecutionContext, Outcome, ReadCommand, WriteCommand } from "../command.ts";
+import { SHARDS_VERSION } from "../../store/versions.ts";
+import type { Args, CommandResult, ExecutionContext, ReadCommand, WriteCommand } from "../command.ts";
 import type { Command, PlanCommand } from "../session/command.ts";
 import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
@@ -37,11 +37,11 @@ const dump: ReadCommand = {
 const RESTORE_STEPS: ReadonlyMap<string, WriteCommand> = new Map(
   Object.entries({ "restore-consumer": 6, "restore-pending": -7, "restore-new": 2 }).map(([name, arity]) => [
     name.toUpperCase(),
-    { ...edit({ name, arity, summary: "" }), since: KNOWS_SHARDS },
+    { ...edit({ name, arity, summary: "" }), since: SHARDS_VERSION },
   ]),
 );
 
-/** A command that the pieces of a dump may become. */
+/** A command that the elements of a dump may become. */
 export const findRestoreCommand = ({ server }: Session, name: string): Command | undefined =>
   RESTORE_STEPS.get(name) ?? server.findCommand(name);
 
@@ -80,15 +80,15 @@ function commandsFor(
   const key = at(args, 0);
   if (space.get(key) && !replaces) throw refusal(BUSY);
   const ttl = within(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
-  const pieces = piecesInPayload(at(args, 2));
-  if (!pieces) throw refusal(WRONG);
+  const elements = elementsInPayload(at(args, 2));
+  if (!elements) throw refusal(WRONG);
   const expiresAt = ttl === 0 ? undefined : Math.min(MAX_TIME_MS, isAbsolute ? ttl : now + ttl);
   const maker = new KeyCommands({ database: space.index, key, expiresAt }, now, Number.POSITIVE_INFINITY);
   const commands: Words[] = [["DEL", key]];
   let isEmpty = true;
-  for (const piece of pieces) {
-    if (piece.kind === "unsupported") throw refusal(`the payload ${piece.reason}; that can't be kept here`);
-    commands.push(...maker.add(piece));
+  for (const element of elements) {
+    if (element.kind === "unsupported") throw refusal(`the payload ${element.reason}; that can't be kept here`);
+    commands.push(...maker.add(element));
     isEmpty = false;
   }
   if (isEmpty) throw refusal(BAD);
@@ -96,7 +96,7 @@ function commandsFor(
 }
 
 /** Runs the commands on the context's data, all or none of them. */
-function perform(session: Session, commands: readonly Words[], context: ExecutionContext): Outcome {
+function perform(session: Session, commands: readonly Words[], context: ExecutionContext): CommandResult {
   const operations: Operation[] = [];
   for (const [name, ...rest] of commands) {
     const words = rest.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
@@ -114,10 +114,10 @@ function perform(session: Session, commands: readonly Words[], context: Executio
 const plan: PlanCommand = (session, args, context) => {
   try {
     const options = optionsIn(args.slice(3));
-    const commands = metered(new Meter(session.server.workLimits), () => commandsFor(args, options, context));
+    const commands = metered(new WorkMeter(session.server.workLimits), () => commandsFor(args, options, context));
     const [database, hasAccess] = [context.space.index, (options.idleMs ?? options.frequency) !== undefined];
     const setAccess = (): void => session.server.eviction.setAccess(database, at(args, 0), options);
-    return { ...perform(session, commands, context), ...(hasAccess && { afterwards: [setAccess] }) };
+    return { ...perform(session, commands, context), ...(hasAccess && { afterCommit: [setAccess] }) };
   } catch (error) {
     const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD : refusalOf(error);
     if (reply) return { reply, operations: [] };

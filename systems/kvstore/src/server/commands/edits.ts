@@ -1,7 +1,7 @@
 /** Builds command table entries for writes to collections. The store implements them by name (store/edits.ts). */
 import type { ReplyError } from "../../reply.ts";
 import { operationOn } from "../../store/operations.ts";
-import { KNOWS_COLLECTIONS } from "../../store/versions.ts";
+import { COLLECTIONS_VERSION } from "../../store/versions.ts";
 import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 
 type EditRow = Omit<WriteCommand, "kind" | "plan"> & {
@@ -17,7 +17,7 @@ export const edit = ({ prepare, ...row }: EditRow): WriteCommand => {
   const name = Buffer.from(row.name);
   return {
     keys: [1, 1, 1],
-    since: KNOWS_COLLECTIONS,
+    since: COLLECTIONS_VERSION,
     ...row,
     kind: "write",
     plan: (args, now) => {
@@ -28,7 +28,7 @@ export const edit = ({ prepare, ...row }: EditRow): WriteCommand => {
 };
 
 /** An `asRead` for commands that only change something if one of these words is among the arguments. */
-export const unless =
+export const readUnless =
   (words: readonly string[], read: ReadCommand): NonNullable<WriteCommand["asRead"]> =>
   (args) =>
     hasWord(args, ...words) ? undefined : read;

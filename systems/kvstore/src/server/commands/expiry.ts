@@ -3,7 +3,7 @@ import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
 import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
-import { type Args, at, type Frees, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, type FreesSpace, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 
 interface TimeUnit {
@@ -65,7 +65,7 @@ function planExpire(name: string, unit: TimeUnit, args: Args, now: number): Retu
 }
 
 /** A time in the past removes the key at once. */
-function freesBy(unit: TimeUnit, args: Args, now: number): Frees {
+function freesBy(unit: TimeUnit, args: Args, now: number): FreesSpace {
   const value = parseInteger(at(args, 1));
   const time = value === undefined ? undefined : absolute(value, unit, now);
   return time !== undefined && time <= now ? "now" : "later";

@@ -4,13 +4,13 @@
  */
 import { KvStoreError } from "../../errors.ts";
 import { librariesIn, payloadOfLibraries } from "../../rdb/libraries.ts";
-import { OK, type Reply, ReplyError, ReplyMap, ReplySet, Status } from "../../reply.ts";
+import { OK, type Reply, ReplyError, ReplyMap, ReplySet, SimpleString } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { MetadataChange } from "../../store/metadata.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
-import { type Args, asOutcome, at, type ExecutionContext, keyword, type Outcome } from "../command.ts";
+import { type Args, asCommandResult, at, type CommandResult, type ExecutionContext, keyword } from "../command.ts";
 import { compileGlob } from "../glob.ts";
 import { ENGINE, type FunctionLibrary } from "../scripts/function-library.ts";
 import { LibrarySet } from "../scripts/libraries.ts";
@@ -20,7 +20,7 @@ import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 import { luaCommand, type Prepare } from "./lua-command.ts";
-import { Calls } from "./script-calls.ts";
+import { ScriptCalls } from "./script-calls.ts";
 import { countedKeysIn, keysAndArguments, resolver } from "./scripts.ts";
 
 /** The limit for all libraries together, because every member keeps them compiled. */
@@ -28,7 +28,7 @@ const MAX_BYTES = 16 * 1024 * 1024;
 
 const BAD_PAYLOAD = new ReplyError("ERR failed loading the given functions payload");
 
-type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | Outcome;
+type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
 
 const current = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
 
@@ -38,7 +38,7 @@ function save(
   context: ExecutionContext,
   libraries: readonly FunctionLibrary[],
   reply: Reply,
-): Outcome {
+): CommandResult {
   const before = current(session, context);
   const { metadata } = session.server;
   const refused = metadata.refusal();
@@ -135,7 +135,7 @@ function describe({ name, code, functions }: FunctionLibrary, withCode: boolean)
       new ReplyMap([
         ["name", name],
         ["description", description === undefined ? null : Buffer.from(description, "latin1")],
-        ["flags", new ReplySet(flags.map((flag) => new Status(flag)))],
+        ["flags", new ReplySet(flags.map((flag) => new SimpleString(flag)))],
       ]),
   );
   return new ReplyMap([
@@ -162,7 +162,7 @@ const stats: Row = (session, _, context) => {
   );
 };
 
-const runningFunction = ({ present }: LongScript): Reply =>
+const runningFunction = ({ current: present }: LongScript): Reply =>
   present
     ? new ReplyMap([
         ["name", present.name],
@@ -209,7 +209,7 @@ const { subcommands, run: runRow } = container("function", ROWS);
 /** Returns the error if an argument is invalid. */
 const planFunction: PlanCommand = (session, args, context) => {
   try {
-    return asOutcome(runRow(session, args, context));
+    return asCommandResult(runRow(session, args, context));
   } catch (error) {
     const isBadPayload = error instanceof KvStoreError && error.code === "bad-snapshot";
     const reply = isBadPayload ? BAD_PAYLOAD : refusalOf(error);
@@ -244,7 +244,7 @@ const prepareCall =
     if (check instanceof ReplyError) return check;
     const full = session.server.eviction.refusalByFlags(callee.flags);
     if (full) return full;
-    const host = new Calls(session, context, resolver(find), onlyReads, callee.flags, check);
+    const host = new ScriptCalls(session, context, resolver(find), onlyReads, callee.flags, check);
     return {
       name: callee.name,
       isFunction: true,

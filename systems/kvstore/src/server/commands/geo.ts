@@ -6,15 +6,15 @@ import {
   distanceReply,
   pointReply,
   resultReply,
+  runSearch,
   type SearchForm,
-  searched,
   unitOf,
 } from "../../store/collections/geo-search.ts";
 import { type ReadableMembers, readMembers } from "../../store/collections/members.ts";
 import { scoreIn } from "../../store/collections/scores.ts";
 import { at, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { edit, keysWith, unless } from "./edits.ts";
+import { edit, keysWith, readUnless } from "./edits.ts";
 import { readerOf } from "./members.ts";
 
 const read = readerOf("zset");
@@ -30,7 +30,7 @@ const search = (name: string, arity: number, form: SearchForm): ReadCommand => (
   arity,
   keys: [1, 1, 1],
   summary: "Returns the members in an area.",
-  run: (space, args) => resultReply(searched(space, args, { form, name })),
+  run: (space, args) => resultReply(runSearch(space, args, { form, name })),
 });
 
 const STORING = ["STORE", "STOREDIST"];
@@ -45,7 +45,7 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
       access: ["r", "w"],
       keysIn: keysWith(STORING, -arity - 1),
       summary,
-      asRead: unless(STORING, read),
+      asRead: readUnless(STORING, read),
     }),
     read,
   ];

@@ -3,8 +3,8 @@ import { ReplyMap, wrongArity } from "../../reply.ts";
 import { collectBounded } from "../../store/collections/bounds.ts";
 import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/edits.ts";
 import { readHash } from "../../store/collections/hash-reader.ts";
-import { briefly } from "../../store/meter.ts";
-import { KNOWS_SHARDS } from "../../store/versions.ts";
+import { withTemporaryMemory } from "../../store/meter.ts";
+import { SHARDS_VERSION } from "../../store/versions.ts";
 import { type Args, at, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
@@ -16,7 +16,7 @@ const pairsFor = (name: string) => (args: Args) => (args.length % 2 === 1 ? args
 
 /** These free room later, but the expiry of a field takes some first. */
 const expireCommand = (name: string, summary: string): Command =>
-  edit({ name, arity: -6, flags: ["fast", "deny-oom"], access: ["w"], since: KNOWS_SHARDS, frees: "later", summary });
+  edit({ name, arity: -6, flags: ["fast", "deny-oom"], access: ["w"], since: SHARDS_VERSION, frees: "later", summary });
 
 /** key FIELDS numfields field... Unlike TTL, these commands round seconds up. */
 const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary: string): ReadCommand => ({
@@ -29,7 +29,7 @@ const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary:
   run: (space, args) => {
     const hash = readHash(space, at(args, 0));
     return fieldsIn(args.slice(1)).map((field) => {
-      if (!briefly(() => hash.get(field))) return NO_FIELD;
+      if (!withTemporaryMemory(() => hash.get(field))) return NO_FIELD;
       const expiresAt = hash.expiryOf(field);
       return expiresAt === undefined ? NO_EXPIRY : Math.ceil((expiresAt - (isRelative ? space.now : 0)) / unitMs);
     });
@@ -66,7 +66,7 @@ export const HASH_COMMANDS: readonly Command[] = [
     arity: -5,
     flags: ["fast", "allow-oom"],
     access: ["w"],
-    since: KNOWS_SHARDS,
+    since: SHARDS_VERSION,
     summary: "Removes the expiry of fields.",
   }),
   timeCommand("httl", 1000, true, "Tells the time to live of fields in seconds."),

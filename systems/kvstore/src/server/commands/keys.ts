@@ -1,20 +1,20 @@
 /** Commands for keys of any type, and those that list keys. */
 import { isAscii } from "node:buffer";
-import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, Status, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
-import { briefly, hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
+import { chargeMemory, OBJECT_BYTES, withoutRetaining, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { type Args, at, type WriteCommand } from "../command.ts";
+import type { Flag } from "../command-flags.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import type { Command } from "../session/command.ts";
-import type { Flag } from "../traits.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
 const existing = (space: ReadableKeyspace, keys: Args): number =>
-  keys.filter((key) => briefly(() => space.get(key) !== undefined)).length;
+  keys.filter((key) => withTemporaryMemory(() => space.get(key) !== undefined)).length;
 
 const latin1 = (key: Buffer): string => key.toString("latin1");
 
@@ -30,14 +30,14 @@ function listKeys(space: ReadableKeyspace, args: Args): Reply {
   const glob = compileGlob(latin1(at(args, 0)));
   const keys: (Buffer | string)[] = [];
   let size = 0;
-  for (const { key } of passing(candidates(space, glob))) {
+  for (const { key } of withoutRetaining(candidates(space, glob))) {
     const text = latin1(key);
     if (!glob.matches(text)) continue;
     size += replyBytes(key);
     if (size > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
     // A string takes a quarter of a buffer's memory, but is sent as UTF-8.
     const isText = isAscii(key);
-    hold(key.length + (isText ? OBJECT_BYTES / 4 : OBJECT_BYTES));
+    chargeMemory(key.length + (isText ? OBJECT_BYTES / 4 : OBJECT_BYTES));
     keys.push(isText ? text : Buffer.from(text, "latin1"));
   }
   return keys;
@@ -50,7 +50,7 @@ const NEIGHBOURS = 32;
  * Starts at random bytes between the first and the last key. Any key may be returned, but not all are equally likely.
  */
 function anyKey(space: ReadableKeyspace): Reply {
-  const keysOf = (query: RangeQuery): Buffer[] => Array.from(passing(space.range(query)), ({ key }) => key);
+  const keysOf = (query: RangeQuery): Buffer[] => Array.from(withoutRetaining(space.range(query)), ({ key }) => key);
   const [[first], [last]] = [keysOf({ limit: 1 }), keysOf({ limit: 1, isReverse: true })];
   if (!first || !last) return null;
   let same = 0;
@@ -75,7 +75,7 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
   const keys: Buffer[] = [];
   let [seen, seenBytes] = [0, 0];
   let last: Buffer | undefined;
-  for (const { key, stored } of passing(space.range({ start: cursors.find(space, cursor) }))) {
+  for (const { key, stored } of withoutRetaining(space.range({ start: cursors.find(space, cursor) }))) {
     if (last && (seen >= count || seenBytes >= MAX_PAGE_BYTES)) return [cursors.keep(positionBetween(last, key)), keys];
     if ((match?.matches(latin1(key)) ?? true) && (type === undefined || typeOf(stored) === type)) keys.push(key);
     seen++;
@@ -125,7 +125,7 @@ export const KEY_COMMANDS: readonly Command[] = [
     summary: "Tells the type of a key's value.",
     run: (space, args) => {
       const stored = space.get(at(args, 0));
-      return new Status(stored ? typeOf(stored) : "none");
+      return new SimpleString(stored ? typeOf(stored) : "none");
     },
   },
   { kind: "read", name: "dbsize", arity: 1, flags: ["fast"], summary: "Counts the keys.", run: (space) => space.size },

@@ -2,7 +2,7 @@
 import { type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { integer, readOptions, refusal } from "../../store/collections/arguments.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { hold, spend } from "../../store/meter.ts";
+import { chargeMemory, chargeSteps } from "../../store/meter.ts";
 import { isCollection, valueIn } from "../../store/value.ts";
 import { type Args, EMPTY_ARG, type ReadCommand } from "../command.ts";
 
@@ -47,8 +47,8 @@ function commonOf(space: ReadableKeyspace, [first, second, ...words]: Args): Rep
  */
 function lengthsOf(a: Buffer, b: Buffer): Uint32Array {
   const width = b.length + 1;
-  spend(((a.length + 1) * width) / CELLS_PER_STEP);
-  hold((a.length + 1) * width * Uint32Array.BYTES_PER_ELEMENT);
+  chargeSteps(((a.length + 1) * width) / CELLS_PER_STEP);
+  chargeMemory((a.length + 1) * width * Uint32Array.BYTES_PER_ELEMENT);
   const lengths = new Uint32Array((a.length + 1) * width);
   for (let i = 1; i <= a.length; i++)
     for (let j = 1; j < width; j++) {

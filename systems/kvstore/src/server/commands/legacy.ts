@@ -5,7 +5,7 @@
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../store/keyspace.ts";
-import { hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
+import { chargeMemory, OBJECT_BYTES, withoutRetaining } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
@@ -67,9 +67,9 @@ function readRange(space: ReadableKeyspace, args: Args): Reply {
   if (query instanceof ReplyError) return query;
   const pairs: Buffer[] = [];
   let size = 0;
-  for (const { key, stored } of passing(space.range(query))) {
+  for (const { key, stored } of withoutRetaining(space.range(query))) {
     if (isCollection(stored)) continue;
-    hold(OBJECT_BYTES + key.length + stored.length);
+    chargeMemory(OBJECT_BYTES + key.length + stored.length);
     size += key.length + stored.length;
     if (size > MAX_RANGE_BYTES)
       return new ReplyError("ERR range too large: page through it with LIMIT n and AFTER key");
@@ -78,7 +78,7 @@ function readRange(space: ReadableKeyspace, args: Args): Reply {
   return pairs;
 }
 
-export const ORIGINAL_COMMANDS: readonly Command[] = [
+export const LEGACY_COMMANDS: readonly Command[] = [
   {
     kind: "write",
     name: "put",

@@ -13,11 +13,11 @@ import { readList } from "../../store/collections/list.ts";
 import { upTo } from "../../store/collections/lists.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { passing } from "../../store/meter.ts";
+import { withoutRetaining } from "../../store/meter.ts";
 import { type Args, at, hasWord, keysCounted, type ReadCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
 import type { Command } from "../session/command.ts";
-import { edit, unless } from "./edits.ts";
+import { edit, readUnless } from "./edits.ts";
 
 const read = (row: Omit<ReadCommand, "kind" | "keys">): ReadCommand => ({ ...row, kind: "read", keys: [1, 1, 1] });
 
@@ -58,7 +58,7 @@ function rankOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
   const indexes: number[] = [];
   let skipped = Math.abs(rank) - 1;
   let index = isReverse ? list.size - 1 : 0;
-  for (const other of upTo(length || list.size, passing(list.from(index, isReverse)))) {
+  for (const other of upTo(length || list.size, withoutRetaining(list.from(index, isReverse)))) {
     if (other.equals(item as Buffer) && skipped-- <= 0) indexes.push(index);
     if (indexes.length >= (max === undefined ? 1 : max || Number.POSITIVE_INFINITY)) break;
     index += isReverse ? -1 : 1;
@@ -137,7 +137,7 @@ export const LIST_COMMANDS: readonly Command[] = [
     readsPatterns,
     keysIn: keysOfSort,
     summary: "Sorts the members of a value, and stores them if wanted.",
-    asRead: unless(["STORE"], SORT_RO),
+    asRead: readUnless(["STORE"], SORT_RO),
   }),
   SORT_RO,
   read({

@@ -3,29 +3,29 @@
  * ("scratch") and yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the
  * script exceeds its time slice, `planLong` runs it again in a worker thread.
  */
-import { OutOfTime } from "../../lua/machine.ts";
+import { ScriptLimitError } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";
-import type { Args, ExecutionContext, Outcome } from "../command.ts";
+import type { Args, CommandResult, ExecutionContext } from "../command.ts";
+import type { CommandTraits } from "../command-flags.ts";
 import { toReply } from "../scripts/convert.ts";
 import type { Result } from "../scripts/program.ts";
 import type { Job } from "../scripts/thread.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import type { Traits } from "../traits.ts";
-import type { Calls } from "./script-calls.ts";
+import type { ScriptCalls } from "./script-calls.ts";
 
 /** A script or function with its arguments checked, ready to run. */
 export interface PreparedScript {
   /** The function, or the checksum of the script. */
   readonly name: string;
-  readonly calls: Calls;
+  readonly calls: ScriptCalls;
   readonly keys: Args;
   readonly args: Args;
   readonly source: Buffer;
   /** Whether `name` is a function of the library `source`. */
   readonly isFunction: boolean;
-  /** Runs the program here. Throws OutOfTime when the time is over. */
+  /** Runs the program here. Throws ScriptLimitError when the time is over. */
   run(timeMs: number): Result;
 }
 
@@ -45,7 +45,7 @@ export function luaCommand(
     } catch (error) {
       const { name, isFunction } = prepared;
       const words = [Buffer.from(row.name), ...args];
-      if (error instanceof OutOfTime) session.server.longScript.expect({ name, isFunction, words }, startedAt);
+      if (error instanceof ScriptLimitError) session.server.longScript.expect({ name, isFunction, words }, startedAt);
       throw error;
     }
   };
@@ -55,7 +55,7 @@ export function luaCommand(
     const { longScript, workLimits } = session.server;
     return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
-  const traits: Traits = isReadonly
+  const traits: CommandTraits = isReadonly
     ? { flags: ["no-script"], access: ["r"] }
     : { flags: ["no-script", "may-replicate"] };
   return {
@@ -68,12 +68,12 @@ export function luaCommand(
   };
 }
 
-function outcomeOf({ calls }: PreparedScript, result: Result): Outcome {
+function outcomeOf({ calls }: PreparedScript, result: Result): CommandResult {
   const reply = result instanceof ReplyError ? result : toReply(result);
-  return { reply, operations: calls.operations, afterwards: calls.afterwards };
+  return { reply, operations: calls.operations, afterCommit: calls.afterCommit };
 }
 
-const refused = (reply: ReplyError): Outcome => ({ reply, operations: [] });
+const refused = (reply: ReplyError): CommandResult => ({ reply, operations: [] });
 
 const textOf = (word: Buffer): string => word.toString("latin1");
 

@@ -3,9 +3,9 @@ import { type Reply, ReplyPairs } from "../../reply.ts";
 import { randomCount } from "../../store/collections/arguments.ts";
 import { checkWork, collectBounded } from "../../store/collections/bounds.ts";
 import { readHash } from "../../store/collections/hash-reader.ts";
-import { headAt, type Kind } from "../../store/collections/head.ts";
+import { type CollectionType, headAt } from "../../store/collections/head.ts";
 import { type Member, type ReadableMembers, readMembers } from "../../store/collections/members.ts";
-import { chosen } from "../../store/collections/random.ts";
+import { pickRandom } from "../../store/collections/random.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { type Args, at, type ReadCommand } from "../command.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
@@ -14,12 +14,12 @@ type ReadRow = Omit<ReadCommand, "kind" | "run" | "keys"> & {
   readonly run: (members: ReadableMembers, args: Args) => Reply;
 };
 
-const membersAt = (space: ReadableKeyspace, key: Buffer, kind: Kind): ReadableMembers =>
+const membersAt = (space: ReadableKeyspace, key: Buffer, kind: CollectionType): ReadableMembers =>
   kind === "hash" ? readHash(space, key) : readMembers(space, key, kind);
 
 /** `run` receives the key's members and the arguments after the key. */
 export const readerOf =
-  (kind: Kind) =>
+  (kind: CollectionType) =>
   ({ run, ...row }: ReadRow): ReadCommand => ({
     ...row,
     kind: "read",
@@ -30,7 +30,7 @@ export const readerOf =
 type Show = (member: Member) => readonly Reply[];
 
 /** HSCAN, SSCAN or ZSCAN. `show` returns what the client sees of a member. */
-export const scanOf = (kind: Kind, name: string, show: Show): ReadCommand => ({
+export const scanOf = (kind: CollectionType, name: string, show: Show): ReadCommand => ({
   kind: "read",
   name,
   arity: -3,
@@ -51,7 +51,7 @@ export const scanOf = (kind: Kind, name: string, show: Show): ReadCommand => ({
 
 /** Returns random members. The option `word` also asks for their values, which `show` converts for the client. */
 export const randomOf = (
-  kind: Kind,
+  kind: CollectionType,
   name: string,
   word?: string,
   show: (value: Buffer) => Reply = (value) => value,
@@ -66,7 +66,7 @@ export const randomOf = (
     const members = membersAt(space, key as Buffer, kind);
     if (count === undefined) return members.any(Math.random())?.[0] ?? null;
     checkWork(count < 0 ? -count : Math.min(count, members.size));
-    const found = chosen(members, count, Math.random);
+    const found = pickRandom(members, count, Math.random);
     return withValues
       ? new ReplyPairs(collectBounded(found, ([name, value]) => [name, show(value)] as const))
       : collectBounded(found, ([name]) => name);

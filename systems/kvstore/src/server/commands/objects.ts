@@ -4,9 +4,9 @@ import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword, type ReadCommand } from "../command.ts";
-import type { Access } from "../eviction/accesses.ts";
+import type { Access } from "../eviction/access-tracker.ts";
 import type { Command } from "../session/command.ts";
-import { Lookups } from "../session/lookups.ts";
+import { LookupCounter } from "../session/lookup-counter.ts";
 import { container, type Subcommands } from "./container.ts";
 
 type Run = ReadCommand["run"];
@@ -28,7 +28,7 @@ const ofAccess =
   (describe: (access: Access) => number): Run =>
   (space, args) => {
     if (!space.get(at(args, 1))) return null;
-    if (!(space instanceof Lookups)) return NOT_HERE;
+    if (!(space instanceof LookupCounter)) return NOT_HERE;
     const access = space.accessOf(at(args, 1));
     return access ? describe(access) : NOT_TRACKED;
   };

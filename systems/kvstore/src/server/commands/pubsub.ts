@@ -1,6 +1,6 @@
 /** SUBSCRIBE, PUBLISH and related commands. */
-import { Push, type Reply, ReplyError, Several } from "../../reply.ts";
-import { refuseElsewhere } from "../access.ts";
+import { MultipleReplies, PushMessage, type Reply, ReplyError } from "../../reply.ts";
+import { refuseUnlessPrimary } from "../access.ts";
 import { activeShards } from "../backend.ts";
 import { forward } from "../cluster/messages.ts";
 import { type Args, at } from "../command.ts";
@@ -17,7 +17,7 @@ const total = (session: Session, kind: ChannelKind): number =>
 
 /** In cluster mode, messages reach the replicas too. Some clients subscribe at any member. */
 const refuseOnReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
-  activeShards(backend) ? undefined : refuseElsewhere(backend);
+  activeShards(backend) ? undefined : refuseUnlessPrimary(backend);
 
 const subscribe =
   (word: string, kind: ChannelKind) =>
@@ -26,10 +26,10 @@ const subscribe =
     if (refusal) return refusal;
     const replies = names.map((name) =>
       session.server.channels.subscribe(session, kind, name)
-        ? new Push([word, Buffer.from(name), total(session, kind)])
+        ? new PushMessage([word, Buffer.from(name), total(session, kind)])
         : TOO_MANY,
     );
-    return new Several(replies);
+    return new MultipleReplies(replies);
   };
 
 /** Without names, unsubscribes from all. */
@@ -38,11 +38,11 @@ const unsubscribe =
   (session: Session, given: Args): Reply => {
     const all = [...session.subscriptions[kind]].map((id) => Buffer.from(id, "latin1"));
     const names = given.length > 0 ? given : all;
-    if (names.length === 0) return new Push([word, null, total(session, kind)]);
-    return new Several(
+    if (names.length === 0) return new PushMessage([word, null, total(session, kind)]);
+    return new MultipleReplies(
       names.map((name) => {
         session.server.channels.unsubscribe(session, kind, name);
-        return new Push([word, Buffer.from(name), total(session, kind)]);
+        return new PushMessage([word, Buffer.from(name), total(session, kind)]);
       }),
     );
   };

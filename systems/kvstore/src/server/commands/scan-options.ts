@@ -1,6 +1,6 @@
 /** The options of SCAN, HSCAN, SSCAN and ZSCAN. */
 import { NOT_AN_INTEGER, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import type { Kind } from "../../store/collections/head.ts";
+import type { CollectionType } from "../../store/collections/head.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
 import { compileGlob, type Glob } from "../glob.ts";
@@ -25,7 +25,7 @@ export interface ScanOptions {
 const ONLY_HSCAN = new ReplyError("ERR NOVALUES option can only be used in HSCAN");
 
 /** `kind` is that of the collection; absent for SCAN. */
-export function scanOptions(args: Args, kind?: Kind): ScanOptions | ReplyError {
+export function scanOptions(args: Args, kind?: CollectionType): ScanOptions | ReplyError {
   const options: ScanOptions = { match: undefined, count: DEFAULT_COUNT, type: undefined, withValues: true };
   for (let i = 0; i < args.length; i++) {
     const word = keyword(args[i]);

@@ -3,21 +3,21 @@
  * their writes are collected, and later applied by every member.
  */
 import { KvStoreError } from "../../errors.ts";
-import { OutOfTime } from "../../lua/machine.ts";
+import { ScriptLimitError } from "../../lua/machine.ts";
 import type { Value } from "../../lua/values.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
-import { endIfFenced } from "../cluster/fence.ts";
 import type { CallCheck } from "../cluster/scripts.ts";
-import { type Args, contextIn, type ExecutionContext, type Outcome, type WriteCommand } from "../command.ts";
+import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
+import { type Args, type CommandResult, contextIn, type ExecutionContext, type WriteCommand } from "../command.ts";
 import { bytesOf, toLua } from "../scripts/convert.ts";
 import { LOG_LEVELS, type ScriptHost } from "../scripts/library.ts";
 import type { Command } from "../session/command.ts";
-import { mayWrite } from "../session/effects.ts";
-import { andThen, type MaybePromise, readAnywhere, runBeside, writeAnywhere } from "../session/planned.ts";
+import { mayWrite } from "../session/may-write.ts";
+import { andThen, type MaybePromise, readOrOffload, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
 /** Returns the command with that name, or the reason why scripts may not call it. */
@@ -33,9 +33,9 @@ const READONLY = new ReplyError("ERR Write commands are not allowed from read-on
 const MAX_LINES = 100;
 const MAX_LINE_LENGTH = 1024;
 
-export class Calls implements ScriptHost {
+export class ScriptCalls implements ScriptHost {
   readonly operations: Operation[] = [];
-  readonly afterwards: (() => void)[] = [];
+  readonly afterCommit: (() => void)[] = [];
   respVersion: RespVersion = 2;
   readonly #session: Session;
   /** SELECT changes it for the rest of the script. */
@@ -67,7 +67,7 @@ export class Calls implements ScriptHost {
   /** For a program on this thread. A long command moves it to a thread of its own, as a long loop does. */
   call(words: readonly string[]): Value {
     const value = unlessLong(this.#session.server.workLimits, () => this.callFromThread(words));
-    if (value === LONG) throw new OutOfTime();
+    if (value === LONG) throw new ScriptLimitError();
     return value as Value;
   }
 
@@ -76,12 +76,12 @@ export class Calls implements ScriptHost {
     const name = String(word).toLowerCase();
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
-    const { activity, monitors } = this.#session.server;
+    const { commandStats, monitors } = this.#session.server;
     if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name, args);
     const startedAt = performance.now();
     return andThen(this.#run(name, command, args), (reply) => {
-      if (this.#check) endIfFenced(reply);
-      activity.inScript(command, args, reply, performance.now() - startedAt);
+      if (this.#check) abortIfWrongSlot(reply);
+      commandStats.inScript(command, args, reply, performance.now() - startedAt);
       return toLua(reply, this.respVersion);
     });
   }
@@ -108,7 +108,7 @@ export class Calls implements ScriptHost {
     if (command.kind === "read") {
       eviction.used(this.#session, command, args, this.#context.space.index);
       this.#session.server.tracking.readInScript(this.#session, command, args);
-      return readAnywhere(this.#session, command, args, this.#context);
+      return readOrOffload(this.#session, command, args, this.#context);
     }
     // As in Redis, a script that has begun to write is not stopped halfway.
     const full =
@@ -116,12 +116,12 @@ export class Calls implements ScriptHost {
     if (full) return full;
     if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
     if (command.kind === "session") {
-      const outcome = runBeside(this.#session, command, args, this.#context);
+      const outcome = runSessionCommand(this.#session, command, args, this.#context);
       // A message stays in memory until the script's writes are safe.
-      if (outcome.afterwards) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
+      if (outcome.afterCommit) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
       return this.#record(outcome);
     }
-    return andThen(writeAnywhere(this.#session, command, args, this.#context), (outcome) => {
+    return andThen(writeOrOffload(this.#session, command, args, this.#context), (outcome) => {
       if (outcome.reply instanceof ReplyError && this.operations.length > 0) this.#endIfRefused(command, args);
       return this.#record(outcome);
     });
@@ -133,13 +133,13 @@ export class Calls implements ScriptHost {
     if (refusal) throw new KvStoreError("ended", refusal.message);
   }
 
-  #record({ reply, operations, afterwards = [], database }: Outcome): Reply {
+  #record({ reply, operations, afterCommit = [], database }: CommandResult): Reply {
     this.#context = contextIn(this.#context, database);
     for (const operation of operations) {
       this.#writtenBytes += operationSize(operation);
       this.operations.push(operation);
     }
-    this.afterwards.push(...afterwards);
+    this.afterCommit.push(...afterCommit);
     return reply;
   }
 }

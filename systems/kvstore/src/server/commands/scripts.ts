@@ -4,15 +4,15 @@ import { parseInteger } from "../../store/numbers.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
 import {
   type Args,
-  asOutcome,
+  asCommandResult,
   at,
+  type CommandResult,
   EMPTY_ARG,
   type ExecutionContext,
   hasArity,
   hasFlag,
   keysCounted,
   keyword,
-  type Outcome,
 } from "../command.ts";
 import { changesToFlush, changesToLoad } from "../scripts/loaded.ts";
 import { shebangOf } from "../scripts/shebang.ts";
@@ -21,7 +21,7 @@ import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 import { luaCommand, type Prepare } from "./lua-command.ts";
-import { Calls, type Resolve } from "./script-calls.ts";
+import { type Resolve, ScriptCalls } from "./script-calls.ts";
 
 const NO_SCRIPT = new ReplyError("NOSCRIPT No matching script. Please use EVAL.");
 
@@ -80,7 +80,14 @@ export function scriptCommands(find: Find): readonly Command[] {
       if (check instanceof ReplyError) return check;
       const full = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
       if (full) return full;
-      const host = new Calls(session, context, resolver(find), isReadonly || script.isReadonly, script.flags, check);
+      const host = new ScriptCalls(
+        session,
+        context,
+        resolver(find),
+        isReadonly || script.isReadonly,
+        script.flags,
+        check,
+      );
       return {
         name: script.sha,
         isFunction: false,
@@ -102,7 +109,7 @@ export function scriptCommands(find: Find): readonly Command[] {
   ];
 }
 
-type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | Outcome;
+type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
 
 /**
  * If the data can't take the script now, only this member keeps it. redis-py loads each script before its first call,
@@ -136,7 +143,7 @@ const ROWS: Subcommands<Row> = {
 
 const { subcommands, run } = container("script", ROWS);
 
-const planScript: PlanCommand = (session, args, context) => asOutcome(run(session, args, context));
+const planScript: PlanCommand = (session, args, context) => asCommandResult(run(session, args, context));
 
 const SCRIPT_COMMAND: SessionCommand = {
   kind: "session",

@@ -1,6 +1,6 @@
 /** Commands about the server, for clients that connect and for operators. */
 import type { LogStatus } from "@coracle/lease-log";
-import { OK, type Reply, ReplyError, Report, Status } from "../../reply.ts";
+import { OK, type Reply, ReplyError, SimpleString, VerbatimString } from "../../reply.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
 import { split } from "../info/replication.ts";
@@ -32,8 +32,8 @@ async function snapshot(session: Session): Promise<Reply> {
   if (store.isRestoring)
     return new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
   const { at: position, chunks } = await store.backup();
-  session.takeOver = () => chunks;
-  return new Status(`SNAPSHOT ${position.epoch} ${position.index}`);
+  session.replyStream = () => chunks;
+  return new SimpleString(`SNAPSHOT ${position.epoch} ${position.index}`);
 }
 
 /** FAILOVER [TO id]: makes a replica that has caught up the primary. */
@@ -73,7 +73,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     flags: ["@dangerous"],
     summary: "Tells about the server, in sections.",
     run: ({ server }, args) =>
-      new Report(
+      new VerbatimString(
         infoText(
           server,
           args.map((arg) => arg.toString().toLowerCase()),

@@ -1,7 +1,7 @@
 /** SLOWLOG and LATENCY: which commands were slow on this member, and how long commands usually take. */
-import { OK, type Reply, ReplyError, ReplyMap, Report } from "../../reply.ts";
+import { OK, type Reply, ReplyError, ReplyMap, VerbatimString } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import type { Series } from "../activity/spikes.ts";
+import type { Series } from "../activity/latency-monitor.ts";
 import type { Args } from "../command.ts";
 import type { CommandActivity } from "../session/activity.ts";
 import type { SessionCommand } from "../session/command.ts";
@@ -11,12 +11,12 @@ import { container, type Subcommands } from "./container.ts";
 type Row = (session: Session, args: Args) => Reply;
 
 /** SLOWLOG GET [count]; -1 returns all. */
-const slowCalls: Row = ({ server: { activity } }, args) => {
+const slowCalls: Row = ({ server: { commandStats } }, args) => {
   if (args.length > 2)
     return new ReplyError(`ERR unknown subcommand or wrong number of arguments for '${args[0]}'. Try SLOWLOG HELP.`);
   const count = args[1] ? parseInteger(args[1]) : 10n;
   if (count === undefined || count < -1n) return new ReplyError("ERR count should be greater than or equal to -1");
-  const { slowLog } = activity;
+  const { slowLog } = commandStats;
   const shown = count === 0n ? [] : slowLog.newest(count < 0n ? slowLog.length : Number(count));
   return shown.map(({ id, atSeconds, micros, words, address, clientName }) => [
     id,
@@ -30,38 +30,39 @@ const slowCalls: Row = ({ server: { activity } }, args) => {
 
 const SLOWLOG: Subcommands<Row> = {
   GET: { arity: -2, flags: ["admin"], run: slowCalls },
-  LEN: { arity: 2, flags: ["admin"], run: ({ server }) => server.activity.slowLog.length },
+  LEN: { arity: 2, flags: ["admin"], run: ({ server }) => server.commandStats.slowLog.length },
   RESET: {
     arity: 2,
     flags: ["admin"],
     run: ({ server }) => {
-      server.activity.slowLog.clear();
+      server.commandStats.slowLog.clear();
       return OK;
     },
   },
 };
 
-const latest: Row = ({ server: { activity } }) =>
-  [...activity.spikes.all].map(([kind, { samples, maxMs }]) => {
+const latest: Row = ({ server: { commandStats } }) =>
+  [...commandStats.latencyMonitor.all].map(([kind, { samples, maxMs }]) => {
     const last = samples.at(-1);
     return [kind, last?.atSeconds ?? 0, last?.ms ?? 0, maxMs];
   });
 
-const history: Row = ({ server: { activity } }, args) =>
-  (activity.spikes.all.get(String(args[1]))?.samples ?? []).map(({ atSeconds, ms }) => [atSeconds, ms]);
+const history: Row = ({ server: { commandStats } }, args) =>
+  (commandStats.latencyMonitor.all.get(String(args[1]))?.samples ?? []).map(({ atSeconds, ms }) => [atSeconds, ms]);
 
 /** LATENCY RESET [kind ...]: answers how many kinds were reset. */
-const reset: Row = ({ server: { activity } }, [, ...kinds]) => {
-  const wanted = kinds.length > 0 ? kinds.map((kind) => String(kind).toLowerCase()) : [...activity.spikes.all.keys()];
-  return wanted.filter((kind) => activity.spikes.forget(kind)).length;
+const reset: Row = ({ server: { commandStats } }, [, ...kinds]) => {
+  const wanted =
+    kinds.length > 0 ? kinds.map((kind) => String(kind).toLowerCase()) : [...commandStats.latencyMonitor.all.keys()];
+  return wanted.filter((kind) => commandStats.latencyMonitor.forget(kind)).length;
 };
 
 /** LATENCY HISTOGRAM [command ...] */
-const histogram: Row = ({ server: { activity } }, [, ...names]) => {
+const histogram: Row = ({ server: { commandStats } }, [, ...names]) => {
   const wanted = names.map((name) => String(name).toLowerCase());
   const isWanted = (name: string): boolean =>
     wanted.length === 0 || wanted.some((one) => name === one || name.startsWith(`${one}|`));
-  const rows = [...activity.commands].flatMap(([name, { latency }]) =>
+  const rows = [...commandStats.commands].flatMap(([name, { latency }]) =>
     latency && isWanted(name) ? [[name, distribution(latency)] as const] : [],
   );
   return new ReplyMap(rows);
@@ -80,13 +81,13 @@ const average = ({ samples }: Series): number =>
   Math.round(samples.reduce((sum, { ms }) => sum + ms, 0) / Math.max(1, samples.length));
 
 /** LATENCY DOCTOR: summarises the slow commands, and says where to look next. */
-const doctor: Row = ({ server: { activity, tuning } }) => {
-  const { all } = activity.spikes;
+const doctor: Row = ({ server: { commandStats, config } }) => {
+  const { all } = commandStats.latencyMonitor;
   if (all.size === 0)
-    return new Report(
-      tuning.spikeMs === 0
+    return new VerbatimString(
+      config.spikeMs === 0
         ? "Spikes are not watched. CONFIG SET latency-monitor-threshold <milliseconds> begins with it.\n"
-        : `No command has taken ${tuning.spikeMs} ms or more.\n`,
+        : `No command has taken ${config.spikeMs} ms or more.\n`,
     );
   const lines = [...all].map(
     ([kind, series]) =>
@@ -94,7 +95,7 @@ const doctor: Row = ({ server: { activity, tuning } }) => {
   );
   const advice =
     "SLOWLOG GET shows the commands. A write waits for the disk and for the replicas: see kvstore_commit_seconds and the replicas' lag.";
-  return new Report(`${[...lines, advice].join("\n")}\n`);
+  return new VerbatimString(`${[...lines, advice].join("\n")}\n`);
 };
 
 const LATENCY: Subcommands<Row> = {
@@ -105,7 +106,7 @@ const LATENCY: Subcommands<Row> = {
   DOCTOR: { arity: 2, flags: ["admin"], run: doctor },
 };
 
-export const SLOWNESS_COMMANDS: readonly SessionCommand[] = [
+export const LATENCY_COMMANDS: readonly SessionCommand[] = [
   {
     kind: "session",
     name: "slowlog",

@@ -4,10 +4,10 @@ import { collectBounded } from "../../store/collections/bounds.ts";
 import { readMembers } from "../../store/collections/members.ts";
 import { type RangeForm, type RangeKind, rangeOf, selectionOf } from "../../store/collections/ranges.ts";
 import { formatScore, scoreIn } from "../../store/collections/scores.ts";
-import { nameIn, readSorted, type Scored, scoredIn } from "../../store/collections/sorted.ts";
+import { nameIn, readSortedSet, type ScoredMember, scoredIn } from "../../store/collections/sorted.ts";
 import { type Combination, combined, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { scoreReply } from "../../store/collections/sorted-edits.ts";
-import { passing } from "../../store/meter.ts";
+import { withoutRetaining } from "../../store/meter.ts";
 import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
@@ -15,9 +15,9 @@ import { randomOf, readerOf, scanOf } from "./members.ts";
 
 const read = readerOf("zset");
 
-const pairOf = ({ name, score }: Scored) => [name, scoreReply(score)] as const;
+const pairOf = ({ name, score }: ScoredMember) => [name, scoreReply(score)] as const;
 
-const shown = (members: Iterable<Scored>, withScores: boolean): Reply =>
+const shown = (members: Iterable<ScoredMember>, withScores: boolean): Reply =>
   withScores ? new ReplyPairs(collectBounded(members, pairOf)) : collectBounded(members, ({ name }) => name);
 
 const range = (name: string, summary: string, form: RangeForm): ReadCommand => ({
@@ -28,7 +28,7 @@ const range = (name: string, summary: string, form: RangeForm): ReadCommand => (
   summary,
   run: (space, [key, ...words]) => {
     const { withScores, select } = selectionOf(words, form);
-    const items = select(readSorted(space, key as Buffer));
+    const items = select(readSortedSet(space, key as Buffer));
     return withScores
       ? new ReplyPairs(collectBounded(items, (item) => pairOf(scoredIn(item))))
       : collectBounded(items, nameIn);
@@ -43,7 +43,7 @@ const counted = (name: string, summary: string, kind: RangeKind): ReadCommand =>
   keys: [1, 1, 1],
   summary,
   run: (space, args) => {
-    const [from, to] = rangeOf(kind, args[1], args[2])(readSorted(space, at(args, 0)));
+    const [from, to] = rangeOf(kind, args[1], args[2])(readSortedSet(space, at(args, 0)));
     return to - from;
   },
 });
@@ -61,7 +61,7 @@ const rank = (name: string, summary: string, isReverse: boolean): ReadCommand =>
     if (withScore && keyword(args[2]) !== "WITHSCORE") return SYNTAX_ERROR;
     const score = readMembers(space, at(args, 0), "zset").get(at(args, 1));
     if (!score) return withScore ? NO_LIST : null;
-    const sorted = readSorted(space, at(args, 0));
+    const sorted = readSortedSet(space, at(args, 0));
     const position = sorted.rankOf(Buffer.concat([score, at(args, 1)]));
     const index = isReverse ? sorted.size - 1 - position : position;
     return withScore ? [index, scoreReply(scoreIn(score))] : index;
@@ -161,7 +161,7 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
       const form = { name: "zintercard", combination: "inter", isCounted: true } as const;
       const { members, limit } = combined(space, args, form);
       let common = 0;
-      for (const _ of passing(members)) if (++common === limit) break;
+      for (const _ of withoutRetaining(members)) if (++common === limit) break;
       return common;
     },
   },

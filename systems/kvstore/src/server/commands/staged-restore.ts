@@ -7,16 +7,16 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import { AREA_PREFIX_BYTES } from "../../store/databases/area-rows.ts";
 import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
+import { DB_PREFIX_BYTES } from "../../store/databases/physical-db-rows.ts";
 import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { isOf, METADATA_KINDS, type MetadataKind, markOf, readAllMetadata } from "../../store/metadata.ts";
+import { isOf, METADATA_KINDS, type MetadataKind, readAllMetadata, versionOf } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { restoreOperation } from "../../store/staged-restore.ts";
 import { MAX_TIME_MS, storedValue } from "../../store/value.ts";
-import { KNOWS_STAGED_RESTORE } from "../../store/versions.ts";
-import { refuseDatabases, refuseForOlder, refuseWrite } from "../access.ts";
+import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
+import { refuseDatabases, refuseIfMembersOutdated, refuseWrite } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
 import { servedRanges } from "../cluster/layout.ts";
 import { type Args, at, hasArity, keyword } from "../command.ts";
@@ -43,8 +43,8 @@ async function hold(session: Session): Promise<Reply> {
   if (!shards) return new ReplyError("ERR this kvstore has no shards");
   const refusal = refuseWrite(backend, undefined);
   if (refusal) return refusal;
-  session.heldMoves ??= new AbortController();
-  return shards.holdMoves(session.heldMoves.signal).then(
+  session.movePause ??= new AbortController();
+  return shards.holdMoves(session.movePause.signal).then(
     () => JSON.stringify(servedRanges(shards)),
     (error: unknown) => new ReplyError(`TRYAGAIN the slots of this shard could not be held: ${messageOf(error)}`),
   );
@@ -53,11 +53,11 @@ async function hold(session: Session): Promise<Reply> {
 /** Answers the id and the largest argument that the server accepts. */
 async function begin(session: Session): Promise<Reply> {
   const { backend } = session.server;
-  const refusal = refuseWrite(backend, undefined) ?? refuseForOlder(backend, KNOWS_STAGED_RESTORE);
+  const refusal = refuseWrite(backend, undefined) ?? refuseIfMembersOutdated(backend, STAGED_RESTORE_VERSION);
   if (refusal) return refusal;
-  if (activeShards(backend) && !session.heldMoves) return NOT_HELD;
+  if (activeShards(backend) && !session.movePause) return NOT_HELD;
   const id = randomBytes(8).toString("hex");
-  session.replacement = id;
+  session.restoreId = id;
   sentMetadata.set(session, new Set());
   const reply = await session.commit(restoreOperation("begin", id));
   return reply instanceof ReplyError ? reply : [id, session.server.maxBulkBytes];
@@ -80,7 +80,7 @@ function planPart([, id, number, ...rows]: Args): Operation | ReplyError {
 const planRows =
   (name: "add" | "addParts" | "extendPart") =>
   ([, id, ...rest]: Args): Operation | ReplyError => {
-    const maxBytes = name === "add" ? MAX_KEY_BYTES : AREA_PREFIX_BYTES + MAX_KEY_BYTES;
+    const maxBytes = name === "add" ? MAX_KEY_BYTES : DB_PREFIX_BYTES + MAX_KEY_BYTES;
     const isWrong = rest.length % 2 === 0 || rest.some((key, i) => i % 2 === 1 && key.length > maxBytes);
     return isWrong ? SYNTAX_ERROR : restoreOperation(name, String(id), rest);
   };
@@ -129,7 +129,7 @@ function metadataToKeep(session: Session, id: string, number: number): readonly 
   const { backend, metadata } = session.server;
   const { parts } = backend.store.reader();
   const kept = METADATA_KINDS.filter(
-    (kind) => !sentMetadata.get(session)?.has(kind) && markOf(parts, kind) !== undefined,
+    (kind) => !sentMetadata.get(session)?.has(kind) && versionOf(parts, kind) !== undefined,
   );
   if (kept.length === 0) return [];
   const operations = kept.map((kind) => encodeOperation(metadata.change(kind, [...readAllMetadata(parts, kind)])));
@@ -149,7 +149,7 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   if (older) return older;
   const last = restoreOperation("finish", id, [String(parts + metadata.length)]);
   const reply = (await session.commitAll([...metadata, last])).at(-1) ?? null;
-  if (!(reply instanceof ReplyError) && session.replacement === String(args[1])) session.replacement = undefined;
+  if (!(reply instanceof ReplyError) && session.restoreId === String(args[1])) session.restoreId = undefined;
   return reply;
 }
 

@@ -9,14 +9,14 @@ import { readStream, type StreamReader } from "../../store/collections/streams/s
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { refusalOf } from "../../store/operations.ts";
-import type { ExecutionContext, Outcome, ReadCommand, WriteCommand } from "../command.ts";
+import type { CommandResult, ExecutionContext, ReadCommand, WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import { blocking, isOfKind, type Wanted } from "./blocking.ts";
+import { type BlockingRequest, blocking, isOfKind } from "./blocking.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";
-import { STREAM_REPORTS } from "./stream-reports.ts";
+import { STREAM_INFO_COMMANDS } from "./stream-info.ts";
 
 const read = (row: Omit<ReadCommand, "kind" | "keys"> & { keys?: ReadCommand["keys"] }): ReadCommand => ({
   keys: [1, 1, 1],
@@ -89,7 +89,7 @@ const unbalanced = (name: string, symbol: string): string =>
   `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
 
 /** Returns the error if `take` finds an invalid argument. */
-const attempted = (take: () => Wanted): Wanted | ReplyError => {
+const attempted = (take: () => BlockingRequest): BlockingRequest | ReplyError => {
   try {
     return take();
   } catch (error) {
@@ -119,7 +119,7 @@ const ONLY_WITH_GROUP =
 /** The id behind which XREAD begins. `$` means the present last entry, and `+` the id before that. */
 function startIn(word: Buffer | undefined, stream: StreamReader | undefined): Id {
   if (String(word) === ">") throw refusal(ONLY_WITH_GROUP);
-  const lastId = stream?.facts.lastId ?? 0n;
+  const lastId = stream?.meta.lastId ?? 0n;
   if (String(word) === "+") return lastId > 0n ? lastId - 1n : 0n;
   return String(word) === "$" ? lastId : idIn(word);
 }
@@ -140,7 +140,7 @@ const xread = blocking({
       return {
         keys: words.keys,
         timeoutMs: timeoutOf(words),
-        nothing: NO_LIST,
+        timeoutReply: NO_LIST,
         take: (_, { space }, isWaiting) => {
           const streams = words.keys.map((key, i) => {
             const isPassed = isWaiting && !isOfKind(space, key, "stream");
@@ -164,7 +164,7 @@ const meaningless = (id: string): string =>
 /** Throws if the consumer cannot read the stream, before anything has changed. */
 function checkGroup(space: ReadableKeyspace, key: Buffer, group: Buffer | undefined, id: Buffer | undefined): void {
   const stream = readStream(space, key);
-  if (!stream || !new GroupsReader(stream.spread).get(group as Buffer)) throw noGroup(key, group, IN_XREADGROUP);
+  if (!stream || !new GroupsReader(stream.parts).get(group as Buffer)) throw noGroup(key, group, IN_XREADGROUP);
   if (String(id) === "$" || String(id) === "+") throw refusal(meaningless(String(id)));
   if (String(id) !== ">") idIn(id);
 }
@@ -178,14 +178,19 @@ const SEEN_EVERY_MS = 1000;
 const BEHIND_ALL = Buffer.from(textOfId(LAST_ID));
 
 function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, consumer: Buffer): boolean {
-  const known = new GroupsReader((readStream(space, key) as StreamReader).spread).consumer(group, consumer);
+  const known = new GroupsReader((readStream(space, key) as StreamReader).parts).consumer(group, consumer);
   return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
 }
 
-function readForGroup(words: ReadWords, session: Session, context: ExecutionContext, isWaiting: boolean): Outcome {
+function readForGroup(
+  words: ReadWords,
+  session: Session,
+  context: ExecutionContext,
+  isWaiting: boolean,
+): CommandResult {
   const [group, consumer] = words.group as NonNullable<ReadWords["group"]>;
   const options = [Buffer.from(String(words.count ?? 0)), Buffer.from(words.noAck ? "NOACK" : "")];
-  const read = (key: Buffer, id: Buffer): Outcome =>
+  const read = (key: Buffer, id: Buffer): CommandResult =>
     writeNow(session, groupCommand, [key, group, consumer, id, ...options], context);
   for (const [i, key] of words.keys.entries()) checkGroup(context.space, key, group, words.ids[i]);
   const found: [Reply, Reply][] = [];
@@ -212,10 +217,11 @@ const xreadgroup = blocking({
   read: (args) =>
     attempted(() => {
       const words = readWords(true, args);
-      const take: Wanted["take"] = (session, context, isWaiting) => readForGroup(words, session, context, isWaiting);
+      const take: BlockingRequest["take"] = (session, context, isWaiting) =>
+        readForGroup(words, session, context, isWaiting);
       const isNew = words.ids.every((id) => String(id) === ">");
       const timeoutMs = isNew ? timeoutOf(words) : -1;
-      return { keys: words.keys, timeoutMs, nothing: NO_LIST, noticesRemoval: true, take };
+      return { keys: words.keys, timeoutMs, timeoutReply: NO_LIST, noticesRemoval: true, take };
     }),
 });
 
@@ -288,5 +294,5 @@ export const STREAM_COMMANDS: readonly Command[] = [
   }),
   read({ name: "xrange", arity: -4, summary: "Returns entries of a stream between two ids.", run: range(false) }),
   read({ name: "xrevrange", arity: -4, summary: "Returns entries of a stream, the newest first.", run: range(true) }),
-  ...STREAM_REPORTS,
+  ...STREAM_INFO_COMMANDS,
 ];

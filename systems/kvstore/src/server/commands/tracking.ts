@@ -97,7 +97,7 @@ function track(session: Session, [, word, ...words]: Args): Reply {
     target,
     prefixes: chosen.has("BCAST") ? new Set(beginnings) : undefined,
     opt: optOf(chosen),
-    isOwnLeftOut: chosen.has("NOLOOP"),
+    isNoLoop: chosen.has("NOLOOP"),
     isMarked: false,
     isBroken: false,
   });
@@ -123,7 +123,7 @@ const redirection = ({ client: { tracking } }: Session): number => (tracking ? (
 
 function info(session: Session): Reply {
   const { tracking } = session.client;
-  const { opt, prefixes, isMarked, isOwnLeftOut, isBroken } = tracking ?? {};
+  const { opt, prefixes, isMarked, isNoLoop: isOwnLeftOut, isBroken } = tracking ?? {};
   const flags = [
     tracking ? "on" : "off",
     prefixes && "bcast",

@@ -3,16 +3,23 @@
  * all.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { OutOfTime } from "../../lua/machine.ts";
+import { ScriptLimitError } from "../../lua/machine.ts";
 import { MAX_REPLY_BYTES, NO_LIST, OK, type Reply, ReplyError, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { digestAt } from "../../store/digest.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { LONG, Meter, metered, unlessLong } from "../../store/meter.ts";
+import { LONG, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOf } from "../../store/operations.ts";
 import { refuseDatabases } from "../access.ts";
-import { endIfFenced } from "../cluster/fence.ts";
-import { type Args, asOutcome, contextIn, type ExecutionContext, hasFlag, type Outcome } from "../command.ts";
+import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
+import {
+  type Args,
+  asCommandResult,
+  type CommandResult,
+  contextIn,
+  type ExecutionContext,
+  hasFlag,
+} from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { Command, LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
@@ -20,15 +27,15 @@ import {
   andThen,
   type MaybePromise,
   queryOf,
-  readAnywhere,
-  runBeside,
+  readOrOffload,
   runPlanned,
-  writeAnywhere,
+  runSessionCommand,
+  writeOrOffload,
 } from "../session/planned.ts";
 import { admitRead } from "../session/read-access.ts";
 import { answerLongReads } from "../session/reads.ts";
 import type { Session } from "../session/session.ts";
-import type { Queued } from "../session/transaction.ts";
+import type { QueuedCommand } from "../session/transaction.ts";
 
 const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
   ...row,
@@ -59,7 +66,7 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
   // Nobody would remove the keys of a client that has disconnected meanwhile.
   if (session.isClosed) return OK;
   const space = session.server.backend.store.reader().database(session.database);
-  const meter = new Meter(session.server.workLimits);
+  const meter = new WorkMeter(session.server.workLimits);
   for (const key of keys) {
     // A key this long cannot exist, so it never changes.
     if (key.length > MAX_KEY_BYTES) continue;
@@ -81,11 +88,11 @@ const NOT_ALLOWED_NOW = new ReplyError(
 async function exec(session: Session): Promise<Reply> {
   const { transaction } = session;
   if (!transaction.isOpen) return new ReplyError("ERR EXEC without MULTI");
-  const { isSpoilt, queued, watched } = transaction;
+  const { isAborted: isSpoilt, queued, watched } = transaction;
   transaction.close();
   transaction.isExecuting = true;
   try {
-    return isSpoilt ? SPOILT : await runQueued(session, queued, watched);
+    return isSpoilt ? EXEC_ABORT : await runQueued(session, queued, watched);
   } finally {
     // Not earlier: the writes of others may still come before this transaction.
     transaction.unwatch();
@@ -93,20 +100,20 @@ async function exec(session: Session): Promise<Reply> {
   }
 }
 
-const SPOILT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
+const EXEC_ABORT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
 
 /** A queued command, and the database that is selected when its turn comes. */
-interface Placed extends Queued {
+interface QueuedInDatabase extends QueuedCommand {
   readonly database: number;
 }
 
-function runQueued(session: Session, commands: readonly Queued[], watched: Watched): Reply | Promise<Reply> {
+function runQueued(session: Session, commands: readonly QueuedCommand[], watched: Watched): Reply | Promise<Reply> {
   let { database } = session;
-  const queued = commands.map(({ command, args }): Placed => {
+  const queued = commands.map(({ command, args }): QueuedInDatabase => {
     database = selectedBy(command, args) ?? database;
     return { command, args, database };
   });
-  const isDenied = ({ command, args }: Queued): boolean =>
+  const isDenied = ({ command, args }: QueuedCommand): boolean =>
     session.server.users.denial(session, command, args, "multi") !== undefined;
   if (session.client.user !== DEFAULT_USER && queued.some(isDenied)) return NOT_ALLOWED_NOW;
   for (const { command, args, database } of queued)
@@ -135,17 +142,17 @@ const isPlanned = (command: Command): boolean => command.kind === "session" && c
 
 /** For transactions that contain scripts. They run on a throwaway overlay first, and the log receives their writes. */
 const planAll =
-  (queued: readonly Placed[], watched: Watched): PlanCommand =>
+  (queued: readonly QueuedInDatabase[], watched: Watched): PlanCommand =>
   (session, _, context) => {
-    if (haveChanged(session, watched, context)) return asOutcome(NO_LIST);
-    const room = new ReplyRoom(session);
+    if (haveChanged(session, watched, context)) return asCommandResult(NO_LIST);
+    const budget = new ReadBudget(session);
     const { workLimits, longScript } = session.server;
     const outcomes = unlessLong(workLimits, () =>
-      queued.map((item) => runOne(session, item, context, room) as Outcome),
+      queued.map((item) => runOne(session, item, context, budget) as CommandResult),
     );
     if (outcomes !== LONG) return together(session, outcomes);
     longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
-    throw new OutOfTime();
+    throw new ScriptLimitError();
   };
 
 /** After this time, a long transaction lets others have their turn. */
@@ -153,11 +160,11 @@ const TURN_MS = 10;
 
 /** Does the same, for scripts or commands that take long. */
 const planAllLong =
-  (queued: readonly Placed[], watched: Watched): LongPlanCommand =>
+  (queued: readonly QueuedInDatabase[], watched: Watched): LongPlanCommand =>
   async (session, _, context) => {
-    if (haveChanged(session, watched, context)) return asOutcome(NO_LIST);
-    const outcomes: Outcome[] = [];
-    const room = new ReplyRoom(session);
+    if (haveChanged(session, watched, context)) return asCommandResult(NO_LIST);
+    const outcomes: CommandResult[] = [];
+    const budget = new ReadBudget(session);
     let turnEndsAt = performance.now() + TURN_MS;
     for (const item of queued) {
       if (performance.now() > turnEndsAt) turnEndsAt = await nextTurn().then(() => performance.now() + TURN_MS);
@@ -165,8 +172,8 @@ const planAllLong =
       const planLong = command.kind === "session" ? command.planLong : undefined;
       outcomes.push(
         planLong
-          ? room.fitted(await planLong(session, args, contextIn(context, database)))
-          : await runOne(session, item, context, room),
+          ? budget.fitted(await planLong(session, args, contextIn(context, database)))
+          : await runOne(session, item, context, budget),
       );
       session.server.longScript.check();
     }
@@ -179,27 +186,27 @@ const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Exec
 
 function runOne(
   session: Session,
-  { command, args, database }: Placed,
+  { command, args, database }: QueuedInDatabase,
   around: ExecutionContext,
-  room: ReplyRoom,
-): MaybePromise<Outcome> {
+  budget: ReadBudget,
+): MaybePromise<CommandResult> {
   const context = contextIn(around, database);
   if (command.kind === "read")
     return andThen(
-      room.read(() => readAnywhere(session, command, args, context)),
-      asOutcome,
+      budget.read(() => readOrOffload(session, command, args, context)),
+      asCommandResult,
     );
-  if (command.kind === "write") return writeAnywhere(session, command, args, context);
-  return room.fitted(runBeside(session, command, args, context));
+  if (command.kind === "write") return writeOrOffload(session, command, args, context);
+  return budget.fitted(runSessionCommand(session, command, args, context));
 }
 
 /** Bounds the work and the replies of all reads of a transaction together. */
-class ReplyRoom {
-  readonly #meter: Meter;
+class ReadBudget {
+  readonly #meter: WorkMeter;
   #sizeBytes = 0;
 
   constructor({ server }: Session) {
-    this.#meter = new Meter(server.workLimits);
+    this.#meter = new WorkMeter(server.workLimits);
   }
 
   read(run: () => MaybePromise<Reply>): MaybePromise<Reply> {
@@ -208,7 +215,7 @@ class ReplyRoom {
   }
 
   /** The outcome of a script, which runs even if there is no room for its reply. */
-  fitted(outcome: Outcome): Outcome {
+  fitted(outcome: CommandResult): CommandResult {
     return { ...outcome, reply: this.#sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : this.#counted(outcome.reply) };
   }
 
@@ -218,19 +225,19 @@ class ReplyRoom {
   }
 }
 
-function together(session: Session, outcomes: readonly Outcome[]): Outcome {
-  if (session.server.router?.isOn) for (const { reply } of outcomes) endIfFenced(reply);
+function together(session: Session, outcomes: readonly CommandResult[]): CommandResult {
+  if (session.server.router?.isOn) for (const { reply } of outcomes) abortIfWrongSlot(reply);
   return {
     reply: outcomes.map(({ reply }) => reply),
     operations: outcomes.flatMap(({ operations }) => operations),
-    afterwards: outcomes.flatMap(({ afterwards = [], database }) =>
-      database === undefined ? afterwards : () => Object.assign(session, { database }),
+    afterCommit: outcomes.flatMap(({ afterCommit = [], database }) =>
+      database === undefined ? afterCommit : () => Object.assign(session, { database }),
     ),
   };
 }
 
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
-async function readAll(session: Session, queued: readonly Placed[]): Promise<Reply> {
+async function readAll(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
   const refusal = await admitRead(session);
   if (refusal) return refusal;
   const mayMove =
@@ -251,12 +258,12 @@ async function readAll(session: Session, queued: readonly Placed[]): Promise<Rep
   );
 }
 
-function readHere(session: Session, queued: readonly Placed[]): Promise<Reply> {
-  const room = new ReplyRoom(session);
+function readHere(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
+  const budget = new ReadBudget(session);
   const replies = queued.map(({ command, args, database }) => {
     if (command.kind === "session") return command.run(session, args);
     if (command.kind === "write") return null;
-    return room.read(() => session.runRead(command, args, database));
+    return budget.read(() => session.runRead(command, args, database));
   });
   return Promise.all(replies);
 }
@@ -265,7 +272,7 @@ function readHere(session: Session, queued: readonly Placed[]): Promise<Reply> {
  * A command that is refused here, because of its arguments or a full disk, returns its error. The others still run, as
  * in Redis.
  */
-async function commit(session: Session, queued: readonly Placed[], watched: Watched): Promise<Reply> {
+async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: Watched): Promise<Reply> {
   const isElsewhere = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
   const refusal =
     isElsewhere || watched.some(([, , database]) => database !== 0)
@@ -276,8 +283,8 @@ async function commit(session: Session, queued: readonly Placed[], watched: Watc
   const planned = queued.map((item) => plan(session, item, now));
   const operations = planned.filter((item): item is Operation => isOperation(item));
   const respVersion = queued.some(({ command }) => command.name === "hello") ? undefined : session.respVersion;
-  const isCalledOff = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
-  const outcome = await session.commit(transactionOf(watched, operations), { isCalledOff, respVersion });
+  const isCancelled = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
+  const outcome = await session.commit(transactionOf(watched, operations), { isCancelled, respVersion });
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();
@@ -293,7 +300,7 @@ async function commit(session: Session, queued: readonly Placed[], watched: Watc
  * Commands that are not about the data, such as PUBLISH, run after the commit: nobody may receive a message before the
  * transaction's writes are safe.
  */
-function plan(session: Session, { command, args, database }: Placed, now: number): Planned {
+function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number): Planned {
   if (command.kind === "write") return session.planWrite(command, args, now, database);
   return command.kind === "read" ? queryOf(command, args, database) : () => command.run(session, args);
 }
@@ -302,7 +309,7 @@ type Planned = Operation | ReplyError | (() => Reply | Promise<Reply>);
 
 const isOperation = (item: Planned): item is Operation => typeof item === "object" && "code" in item;
 
-function answer(queued: Queued | undefined, reply: Reply): Reply {
+function answer(queued: QueuedCommand | undefined, reply: Reply): Reply {
   if (queued?.command.kind !== "write" || reply instanceof ReplyError) return reply;
   return queued.command.answer ? queued.command.answer(reply) : reply;
 }

@@ -5,7 +5,7 @@ import { type Args, type CommandSpec, hasFlag } from "../command.ts";
 export const OUT_OF_MEMORY = new ReplyError("OOM command not allowed when used memory > 'maxmemory'.");
 
 /** Whether the command is refused while the data is above its bound and nothing can be evicted. */
-export function needsRoom(command: CommandSpec, args: Args): boolean {
+export function isDeniedOnOom(command: CommandSpec, args: Args): boolean {
   if (hasFlag(command, "deny-oom", args)) return true;
   if (command.kind !== "write") return false;
   return command.frees === undefined && !hasFlag(command, "allow-oom", args) && !command.asRead?.(args);

@@ -2,30 +2,30 @@
  * Evicts keys to keep the data within `maxmemory`. It exists only while that is set.
  *
  * Every member counts the bytes and records the accesses that it sees. The primary alone decides: it starts each batch
- * of writes (a "round") with plain deletes, chosen from the data as it is then. So nothing comes between the choice and
+ * of writes with plain deletes, chosen from the data as it is then. So nothing comes between the choice and
  * the removal, and the replicas need to know nothing of eviction.
  *
- * Clients' writes join a round only if its removals bring the data within the bound, or at least below where it was at
+ * Clients' writes join a batch only if its removals bring the data within the bound, or at least below where it was at
  * their last turn. So no writer can outrun eviction, and lowering the bound does not stop writes.
  */
 import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
 import { type CurrentOperation, MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { OPERATIONS, operation, operationOn } from "../../store/operations.ts";
-import { Tally } from "../../store/tally.ts";
+import { SizeCounter } from "../../store/size-counter.ts";
 import { refuseWrite } from "../access.ts";
 import type { Backend } from "../backend.ts";
-import type { Opening } from "../proposal.ts";
+import type { PriorityWrite } from "../proposal.ts";
 import type { Proposer } from "../proposer.ts";
-import { Accesses, idOf } from "./accesses.ts";
-import { Sampler } from "./sampler.ts";
+import { AccessTracker, idOf } from "./access-tracker.ts";
+import { KeySampler } from "./sampler.ts";
 import { type EvictionSettings, POLICIES } from "./settings.ts";
-import { Victims } from "./victims.ts";
+import { VictimPool } from "./victims.ts";
 
 /** How often the primary looks at the bound while nobody writes. */
 const CHECK_MS = 100;
 /** The rows of one slice of the first count, which takes about a hundredth of a second. */
 const COUNT_ROWS = 4096;
-/** The most that one round removes, and the time for choosing it. */
+/** The most that one batch removes, and the time for choosing it. */
 const MAX_VICTIMS = 4096;
 const MAX_KEYS_BYTES = 128 * 1024;
 const CHOOSING_MS = 20;
@@ -33,8 +33,8 @@ const CHOOSING_MS = 20;
 const REAP = operation("reap", "2000");
 /** By how much the data must have shrunk for each turn of the writers, while it is far above the bound. */
 const PROGRESS_BYTES = 16 * 1024;
-/** After one very large write, the others get a turn after so many rounds. */
-const MAX_ROUNDS_ALONE = 64;
+/** After one very large write, the others get a turn after so many batches. */
+const MAX_BATCHES_ALONE = 64;
 
 export interface EvictorOptions {
   readonly backend: Backend;
@@ -51,34 +51,34 @@ interface Step {
 }
 
 export class Evictor {
-  readonly accesses: Accesses;
+  readonly accesses: AccessTracker;
   readonly #options: EvictorOptions;
   readonly #store: Backend["store"];
-  readonly #sampler: Sampler;
-  readonly #tallies: readonly [keys: Tally, parts: Tally];
+  readonly #sampler: KeySampler;
+  readonly #tallies: readonly [keys: SizeCounter, parts: SizeCounter];
   #maxBytes = 0;
-  #victims: Victims | undefined;
+  #victims: VictimPool | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Above this, writers wait. It is the bound, unless the data is on its way down from far above. */
   #ceilingBytes = Number.POSITIVE_INFINITY;
   #roundsAlone = 0;
-  /** Whether the last round found nothing to evict. */
+  /** Whether the last batch found nothing to evict. */
   #isStuck = false;
   /** The store's version for which `isFull` was last decided, and the answer. */
   #known: readonly [version: number, isFull: boolean] | undefined;
-  /** How many operations at the start of the round under way are evictions. */
+  /** How many operations at the start of the batch under way are evictions. */
   #removals = 0;
-  #hasRequestedRound = false;
+  #hasRequestedBatch = false;
 
   constructor(options: EvictorOptions, settings: EvictionSettings) {
     const { store } = options.backend;
-    const { keys, space } = store.fence;
+    const { keys, space } = store.ownership;
     this.#options = options;
     this.#store = store;
-    this.accesses = new Accesses(options.maxAccessBytes);
-    this.#sampler = new Sampler(space);
-    this.#tallies = [new Tally(keys), new Tally(space.parts)];
-    [keys.tally, space.parts.tally] = this.#tallies;
+    this.accesses = new AccessTracker(options.maxAccessBytes);
+    this.#sampler = new KeySampler(space);
+    this.#tallies = [new SizeCounter(keys), new SizeCounter(space.parts)];
+    [keys.sizeCounter, space.parts.sizeCounter] = this.#tallies;
     this.configure(settings);
     this.#check();
   }
@@ -87,22 +87,22 @@ export class Evictor {
     const policy = POLICIES[maxmemoryPolicy];
     const sources = { accesses: this.accesses, sampler: this.#sampler };
     this.#maxBytes = maxmemory;
-    this.#victims = policy && new Victims(this.#store, sources, policy, maxmemorySamples);
+    this.#victims = policy && new VictimPool(this.#store, sources, policy, maxmemorySamples);
     [this.#ceilingBytes, this.#isStuck, this.#known] = [Number.POSITIVE_INFINITY, false, undefined];
   }
 
   stop(): void {
-    const { keys, space } = this.#store.fence;
-    [keys.tally, space.parts.tally] = [undefined, undefined];
+    const { keys, space } = this.#store.ownership;
+    [keys.sizeCounter, space.parts.sizeCounter] = [undefined, undefined];
     clearTimeout(this.#timer);
-    // A round may still be under way.
+    // A batch may still be under way.
     this.#maxBytes = Number.POSITIVE_INFINITY;
   }
 
   /** The bytes that count towards the bound; only a part of them while `isCounting`. */
   get usedBytes(): number {
-    const { isRestoring, fence } = this.#store;
-    return Math.max(0, this.#storedBytes - (isRestoring ? 0 : (fence.record?.hiddenBytes ?? 0)));
+    const { isRestoring, ownership } = this.#store;
+    return Math.max(0, this.#storedBytes - (isRestoring ? 0 : (ownership.record?.hiddenBytes ?? 0)));
   }
 
   /** With the keys that come from another shard, or have gone to one. */
@@ -119,13 +119,13 @@ export class Evictor {
     return !this.#tallies.every(({ isComplete }) => isComplete);
   }
 
-  get isAboveBound(): boolean {
+  get isOverLimit(): boolean {
     return this.usedBytes > this.#maxBytes;
   }
 
   /** Whether this is the primary, the data is above the bound, and nothing can be evicted. */
   get isFull(): boolean {
-    if (!this.isAboveBound || this.#options.backend.log.refusal()) return false;
+    if (!this.isOverLimit || this.#options.backend.log.refusal()) return false;
     const { version } = this.#store;
     if (this.#known?.[0] !== version)
       this.#known = [version, (this.#victims?.hasNone ?? true) && (this.#isStuck || !this.#hasGarbage)];
@@ -139,26 +139,26 @@ export class Evictor {
   /** Records that a client reads the key. */
   read(database: number, key: Uint8Array): void {
     if (this.#store.isRestoring) return;
-    const id = idOf(this.#store.fence.space, database, key);
+    const id = idOf(this.#store.ownership.space, database, key);
     if (!this.accesses.touch(id) && this.#exists(database, key)) this.accesses.set(id);
   }
 
   #exists(database: number, key: Uint8Array): boolean {
-    return key.length <= MAX_KEY_BYTES && this.#store.fence.space.rowsOf(database).bytesOf(key) > 0;
+    return key.length <= MAX_KEY_BYTES && this.#store.ownership.space.rowsOf(database).bytesOf(key) > 0;
   }
 
   written(database: number, key: Uint8Array, stored: Buffer): void {
     this.#victims?.expiring?.written(stored);
-    const id = idOf(this.#store.fence.space, database, key);
+    const id = idOf(this.#store.ownership.space, database, key);
     if (this.accesses.touch(id)) return;
     this.accesses.set(id);
     this.#sampler.added(database, key);
   }
 
   /** Returns whether the key was evicted. */
-  removed(database: number, key: Uint8Array, doing: CurrentOperation | undefined): boolean {
-    this.accesses.forget(idOf(this.#store.fence.space, database, key));
-    return doing?.code === OPERATIONS.remove.code && this.#store.place < this.#removals;
+  removed(database: number, key: Uint8Array, operation: CurrentOperation | undefined): boolean {
+    this.accesses.forget(idOf(this.#store.ownership.space, database, key));
+    return operation?.code === OPERATIONS.remove.code && this.#store.place < this.#removals;
   }
 
   /** Call this when the keys of a database, or of all, were removed or replaced at once. */
@@ -168,19 +168,19 @@ export class Evictor {
     this.#victims?.expiring?.restart();
   }
 
-  /** What goes before the writes of the next round. Call this only while no round is under way. */
-  open(): Opening | undefined {
+  /** What goes before the writes of the next batch. Call this only while no batch is under way. */
+  open(): PriorityWrite | undefined {
     const excessBytes = this.usedBytes - this.#maxBytes;
     if (this.isCounting) this.#ceilingBytes = Number.POSITIVE_INFINITY;
     else if (excessBytes <= 0) [this.#ceilingBytes, this.#isStuck] = [this.#maxBytes, false];
     if (excessBytes <= 0 || refuseWrite(this.#options.backend, "now")) return undefined;
     const { operations, freedBytes } = this.#step(excessBytes);
-    const isAlone = this.#holdsWriters(this.usedBytes - freedBytes);
+    const needsOwnBatch = this.#holdsWriters(this.usedBytes - freedBytes);
     if (operations.length === 0) return undefined;
     this.#removals = operations.length;
     const ended = (isDone: boolean): void => {
       this.#removals = 0;
-      // The proposal that has led to this round is answered after this one.
+      // The proposal that has led to this batch is answered after this one.
       if (isDone && freedBytes < excessBytes && (!this.#isStuck || this.#store.nextReap() === 0))
         queueMicrotask(() => this.#requestRound());
     };
@@ -188,7 +188,7 @@ export class Evictor {
     return {
       operations,
       sizeBytes,
-      isAlone,
+      needsOwnBatch,
       proposal: { acknowledged: () => ended(true), failed: () => ended(false) },
     };
   }
@@ -197,7 +197,7 @@ export class Evictor {
     // The parts of removed collections still count. Evicting more keys meanwhile would take too many.
     const hasLeftovers = this.#store.nextReap() === 0;
     const step = hasLeftovers ? undefined : this.#choose(excessBytes);
-    // A search that has not ended needs a round too, so that writers wait and another round follows.
+    // A search that has not ended needs a batch too, so that writers wait and another batch follows.
     const isSearching = this.#victims?.mayFindMore ?? false;
     this.#isStuck = hasLeftovers ? this.#isStuck : !step && !isSearching;
     this.#known = undefined;
@@ -219,9 +219,9 @@ export class Evictor {
     return operations.length === 0 ? undefined : { operations, freedBytes };
   }
 
-  /** `levelBytes` is what will be left after this round's removals. */
+  /** `levelBytes` is what will be left after this batch's removals. */
   #holdsWriters(levelBytes: number): boolean {
-    if (!this.#isStuck && levelBytes > this.#ceilingBytes && this.#roundsAlone++ < MAX_ROUNDS_ALONE) return true;
+    if (!this.#isStuck && levelBytes > this.#ceilingBytes && this.#roundsAlone++ < MAX_BATCHES_ALONE) return true;
     this.#ceilingBytes = Math.max(this.#maxBytes, levelBytes - PROGRESS_BYTES);
     this.#roundsAlone = 0;
     return false;
@@ -232,21 +232,21 @@ export class Evictor {
     if (!store.isRestoring) {
       this.#sampler.expect(Math.max(store.written.size, this.accesses.size));
       this.#sampler.survey(COUNT_ROWS);
-      for (const tally of this.#tallies) tally.advance(COUNT_ROWS);
+      for (const sizeCounter of this.#tallies) sizeCounter.advance(COUNT_ROWS);
       this.#requestRound();
     }
     const hasMore = !store.isRestoring && (this.isCounting || this.#sampler.isSurveying);
     this.#timer = setTimeout(() => this.#check(), hasMore ? 0 : CHECK_MS).unref();
   }
 
-  /** If there is something to do: an empty proposal leads to a round, which `open` then fills. */
+  /** If there is something to do: an empty proposal leads to a batch, which `takePriorityWrite` then fills. */
   #requestRound(): void {
     const { backend, proposer, isPaused } = this.#options;
-    if (!this.isAboveBound || this.#hasRequestedRound || isPaused() || refuseWrite(backend, "now")) return;
+    if (!this.isOverLimit || this.#hasRequestedBatch || isPaused() || refuseWrite(backend, "now")) return;
     if (this.isFull && !this.#hasGarbage) return;
-    this.#hasRequestedRound = true;
+    this.#hasRequestedBatch = true;
     const ended = (): void => {
-      this.#hasRequestedRound = false;
+      this.#hasRequestedBatch = false;
     };
     proposer.propose([], { acknowledged: ended, failed: ended });
   }

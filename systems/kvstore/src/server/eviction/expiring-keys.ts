@@ -3,33 +3,34 @@
  * that must not be evicted: hashes of which only fields expire, and keys of slots that are migrating. So each table has
  * a cursor before which no row can be evicted. A search resumes there, and reads a bounded number of rows.
  *
- * The `fence` knows which slots this shard owns (store/fence.ts). An "area" holds the keys of one database
+ * A physical database holds the keys of one logical database
  * (store/databases/directory.ts).
  */
-import { areaOf, keyIn } from "../../store/databases/area-rows.ts";
-import { FIRST_DIRECTORY, MAIN_AREA, readDirectory } from "../../store/databases/directory.ts";
-import type { Expiring } from "../../store/layer.ts";
+
+import { FIRST_DIRECTORY, MAIN_DB, readDirectory } from "../../store/databases/directory.ts";
+import { keyIn, physicalDbOf } from "../../store/databases/physical-db-rows.ts";
+import type { ExpiringKey } from "../../store/layer.ts";
 import type { LayeredRows } from "../../store/layered-rows.ts";
 import type { Store } from "../../store/store.ts";
-import { dueIn, expiryIn, MAX_TIME_MS } from "../../store/value.ts";
+import { expiryIn, firstExpiryIn, MAX_TIME_MS } from "../../store/value.ts";
 import type { FoundKey } from "./sampler.ts";
 
-type Found = FoundKey & Expiring;
+type Found = FoundKey & ExpiringKey;
 
 /** The most rows that one search passes in a table. */
 const MAX_PASSED = 2048;
 const NOTHING = Buffer.alloc(0);
 
 export class ExpiringKeys {
-  readonly #fence: Store["fence"];
+  readonly #ownership: Store["ownership"];
   readonly #mayGo: (found: FoundKey) => boolean;
-  readonly #cursors = new Map<LayeredRows, Expiring>();
+  readonly #cursors = new Map<LayeredRows, ExpiringKey>();
   /** The slot ownership for which the cursors hold. */
-  #record: Store["fence"]["record"];
+  #record: Store["ownership"]["record"];
   #isEmpty = false;
 
-  constructor(fence: Store["fence"], mayGo: (found: FoundKey) => boolean) {
-    this.#fence = fence;
+  constructor(ownership: Store["ownership"], mayGo: (found: FoundKey) => boolean) {
+    this.#ownership = ownership;
     this.#mayGo = mayGo;
   }
 
@@ -48,7 +49,7 @@ export class ExpiringKeys {
   /** Call this for each key that is written, since it may be listed before a cursor. */
   written(stored: Buffer): void {
     if (expiryIn(stored) === undefined) return;
-    const due = dueIn(stored) as number;
+    const due = firstExpiryIn(stored) as number;
     this.#isEmpty = false;
     for (const [table, { expiresAt }] of this.#cursors)
       if (due <= expiresAt) this.#cursors.set(table, { expiresAt: Math.max(0, due - 1), key: NOTHING });
@@ -57,7 +58,7 @@ export class ExpiringKeys {
   /** The keys that are due first, up to `limit` of each table. There may be more even if it finds none: see `isEmpty`. */
   search(limit: number): readonly FoundKey[] {
     this.#followSlots();
-    const { keys, space } = this.#fence;
+    const { keys, space } = this.#ownership;
     const slices = (space.hasDatabases ? [keys, space.parts] : [keys]).map((table) => this.#slice(table, limit));
     const found = slices.flatMap((slice) => slice.found);
     this.#isEmpty = found.length === 0 && slices.every(({ isLast }) => isLast);
@@ -65,12 +66,12 @@ export class ExpiringKeys {
   }
 
   #slice(table: LayeredRows, limit: number): { readonly found: readonly Found[]; readonly isLast: boolean } {
-    const { areas } = readDirectory(this.#fence.space.parts) ?? FIRST_DIRECTORY;
-    const isMain = table === this.#fence.keys;
+    const { areas: physicalDbs } = readDirectory(this.#ownership.space.parts) ?? FIRST_DIRECTORY;
+    const isMain = table === this.#ownership.keys;
     const found: Found[] = [];
     let read = 0;
     for (const { key, expiresAt } of table.byExpiry(MAX_TIME_MS, this.#cursors.get(table))) {
-      const database = areas.indexOf(isMain ? MAIN_AREA : (areaOf(key) as number));
+      const database = physicalDbs.indexOf(isMain ? MAIN_DB : (physicalDbOf(key) as number));
       const row = { database, key: isMain ? key : keyIn(key), expiresAt };
       if (database >= 0 && this.#mayGo(row)) found.push(row);
       else if (found.length === 0) this.#cursors.set(table, { key: Buffer.from(key), expiresAt });
@@ -81,7 +82,7 @@ export class ExpiringKeys {
 
   /** Keys that were passed may go once their slot is open. */
   #followSlots(): void {
-    const { record } = this.#fence;
+    const { record } = this.#ownership;
     if (record !== this.#record) this.restart();
     this.#record = record;
   }

@@ -49,7 +49,7 @@ const MIN_SEGMENT_ROWS = 2 * DRAW_ROWS;
 
 const randomBelow = (count: number): number => Math.floor(Math.random() * count);
 
-export class Sampler {
+export class KeySampler {
   readonly #space: Pick<LayeredKeyspace, "rowsOf" | "hasDatabases">;
   #segments: Segment[] = [];
   #segmentRows = MIN_SEGMENT_ROWS;

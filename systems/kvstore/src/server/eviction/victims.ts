@@ -6,12 +6,12 @@
 import { KvStoreError } from "../../errors.ts";
 import { usageOf } from "../../store/collections/encodings.ts";
 import { decode, isPacked } from "../../store/collections/head.ts";
+import { ROW_BYTES } from "../../store/size-counter.ts";
 import type { Store } from "../../store/store.ts";
-import { ROW_BYTES } from "../../store/tally.ts";
 import { expiryIn, isCollection, isExpired } from "../../store/value.ts";
-import { type Accesses, idOf } from "./accesses.ts";
+import { type AccessTracker, idOf } from "./access-tracker.ts";
 import { ExpiringKeys } from "./expiring-keys.ts";
-import { type FoundKey, keyAt, type Position, positionOf, type Sampler } from "./sampler.ts";
+import { type FoundKey, type KeySampler, keyAt, type Position, positionOf } from "./sampler.ts";
 import type { Policy } from "./settings.ts";
 
 export interface Victim extends FoundKey {
@@ -30,12 +30,12 @@ const SPARSE = 8;
 /** The most that a member of a collection takes beside its bytes. Too high an estimate only leads to another step. */
 const MEMBER_BYTES = 2 * ROW_BYTES;
 
-export class Victims {
+export class VictimPool {
   /** Only for a volatile policy. */
   readonly expiring: ExpiringKeys | undefined;
-  readonly #store: Pick<Store, "fence" | "reader" | "written">;
-  readonly #accesses: Accesses;
-  readonly #sampler: Sampler;
+  readonly #store: Pick<Store, "ownership" | "reader" | "written">;
+  readonly #accesses: AccessTracker;
+  readonly #sampler: KeySampler;
   readonly #policy: Policy;
   readonly #samples: number;
   /** The best candidate is last. */
@@ -46,8 +46,8 @@ export class Victims {
   readonly #taken = new Set<Position>();
 
   constructor(
-    store: Pick<Store, "fence" | "reader" | "written">,
-    { accesses, sampler }: { readonly accesses: Accesses; readonly sampler: Sampler },
+    store: Pick<Store, "ownership" | "reader" | "written">,
+    { accesses, sampler }: { readonly accesses: AccessTracker; readonly sampler: KeySampler },
     policy: Policy,
     samples: number,
   ) {
@@ -57,7 +57,7 @@ export class Victims {
     this.#policy = policy;
     this.#samples = samples;
     const mayGo = (found: FoundKey): boolean => this.#rankOf(found) !== undefined;
-    this.expiring = policy.isVolatile ? new ExpiringKeys(store.fence, mayGo) : undefined;
+    this.expiring = policy.isVolatile ? new ExpiringKeys(store.ownership, mayGo) : undefined;
     accesses.order = policy.order === "lfu" ? "lfu" : "lru";
   }
 
@@ -109,17 +109,17 @@ export class Victims {
   /** The lower, the sooner the key goes. Undefined if it may not be evicted. */
   #rankOf({ database, key }: FoundKey, known?: Buffer): number | undefined {
     const { isVolatile, order } = this.#policy;
-    if (!this.#store.fence.isOpen(key)) return undefined;
+    if (!this.#store.ownership.isOpen(key)) return undefined;
     const stored = isVolatile ? (known ?? this.#outlineOf({ database, key })) : undefined;
     const expiresAt = stored && expiryIn(stored);
     if (isVolatile && (!stored || expiresAt === undefined || isExpired(stored, this.#store.reader().now)))
       return undefined;
     if (order === "ttl") return expiresAt;
-    return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(this.#store.fence.space, database, key));
+    return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(this.#store.ownership.space, database, key));
   }
 
   #outlineOf({ database, key }: FoundKey): Buffer | undefined {
-    return unlessDamaged(() => this.#store.fence.space.rowsOf(database).outline(key));
+    return unlessDamaged(() => this.#store.ownership.space.rowsOf(database).getHeader(key));
   }
 
   #fill(): void {
@@ -157,7 +157,7 @@ export class Victims {
   }
 
   #sizeOf({ database, key, stored }: FoundKey & { readonly stored: Buffer }): number {
-    const { space } = this.#store.fence;
+    const { space } = this.#store.ownership;
     const sizeBytes = space.rowsOf(database).bytesOf(key);
     const head = isCollection(stored) ? decode(stored) : undefined;
     if (!head || isPacked(head)) return sizeBytes;

@@ -2,7 +2,7 @@
 import type { ServerContext } from "../session/context.ts";
 import type { Fields } from "./fields.ts";
 
-export function commandStats({ activity }: ServerContext): Fields {
+export function commandStats({ commandStats: activity }: ServerContext): Fields {
   const rows = [...activity.commands].map(([name, { calls, micros, rejected, failed }]) => {
     const each = calls === 0 ? 0 : micros / calls;
     const parts = [`calls=${calls}`, `usec=${Math.round(micros)}`, `usec_per_call=${each.toFixed(2)}`];
@@ -11,16 +11,16 @@ export function commandStats({ activity }: ServerContext): Fields {
   return Object.fromEntries(rows);
 }
 
-export function latencyStats({ activity, tuning }: ServerContext): Fields {
-  if (!tuning.measuresLatency) return {};
-  const rows = [...activity.commands].flatMap(([name, { latency }]) => {
+export function latencyStats({ commandStats, config }: ServerContext): Fields {
+  if (!config.measuresLatency) return {};
+  const rows = [...commandStats.commands].flatMap(([name, { latency }]) => {
     if (!latency) return [];
     const micros = (percent: number): string => (latency.percentile(percent) / 1000).toFixed(3);
-    const parts = tuning.percentiles.map((percent) => `p${percent}=${micros(percent)}`);
+    const parts = config.percentiles.map((percent) => `p${percent}=${micros(percent)}`);
     return [[`latency_percentiles_usec_${name}`, parts.join()] as const];
   });
   return Object.fromEntries(rows);
 }
 
-export const errorStats = ({ activity }: ServerContext): Fields =>
-  Object.fromEntries([...activity.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]));
+export const errorStats = ({ commandStats }: ServerContext): Fields =>
+  Object.fromEntries([...commandStats.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]));

@@ -9,7 +9,7 @@ import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread } from "@coracle/base/threads";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
-import { Encoded, type Reply, ReplyError } from "../../reply.ts";
+import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { encodeEntry, inDatabase } from "../../store/entry.ts";
 import type { WorkLimits } from "../../store/meter.ts";
@@ -20,7 +20,7 @@ import type { ScanCursors } from "../cursors.ts";
 /** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
 const MAX_STEPS = 250_000_000;
 /** The thread ends after a read that took this much memory, since an idle thread collects no garbage. */
-const MUCH_BYTES = 32 * 1024 * 1024;
+const LARGE_BYTES = 32 * 1024 * 1024;
 const MIN_HEAP_MIB = 128;
 
 export interface LongRead {
@@ -36,7 +36,7 @@ export interface ReadOptions {
   readonly position?: string | undefined;
 }
 
-export interface Job extends ReadOptions {
+export interface ReadJob extends ReadOptions {
   /** The words of the reads, as the operations of an entry. One buffer is copied to the thread much faster than many. */
   readonly reads: Uint8Array;
   /** The entry that the data must include. */
@@ -44,7 +44,7 @@ export interface Job extends ReadOptions {
   readonly now: number;
 }
 
-export interface Answer {
+export interface ReadResult {
   /**
    * The length of each reply in `bytes`, or the message of an error reply. Undefined if the LMDB file was not ready.
    */
@@ -66,7 +66,7 @@ type ReadStore = Pick<Store, "dir" | "flush" | "applied" | "isRestoring" | "read
 export class LongReads {
   readonly #store: ReadStore;
   readonly #cursors: ScanCursors;
-  readonly #thread: JobThread<Job, Answer>;
+  readonly #thread: JobThread<ReadJob, ReadResult>;
   readonly #inTurn = createSerialQueue();
   #isStopped = false;
 
@@ -88,7 +88,7 @@ export class LongReads {
   }
 
   /**
-   * Answers the reads from the data of one moment. Call this in a turn. Resolves with undefined if the tree can't have
+   * Answers the reads from the data of one moment. Call this in a turn. Resolves with undefined if LMDB can't have
    * the data now, as on a full disk.
    */
   async run(wanted: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
@@ -97,7 +97,7 @@ export class LongReads {
       0,
       wanted.map(({ name, args, database }) => inDatabase({ code: 0, args: [Buffer.from(name), ...args] }, database)),
     );
-    // The tree is only not ready if a large entry was applied meanwhile, which the next flush completes.
+    // LMDB is only not ready if a large entry was applied meanwhile, which the next flush completes.
     while (!this.#isStopped && !store.isRestoring) {
       const { index } = store.applied();
       const isFlushed = await store.flush().then(
@@ -108,7 +108,7 @@ export class LongReads {
       const answer = await this.#thread.call({ ...options, reads, index, now: store.reader().now });
       if (answer instanceof Error) return wanted.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
       const { replies, bytes, failure, position, heldBytes } = answer;
-      if (heldBytes > MUCH_BYTES) await this.#thread.end();
+      if (heldBytes > LARGE_BYTES) await this.#thread.end();
       if (failure) throw new KvStoreError(failure.code, failure.message);
       if (position !== undefined) this.#cursors.keep(position);
       if (replies && bytes) return repliesIn(bytes, replies);
@@ -129,6 +129,6 @@ function repliesIn(bytes: Uint8Array, replies: readonly (number | string)[]): re
   return replies.map((reply) => {
     if (typeof reply === "string") return new ReplyError(reply);
     end += reply;
-    return new Encoded(bytes.subarray(end - reply, end));
+    return new EncodedReply(bytes.subarray(end - reply, end));
   });
 }

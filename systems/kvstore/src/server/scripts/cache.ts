@@ -4,7 +4,7 @@
  */
 import { LuaError } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
-import type { ReadableParts } from "../../store/keyspace.ts";
+import type { ReadablePartsTable } from "../../store/keyspace.ts";
 import { loadedSource } from "./loaded.ts";
 import { Script, shaOf } from "./script.ts";
 import { shebangOf } from "./shebang.ts";
@@ -26,12 +26,12 @@ export class ScriptCache {
     return [...this.#scripts.values()].reverse();
   }
 
-  has(word: string, parts: ReadableParts): boolean {
+  has(word: string, parts: ReadablePartsTable): boolean {
     const sha = word.toLowerCase();
     return this.#scripts.has(sha) || loadedSource(parts, sha) !== undefined;
   }
 
-  find(word: string, parts: ReadableParts): Script | undefined {
+  find(word: string, parts: ReadablePartsTable): Script | undefined {
     const sha = word.toLowerCase();
     return this.#known(sha) ?? this.#open(loadedSource(parts, sha));
   }

@@ -3,22 +3,22 @@
 import { LuaTable } from "../../lua/table.ts";
 import { toText, type Value } from "../../lua/values.ts";
 import {
-  Decimal,
-  Encoded,
+  EncodedReply,
   itemsOf,
   MAX_REPLY_BYTES,
+  MultipleReplies,
   NO_LIST,
-  Push,
+  PushMessage,
   type Reply,
   ReplyByKey,
+  ReplyDouble,
   ReplyError,
   ReplyMap,
   ReplyPairs,
   ReplySet,
-  Report,
-  Several,
-  Status,
+  SimpleString,
   TOO_LARGE_A_REPLY,
+  VerbatimString,
 } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 
@@ -34,15 +34,15 @@ export function toLua(reply: Reply, version: RespVersion): Value {
   if (typeof reply === "bigint") return Number(reply);
   if (typeof reply === "string") return latin1(Buffer.from(reply));
   if (reply instanceof Uint8Array) return latin1(reply);
-  if (reply instanceof Encoded) return latin1(reply.bytes);
-  if (reply instanceof Status) return LuaTable.from({ ok: reply.text });
+  if (reply instanceof EncodedReply) return latin1(reply.bytes);
+  if (reply instanceof SimpleString) return LuaTable.from({ ok: reply.text });
   if (reply instanceof ReplyError) return LuaTable.from({ err: latin1(Buffer.from(reply.message)) });
-  if (reply instanceof Report) return latin1(Buffer.from(reply.text));
-  if (reply instanceof Decimal) return version === 3 ? LuaTable.from({ double: Number(reply.text) }) : reply.text;
+  if (reply instanceof VerbatimString) return latin1(Buffer.from(reply.text));
+  if (reply instanceof ReplyDouble) return version === 3 ? LuaTable.from({ double: Number(reply.text) }) : reply.text;
   if (reply instanceof ReplyMap) return mapToLua(reply.pairs, version);
   if (reply instanceof ReplyByKey) return version === 3 ? mapToLua(reply.pairs, 3) : listToLua(reply.pairs, 2);
   if (reply instanceof ReplyPairs) return listToLua(version === 3 ? reply.pairs : reply.pairs.flat(), version);
-  if (reply instanceof Push || reply instanceof Several) return listToLua(itemsOf(reply), version);
+  if (reply instanceof PushMessage || reply instanceof MultipleReplies) return listToLua(itemsOf(reply), version);
   if (reply instanceof ReplySet) return version === 3 ? setToLua(reply.items) : listToLua(reply.items, version);
   return listToLua(reply, version);
 }
@@ -79,30 +79,30 @@ const MAX_ITEMS_BEHIND = 1000;
  * nil.
  */
 export function toReply(value: Value): Reply {
-  const room = { items: MAX_ITEMS };
-  const reply = converted(value, 0, room);
-  return room.items < 0 ? TOO_LARGE_A_REPLY : reply;
+  const budget = { items: MAX_ITEMS };
+  const reply = converted(value, 0, budget);
+  return budget.items < 0 ? TOO_LARGE_A_REPLY : reply;
 }
 
-interface Room {
+interface ItemBudget {
   items: number;
 }
 
-function converted(value: Value, depth: number, room: Room): Reply {
-  room.items -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
-  if (room.items < 0) return null;
+function converted(value: Value, depth: number, budget: ItemBudget): Reply {
+  budget.items -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
+  if (budget.items < 0) return null;
   if (typeof value === "string") return bytesOf(value);
   if (typeof value === "number")
     return Number.isFinite(value) ? BigInt.asIntN(64, BigInt(Math.trunc(value))) : -(2n ** 63n);
   if (value === true) return 1;
   if (!(value instanceof LuaTable) || value.type !== "table") return null;
   if (depth > MAX_DEPTH) {
-    room.items = Math.min(room.items, MAX_ITEMS_BEHIND);
+    budget.items = Math.min(budget.items, MAX_ITEMS_BEHIND);
     return new ReplyError("ERR reached lua stack limit");
   }
   return (
-    specialReply(value, depth, room) ??
-    value.items.slice(0, firstNil(value.items)).map((item) => converted(item, depth + 1, room))
+    specialReply(value, depth, budget) ??
+    value.items.slice(0, firstNil(value.items)).map((item) => converted(item, depth + 1, budget))
   );
 }
 
@@ -112,12 +112,12 @@ const firstNil = (items: readonly Value[]): number | undefined => {
 };
 
 /** Converts tables with a field that names a type of reply, such as `ok` or `err`. */
-function specialReply(table: LuaTable, depth: number, room: Room): Reply | undefined {
+function specialReply(table: LuaTable, depth: number, budget: ItemBudget): Reply | undefined {
   const [error, status, double, map, set] = ["err", "ok", "double", "map", "set"].map((name) => table.get(name));
   if (error !== undefined) return new ReplyError(bytesOf(toText(error) ?? "").toString());
-  if (status !== undefined) return new Status((toText(status) ?? "").replace(/[\r\n]/g, " "));
-  if (typeof double === "number") return new Decimal(toText(double) ?? "");
-  const inner = (item: Value): Reply => converted(item, depth + 1, room);
+  if (status !== undefined) return new SimpleString((toText(status) ?? "").replace(/[\r\n]/g, " "));
+  if (typeof double === "number") return new ReplyDouble(toText(double) ?? "");
+  const inner = (item: Value): Reply => converted(item, depth + 1, budget);
   if (map instanceof LuaTable) return new ReplyMap(entriesOf(map).map(([key, item]) => [inner(key), inner(item)]));
   return set instanceof LuaTable ? new ReplySet(entriesOf(set).map(([key]) => inner(key))) : undefined;
 }

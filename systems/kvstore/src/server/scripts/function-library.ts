@@ -6,13 +6,13 @@ import { KvStoreError } from "../../errors.ts";
 import { type Arguments, tableOf } from "../../lua/arguments.ts";
 import { compile } from "../../lua/compile.ts";
 import { globalsFor } from "../../lua/globals.ts";
-import { OutOfTime } from "../../lua/machine.ts";
+import { ScriptLimitError } from "../../lua/machine.ts";
 import { LuaTable } from "../../lua/table.ts";
 import { LuaError, type LuaFunction, type Value } from "../../lua/values.ts";
 import { redisWords } from "../../resp/inline.ts";
 import { refusal } from "../../store/collections/arguments.ts";
 import { LOG_LEVELS, REDIS_VERSIONS, refused } from "./library.ts";
-import { Program, type Result, type Run, textsOf } from "./program.ts";
+import { Program, type Result, type RunContext, textsOf } from "./program.ts";
 import { FLAGS } from "./shebang.ts";
 
 export const ENGINE = "LUA";
@@ -45,7 +45,7 @@ export class FunctionLibrary {
     if (this.functions.size === 0) throw refusal("No functions registered");
   }
 
-  run({ name, callback }: LibraryFunction, { keys, args, ...run }: Run): Result {
+  run({ name, callback }: LibraryFunction, { keys, args, ...run }: RunContext): Result {
     return this.#program.run(callback, [textsOf(keys), textsOf(args)], run, name);
   }
 
@@ -61,7 +61,7 @@ export class FunctionLibrary {
     try {
       main([]);
     } catch (error) {
-      if (error instanceof OutOfTime) throw refusal("Error registering functions: ERR FUNCTION LOAD timeout");
+      if (error instanceof ScriptLimitError) throw refusal("Error registering functions: ERR FUNCTION LOAD timeout");
       throw refusal(`Error registering functions: ${this.#program.failure(error)}`);
     }
     scope.metatable.set("__index", globals);

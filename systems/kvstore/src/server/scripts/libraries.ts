@@ -3,8 +3,8 @@
  */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import type { ReadableParts } from "../../store/keyspace.ts";
-import { markOf, readAllMetadata } from "../../store/metadata.ts";
+import type { ReadablePartsTable } from "../../store/keyspace.ts";
+import { readAllMetadata, versionOf } from "../../store/metadata.ts";
 import { FunctionLibrary, type LibraryFunction } from "./function-library.ts";
 
 export interface FoundFunction {
@@ -66,8 +66,8 @@ export class Libraries {
     return library;
   }
 
-  at(parts: ReadableParts): LibrarySet {
-    const mark = markOf(parts, "libraries");
+  at(parts: ReadablePartsTable): LibrarySet {
+    const mark = versionOf(parts, "libraries");
     if (mark === undefined) return NONE;
     if (this.#mark?.equals(mark)) return this.#current;
     const libraries = [...readAllMetadata(parts, "libraries")].flatMap(([name, code]) => this.#open(name, code));

@@ -47,7 +47,7 @@ export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable
   const call = (args: Arguments): Value => {
     machine.checkDeadline();
     const value = host().call(wordsIn(args));
-    machine.sees(sizeOf(value));
+    machine.trackAllocation(sizeOf(value));
     return value;
   };
   const library: Library = {

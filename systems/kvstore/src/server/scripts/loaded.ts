@@ -2,7 +2,7 @@
  * The scripts that clients have loaded with SCRIPT LOAD. They are part of the data, so a new primary knows them too: many
  * clients load their scripts only once, and later call them by checksum only.
  */
-import type { ReadableParts } from "../../store/keyspace.ts";
+import type { ReadablePartsTable } from "../../store/keyspace.ts";
 import { type MetadataChange, readMetadata, walkMetadata } from "../../store/metadata.ts";
 import type { Script } from "./script.ts";
 
@@ -10,7 +10,7 @@ const MAX_SCRIPTS = 1000;
 const MAX_BYTES = 16 * 1024 * 1024;
 const SHA = /^[0-9a-f]{40}$/;
 
-export const loadedSource = (parts: ReadableParts, sha: string): Buffer | undefined =>
+export const loadedSource = (parts: ReadablePartsTable, sha: string): Buffer | undefined =>
   SHA.test(sha) ? readMetadata(parts, "scripts", sha) : undefined;
 
 /**
@@ -18,7 +18,7 @@ export const loadedSource = (parts: ReadableParts, sha: string): Buffer | undefi
  * other scripts. `recent` has the scripts that were used here, the latest first.
  */
 export function changesToLoad(
-  parts: ReadableParts,
+  parts: ReadablePartsTable,
   { sha, source }: Pick<Script, "sha" | "source">,
   recent: Iterable<Pick<Script, "sha">>,
 ): MetadataChange[] {
@@ -39,7 +39,7 @@ export function changesToLoad(
   return [...removalOf(loaded.keys()), added];
 }
 
-export const changesToFlush = (parts: ReadableParts): readonly MetadataChange[] =>
+export const changesToFlush = (parts: ReadablePartsTable): readonly MetadataChange[] =>
   removalOf([...walkMetadata(parts, "scripts")].map(([sha]) => sha));
 
 const removalOf = (shas: Iterable<string>): MetadataChange[] => [...shas].map((sha) => [sha, undefined]);

@@ -8,10 +8,10 @@
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import type { Args } from "../command.ts";
-import type { Tuning } from "../tuning.ts";
+import type { RuntimeConfig } from "../runtime-config.ts";
 import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
-import { ended, type Job, type ProgramThread, startThread } from "./thread.ts";
+import { type Job, killedError, type ProgramThread, startThread } from "./thread.ts";
 
 /** What a client has called. */
 export interface ScriptCall {
@@ -22,7 +22,7 @@ export interface ScriptCall {
   readonly words: Args;
 }
 
-interface Present extends ScriptCall {
+interface RunningScript extends ScriptCall {
   readonly startedAt: number;
   readonly timer: NodeJS.Timeout;
   thread?: ProgramThread;
@@ -31,7 +31,7 @@ interface Present extends ScriptCall {
 }
 
 /** How long a script may run on this thread, which serves nobody meanwhile, not even the other members. */
-const HERE_MS = 80;
+const TIME_SLICE_MS = 80;
 /** After this time, a script is ended, since no data can change meanwhile. */
 const MAX_MINUTES = 10;
 /** Timers are limited to 31 bits. */
@@ -45,35 +45,35 @@ const KILLED = new KvStoreError("ended", "ERR Script killed by user with SCRIPT 
 const IDLE = new ReplyError("NOTBUSY No scripts in execution right now.");
 
 export class LongScript {
-  readonly #tuning: Pick<Tuning, "busyMs">;
+  readonly #tuning: Pick<RuntimeConfig, "busyMs">;
   readonly #refuseWaiting: (reason: KvStoreError) => void;
-  #present: Present | undefined;
+  #running: RunningScript | undefined;
 
   /** `refuseWaiting` is called when the script has run for so long that others no longer wait for it. */
-  constructor(tuning: Pick<Tuning, "busyMs">, refuseWaiting: (reason: KvStoreError) => void) {
-    this.#tuning = tuning;
+  constructor(config: Pick<RuntimeConfig, "busyMs">, refuseWaiting: (reason: KvStoreError) => void) {
+    this.#tuning = config;
     this.#refuseWaiting = refuseWaiting;
   }
 
   get isRunning(): boolean {
-    return this.#present !== undefined;
+    return this.#running !== undefined;
   }
 
   /** The answer to commands that would have to wait. Undefined if there is no script, or it has not run for long. */
   get refusal(): ReplyError | undefined {
-    const present = this.#present;
+    const present = this.#running;
     if (!present || performance.now() - present.startedAt < this.#busyMs) return undefined;
     return busyWith(present);
   }
 
   /** How long a script may run on this thread. */
-  get hereMs(): number {
-    return Math.min(HERE_MS, this.#busyMs);
+  get timeSliceMs(): number {
+    return Math.min(TIME_SLICE_MS, this.#busyMs);
   }
 
   /** The call, and how long it has run. */
-  get present(): (ScriptCall & { readonly durationMs: number }) | undefined {
-    const present = this.#present;
+  get current(): (ScriptCall & { readonly durationMs: number }) | undefined {
+    const present = this.#running;
     return present && { ...present, durationMs: Math.round(performance.now() - present.startedAt) };
   }
 
@@ -82,15 +82,15 @@ export class LongScript {
     const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, this.#busyMs - (performance.now() - startedAt)));
     const timer = setTimeout(() => this.#stopWaiting(), waitMs).unref();
     this.end();
-    this.#present = { ...call, startedAt, timer };
+    this.#running = { ...call, startedAt, timer };
   }
 
   /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
   async run(job: Job, calls: ThreadHost, commandBytes: number): Promise<Result> {
     this.check();
-    const present = this.#present as Present;
+    const present = this.#running as RunningScript;
     present.thread = startThread(job, calls, commandBytes);
-    const deadline = setTimeout(() => this.stop(ended(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
+    const deadline = setTimeout(() => this.stop(killedError(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
     try {
       return await present.thread.result;
     } finally {
@@ -100,22 +100,22 @@ export class LongScript {
 
   /** Throws if the script, or the transaction that counts as one, must end. */
   check(): void {
-    if (this.#present?.ending) throw this.#present.ending;
+    if (this.#running?.ending) throw this.#running.ending;
   }
 
   end(): void {
-    clearTimeout(this.#present?.timer);
-    this.#present = undefined;
+    clearTimeout(this.#running?.timer);
+    this.#running = undefined;
   }
 
   /** The error if a command about functions finds a script, or a command about scripts finds a function. */
   mismatch(isFunction: boolean): ReplyError | undefined {
-    return this.#present && this.#present.isFunction !== isFunction ? busyWith(this.#present) : undefined;
+    return this.#running && this.#running.isFunction !== isFunction ? busyWith(this.#running) : undefined;
   }
 
   /** SCRIPT KILL and FUNCTION KILL, which end only scripts and functions respectively. */
   kill(isFunction: boolean): Reply {
-    if (!this.#present) return IDLE;
+    if (!this.#running) return IDLE;
     const mismatch = this.mismatch(isFunction);
     if (!mismatch) this.stop(KILLED);
     return mismatch ?? OK;
@@ -123,9 +123,9 @@ export class LongScript {
 
   /** Ends the script, if there is one, with this error. */
   stop(reason: Error): void {
-    if (!this.#present) return;
-    this.#present.ending ??= reason;
-    this.#present.thread?.end(reason);
+    if (!this.#running) return;
+    this.#running.ending ??= reason;
+    this.#running.thread?.end(reason);
   }
 
   get #busyMs(): number {
@@ -133,7 +133,7 @@ export class LongScript {
   }
 
   #stopWaiting(): void {
-    if (this.#present) this.#refuseWaiting(new KvStoreError("busy", busyWith(this.#present).message));
+    if (this.#running) this.#refuseWaiting(new KvStoreError("busy", busyWith(this.#running).message));
   }
 }
 

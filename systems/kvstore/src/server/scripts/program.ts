@@ -1,12 +1,12 @@
 /** Compiled Lua code and the state that its runs share. Only one run at a time is possible. */
 import { textOf } from "../../lua/libraries/base.ts";
-import { Machine, OutOfTime } from "../../lua/machine.ts";
+import { Machine, ScriptLimitError } from "../../lua/machine.ts";
 import { LuaTable } from "../../lua/table.ts";
 import { LuaError, type LuaFunction, type Value } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
 import { redisLibrary, type ScriptHost } from "./library.ts";
 
-export interface Run {
+export interface RunContext {
   readonly keys: readonly Buffer[];
   readonly args: readonly Buffer[];
   readonly host: ScriptHost;
@@ -34,13 +34,13 @@ export class Program {
   }
 
   /**
-   * Runs `main`. Error messages call the program `title`. If this throws OutOfTime, nothing that the run did may be
-   * kept.
+   * Runs `main`. Error messages call the program `title`. If this throws ScriptLimitError, nothing that the run did may
+   * be kept.
    */
   run(
     main: LuaFunction,
     args: readonly Value[],
-    { host, timeMs }: Pick<Run, "host" | "timeMs">,
+    { host, timeMs }: Pick<RunContext, "host" | "timeMs">,
     title: string,
   ): Result {
     this.#host = host;
@@ -56,7 +56,7 @@ export class Program {
 
   /** The error message in Redis' words. Rethrows errors that a program cannot cause. */
   failure(error: unknown): string {
-    if (error instanceof OutOfTime) throw error;
+    if (error instanceof ScriptLimitError) throw error;
     const isDeep = error instanceof RangeError;
     if (!isDeep && !(error instanceof LuaError)) throw error;
     const value: Value = isDeep ? `${this.machine.location}: stack overflow` : error.value;

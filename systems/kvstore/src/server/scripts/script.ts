@@ -4,7 +4,7 @@ import { compile } from "../../lua/compile.ts";
 import { globalsFor } from "../../lua/globals.ts";
 import type { LuaTable } from "../../lua/table.ts";
 import type { LuaFunction } from "../../lua/values.ts";
-import { Program, type Result, type Run, textsOf } from "./program.ts";
+import { Program, type Result, type RunContext, textsOf } from "./program.ts";
 import type { Shebang } from "./shebang.ts";
 
 export const shaOf = (source: Buffer): string => hash("sha1", source);
@@ -34,7 +34,7 @@ export class Script {
     this.#main = compile(source.toString("latin1", length), "user_script", machine, this.#globals);
   }
 
-  run({ keys, args, ...run }: Run): Result {
+  run({ keys, args, ...run }: RunContext): Result {
     this.#globals.isReadonly = false;
     this.#globals.set("KEYS", textsOf(keys));
     this.#globals.set("ARGV", textsOf(args));

@@ -1,7 +1,7 @@
 /** The worker thread that runs long Lua scripts and functions (see thread.ts). */
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
+import { type Cloneable, fromCloneable, toCloneable } from "../../lua/cloneable.ts";
 import { allowMemory } from "../../lua/machine.ts";
-import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";
 import type { Value } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
 import { toReply } from "./convert.ts";
@@ -21,17 +21,17 @@ function send(message: Message): void {
 }
 
 /** Sends a question and blocks until the answer is there. */
-function request(question: Message): Plain {
+function request(question: Message): Cloneable {
   const before = Atomics.load(counts, ANSWERED);
   send(question);
   // The wait may also end because of an answer that was read before its notice came.
   while (Atomics.load(counts, ANSWERED) === before) Atomics.wait(counts, ANSWERED, before);
-  return (receiveMessageOnPort(port) as { message: Plain }).message;
+  return (receiveMessageOnPort(port) as { message: Cloneable }).message;
 }
 
 const host: ScriptHost = {
   respVersion: 2,
-  call: (words) => madeOf(request({ kind: "call", words, respVersion: host.respVersion })),
+  call: (words) => fromCloneable(request({ kind: "call", words, respVersion: host.respVersion })),
   mayCall: (words) => request({ kind: "mayCall", words }) as boolean | undefined,
   log: (level, text) => void request({ kind: "log", level, text }),
 };
@@ -50,6 +50,6 @@ const result = run();
 // This finds results that are too large for a reply, before they are copied to the other thread.
 const reply = result instanceof ReplyError ? result : toReply(result);
 if (reply instanceof ReplyError) send({ kind: "failed", message: reply.message });
-else send({ kind: "returned", value: plainOf(result as Value) });
+else send({ kind: "returned", value: toCloneable(result as Value) });
 // Stay until the other thread has the result and ends this one.
 port.on("message", () => {});

@@ -7,7 +7,7 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 import { compiledPath } from "@coracle/base/threads";
 import { KvStoreError, messageOf } from "../../errors.ts";
-import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";
+import { type Cloneable, fromCloneable, toCloneable } from "../../lua/cloneable.ts";
 import { ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import type { ThreadHost } from "./library.ts";
@@ -55,7 +55,7 @@ export type Message =
   | { readonly kind: "call"; readonly words: readonly string[]; readonly respVersion: RespVersion }
   | { readonly kind: "mayCall"; readonly words: readonly string[] }
   | { readonly kind: "log"; readonly level: number; readonly text: string }
-  | { readonly kind: "returned"; readonly value: Plain }
+  | { readonly kind: "returned"; readonly value: Cloneable }
   | { readonly kind: "failed"; readonly message: string };
 
 export interface ProgramThread {
@@ -66,7 +66,7 @@ export interface ProgramThread {
 }
 
 /** The error for a script that was ended before it was done. */
-export const ended = (why: string): KvStoreError =>
+export const killedError = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
 export function startThread(job: Job, host: ThreadHost, commandBytes: number): ProgramThread {
@@ -81,7 +81,7 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
   });
   let end: ProgramThread["end"] = () => {};
   const result = new Promise<Result>((resolve, reject) => {
-    const answer = (value: Plain): void => {
+    const answer = (value: Cloneable): void => {
       port.postMessage(value);
       count(counts, ANSWERED);
     };
@@ -93,9 +93,9 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
       else if (message.kind === "call") {
         host.respVersion = message.respVersion;
         const value = host.callFromThread(message.words);
-        if (value instanceof Promise) value.then(plainOf).then(answer).catch(reject);
-        else answer(plainOf(value));
-      } else resolve(message.kind === "failed" ? new ReplyError(message.message) : madeOf(message.value));
+        if (value instanceof Promise) value.then(toCloneable).then(answer).catch(reject);
+        else answer(toCloneable(value));
+      } else resolve(message.kind === "failed" ? new ReplyError(message.message) : fromCloneable(message.value));
     };
     end = reject;
     port.on("message", (first: Message) => {
@@ -113,8 +113,8 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
         reject(error);
       }
     });
-    worker.once("error", (error) => reject(ended(messageOf(error))));
-    worker.once("exit", () => reject(ended("its thread has stopped")));
+    worker.once("error", (error) => reject(killedError(messageOf(error))));
+    worker.once("exit", () => reject(killedError("its thread has stopped")));
   });
   const stop = (): void => {
     port.close();

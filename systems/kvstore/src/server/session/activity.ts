@@ -8,10 +8,10 @@
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import { Histogram } from "../activity/histogram.ts";
+import { LatencyMonitor } from "../activity/latency-monitor.ts";
 import { SlowLog } from "../activity/slow-log.ts";
-import { Spikes } from "../activity/spikes.ts";
 import { type Args, fullNameOf, hasFlag } from "../command.ts";
-import type { Tuning } from "../tuning.ts";
+import type { RuntimeConfig } from "../runtime-config.ts";
 import type { Call } from "./call.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -32,18 +32,18 @@ type Done = (replies: readonly Reply[]) => void;
 const MAX_ERROR_CODES = 128;
 const OTHERS = "OTHERS";
 
-export class Activity {
+export class CommandStats {
   readonly slowLog = new SlowLog();
-  readonly spikes = new Spikes();
-  readonly #tuning: Tuning;
+  readonly latencyMonitor = new LatencyMonitor();
+  readonly #tuning: RuntimeConfig;
   readonly #ofCommand = new Map<Command, CommandActivity>();
   /** By full name, such as `config|get`. */
   #byName = new Map<string, CommandActivity>();
   #errors = new Map<string, number>();
   #errorCount = 0;
 
-  constructor(tuning: Tuning) {
-    this.#tuning = tuning;
+  constructor(config: RuntimeConfig) {
+    this.#tuning = config;
   }
 
   get commands(): ReadonlyMap<string, CommandActivity> {
@@ -107,17 +107,18 @@ export class Activity {
       if (call.kind === "reply") continue;
       this.#add(this.#activityOf(call.command, call.args), i - first, failed, eachMs);
       if (isSlow) for (let at = first; at < i; at++) this.#addSlow(session, calls[at] as Call, eachMs);
-      if (isSpike) this.spikes.add(hasFlag(call.command, "fast") ? "fast-command" : "command", Math.round(eachMs));
+      if (isSpike)
+        this.latencyMonitor.add(hasFlag(call.command, "fast") ? "fast-command" : "command", Math.round(eachMs));
     }
   }
 
-  #add(activity: CommandActivity, times: number, failed: number, eachMs: number): void {
-    activity.calls += times;
-    activity.failed += failed;
-    activity.micros += times * eachMs * 1000;
+  #add(commandStats: CommandActivity, times: number, failed: number, eachMs: number): void {
+    commandStats.calls += times;
+    commandStats.failed += failed;
+    commandStats.micros += times * eachMs * 1000;
     if (!this.#tuning.measuresLatency) return;
-    activity.latency ??= new Histogram();
-    activity.latency.add(eachMs * 1_000_000, times);
+    commandStats.latency ??= new Histogram();
+    commandStats.latency.add(eachMs * 1_000_000, times);
   }
 
   #addSlow({ address, name }: Session, call: Call, ms: number): void {
@@ -138,10 +139,10 @@ export class Activity {
     const known = this.#ofCommand.get(command);
     if (known) return known;
     const name = fullNameOf(command, args);
-    const activity = this.#byName.get(name) ?? { calls: 0, micros: 0, rejected: 0, failed: 0, latency: undefined };
-    this.#byName.set(name, activity);
-    if (!command.subcommands) this.#ofCommand.set(command, activity);
-    return activity;
+    const commandStats = this.#byName.get(name) ?? { calls: 0, micros: 0, rejected: 0, failed: 0, latency: undefined };
+    this.#byName.set(name, commandStats);
+    if (!command.subcommands) this.#ofCommand.set(command, commandStats);
+    return commandStats;
   }
 }
 

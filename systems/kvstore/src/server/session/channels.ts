@@ -2,7 +2,7 @@
  * Publish and subscribe. Messages reach the clients that are connected to this member, which is the primary. They are
  * not stored. In cluster mode they travel on to other members (cluster/messages.ts).
  */
-import { Push, type Reply } from "../../reply.ts";
+import { PushMessage, type Reply } from "../../reply.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import type { Session } from "./session.ts";
 
@@ -91,7 +91,7 @@ export const isSubscribed = (session: Session): boolean => countOf(session) + se
 
 function send(sessions: ReadonlySet<Session> | undefined, items: readonly Reply[]): number {
   if (!sessions) return 0;
-  const message = new Push(items);
+  const message = new PushMessage(items);
   for (const session of sessions) session.push(message, sessions.size);
   return sessions.size;
 }

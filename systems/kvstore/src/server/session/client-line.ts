@@ -4,7 +4,7 @@ import type { Session } from "./session.ts";
 
 /** The flags of a client in Redis' letters; `N` for none. */
 function flagsOf(session: Session): string {
-  const { tracking, isKept, isNoTouch } = session.client;
+  const { tracking, isNoEvict: isKept, isNoTouch } = session.client;
   const flags = [
     isSubscribed(session) && "P",
     session.transaction.isOpen && "x",

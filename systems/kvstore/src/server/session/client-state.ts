@@ -8,7 +8,7 @@ export const REPLIES = { ON: 0, SKIP: 2, OFF: Number.POSITIVE_INFINITY } as cons
 
 export class ClientState {
   user = DEFAULT_USER;
-  isKept = false;
+  isNoEvict = false;
   /** Whether the client has sent READONLY, and so accepts the data of a replica. */
   isReadonly = false;
   /** Whether the client's reads, except TOUCH, don't count as uses of their keys. */
@@ -47,7 +47,7 @@ export class ClientState {
   /** Restores the settings of a new connection. */
   reset(): void {
     this.user = DEFAULT_USER;
-    this.isKept = false;
+    this.isNoEvict = false;
     this.isReadonly = false;
     this.isNoTouch = false;
     this.setSilence("ON");

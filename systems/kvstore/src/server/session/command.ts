@@ -1,6 +1,13 @@
 /** The types of command table entries that need the client's session, such as CLIENT and EVAL. */
 import type { Reply } from "../../reply.ts";
-import type { Args, ExecutionContext, Outcome, ReadCommand, SessionCommandSpec, WriteCommand } from "../command.ts";
+import type {
+  Args,
+  CommandResult,
+  ExecutionContext,
+  ReadCommand,
+  SessionCommandSpec,
+  WriteCommand,
+} from "../command.ts";
 import type { Session } from "./session.ts";
 
 /** A command about the connection or the server, not about the data. */
@@ -23,8 +30,8 @@ export interface SessionCommand extends SessionCommandSpec {
  * Runs the command on the context's throwaway overlay, and returns operations that make the same changes to the real
  * data.
  */
-export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => Outcome;
+export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => CommandResult;
 
-export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<Outcome>;
+export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<CommandResult>;
 
 export type Command = ReadCommand | WriteCommand | SessionCommand;

@@ -110,14 +110,14 @@ function editName({ event, args: [word, ...args] }: CurrentOperation, key: Uint8
 function eventsOf(
   key: Uint8Array,
   stored: Buffer | undefined,
-  doing: CurrentOperation | undefined,
+  current: CurrentOperation | undefined,
   isNew = false,
 ): readonly KeyEvent[] {
-  const operation = doing && BY_CODE.get(doing.code);
+  const operation = current && BY_CODE.get(current.code);
   if (!operation) return [];
-  const name = operation === "edit" ? editName(doing, key) : (doing.event ?? NAMES[operation] ?? operation);
+  const name = operation === "edit" ? editName(current, key) : (current.event ?? NAMES[operation] ?? operation);
   if (!stored) {
-    if (doing === EVICTED) return [{ letter: "e", name }];
+    if (current === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
     const taken = TAKING[name];
     const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
@@ -164,11 +164,11 @@ export class KeyEvents {
   notify(
     key: Uint8Array,
     stored: Buffer | undefined,
-    doing: CurrentOperation | undefined,
+    operation: CurrentOperation | undefined,
     isNew: boolean,
     database: number,
   ): void {
-    for (const { letter, name } of eventsOf(key, stored, doing, isNew)) {
+    for (const { letter, name } of eventsOf(key, stored, operation, isNew)) {
       if (!this.#flags.includes(letter) && !(this.#flags.includes("A") && ALL.includes(letter))) continue;
       const bytes = Buffer.from(key);
       if (this.#flags.includes("K"))

@@ -4,8 +4,8 @@ import type { ReplyError } from "../../reply.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
 import { OPERATIONS } from "../../store/operations.ts";
 import type { Args } from "../command.ts";
-import { type Access, idOf } from "../eviction/accesses.ts";
-import { needsRoom, OUT_OF_MEMORY, usesKeys } from "../eviction/commands.ts";
+import { type Access, idOf } from "../eviction/access-tracker.ts";
+import { isDeniedOnOom, OUT_OF_MEMORY, usesKeys } from "../eviction/commands.ts";
 import { Evictor, type EvictorOptions } from "../eviction/evictor.ts";
 import { EVICTION_CONFIG, type EvictionSettings } from "../eviction/settings.ts";
 import { keysOf } from "../keys-of.ts";
@@ -13,7 +13,7 @@ import type { Proposer } from "../proposer.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
 
-type Options = EvictorOptions & { readonly proposer: Pick<Proposer, "propose" | "open"> };
+type Options = EvictorOptions & { readonly proposer: Pick<Proposer, "propose" | "takePriorityWrite"> };
 
 export class Eviction {
   readonly #options: Options;
@@ -54,24 +54,24 @@ export class Eviction {
     else {
       const evictor = new Evictor(this.#options, this.#settings);
       this.#evictor = evictor;
-      this.#options.proposer.open = () => evictor.open();
+      this.#options.proposer.takePriorityWrite = () => evictor.open();
     }
   }
 
   stop(): void {
     this.#evictor?.stop();
     this.#evictor = undefined;
-    this.#options.proposer.open = undefined;
+    this.#options.proposer.takePriorityWrite = undefined;
   }
 
   /** Why the command is refused now, if it is. A transaction is refused as a whole, before any of it runs. */
   refusal(session: Session, command: Command, args: Args): ReplyError | undefined {
-    if (!this.#evictor?.isAboveBound) return undefined;
+    if (!this.#evictor?.isOverLimit) return undefined;
     const calls = command.name === "exec" ? session.transaction.queued : [{ command, args }];
-    if (!calls.some((call) => needsRoom(call.command, call.args)) || !this.#evictor.isFull) return undefined;
+    if (!calls.some((call) => isDeniedOnOom(call.command, call.args)) || !this.#evictor.isFull) return undefined;
     // A client that has asked the wrong shard must learn the right one, which may have room.
-    const { fence } = this.#options.backend.store;
-    return keysOf(command, args).some((key) => fence.isForeign(key)) ? undefined : OUT_OF_MEMORY;
+    const { ownership } = this.#options.backend.store;
+    return keysOf(command, args).some((key) => ownership.isForeign(key)) ? undefined : OUT_OF_MEMORY;
   }
 
   /** The same for a function, or a script that declares flags. */
@@ -92,23 +92,23 @@ export class Eviction {
   changed(
     key: Uint8Array | undefined,
     stored: Buffer | undefined,
-    doing: CurrentOperation | undefined,
+    operation: CurrentOperation | undefined,
     database?: number,
   ): boolean {
     if (!this.#evictor) return false;
     if (!key || database === undefined) this.#evictor.replaced(database);
-    else if (!stored) return this.#evictor.removed(database, key, doing);
-    else if (doing?.code !== OPERATIONS.reap.code) this.#evictor.written(database, key, stored);
+    else if (!stored) return this.#evictor.removed(database, key, operation);
+    else if (operation?.code !== OPERATIONS.reap.code) this.#evictor.written(database, key, stored);
     return false;
   }
 
   /** Undefined while there is no bound. */
   accessOf(database: number, key: Uint8Array): Access | undefined {
-    return this.#evictor?.accesses.of(idOf(this.#options.backend.store.fence.space, database, key));
+    return this.#evictor?.accesses.of(idOf(this.#options.backend.store.ownership.space, database, key));
   }
 
   /** For a key that comes from another server. */
   setAccess(database: number, key: Uint8Array, access: Partial<Access>): void {
-    this.#evictor?.accesses.set(idOf(this.#options.backend.store.fence.space, database, key), access);
+    this.#evictor?.accesses.set(idOf(this.#options.backend.store.ownership.space, database, key), access);
   }
 }

@@ -1,6 +1,6 @@
 /** MONITOR: clients that see every command that this member runs, except those of administrators. */
 import type { Reply } from "../../reply.ts";
-import { Status } from "../../reply.ts";
+import { SimpleString } from "../../reply.ts";
 import { withoutSecrets } from "../activity/secrets.ts";
 import { type Args, hasFlag } from "../command.ts";
 import { selectedBy } from "../databases.ts";
@@ -50,7 +50,7 @@ export class Monitors {
     const now = Date.now();
     const time = `${Math.floor(now / 1000)}.${String((now % 1000) * 1000).padStart(6, "0")}`;
     const words = withoutSecrets([Buffer.from(name, "latin1"), ...args]);
-    const line = new Status(`${time} [${selectedBy(command, args) ?? database} ${source}] ${shown(words)}`);
+    const line = new SimpleString(`${time} [${selectedBy(command, args) ?? database} ${source}] ${shown(words)}`);
     for (const session of this.#sessions) session.push(line);
   }
 

@@ -1,11 +1,11 @@
 /** CLIENT PAUSE: holds back all commands, or only those that write, until the pause is over. */
 import type { Call } from "./call.ts";
-import { mayWrite } from "./effects.ts";
+import { mayWrite } from "./may-write.ts";
 import type { Session } from "./session.ts";
 
 export type Paused = "writes" | "all";
 
-export class Pause {
+export class ClientPause {
   #paused: Paused | undefined;
   #endsAt = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -35,7 +35,7 @@ export class Pause {
     this.#endsAt = 0;
     const waiting = this.#waiting;
     this.#waiting = new Map();
-    for (const goOn of waiting.values()) goOn();
+    for (const resume of waiting.values()) resume();
   }
 
   holds(session: Session, calls: readonly Call[]): boolean {
@@ -48,9 +48,9 @@ export class Pause {
     });
   }
 
-  /** Calls `goOn` once the pause is over. */
-  wait(session: Session, goOn: () => void): void {
-    this.#waiting.set(session, goOn);
+  /** Calls `resume` once the pause is over. */
+  wait(session: Session, resume: () => void): void {
+    this.#waiting.set(session, resume);
   }
 
   isWaiting(session: Session): boolean {

@@ -3,7 +3,7 @@
  * it runs on a throwaway overlay of the data, and yields a reply and the operations to log.
  */
 import type { LeaseLogError } from "@coracle/lease-log";
-import { OutOfTime } from "../../lua/machine.ts";
+import { ScriptLimitError } from "../../lua/machine.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
@@ -13,9 +13,9 @@ import type { Backend } from "../backend.ts";
 import {
   type Args,
   answerInPlace,
+  type CommandResult,
   EMPTY_ARG,
   type ExecutionContext,
-  type Outcome,
   type ReadCommand,
   type WriteCommand,
 } from "../command.ts";
@@ -44,19 +44,19 @@ export function runPlanned(
   const refusal = refusalOfPlans(backend);
   if (refusal) return Promise.resolve(failureReply(backend, refusal));
   return new Promise((resolve) => {
-    let outcome: Outcome = { reply: null, operations: [] };
+    let outcome: CommandResult = { reply: null, operations: [] };
     const proposal = proposalOf(session, () => outcome, resolve);
     const run: Plan = (all, now) => {
       const space = all.database(session.database);
-      outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.hereMs });
+      outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
       return outcome.operations;
     };
-    const runLong: LongPlan = async (space, now, aside) => {
+    const runLong: LongPlan = async (space, now, offload) => {
       try {
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
         if (lost) throw lost;
-        const context = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, aside };
+        const context = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, offload };
         outcome = (await planLong?.(session, args, context)) ?? outcome;
         return outcome.operations;
       } finally {
@@ -64,7 +64,7 @@ export function runPlanned(
       }
     };
     const failed = (error: unknown): void => {
-      if (planLong && error instanceof OutOfTime) proposer.proposeLong(runLong, proposal);
+      if (planLong && error instanceof ScriptLimitError) proposer.proposeLong(runLong, proposal);
       else proposal.failed(error);
     };
     proposer.propose(run, { ...proposal, failed });
@@ -72,30 +72,39 @@ export function runPlanned(
 }
 
 /** A proposal that answers with the outcome once its operations are safe. */
-export const proposalOf = (session: Session, outcome: () => Outcome, answer: (reply: Reply) => void): Proposal => ({
+export const proposalOf = (
+  session: Session,
+  outcome: () => CommandResult,
+  answer: (reply: Reply) => void,
+): Proposal => ({
   author: session,
-  obstacle: session.obstacle,
+  barrier: session.writeBarrier,
   acknowledged: () => {
-    const { reply, afterwards } = outcome();
-    for (const action of afterwards ?? []) action();
+    const { reply, afterCommit } = outcome();
+    for (const action of afterCommit ?? []) action();
     answer(reply);
   },
   failed: (error) => answer(failureReply(session.server.backend, error)),
 });
 
 /** Runs a write on the context's overlay, as a part of a script or transaction. */
-export function writeNow(session: Session, command: WriteCommand, args: Args, context: ExecutionContext): Outcome {
-  return write(session, command, args, context, undefined) as Outcome;
-}
-
-/** The same, but in a long plan, a long write runs on another thread. */
-export function writeAnywhere(
+export function writeNow(
   session: Session,
   command: WriteCommand,
   args: Args,
   context: ExecutionContext,
-): MaybePromise<Outcome> {
-  return write(session, command, args, context, context.aside);
+): CommandResult {
+  return write(session, command, args, context, undefined) as CommandResult;
+}
+
+/** The same, but in a long plan, a long write runs on another thread. */
+export function writeOrOffload(
+  session: Session,
+  command: WriteCommand,
+  args: Args,
+  context: ExecutionContext,
+): MaybePromise<CommandResult> {
+  return write(session, command, args, context, context.offload);
 }
 
 function write(
@@ -103,29 +112,29 @@ function write(
   command: WriteCommand,
   args: Args,
   { space, now }: ExecutionContext,
-  aside: Offload | undefined,
-): MaybePromise<Outcome> {
+  offload: Offload | undefined,
+): MaybePromise<CommandResult> {
   const operation = session.planWrite(command, args, now, space.index);
   if (operation instanceof ReplyError) return { reply: operation, operations: [] };
-  if (aside?.isLong(operation)) return aside.run(operation).then((reply) => outcomeOf(command, operation, reply));
+  if (offload?.isLong(operation)) return offload.run(operation).then((reply) => outcomeOf(command, operation, reply));
   return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
 }
 
-const outcomeOf = ({ answer }: WriteCommand, operation: Operation, reply: Reply): Outcome => ({
+const outcomeOf = ({ answer }: WriteCommand, operation: Operation, reply: Reply): CommandResult => ({
   reply: reply instanceof ReplyError || !answer ? reply : answer(reply),
   operations: [operation],
 });
 
-/** Like `writeAnywhere`, for a read. */
-export function readAnywhere(
+/** Like `writeOrOffload`, for a read. */
+export function readOrOffload(
   { server }: Session,
   command: ReadCommand,
   args: Args,
-  { space, aside }: ExecutionContext,
+  { space, offload }: ExecutionContext,
 ): MaybePromise<Reply> {
-  if (!aside) return answerInPlace(command, space, args, server);
+  if (!offload) return answerInPlace(command, space, args, server);
   const reply = unlessLong(server.workLimits, () => answerInPlace(command, space, args, server));
-  return reply === LONG ? aside.run(queryOf(command, args, space.index)) : reply;
+  return reply === LONG ? offload.run(queryOf(command, args, space.index)) : reply;
 }
 
 /** The operation that answers a read. */
@@ -144,14 +153,19 @@ const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in on
  * Runs a command that is not about the data, as a part of a script or transaction. Messages are only sent once the
  * writes before them are safe.
  */
-export function runBeside(session: Session, command: SessionCommand, args: Args, context: ExecutionContext): Outcome {
+export function runSessionCommand(
+  session: Session,
+  command: SessionCommand,
+  args: Args,
+  context: ExecutionContext,
+): CommandResult {
   if (command.plan) return command.plan(session, args, context);
   const database = selectedBy(command, args);
   if (database !== undefined) return { reply: OK, operations: [], database };
   const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;
   if (kind) {
     const reply = session.server.channels.audience(kind, args[0] ?? EMPTY_ARG);
-    return { reply, operations: [], afterwards: [() => void command.run(session, args)] };
+    return { reply, operations: [], afterCommit: [() => void command.run(session, args)] };
   }
   const reply = command.run(session, args);
   return { reply: reply instanceof Promise ? NOT_HERE : reply, operations: [] };

@@ -1,6 +1,6 @@
 /** Whether a client may read on this member. */
 import { ReplyError } from "../../reply.ts";
-import { elsewhere, failureReply } from "../access.ts";
+import { failureReply, redirectToPrimary } from "../access.ts";
 import { activeShards, type Backend, type ReplicaReads } from "../backend.ts";
 import type { Session } from "./session.ts";
 
@@ -21,11 +21,11 @@ export async function admitRead(session: Session): Promise<ReplyError | undefine
     return new ReplyError(
       `MASTERDOWN this replica's data is ${staleText(staleMs)} and there is no primary now; try again`,
     );
-  return elsewhere(backend, primary);
+  return redirectToPrimary(backend, primary);
 }
 
 /** In cluster mode the client decides, by READONLY. The setting only says whether the data may be of any age. */
-function replicaReadsOf({ server: { backend }, client, isDeposed }: Session): ReplicaReads {
+function replicaReadsOf({ server: { backend }, client, isDemoted: isDeposed }: Session): ReplicaReads {
   if (isDeposed) return "never";
   if (!activeShards(backend)) return backend.reads;
   if (!client.isReadonly) return "never";

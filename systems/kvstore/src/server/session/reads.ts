@@ -1,10 +1,10 @@
 /**
- * Answers a run of pipelined reads (a "row") without holding up other clients. The row gets a time slice on the main
+ * Answers a group of pipelined reads without holding up other clients. The group gets a time slice on the main
  * thread. The reads beyond it are executed later, and one that fits into no slice goes to a worker thread
  * (long-reads.ts).
  */
 import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
-import { isTooLarge, Meter, metered } from "../../store/meter.ts";
+import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
 import { canReadNow } from "../access.ts";
 import { answerRead } from "../command.ts";
 import type { LongRead } from "../reads/long-reads.ts";
@@ -14,7 +14,7 @@ import type { Session } from "./session.ts";
 
 /** Some hundredths of a second. */
 const SLICE_STEPS = 50_000;
-/** Once the replies to a row of reads reach this size, the remaining reads wait. */
+/** Once the replies to a group of reads reach this size, the remaining reads wait. */
 const PART_BYTES = 1024 * 1024;
 /** Replies up to this size are sent even while those of other clients take too much memory. */
 const SMALL_BYTES = 16 * 1024;
@@ -35,16 +35,16 @@ export function answerReads(
 }
 
 async function answerLater(session: Session, calls: readonly Call[], done: Done, isLong: boolean): Promise<void> {
-  const { outflow, longReads } = session.server;
+  const { outputBudget, longReads } = session.server;
   let outcome: Outcome = isLong ? "long" : "no room";
   for (let isFirst = true; outcome === "no room"; isFirst = false) {
-    if (!isFirst) await outflow.room();
+    if (!isFirst) await outputBudget.waitForSpace();
     const refusal = await admitRead(session);
     outcome = refusal ? calls.map((call) => (call.kind === "reply" ? call.reply : refusal)) : inSlice(session, calls);
   }
   if (outcome !== "long") return done(outcome);
   await longReads.inTurn(async () => {
-    while (outflow.isFull) await outflow.room();
+    while (outputBudget.isFull) await outputBudget.waitForSpace();
     done([await answerLong(session, calls[0] as Read)]);
   });
 }
@@ -52,10 +52,10 @@ async function answerLater(session: Session, calls: readonly Call[], done: Done,
 type Outcome = Reply[] | "long" | "no room";
 
 function inSlice(session: Session, calls: readonly Call[]): Outcome {
-  const { cursors, lookups, tracking, outflow, workLimits, eviction } = session.server;
+  const { cursors, lookups, tracking, outputBudget, workLimits, eviction } = session.server;
   const space = lookups.reader(session.database);
   const replies: Reply[] = [];
-  const meter = new Meter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
+  const meter = new WorkMeter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
   let sizeBytes = 0;
   try {
     metered(meter, () => {
@@ -71,7 +71,7 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
     if (!isTooLarge(error)) throw error;
     if (replies.length === 0) return "long";
   }
-  if (sizeBytes > SMALL_BYTES && outflow.isFull && !session.isClosed) return "no room";
+  if (sizeBytes > SMALL_BYTES && outputBudget.isFull && !session.isClosed) return "no room";
   if (session.client.tracking) tracking.readAll(session, calls.slice(0, replies.length));
   return replies;
 }
@@ -92,9 +92,9 @@ async function answerLong(session: Session, { command, name, args, isPlain }: Re
 
 /** For the reads of a transaction. Resolves with undefined if they must run on this thread after all. */
 export function answerLongReads(session: Session, reads: readonly LongRead[]): Promise<readonly Reply[] | undefined> {
-  const { outflow, longReads } = session.server;
+  const { outputBudget, longReads } = session.server;
   return longReads.inTurn(async () => {
-    while (outflow.isFull) await outflow.room();
+    while (outputBudget.isFull) await outputBudget.waitForSpace();
     return session.isClosed ? [] : longReads.run(reads, { encoding: session.respVersion });
   });
 }

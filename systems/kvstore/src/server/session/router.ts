@@ -1,19 +1,19 @@
 /**
  * Routes commands in cluster mode: each runs here, waits while its hash slot changes owner, or is redirected.
  *
- * Safety does not depend on this: the store refuses a key of a slot that it does not have (fence.ts), and only a primary
- * can write. Both refusals are turned into the redirection that cluster clients expect.
+ * Safety does not depend on this: the store refuses a key of a slot that it does not have (wrong-slot.ts), and only a
+ * primary can write. Both refusals are turned into the redirection that cluster clients expect.
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Shards } from "../../shards/types.ts";
-import { ended, fenceReply, isFenced, isFrozen } from "../cluster/fence.ts";
-import { Handovers } from "../cluster/handovers.ts";
-import { common, type FoundSlot, refuseInCluster, slotOfCommand } from "../cluster/keys.ts";
+import { HandoverWaiters } from "../cluster/handovers.ts";
+import { commonSlot, type FoundSlot, refuseInCluster, slotOfCommand } from "../cluster/keys.ts";
 import { primaryOf, servedRanges } from "../cluster/layout.ts";
+import { abortError, isFrozen, isWrongSlot, wrongSlotReply } from "../cluster/wrong-slot.ts";
 import type { Call } from "./call.ts";
-import { mayWrite } from "./effects.ts";
+import { mayWrite } from "./may-write.ts";
 import type { Session } from "./session.ts";
-import type { Queued } from "./transaction.ts";
+import type { QueuedCommand } from "./transaction.ts";
 
 type Done = (replies: readonly Reply[]) => void;
 type CommandCall = Exclude<Call, { kind: "reply" }>;
@@ -25,11 +25,11 @@ const TO_PRIMARY = "MOVED 0 ";
 
 export class Router {
   readonly #shards: Shards;
-  readonly #handovers: Handovers;
+  readonly #handovers: HandoverWaiters;
 
   constructor(shards: Shards) {
     this.#shards = shards;
-    this.#handovers = new Handovers(shards);
+    this.#handovers = new HandoverWaiters(shards);
   }
 
   get isOn(): boolean {
@@ -58,7 +58,7 @@ export class Router {
       routed.push(refusal && call.kind !== "reply" ? refused(session, call, refusal) : call);
       slots.push(isRefused ? undefined : slot);
     }
-    session.obstacle = () => this.#obstacle(session, slots);
+    session.writeBarrier = () => this.#obstacle(session, slots);
     session.run(kind, routed, (replies) => {
       const corrected = (reply: Reply, i: number): Reply =>
         routed[i]?.kind === "reply" ? reply : this.#corrected(session, reply, slots[i]);
@@ -79,7 +79,7 @@ export class Router {
     if (call.kind === "queue") return false;
     if (slot === undefined) return shards.isHandingOver && call.kind === "write" && call.command.frees === "all";
     if (shards.route(slot, true).kind !== "wait") return false;
-    const writes = ({ command, args }: Queued): boolean => mayWrite(session, command, args);
+    const writes = ({ command, args }: QueuedCommand): boolean => mayWrite(session, command, args);
     return shards.route(slot, false).kind === "wait" || commandsOf(session, call).some(writes);
   }
 
@@ -87,15 +87,17 @@ export class Router {
   #obstacle(session: Session, slots: readonly (number | undefined)[]): Promise<void> | undefined {
     const [only] = slots.length === 1 ? slots : [];
     // The store would refuse the commands of a transaction one by one.
-    if (only !== undefined && this.#elsewhere(session, only)) return Promise.reject(ended(fenceReply(only)));
+    if (only !== undefined && this.#elsewhere(session, only)) return Promise.reject(abortError(wrongSlotReply(only)));
     const isOver = (): boolean => !slots.some((slot) => slot !== undefined && isFrozen(this.#shards, slot));
     if (!this.#shards.isHandingOver || isOver()) return undefined;
-    return this.#handovers.until(isOver).then((isInTime) => (isInTime ? undefined : Promise.reject(ended(OVERDUE))));
+    return this.#handovers
+      .until(isOver)
+      .then((isInTime) => (isInTime ? undefined : Promise.reject(abortError(OVERDUE))));
   }
 
   /** For a call that was refused after it had been routed here. */
   #corrected(session: Session, reply: Reply, slot: number | undefined): Reply {
-    if (isFenced(reply)) return this.#elsewhere(session, slot) ?? reply;
+    if (isWrongSlot(reply)) return this.#elsewhere(session, slot) ?? reply;
     if (!isError(reply) || !reply.message.startsWith(TO_PRIMARY)) return reply;
     // Clients note the slot of a redirection, so it must be one of this shard even if the command has no keys.
     const named = slot ?? servedRanges(this.#shards)[0]?.[0];
@@ -114,21 +116,21 @@ export class Router {
 
 const isError = (reply: Reply): reply is ReplyError => reply instanceof ReplyError;
 
-const commandsOf = ({ transaction }: Session, call: CommandCall): readonly Queued[] =>
+const commandsOf = ({ transaction }: Session, call: CommandCall): readonly QueuedCommand[] =>
   call.command.name === "exec" ? transaction.queued : [call];
 
 /** The slot, or why the call is refused everywhere. All commands of a transaction must agree. */
 function slotOfCall({ transaction }: Session, { command, args }: CommandCall): FoundSlot {
   if (command.name !== "exec") return refuseInCluster(command, args) ?? slotOfCommand(command, args);
   let slot: FoundSlot;
-  for (const queued of transaction.queued) slot = common(slot, slotOfCommand(queued.command, queued.args));
+  for (const queued of transaction.queued) slot = commonSlot(slot, slotOfCommand(queued.command, queued.args));
   return slot;
 }
 
 /** As in Redis, a refused command makes the open transaction fail, and a refused EXEC ends it. */
 function refused({ server, transaction }: Session, { command, args, isPlain }: CommandCall, reply: ReplyError): Call {
-  server.activity.rejected(command, args);
+  server.commandStats.rejected(command, args);
   if (command.name === "exec") transaction.end();
-  else transaction.spoil();
+  else transaction.abort();
   return { kind: "reply", reply, isPlain };
 }

@@ -3,10 +3,10 @@ import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { inDatabase, type Operation } from "../../store/entry.ts";
-import { KNOWS_DATABASES, KNOWS_SHARDS } from "../../store/versions.ts";
-import { failureReply, refuseDatabases, refuseForOlder, refuseShardsFormat, refuseWrite } from "../access.ts";
+import { DATABASES_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
+import { failureReply, refuseDatabases, refuseIfMembersOutdated, refuseShardsFormat, refuseWrite } from "../access.ts";
 import { answerInPlace, type ReadCommand, type WriteCommand } from "../command.ts";
-import type { Obstacle, Proposal } from "../proposal.ts";
+import type { Proposal, WriteBarrier } from "../proposal.ts";
 import type { Call } from "./call.ts";
 import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
@@ -40,17 +40,17 @@ export class Session {
    * This member is no longer the primary. A client that connected to a primary must not get old data, even if replicas
    * are allowed to answer reads.
    */
-  isDeposed = false;
+  isDemoted = false;
   /** The names of the channels as text. */
   readonly subscriptions = { channel: new Set<string>(), pattern: new Set<string>(), shard: new Set<string>() };
   /** The id of the staged restore that this client is sending (commands/staged-restore.ts). */
-  replacement: string | undefined;
+  restoreId: string | undefined;
   /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is frozen. */
-  obstacle: Obstacle | undefined;
+  writeBarrier: WriteBarrier | undefined;
   /** Set while this client keeps the shard's slots from moving, for a restore. */
-  heldMoves: AbortController | undefined;
+  movePause: AbortController | undefined;
   /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
-  takeOver: (() => AsyncIterable<Uint8Array>) | undefined;
+  replyStream: (() => AsyncIterable<Uint8Array>) | undefined;
 
   #held: Reply[] | undefined;
 
@@ -115,11 +115,11 @@ export class Session {
 
   /** Like `execute`, for calls that nothing holds back or sends elsewhere. */
   run(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
-    const { activity, tracking, monitors } = this.server;
+    const { commandStats, tracking, monitors } = this.server;
     this.lastActiveAt = Date.now();
     this.server.stats.commands += calls.length;
     const monitored = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
-    const done = tracking.before(this, calls, activity.timed(this, kind, calls, monitored));
+    const done = tracking.before(this, calls, commandStats.timed(this, kind, calls, monitored));
     const failed = (error: unknown): void => done(this.#unexpected(calls, error));
     try {
       if (kind === "write") this.#write(calls, done);
@@ -175,7 +175,7 @@ export class Session {
     }
     this.server.proposer.propose(operations, {
       author: this,
-      obstacle: this.obstacle,
+      barrier: this.writeBarrier,
       isDivisible: true,
       acknowledged: (replies, first, count) => {
         const answers: Reply[] = [];
@@ -211,14 +211,14 @@ export class Session {
     );
     if (refusal) return refusal;
     const since = typeof command.since === "function" ? command.since(args) : command.since;
-    if (since === KNOWS_SHARDS) return refuseShardsFormat(backend);
-    if (database !== 0 || since === KNOWS_DATABASES) return refuseDatabases(backend);
-    return since === undefined ? undefined : refuseForOlder(backend, since);
+    if (since === SHARDS_VERSION) return refuseShardsFormat(backend);
+    if (database !== 0 || since === DATABASES_VERSION) return refuseDatabases(backend);
+    return since === undefined ? undefined : refuseIfMembersOutdated(backend, since);
   }
 
   /**
    * Logs one operation and returns the reply. It is an error if the log did not acknowledge the operation. Never
-   * rejects. The reply is null if `isCalledOff` returns true when the operation's turn has come.
+   * rejects. The reply is null if `isCancelled` returns true when the operation's turn has come.
    */
   async commit(operation: Operation, options?: CommitOptions): Promise<Reply> {
     return (await this.commitAll([operation], options))[0] ?? null;
@@ -229,8 +229,8 @@ export class Session {
     return new Promise((resolve) => {
       this.server.proposer.propose(operations, {
         author: this,
-        obstacle: this.obstacle,
-        isCalledOff: options?.isCalledOff,
+        barrier: this.writeBarrier,
+        isCancelled: options?.isCancelled,
         respVersion: options?.respVersion,
         acknowledged: (replies, first, count) => resolve(replies.slice(first, first + count)),
         failed: (error) => resolve(operations.map(() => failureReply(this.server.backend, error))),
@@ -239,7 +239,7 @@ export class Session {
   }
 }
 
-type CommitOptions = Pick<Proposal, "isCalledOff" | "respVersion">;
+type CommitOptions = Pick<Proposal, "isCancelled" | "respVersion">;
 type Done = (replies: readonly Reply[]) => void;
 
 const isOperation = (planned: Operation | Reply): planned is Operation =>

@@ -6,10 +6,10 @@
  * Messages are sent at the end of the turn, so that a client first gets the reply to its own change. When a member
  * stops being the primary, its clients are disconnected, which tells them that everything they cached may be outdated.
  */
-import { Push, type Reply } from "../../reply.ts";
+import { PushMessage, type Reply } from "../../reply.ts";
 import type { Args } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
-import type { Tuning } from "../tuning.ts";
+import type { RuntimeConfig } from "../runtime-config.ts";
 import type { Call } from "./call.ts";
 import { isSubscribed } from "./channels.ts";
 import type { Command } from "./command.ts";
@@ -26,7 +26,7 @@ export interface TrackingMode {
   /** `in`: only reads after CLIENT CACHING YES are tracked. `out`: reads after CLIENT CACHING NO are not tracked. */
   readonly opt: "in" | "out" | undefined;
   /** Whether the client is not told of its own changes (NOLOOP). */
-  readonly isOwnLeftOut: boolean;
+  readonly isNoLoop: boolean;
   /** Whether CLIENT CACHING was called for the next command. */
   isMarked: boolean;
   /** Whether the client that should receive the messages is gone. */
@@ -39,7 +39,7 @@ const CHANNEL = "__redis__:invalidate";
 const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
 
 export class Tracking {
-  readonly #tuning: Tuning;
+  readonly #tuning: RuntimeConfig;
   /** Clients that use tracking, by id. */
   readonly #clients = new Map<number, Session>();
   /** For each key, the ids of the clients that have read it. Usually that is only one. */
@@ -51,8 +51,8 @@ export class Tracking {
   readonly #changed = new Map<Session, Set<string>>();
   #isScheduled = false;
 
-  constructor(tuning: Tuning) {
-    this.#tuning = tuning;
+  constructor(config: RuntimeConfig) {
+    this.#tuning = config;
   }
 
   get isOn(): boolean {
@@ -132,7 +132,7 @@ export class Tracking {
     const id = (key as Buffer).toString("latin1");
     this.#notifyReaders(id, author);
     for (const session of this.#clients.values()) {
-      const { prefixes, isOwnLeftOut } = session.client.tracking ?? {};
+      const { prefixes, isNoLoop: isOwnLeftOut } = session.client.tracking ?? {};
       if (!prefixes || (isOwnLeftOut && session === author)) continue;
       if (![...prefixes].some((prefix) => id.startsWith(prefix))) continue;
       const keys = this.#changed.get(session);
@@ -191,7 +191,7 @@ export class Tracking {
       const session = this.#clients.get(id);
       const mode = session?.client.tracking;
       if (!session || !mode || mode.prefixes) continue;
-      if (mode.isOwnLeftOut && session === author) {
+      if (mode.isNoLoop && session === author) {
         // The client may keep the value that it wrote, but must hear of the next change.
         this.#remember(id, key);
         continue;
@@ -232,8 +232,8 @@ export class Tracking {
     const { target = session } = mode;
     if (target.isClosed) {
       mode.isBroken = true;
-      if (session.respVersion === 3) session.push(new Push(["tracking-redir-broken", target.id]));
-    } else if (target.respVersion === 3) target.push(new Push(["invalidate", keys]));
-    else if (target !== session && isSubscribed(target)) target.push(new Push(["message", CHANNEL, keys]));
+      if (session.respVersion === 3) session.push(new PushMessage(["tracking-redir-broken", target.id]));
+    } else if (target.respVersion === 3) target.push(new PushMessage(["invalidate", keys]));
+    else if (target !== session && isSubscribed(target)) target.push(new PushMessage(["message", CHANNEL, keys]));
   }
 }

@@ -4,12 +4,12 @@ import { idOf } from "../key-id.ts";
 import type { Watch, Watchers } from "../watchers.ts";
 import type { Command } from "./command.ts";
 
-export interface Queued {
+export interface QueuedCommand {
   readonly command: Command;
   readonly args: readonly Buffer[];
 }
 
-export type Watched = readonly [key: Buffer, digest: Buffer, database: number];
+export type WatchedKey = readonly [key: Buffer, digest: Buffer, database: number];
 
 /** The most commands in one transaction, and the most memory for them. Both are more than one log entry can take. */
 const MAX_QUEUED = 65_536;
@@ -17,16 +17,16 @@ const MAX_QUEUED_BYTES = 128 * 1024 * 1024;
 const MAX_WATCHED = 65_536;
 
 /** Copies a small argument, so that it does not keep the whole received chunk in memory. */
-const kept = (arg: Buffer): Buffer => (arg.length * 2 < arg.buffer.byteLength ? Buffer.from(arg) : arg);
+const detached = (arg: Buffer): Buffer => (arg.length * 2 < arg.buffer.byteLength ? Buffer.from(arg) : arg);
 
 export class Transaction {
   /** Whether EXEC is under way. */
   isExecuting = false;
   #isOpen = false;
-  #isSpoilt = false;
-  #queued: Queued[] = [];
+  #isAborted = false;
+  #queued: QueuedCommand[] = [];
   #sizeBytes = 0;
-  #watched = new Map<string, Watched>();
+  #watched = new Map<string, WatchedKey>();
   #watchedBytes = 0;
   readonly #watch: Watch = { hasChanged: false };
   readonly #watchers: Watchers;
@@ -46,11 +46,11 @@ export class Transaction {
   }
 
   /** Whether a command of the transaction was refused, so that EXEC must fail. */
-  get isSpoilt(): boolean {
-    return this.#isSpoilt;
+  get isAborted(): boolean {
+    return this.#isAborted;
   }
 
-  get queued(): readonly Queued[] {
+  get queued(): readonly QueuedCommand[] {
     return this.#queued;
   }
 
@@ -58,7 +58,7 @@ export class Transaction {
    * The watched keys, each with the digest of its value at WATCH. The digests show the changes that name no key: expiry,
    * FLUSHDB, FLUSHALL and restores.
    */
-  get watched(): readonly Watched[] {
+  get watched(): readonly WatchedKey[] {
     return [...this.#watched.values()];
   }
 
@@ -71,10 +71,10 @@ export class Transaction {
   }
 
   queue(command: Command, args: readonly Buffer[]): void {
-    if (this.#isSpoilt) return;
+    if (this.#isAborted) return;
     this.#sizeBytes += args.reduce((size, arg) => size + arg.length + ARGUMENT_BYTES, ARGUMENT_BYTES);
-    if (this.#queued.length >= MAX_QUEUED || this.#sizeBytes > MAX_QUEUED_BYTES) this.spoil();
-    else this.#queued.push({ command, args: args.map(kept) });
+    if (this.#queued.length >= MAX_QUEUED || this.#sizeBytes > MAX_QUEUED_BYTES) this.abort();
+    else this.#queued.push({ command, args: args.map(detached) });
   }
 
   /** The approximate memory that queued commands and watched keys take. */
@@ -82,9 +82,9 @@ export class Transaction {
     return this.#sizeBytes + this.#watchedBytes;
   }
 
-  spoil(): void {
+  abort(): void {
     if (!this.#isOpen) return;
-    this.#isSpoilt = true;
+    this.#isAborted = true;
     // The queued commands will never run, so drop them now.
     this.#queued = [];
     this.#sizeBytes = 0;
@@ -95,7 +95,7 @@ export class Transaction {
     const id = idOf(database, key);
     if (this.#watched.has(id)) return true;
     if (this.#watched.size >= MAX_WATCHED) return false;
-    this.#watched.set(id, [kept(key), digest, database]);
+    this.#watched.set(id, [detached(key), digest, database]);
     this.#watchedBytes += 2 * key.length + 4 * ARGUMENT_BYTES;
     this.#watchers.add(id, this.#watch);
     return true;
@@ -116,7 +116,7 @@ export class Transaction {
   /** Ends MULTI. The keys stay watched. */
   close(): void {
     this.#isOpen = false;
-    this.#isSpoilt = false;
+    this.#isAborted = false;
     this.#queued = [];
     this.#sizeBytes = 0;
   }

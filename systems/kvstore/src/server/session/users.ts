@@ -5,14 +5,14 @@
  */
 import { KvStoreError } from "../../errors.ts";
 import { ReplyError } from "../../reply.ts";
-import { markOf, readAllMetadata } from "../../store/metadata.ts";
-import { Denials, type DeniedCall, type LoggedDenial } from "../acl/denials.ts";
-import { type Denial, type Universe, universeOf } from "../acl/selector.ts";
+import { readAllMetadata, versionOf } from "../../store/metadata.ts";
+import { AclLog, type DeniedCall, type LoggedDenial } from "../acl/acl-log.ts";
+import { type CommandCatalog, catalogOf, type Denial } from "../acl/selector.ts";
 import { User } from "../acl/user.ts";
 import type { Backend } from "../backend.ts";
 import { type Args, type CommandSpec, keyword } from "../command.ts";
 import type { Passwords } from "../passwords.ts";
-import type { Tuning } from "../tuning.ts";
+import type { RuntimeConfig } from "../runtime-config.ts";
 import { clientLine } from "./client-line.ts";
 import { DEFAULT_USER } from "./client-state.ts";
 import type { Command } from "./command.ts";
@@ -20,7 +20,7 @@ import type { Session } from "./session.ts";
 
 export interface UsersOptions {
   readonly backend: Pick<Backend, "store">;
-  readonly tuning: Tuning;
+  readonly config: RuntimeConfig;
   readonly commands: readonly Command[];
   readonly passwords: Passwords;
 }
@@ -33,19 +33,19 @@ const GONE = new ReplyError("NOPERM this user does not exist any more");
 
 export class Users {
   readonly #options: UsersOptions;
-  readonly #universe: Universe;
-  readonly #denials = new Denials();
+  readonly #catalog: CommandCatalog;
+  readonly #denials = new AclLog();
   #mark: Buffer | undefined;
   #users: ReadonlyMap<string, User> = new Map();
 
   constructor(options: UsersOptions) {
     this.#options = options;
-    this.#universe = universeOf(options.commands);
+    this.#catalog = catalogOf(options.commands);
   }
 
   /** Every command by its full name. */
-  get universe(): Universe {
-    return this.#universe;
+  get catalog(): CommandCatalog {
+    return this.#catalog;
   }
 
   /** All users by name, including `default`. */
@@ -90,7 +90,7 @@ export class Users {
   /** For a port with sessions of its own. `client` describes one, in the format of CLIENT INFO. */
   deniedLogInElsewhere(client: string, user: string): void {
     const entry = { reason: "auth", context: "toplevel", object: "AUTH", user, client } as const;
-    this.#denials.add(entry, this.#options.tuning.denialsLength);
+    this.#denials.add(entry, this.#options.config.denialsLength);
   }
 
   /** The error for a command that the client's user may not run; undefined if it may. */
@@ -111,7 +111,7 @@ export class Users {
   /** Like `denial`, for a command in a script. `name` must be in lower case. */
   denialInScript(session: Session, name: string, args: Args): ReplyError | undefined {
     if (session.client.user === DEFAULT_USER) return undefined;
-    const command = this.#universe.get(name);
+    const command = this.#catalog.get(name);
     const denial = command && this.#check(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, "lua");
@@ -134,12 +134,12 @@ export class Users {
   ): void {
     const client = clientLine(session).trimEnd();
     const entry = { ...denial, context, user: user ?? session.client.user, client };
-    this.#denials.add(entry, this.#options.tuning.denialsLength);
+    this.#denials.add(entry, this.#options.config.denialsLength);
   }
 
   #current(): ReadonlyMap<string, User> {
     const { parts } = this.#options.backend.store.reader();
-    const mark = markOf(parts, "users");
+    const mark = versionOf(parts, "users");
     if (mark === undefined) return new Map();
     if (!this.#mark?.equals(mark)) {
       this.#users = new Map([...readAllMetadata(parts, "users")].map(([name, text]) => [name, this.#open(name, text)]));
@@ -160,14 +160,14 @@ export class Users {
 
   /** Reads a stored user. Without `text`, returns a new user. */
   read(name: string, text?: Buffer): User {
-    const user = new User(name, this.#universe);
+    const user = new User(name, this.#catalog);
     for (const rule of text ? (JSON.parse(text.toString()) as readonly string[]) : []) user.apply(rule);
     return user;
   }
 
   #defaultUser(): User {
     const passwords = this.#options.passwords().map((password) => `>${Buffer.from(password).toString("latin1")}`);
-    const user = new User(DEFAULT_USER, this.#universe);
+    const user = new User(DEFAULT_USER, this.#catalog);
     for (const rule of ["on", ...(passwords.length > 0 ? passwords : ["nopass"]), ...DEFAULT_RULES]) user.apply(rule);
     return user;
   }

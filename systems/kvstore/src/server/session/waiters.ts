@@ -1,15 +1,15 @@
 /**
  * Clients that are blocked on a key (BLPOP and related commands). They are served in arrival order, in the same batch
- * of writes (a "round") that fills the key. So they have their item as soon as the writer has its reply. After a long
- * write, they come first in the next round. A client that has timed out or disconnected never pops anything.
+ * of writes that fills the key. So they have their item as soon as the writer has its reply. After a long
+ * write, they come first in the next batch. A client that has timed out or disconnected never pops anything.
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
 import { OPERATIONS } from "../../store/operations.ts";
-import { contextIn, type ExecutionContext, type Outcome } from "../command.ts";
+import { type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
 import { idOf } from "../key-id.ts";
-import type { Followers, Planned } from "../proposal.ts";
+import type { BlockedClients, PlannedWrite } from "../proposal.ts";
 import { proposalOf, runPlanned } from "./planned.ts";
 import type { Session } from "./session.ts";
 
@@ -19,7 +19,7 @@ export interface WaitingCall {
   /** 0: wait for ever. */
   readonly timeoutMs: number;
   /** The reply when the time is over. */
-  readonly nothing: Reply;
+  readonly timeoutReply: Reply;
   /**
    * If one waiting client finds nothing, the others with the same `waitGroup` would not find anything either, and are
    * skipped.
@@ -28,14 +28,14 @@ export interface WaitingCall {
   /** Whether the client must also be told when a key is removed. */
   readonly noticesRemoval: boolean;
   /** Takes something. Returns undefined, without changing anything, if there is still nothing. */
-  readonly tryServe: (context: ExecutionContext) => Outcome | undefined;
+  readonly tryServe: (context: ExecutionContext) => CommandResult | undefined;
 }
 
 interface Waiter {
   readonly call: WaitingCall;
   readonly ids: readonly string[];
   readonly done: (reply: Reply) => void;
-  /** An attempt in a round of its own that is under way. */
+  /** An attempt in a batch of its own that is under way. */
   attempt: Promise<Reply> | undefined;
   /** Whether the client has taken something and only waits until that is safe. */
   hasTaken: boolean;
@@ -44,22 +44,22 @@ interface Waiter {
   isDone: boolean;
 }
 
-/** How long one round may spend on waiting clients. The remaining ones are served in later rounds. */
-const FOLLOWING_MS = 10;
-/** The most waiting clients that one round serves. */
-const MAX_FOLLOWING = 1000;
+/** How long one batch may spend on waiting clients. The remaining ones are served in later batches. */
+const SERVE_MS = 10;
+/** The most waiting clients that one batch serves. */
+const MAX_SERVED = 1000;
 
 /** Operations whose keys are not examined, so that they may concern anybody. */
 const FAR_REACHING = new Set<number>(
   (["transaction", "move", "swap", "copyInto"] as const).map((name) => OPERATIONS[name].code),
 );
 
-export class Waiters implements Omit<Followers, "touched"> {
+export class Waiters implements Omit<BlockedClients, "touched"> {
   readonly #byKey = new Map<string, Set<Waiter>>();
   readonly #bySession = new Map<Session, Waiter>();
-  /** Keys that have changed in the round that is being planned. */
+  /** Keys that have changed in the batch that is being planned. */
   readonly #touched = new Set<string>();
-  /** Keys whose waiting clients will be tried in rounds of their own. */
+  /** Keys whose waiting clients will be tried in batches of their own. */
   #changed = new Set<string>();
 
   get count(): number {
@@ -89,7 +89,7 @@ export class Waiters implements Omit<Followers, "touched"> {
     return new Promise((resolve) => {
       const ids = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];
       const timer =
-        call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.nothing), call.timeoutMs).unref() : undefined;
+        call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.timeoutReply), call.timeoutMs).unref() : undefined;
       const startedAt = performance.now();
       const done = (reply: Reply): void => {
         call.session.client.waited(performance.now() - startedAt);
@@ -110,7 +110,7 @@ export class Waiters implements Omit<Followers, "touched"> {
     });
   }
 
-  concerns(operations: readonly Operation[]): boolean {
+  mayUnblock(operations: readonly Operation[]): boolean {
     if (this.#byKey.size === 0) return false;
     return operations.some(
       ({ code, args, database = 0 }) =>
@@ -122,25 +122,25 @@ export class Waiters implements Omit<Followers, "touched"> {
     for (const id of this.#noticed(database, key, isGone)) this.#touched.add(id);
   }
 
-  isDue(): boolean {
+  hasReadyKeys(): boolean {
     return this.#touched.size > 0;
   }
 
-  follow(space: Keyspace, now: number, round: Planned[]): boolean {
-    const context: ExecutionContext = { space, now, deadline: performance.now() + FOLLOWING_MS };
-    const max = round.length + MAX_FOLLOWING;
+  serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean {
+    const context: ExecutionContext = { space, now, deadline: performance.now() + SERVE_MS };
+    const max = batch.length + MAX_SERVED;
     // Serving a client may change further keys. They are added to the end of this set while it is walked.
     for (const id of this.#touched) {
       this.#touched.delete(id);
       const unlucky = new Set<string | undefined>();
       for (const waiter of this.#byKey.get(id) ?? []) {
-        if (round.length >= max || performance.now() > context.deadline) {
+        if (batch.length >= max || performance.now() > context.deadline) {
           this.#serveKey(id);
           break;
         }
         const { waitGroup, session } = waiter.call;
         if (waitGroup !== undefined && unlucky.has(waitGroup)) continue;
-        let outcome: Outcome | undefined;
+        let outcome: CommandResult | undefined;
         try {
           outcome = this.#tryServe(waiter, context);
         } catch (error) {
@@ -153,7 +153,7 @@ export class Waiters implements Omit<Followers, "touched"> {
         }
         const found = outcome;
         if (found)
-          round.push({
+          batch.push({
             operations: found.operations,
             proposal: proposalOf(
               session,
@@ -167,7 +167,7 @@ export class Waiters implements Omit<Followers, "touched"> {
     return true;
   }
 
-  followLater(): void {
+  serveLater(): void {
     for (const id of this.#touched) this.#serveKey(id);
     this.#touched.clear();
   }
@@ -186,7 +186,7 @@ export class Waiters implements Omit<Followers, "touched"> {
    */
   end(session: Session, reply?: Reply): boolean {
     const waiter = this.#bySession.get(session);
-    if (waiter) this.#end(waiter, reply ?? waiter.call.nothing);
+    if (waiter) this.#end(waiter, reply ?? waiter.call.timeoutReply);
     return waiter !== undefined;
   }
 
@@ -203,7 +203,7 @@ export class Waiters implements Omit<Followers, "touched"> {
     }
   }
 
-  #tryServe(waiter: Waiter, context: ExecutionContext): Outcome | undefined {
+  #tryServe(waiter: Waiter, context: ExecutionContext): CommandResult | undefined {
     if (!mayTake(waiter)) return undefined;
     const outcome = waiter.call.tryServe(contextIn(context, waiter.call.session.database));
     waiter.hasTaken = outcome !== undefined;
@@ -226,9 +226,9 @@ export class Waiters implements Omit<Followers, "touched"> {
     for (const waiter of [...(this.#byKey.get(id) ?? [])]) {
       // Another changed key may have caused an attempt already.
       while (waiter.attempt) await waiter.attempt;
-      const { waitGroup, nothing, session } = waiter.call;
+      const { waitGroup, timeoutReply: nothing, session } = waiter.call;
       if (waiter.isDone || waiter.hasTaken || (waitGroup !== undefined && unlucky.has(waitGroup))) continue;
-      const plan = (_: unknown, __: unknown, context: ExecutionContext): Outcome =>
+      const plan = (_: unknown, __: unknown, context: ExecutionContext): CommandResult =>
         this.#tryServe(waiter, context) ?? { reply: nothing, operations: [] };
       waiter.attempt = runPlanned(plan, session, []);
       const reply = await waiter.attempt;
@@ -236,7 +236,7 @@ export class Waiters implements Omit<Followers, "touched"> {
       // While a script takes long, the client goes on waiting.
       const isBusy = reply instanceof ReplyError && reply.message.startsWith("BUSY ");
       if (reply !== nothing && !isBusy) this.#finish(waiter, reply);
-      // The client was served in another client's round, which will send the reply.
+      // The client was served in another client's batch, which will send the reply.
       else if (waiter.hasTaken) continue;
       else if (waiter.ending !== undefined) this.#finish(waiter, waiter.ending);
       else if (isBusy) {
@@ -267,4 +267,4 @@ export class Waiters implements Omit<Followers, "touched"> {
 const mayTake = ({ isDone, hasTaken, ending, call }: Waiter): boolean =>
   !isDone && !hasTaken && ending === undefined && !call.session.hasLeft;
 
-const NOTHING: Outcome = { reply: null, operations: [] };
+const NOTHING: CommandResult = { reply: null, operations: [] };

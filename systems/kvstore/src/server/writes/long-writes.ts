@@ -6,25 +6,25 @@
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
-import type { LongEntries } from "@coracle/lease-log";
+import type { LongEntryPreparer } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
+import type { DryRun } from "../../store/dry-run.ts";
 import { encodeEntry, type Operation } from "../../store/entry.ts";
 import type { KeyspaceChanges } from "../../store/layered-keyspace.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import { OPERATIONS } from "../../store/operations.ts";
 import { buffersOf, copyOfOverlay } from "../../store/overlay.ts";
-import { type Base, isLongEntry } from "../../store/prepared.ts";
+import { type BaseState, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
-import type { Trial } from "../../store/trial.ts";
-import { type PackedReply, unpacked } from "./packed-reply.ts";
+import { type PackedReply, unpackReply } from "./packed-reply.ts";
 
 /** More changes than this are written to LMDB first, rather than copied for the thread. */
 const MAX_COPIED_BYTES = 48 * 1024 * 1024;
 
 /** The thread ends after a write that took this much memory, which frees all of it. A new one takes some tenths of a second. */
-const MUCH_BYTES = 96 * 1024 * 1024;
+const LARGE_BYTES = 96 * 1024 * 1024;
 /**
  * Clients' writes wait for an attempt, but a removal of expired keys may have been under way. The data only goes on
  * changing if this member is no longer the primary.
@@ -49,36 +49,36 @@ export interface ThreadData {
  * What becomes of the answers. With a version of RESP, large ones to the reads of a transaction are encoded on the
  * thread. With `none`, nobody waits for them, and the entry was admitted before.
  */
-export type Replies = "values" | RespVersion | "none";
+export type ReplyMode = "values" | RespVersion | "none";
 
-export interface Job {
+export interface WriteJob {
   readonly command: Uint8Array;
-  readonly base: Base;
-  readonly replies: Replies;
+  readonly base: BaseState;
+  readonly replies: ReplyMode;
 }
 
-interface Result {
+interface WriteResult {
   readonly timeMs: number;
   readonly steps: number;
   readonly changes: KeyspaceChanges;
-  readonly notices: readonly Uint8Array<ArrayBuffer>[];
+  readonly notifications: readonly Uint8Array<ArrayBuffer>[];
   readonly replies: readonly PackedReply[];
 }
 
-export type Answer = { readonly heldBytes: number } & (
+export type WriteAnswer = { readonly heldBytes: number } & (
   | { readonly failure: { readonly code: KvStoreErrorCode; readonly message: string } }
-  | Result
+  | WriteResult
 );
 
-type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "base" | "keep">;
+type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "baseState" | "setPrepared">;
 
-export class LongWrites implements LongEntries {
+export class LongWrites implements LongEntryPreparer {
   readonly isLong = isLongEntry;
   /** Called when the thread hangs. Its job has been ended then. */
   onHang: (() => void) | undefined;
   readonly #store: PreparingStore;
   readonly #watchdog = { progress: new Int32Array(new SharedArrayBuffer(4)), maxStallMs: MAX_STALL_MS };
-  readonly #thread: JobThread<Job, Answer>;
+  readonly #thread: JobThread<WriteJob, WriteAnswer>;
   /** Jobs take turns. A member that becomes the primary may still have one as a replica. */
   readonly #inTurn = createSerialQueue();
   #isStopped = false;
@@ -107,23 +107,23 @@ export class LongWrites implements LongEntries {
   }
 
   /** Prepares an entry that is not logged yet. Rejects with `too-large` if it exceeds a limit. */
-  attempt(command: Uint8Array, replies: Replies = "values"): Promise<void> {
+  attempt(command: Uint8Array, replies: ReplyMode = "values"): Promise<void> {
     return this.#inTurn(async () => {
       for (let left = MAX_ATTEMPTS; left > 0; left--) if (await this.#run(command, replies)) return;
       throw new KvStoreError("busy", "TRYAGAIN the data has changed while the write was prepared; nothing was written");
     });
   }
 
-  /** Runs one command of a script on the data of the script's trial, which then has its changes. */
-  runIn(trial: Trial, operation: Operation): Promise<Reply> {
+  /** Runs one command of a script on the data of the script's dry run, which then has its changes. */
+  runIn(dryRun: DryRun, operation: Operation): Promise<Reply> {
     return this.#inTurn(async () => {
       const base = await this.#base();
-      const { rows, parts } = trial.space.changes;
+      const { rows, parts } = dryRun.space.changes;
       const generations = [...base.generations, { rows: copyOfOverlay(rows), parts: copyOfOverlay(parts) }];
-      const command = encodeEntry(trial.space.now, [operation]);
+      const command = encodeEntry(dryRun.space.now, [operation]);
       const result = resultOf(await this.#call({ command, base: { ...base, generations }, replies: "values" }));
-      if (operation.code !== OPERATIONS.query.code) trial.absorb(result, result.steps);
-      return unpacked(result.replies[0]);
+      if (operation.code !== OPERATIONS.query.code) dryRun.absorb(result, result.steps);
+      return unpackReply(result.replies[0]);
     });
   }
 
@@ -134,35 +134,35 @@ export class LongWrites implements LongEntries {
   }
 
   /** Resolves with false if the data has changed meanwhile, so that the result is of no use. */
-  async #run(command: Uint8Array, replies: Replies): Promise<boolean> {
+  async #run(command: Uint8Array, replies: ReplyMode): Promise<boolean> {
     const base = await this.#base();
     const answer = await this.#call({ command, base, replies });
     const { version, tellsNew } = base;
     if (this.#store.version !== version) return false;
     const result = resultOf(answer);
-    this.#store.keep({ ...result, command, version, tellsNew, replies: result.replies.map(unpacked) });
+    this.#store.setPrepared({ ...result, command, version, tellsNew, replies: result.replies.map(unpackReply) });
     return true;
   }
 
-  async #base(): Promise<Base> {
+  async #base(): Promise<BaseState> {
     const store = this.#store;
     // On a full disk they are copied after all.
     if (!this.#isStopped && store.use.pendingBytes > MAX_COPIED_BYTES) await store.flush().catch(() => {});
     if (this.#isStopped) throw ended("this server is shutting down");
-    return store.base();
+    return store.baseState();
   }
 
-  async #call(job: Job): Promise<Answer> {
+  async #call(job: WriteJob): Promise<WriteAnswer> {
     const buffers = job.base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
     const answer = await this.#thread.call(job, { transfer: buffers, watchdog: this.#watchdog });
     if (answer instanceof ThreadError && answer.code === "stalled") this.onHang?.();
     if (answer instanceof Error) throw ended(answer.message);
-    if (answer.heldBytes > MUCH_BYTES) await this.#thread.end();
+    if (answer.heldBytes > LARGE_BYTES) await this.#thread.end();
     return answer;
   }
 }
 
-function resultOf(answer: Answer): Result {
+function resultOf(answer: WriteAnswer): WriteResult {
   if ("failure" in answer) throw new KvStoreError(answer.failure.code, answer.failure.message);
   return answer;
 }

@@ -1,25 +1,25 @@
 /** Serializes replies for worker threads, since structured cloning drops classes and can't copy symbols. */
 import {
-  Decimal,
-  Encoded,
+  EncodedReply,
+  MultipleReplies,
   NO_LIST,
   OK,
-  Push,
+  PushMessage,
   type Reply,
   ReplyByKey,
+  ReplyDouble,
   ReplyError,
   ReplyMap,
   ReplyPairs,
   ReplySet,
-  Report,
-  Several,
-  Status,
+  SimpleString,
+  VerbatimString,
 } from "../../reply.ts";
 
 /** Each has one field, which is what its constructor takes. */
 const CLASSES = [
-  ...[Status, ReplyError, ReplyMap, ReplyPairs, ReplyByKey, ReplySet],
-  ...[Decimal, Push, Several, Report, Encoded],
+  ...[SimpleString, ReplyError, ReplyMap, ReplyPairs, ReplyByKey, ReplySet],
+  ...[ReplyDouble, PushMessage, MultipleReplies, VerbatimString, EncodedReply],
 ] as readonly (new (
   field: never,
 ) => Reply)[];
@@ -34,19 +34,19 @@ export type PackedReply =
   | PackedReply[]
   | { readonly kind: number; readonly field: PackedReply };
 
-export function packed(reply: Reply): PackedReply {
+export function packReply(reply: Reply): PackedReply {
   if (reply === NO_LIST) return undefined;
   if (reply === null || typeof reply !== "object" || reply instanceof Uint8Array) return reply;
-  if (Array.isArray(reply)) return reply.map(packed);
-  return { kind: CLASSES.findIndex((kind) => reply instanceof kind), field: packed(Object.values(reply)[0]) };
+  if (Array.isArray(reply)) return reply.map(packReply);
+  return { kind: CLASSES.findIndex((kind) => reply instanceof kind), field: packReply(Object.values(reply)[0]) };
 }
 
-export function unpacked(reply: PackedReply): Reply {
+export function unpackReply(reply: PackedReply): Reply {
   if (reply === undefined) return NO_LIST;
   if (reply === null || typeof reply !== "object") return reply;
   if (reply instanceof Uint8Array) return Buffer.from(reply.buffer, reply.byteOffset, reply.length);
-  if (Array.isArray(reply)) return reply.map(unpacked);
+  if (Array.isArray(reply)) return reply.map(unpackReply);
   const Kind = CLASSES[reply.kind] as (typeof CLASSES)[number];
   // Commands compare their answers with this very object.
-  return Kind === Status && reply.field === OK.text ? OK : new Kind(unpacked(reply.field) as never);
+  return Kind === SimpleString && reply.field === OK.text ? OK : new Kind(unpackReply(reply.field) as never);
 }

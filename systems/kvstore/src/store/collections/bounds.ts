@@ -3,7 +3,7 @@
  * they must never change. Memory and time are bounded by meter.ts.
  */
 import { MAX_REPLY_BYTES, type Reply, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
-import { spend } from "../meter.ts";
+import { chargeSteps } from "../meter.ts";
 import { refusal } from "./arguments.ts";
 
 /** Members that one command may read or write. */
@@ -23,7 +23,7 @@ export function collectBounded<T>(items: Iterable<T>, show: (item: T) => Reply =
   let size = 0;
   for (const item of items) {
     const reply = show(item);
-    spend(0.5);
+    chargeSteps(0.5);
     size += replyBytes(reply);
     if (size > MAX_REPLY_BYTES) throw refusal(TOO_LARGE_A_REPLY);
     list.push(reply);

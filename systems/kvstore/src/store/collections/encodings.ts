@@ -1,13 +1,13 @@
 /** The encoding name that Redis 7.4 would report for a value, and an estimate of its memory. */
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { passing } from "../meter.ts";
+import { withoutRetaining } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
 import { valueIn } from "../value.ts";
 import { decode, isPacked, typeOf } from "./head.ts";
 import { isInteger } from "./integers.ts";
 import { readList } from "./list.ts";
 import { MEMBERS, pairsIn } from "./members.ts";
-import { SpreadReader } from "./spread.ts";
+import { PartsReader } from "./parts.ts";
 
 /** The longest string that Redis stores in one allocation with its header. */
 const MAX_EMBEDDED_BYTES = 44;
@@ -49,7 +49,7 @@ export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, sa
   const head = kind === "string" ? undefined : decode(stored);
   if (kind === "string" || !head || isPacked(head)) return row;
   let [seen, bytes] = [0, 0];
-  for (const size of passing(kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id))) {
+  for (const size of withoutRetaining(kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id))) {
     bytes += size;
     if (++seen === samples) break;
   }
@@ -61,5 +61,5 @@ function* itemSizes(space: ReadableKeyspace, key: Buffer): Generator<number> {
 }
 
 function* memberSizes(space: ReadableKeyspace, id: number): Generator<number> {
-  for (const part of new SpreadReader(space.parts, id).range(MEMBERS)) yield part.key.length + part.value.length;
+  for (const part of new PartsReader(space.parts, id).range(MEMBERS)) yield part.key.length + part.value.length;
 }

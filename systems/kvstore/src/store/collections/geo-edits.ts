@@ -3,7 +3,7 @@ import { type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, keyword, refusal } from "./arguments.ts";
-import { pointsFrom, resultReply, type SearchForm, searched, storedScores } from "./geo-search.ts";
+import { pointsFrom, resultReply, runSearch, type SearchForm, storedScores } from "./geo-search.ts";
 import { SORTED_SET_EDITS, storeSorted } from "./sorted-edits.ts";
 
 const FLAGS = new Set(["NX", "XX", "CH"]);
@@ -19,7 +19,7 @@ const add: Edit = (space, [key, ...words]) => {
 };
 
 function search(space: Keyspace, args: Args, form: SearchForm, name: string, target?: Buffer): Reply {
-  const result = searched(space, args, { form, name, ...(target ? { target } : { mayStore: true }) });
+  const result = runSearch(space, args, { form, name, ...(target ? { target } : { mayStore: true }) });
   const key = result.search.target?.key;
   if (!key) return resultReply(result);
   // The cells of a search may overlap.

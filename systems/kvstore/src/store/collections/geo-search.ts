@@ -1,12 +1,12 @@
 /** GEORADIUS and GEOSEARCH: the members of a sorted set around a point. */
-import { Decimal, type Reply, SYNTAX_ERROR } from "../../reply.ts";
+import { type Reply, ReplyDouble, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, decimal, integer, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkWork, collectBounded } from "./bounds.ts";
 import { cellsAround, distanceOf, isPoint, type Point, pointOf, rangesAround, scoreOfPoint } from "./geo.ts";
 import { readMembers } from "./members.ts";
 import { scoreBytes, scoreIn } from "./scores.ts";
-import { readSorted, type Scored, scoredIn } from "./sorted.ts";
+import { readSortedSet, type ScoredMember, scoredIn } from "./sorted.ts";
 
 const UNITS: Readonly<Record<string, number>> = { M: 1, KM: 1000, FT: 0.3048, MI: 1609.34 };
 
@@ -28,7 +28,7 @@ export const distanceReply = (distance: number): Reply => distance.toFixed(4);
 
 export const pointReply = ({ longitude, latitude }: Point): Reply => [coordinate(longitude), coordinate(latitude)];
 
-const coordinate = (value: number): Decimal => new Decimal(value.toFixed(17).replace(/\.?0+$/, ""));
+const coordinate = (value: number): ReplyDouble => new ReplyDouble(value.toFixed(17).replace(/\.?0+$/, ""));
 
 /** The three forms of arguments: those of GEORADIUS, GEORADIUSBYMEMBER and GEOSEARCH. */
 export type SearchForm = "radius" | "member" | "search";
@@ -45,13 +45,13 @@ interface Search {
   readonly shown: Set<"distance" | "hash" | "point">;
 }
 
-interface Found extends Scored {
+interface FoundPoint extends ScoredMember {
   readonly point: Point;
   readonly distance: number;
 }
 
 export interface Result {
-  readonly found: readonly Found[];
+  readonly found: readonly FoundPoint[];
   readonly search: Search;
 }
 
@@ -70,7 +70,7 @@ function distance(word: Buffer | undefined, otherwise: string): number {
   return value;
 }
 
-export function searched(space: ReadableKeyspace, [key, ...args]: Args, form: Form): Result {
+export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: Form): Result {
   const members = readMembers(space, key as Buffer, "zset");
   const search: Search = {
     ...{ centre: undefined, shape: undefined, unit: 1, order: undefined, count: 0, isAny: false, shown: new Set() },
@@ -158,11 +158,11 @@ function check(search: Search, isPlaced: boolean, { form, name, target }: Form):
   if (search.isAny && search.count === 0) throw refusal("the ANY argument requires COUNT argument");
 }
 
-function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly Found[] {
+function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly FoundPoint[] {
   const { centre, shape, count, isAny } = search as Search & { centre: Point; shape: NonNullable<Search["shape"]> };
-  const sorted = readSorted(space, key);
-  const found: Found[] = [];
-  const area = { up: shape.height / 2, aside: shape.width / 2 };
+  const sorted = readSortedSet(space, key);
+  const found: FoundPoint[] = [];
+  const area = { halfHeight: shape.height / 2, halfWidth: shape.width / 2 };
   let looked = 0;
   for (const [min, max] of rangesAround(centre, area)) {
     const end = scoreBytes(max);
@@ -178,7 +178,7 @@ function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly Fo
   const order = search.order ?? (count > 0 && !isAny ? "ASC" : undefined);
   if (order) found.sort((a, b) => (order === "ASC" ? a.distance - b.distance : b.distance - a.distance));
   else if (!isAny) {
-    const cellOf = cellsAround(centre, area, shape.radius ?? Math.hypot(area.up, area.aside));
+    const cellOf = cellsAround(centre, area, shape.radius ?? Math.hypot(area.halfHeight, area.halfWidth));
     found.sort((a, b) => cellOf(a.score) - cellOf(b.score));
   }
   return count > 0 ? found.slice(0, count) : found;
@@ -204,7 +204,7 @@ export function resultReply({ found, search: { shown, unit } }: Result): Reply {
 }
 
 /** The members and scores that a search stores. */
-export const storedScores = ({ found, search }: Result): readonly Scored[] =>
+export const storedScores = ({ found, search }: Result): readonly ScoredMember[] =>
   found.map(({ name, score, distance }) => ({
     name,
     score: search.target?.byDistance ? distance / search.unit : score,

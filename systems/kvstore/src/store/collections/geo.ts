@@ -23,7 +23,7 @@ const cellOf = (value: number, { min, max }: Scale, steps: number): number =>
   Math.floor(((value - min) / (max - min)) * 2 ** steps);
 
 /** Interleaves the bits of the latitude's and the longitude's cell, the longitude's first. */
-function woven(latitude: number, longitude: number, steps: number): number {
+function interleave(latitude: number, longitude: number, steps: number): number {
   let bits = 0;
   for (let i = steps - 1; i >= 0; i--)
     bits = bits * 4 + (Math.floor(longitude / 2 ** i) % 2) * 2 + (Math.floor(latitude / 2 ** i) % 2);
@@ -31,7 +31,7 @@ function woven(latitude: number, longitude: number, steps: number): number {
 }
 
 export const scoreOfPoint = ({ longitude, latitude }: Point): number =>
-  woven(cellOf(latitude, LATITUDES, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
+  interleave(cellOf(latitude, LATITUDES, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
 
 /** The middle of the cell that the score denotes. */
 export function pointOf(score: number): Point {
@@ -65,7 +65,7 @@ const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
  */
 export function geohashOf({ longitude, latitude }: Point): string {
   const whole = { min: -90, max: 90 };
-  const bits = woven(cellOf(latitude, whole, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
+  const bits = interleave(cellOf(latitude, whole, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
   const letters = Array.from(
     { length: 10 },
     (_, i) => ALPHABET[Math.floor(bits / 2 ** (STEPS * 2 - 5 * (i + 1))) % 32],
@@ -73,11 +73,10 @@ export function geohashOf({ longitude, latitude }: Point): string {
   return `${letters.join("")}0`;
 }
 
+/** In metres. */
 export interface Area {
-  /** Half of the area's height, in metres. */
-  readonly up: number;
-  /** Half of the area's width, in metres. */
-  readonly aside: number;
+  readonly halfHeight: number;
+  readonly halfWidth: number;
 }
 
 /** A range of scores: `from` inclusive, `to` exclusive. */
@@ -87,13 +86,13 @@ export type ScoreRange = readonly [from: number, to: number];
 const MAX_SIDE = 4;
 
 /** Score ranges, in ascending order, that cover all points in the area. They also contain points outside of it. */
-export function rangesAround(centre: Point, { up, aside }: Area): ScoreRange[] {
-  const height = up / EARTH_RADIUS_M / RADIANS;
+export function rangesAround(centre: Point, { halfHeight, halfWidth }: Area): ScoreRange[] {
+  const height = halfHeight / EARTH_RADIUS_M / RADIANS;
   const [south, north] = [centre.latitude - height, centre.latitude + height];
   const farthest = Math.max(Math.abs(south), Math.abs(north));
   // An area that reaches a pole covers all longitudes.
   const sine =
-    farthest >= 90 ? 1 : Math.sin(Math.min(Math.PI / 2, aside / EARTH_RADIUS_M / 2)) / Math.cos(farthest * RADIANS);
+    farthest >= 90 ? 1 : Math.sin(Math.min(Math.PI / 2, halfWidth / EARTH_RADIUS_M / 2)) / Math.cos(farthest * RADIANS);
   const width = sine >= 1 ? 180 : (2 * Math.asin(sine)) / RADIANS;
   for (let steps = STEPS; ; steps--) {
     const [low, high] = [south, north].map((value) => cellOf(clamp(value), LATITUDES, steps)) as [number, number];
@@ -105,7 +104,7 @@ export function rangesAround(centre: Point, { up, aside }: Area): ScoreRange[] {
     const cells = new Set<number>();
     for (let row = low; row <= Math.min(high, 2 ** steps - 1); row++)
       for (let column = west; column <= east; column++)
-        cells.add(woven(row, ((column % 2 ** steps) + 2 ** steps) % 2 ** steps, steps));
+        cells.add(interleave(row, ((column % 2 ** steps) + 2 ** steps) % 2 ** steps, steps));
     const scale = 4 ** (STEPS - steps);
     return [...cells].sort((a, b) => a - b).map((cell) => [cell * scale, (cell + 1) * scale]);
   }
@@ -143,19 +142,21 @@ export function cellsAround(centre: Point, area: Area, radius: number): (score: 
     cellOf(centre.longitude, LONGITUDES, steps),
   ] as const;
   const side = 2 ** steps;
-  const cells = AROUND.map(([up, right]) => woven((row + up + side) % side, (column + right + side) % side, steps));
+  const cells = AROUND.map(([up, right]) =>
+    interleave((row + up + side) % side, (column + right + side) % side, steps),
+  );
   const scale = 4 ** (STEPS - steps);
   // Scores outside of these cells come last.
   return (score) => cells.indexOf(Math.floor(score / scale)) >>> 0;
 }
 
 /** The smallest cells of which nine cover the area in most cases, or one size larger where they do not. */
-function stepsFor(centre: Point, { up, aside }: Area, radius: number): number {
+function stepsFor(centre: Point, { halfHeight, halfWidth }: Area, radius: number): number {
   const doublings = radius > 0 ? Math.max(0, Math.ceil(Math.log2(HALF_WORLD_M / radius))) : STEPS + 1;
   const latitude = Math.abs(centre.latitude);
   const steps = Math.min(STEPS, Math.max(1, doublings - 1 - (latitude > 66 ? 1 : 0) - (latitude > 80 ? 1 : 0)));
-  const height = up / EARTH_RADIUS_M / RADIANS;
-  const width = aside / EARTH_RADIUS_M / RADIANS / Math.cos((latitude + height) * RADIANS);
+  const height = halfHeight / EARTH_RADIUS_M / RADIANS;
+  const width = halfWidth / EARTH_RADIUS_M / RADIANS / Math.cos((latitude + height) * RADIANS);
   const isCovered = (value: number, by: number, scale: Scale): boolean => {
     const cell = cellOf(value, scale, steps);
     const edge = (index: number): number => scale.min + (index / 2 ** steps) * (scale.max - scale.min);

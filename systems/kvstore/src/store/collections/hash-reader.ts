@@ -1,12 +1,12 @@
 /** Reads a hash without its expired fields. */
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { briefly, passing } from "../meter.ts";
+import { withoutRetaining, withTemporaryMemory } from "../meter.ts";
 import { MAX_TIME_MS } from "../value.ts";
-import { expiredKeys, packedTimeAt, packedTimes, spreadExpiry } from "./fields/expiries.ts";
+import { expiredKeys, packedTimeAt, packedTimes, unpackedExpiry } from "./fields/expiries.ts";
 import { type Head, headAt, isPacked } from "./head.ts";
 import { indexIn, type Member, membersIn, type ReadableMembers } from "./members.ts";
+import { PartsReader } from "./parts.ts";
 import { startOf } from "./runs.ts";
-import { SpreadReader } from "./spread.ts";
 
 /** The most expired fields that `length` looks at. */
 const MAX_UNCOUNTED = 1000;
@@ -31,7 +31,7 @@ export class HashReader implements ReadableMembers {
     const isDue = head?.fieldTimes !== undefined && head.fieldTimes.first <= space.now;
     this.#hasExpired = isDue && !isPacked(head);
     if (isDue && isPacked(head)) {
-      const expired = packedTimes(head.facts as Buffer).filter((time) => time <= space.now).length;
+      const expired = packedTimes(head.typeMeta as Buffer).filter((time) => time <= space.now).length;
       this.#fields = membersIn(space, { run: head.run.subarray(startOf(head.run, 2 * expired)) });
     } else this.#fields = membersIn(space, head);
   }
@@ -56,8 +56,8 @@ export class HashReader implements ReadableMembers {
   expiryOf(field: Uint8Array): number | undefined {
     const head = this.#head;
     if (!head?.fieldTimes) return undefined;
-    if (isPacked(head)) return packedTimeAt(head.facts as Buffer, indexIn(head.run, field));
-    return spreadExpiry(new SpreadReader(this.#space.parts, head.id), field);
+    if (isPacked(head)) return packedTimeAt(head.typeMeta as Buffer, indexIn(head.run, field));
+    return unpackedExpiry(new PartsReader(this.#space.parts, head.id), field);
   }
 
   get(field: Uint8Array): Buffer | undefined {
@@ -79,7 +79,7 @@ export class HashReader implements ReadableMembers {
     // A hash that can be read has a field that has not expired, so the second walk finds one.
     for (let cursor of [Math.floor(position), 0])
       do {
-        const { next, members } = briefly(() => this.page(cursor, PAGE_FIELDS));
+        const { next, members } = withTemporaryMemory(() => this.page(cursor, PAGE_FIELDS));
         if (members.length > 0) return members[Math.floor((position % 1) * members.length)];
         cursor = next;
       } while (cursor !== 0);
@@ -98,8 +98,8 @@ export class HashReader implements ReadableMembers {
     const head = this.#head;
     if (!this.#hasExpired || !head || isPacked(head)) return 0;
     let count = 0;
-    const spread = new SpreadReader(this.#space.parts, head.id);
-    for (const _ of passing(expiredKeys(spread, head.facts, this.#space.now, limit))) count++;
+    const parts = new PartsReader(this.#space.parts, head.id);
+    for (const _ of withoutRetaining(expiredKeys(parts, head.typeMeta, this.#space.now, limit))) count++;
     return count;
   }
 }

@@ -1,11 +1,11 @@
 /**
  * The storage format of a collection's key. A small collection is "packed" entirely into the key's row. A large one is
- * "spread": that row has only a header, and the elements ("parts") have rows of their own (spread.ts), so that a change
- * costs the same at any size. "Facts" are metadata specific to the type.
+ * "unpacked": that row has only a header, and the elements ("parts") have rows of their own (parts.ts), so that a
+ * change costs the same at any size. "meta" is metadata specific to the type.
  *
  *     kind (8 bit) | 0 | (length (varint) | bytes)*                                          packed
- *     kind (8 bit) | 1 | id (48 bit) | size (48 bit) | changes (48 bit) | facts              spread
- *     kind (8 bit) | 2 | length (varint) | facts | (length (varint) | bytes)*                packed, with facts
+ *     kind (8 bit) | 1 | id (48 bit) | size (48 bit) | changes (48 bit) | meta               unpacked
+ *     kind (8 bit) | 2 | length (varint) | meta  | (length (varint) | bytes)*                packed, with meta
  *
  * `changes` counts the changes, so that each one alters the row: WATCH compares rows.
  */
@@ -17,54 +17,54 @@ import { endOf, itemAt } from "./runs.ts";
 
 /** These numbers are stored in every row and must never change. */
 const KINDS = { hash: 1, set: 2, zset: 3, list: 4, stream: 5 } as const;
-export type Kind = keyof typeof KINDS;
+export type CollectionType = keyof typeof KINDS;
 
-export interface Packed {
+export interface PackedHead {
   /** The items one after another (runs.ts); the kind decides what they mean. A view of the row. */
   readonly run: Buffer;
   /** Only for a hash in which fields expire, like `fieldTimes`. */
-  readonly facts?: Buffer | undefined;
+  readonly typeMeta?: Buffer | undefined;
   readonly fieldTimes?: FieldTimes | undefined;
 }
 
-export interface SpreadHead {
+export interface UnpackedHead {
   readonly id: number;
   /** The number of members; each kind decides what it counts. */
   readonly size: number;
   readonly changes: number;
   /** Data that the kind needs without reading the parts. */
-  readonly facts: Buffer;
+  readonly typeMeta: Buffer;
   readonly fieldTimes?: FieldTimes | undefined;
 }
 
-export type Head = Packed | SpreadHead;
+export type Head = PackedHead | UnpackedHead;
 
-export const isPacked = (head: Head): head is Packed => "run" in head;
+export const isPacked = (head: Head): head is PackedHead => "run" in head;
 
 const PACKED = 0;
-const SPREAD = 1;
-const PACKED_WITH_FACTS = 2;
+const UNPACKED = 1;
+const PACKED_WITH_META = 2;
 /** Where the items of a packed collection begin. */
 const RUN_OFFSET = 2;
-const SPREAD_BYTES = 20;
-const NO_FACTS = Buffer.alloc(0);
+const UNPACKED_BYTES = 20;
+const NO_TYPE_META = Buffer.alloc(0);
 
 /** The collection at `key`; undefined when the key does not exist. Throws `wrong-type` for a value of another type. */
-export const headAt = (space: ReadableKeyspace, key: Uint8Array, kind: Kind): Head | undefined =>
+export const headAt = (space: ReadableKeyspace, key: Uint8Array, kind: CollectionType): Head | undefined =>
   headIn(space.get(key), kind);
 
 /** The same for a stored value. */
-export function headIn(stored: Buffer | undefined, kind: Kind): Head | undefined {
+export function headIn(stored: Buffer | undefined, kind: CollectionType): Head | undefined {
   if (!stored) return undefined;
   if (stored[collectionAt(stored)] !== KINDS[kind]) throw WRONG_TYPE;
   return decode(stored);
 }
 
 /** The type name that TYPE returns. */
-export function typeOf(stored: Buffer): Kind | "string" {
+export function typeOf(stored: Buffer): CollectionType | "string" {
   if (!isCollection(stored)) return "string";
   const code = stored[collectionAt(stored)];
-  const kind = (Object.keys(KINDS) as Kind[]).find((name) => KINDS[name] === code);
+  const kind = (Object.keys(KINDS) as CollectionType[]).find((name) => KINDS[name] === code);
   if (!kind) throw unknownForm();
   return kind;
 }
@@ -76,7 +76,7 @@ export function typeOf(stored: Buffer): Kind | "string" {
 export function putHead(
   space: Keyspace,
   key: Uint8Array,
-  kind: Kind,
+  kind: CollectionType,
   head: Head | undefined,
   before = space.get(key),
 ): void {
@@ -85,28 +85,28 @@ export function putHead(
 }
 
 /** The id under which the parts are stored, if the value has any. */
-export function spreadIdIn(stored: Buffer): number | undefined {
+export function collectionIdIn(stored: Buffer): number | undefined {
   if (!isCollection(stored)) return undefined;
   const at = collectionAt(stored);
-  return stored[at + 1] === SPREAD ? uint48At(stored, at + 2) : undefined;
+  return stored[at + 1] === UNPACKED ? uint48At(stored, at + 2) : undefined;
 }
 
 /** The stored form of a collection. */
-export function encode(kind: Kind, head: Head, expiresAt: number | undefined): Buffer {
+export function encode(kind: CollectionType, head: Head, expiresAt: number | undefined): Buffer {
   const length = isPacked(head)
-    ? RUN_OFFSET + (head.facts ? sizedLength(head.facts) : 0) + head.run.length
-    : SPREAD_BYTES + head.facts.length;
+    ? RUN_OFFSET + (head.typeMeta ? sizedLength(head.typeMeta) : 0) + head.run.length
+    : UNPACKED_BYTES + head.typeMeta.length;
   const stored = collectionOf(length, expiresAt, head.fieldTimes);
   const at = stored.length - length;
   stored[at] = KINDS[kind];
-  stored[at + 1] = !isPacked(head) ? SPREAD : head.facts ? PACKED_WITH_FACTS : PACKED;
+  stored[at + 1] = !isPacked(head) ? UNPACKED : head.typeMeta ? PACKED_WITH_META : PACKED;
   if (isPacked(head))
-    stored.set(head.run, head.facts ? writeSized(stored, head.facts, at + RUN_OFFSET) : at + RUN_OFFSET);
+    stored.set(head.run, head.typeMeta ? writeSized(stored, head.typeMeta, at + RUN_OFFSET) : at + RUN_OFFSET);
   else {
     setUint48(stored, head.id, at + 2);
     setUint48(stored, head.size, at + 8);
     setUint48(stored, head.changes, at + 14);
-    stored.set(head.facts, at + SPREAD_BYTES);
+    stored.set(head.typeMeta, at + UNPACKED_BYTES);
   }
   return stored;
 }
@@ -116,14 +116,18 @@ export function decode(stored: Buffer): Head {
   const at = collectionAt(stored);
   if (stored[at + 1] === PACKED) return { run: stored.subarray(at + RUN_OFFSET) };
   const fieldTimes = fieldTimesIn(stored);
-  if (stored[at + 1] === PACKED_WITH_FACTS)
-    return { run: stored.subarray(endOf(stored, at + RUN_OFFSET)), facts: itemAt(stored, at + RUN_OFFSET), fieldTimes };
-  if (stored[at + 1] !== SPREAD || stored.length < at + SPREAD_BYTES) throw unknownForm();
+  if (stored[at + 1] === PACKED_WITH_META)
+    return {
+      run: stored.subarray(endOf(stored, at + RUN_OFFSET)),
+      typeMeta: itemAt(stored, at + RUN_OFFSET),
+      fieldTimes,
+    };
+  if (stored[at + 1] !== UNPACKED || stored.length < at + UNPACKED_BYTES) throw unknownForm();
   return {
     id: uint48At(stored, at + 2),
     size: uint48At(stored, at + 8),
     changes: uint48At(stored, at + 14),
-    facts: stored.length === at + SPREAD_BYTES ? NO_FACTS : stored.subarray(at + SPREAD_BYTES),
+    typeMeta: stored.length === at + UNPACKED_BYTES ? NO_TYPE_META : stored.subarray(at + UNPACKED_BYTES),
     fieldTimes,
   };
 }

@@ -1,13 +1,13 @@
 /**
  * The storage of a Redis list. A few short items are packed into the key's row; a longer list is a B+ tree
- * (sequence.ts).
+ * (counted-btree.ts).
  */
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { headAt, headIn, isPacked, putHead, type SpreadHead } from "./head.ts";
+import { CountedBTree } from "./counted-btree.ts";
+import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
+import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts";
+import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
 import { countIn, endOf, itemAt, itemsIn, spliced, startOf } from "./runs.ts";
-import { Sequence } from "./sequence.ts";
-import { rootBytes, rootIn, SequenceReader } from "./sequence-reader.ts";
-import { newSpread, Spread, SpreadReader } from "./spread.ts";
 
 /** Clients cannot see where packing ends. At this size, rewriting the row costs as much as changing a sequence. */
 const MAX_PACKED_BYTES = 2048;
@@ -47,7 +47,7 @@ export function readList(space: ReadableKeyspace, key: Uint8Array): ReadableItem
   const head = headAt(space, key, "list") ?? { run: NOTHING };
   return isPacked(head)
     ? new PackedItems(head.run)
-    : new SequenceReader(new SpreadReader(space.parts, head.id), rootIn(head.facts), head.size);
+    : new CountedBTreeReader(new PartsReader(space.parts, head.id), rootIn(head.typeMeta), head.size);
 }
 
 /** The items of a key, for changes. Nothing is stored until `save`. */
@@ -55,9 +55,9 @@ export class List implements ReadableItems {
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
   #before: Buffer | undefined;
-  readonly #head: SpreadHead | undefined;
+  readonly #head: UnpackedHead | undefined;
   #packed: Buffer = NOTHING;
-  #spread: { readonly id: number; readonly sequence: Sequence } | undefined;
+  #unpacked: { readonly id: number; readonly tree: CountedBTree } | undefined;
 
   constructor(space: Keyspace, key: Uint8Array) {
     this.#space = space;
@@ -67,13 +67,13 @@ export class List implements ReadableItems {
     if (isPacked(head)) this.#packed = head.run;
     else {
       this.#head = head;
-      const sequence = new Sequence(new Spread(space.parts, head.id), rootIn(head.facts), head.size, false);
-      this.#spread = { id: head.id, sequence };
+      const tree = new CountedBTree(new CollectionParts(space.parts, head.id), rootIn(head.typeMeta), head.size, false);
+      this.#unpacked = { id: head.id, tree };
     }
   }
 
   get size(): number {
-    return this.#spread?.sequence.size ?? countIn(this.#packed);
+    return this.#unpacked?.tree.size ?? countIn(this.#packed);
   }
 
   at(index: number): Buffer {
@@ -85,21 +85,21 @@ export class List implements ReadableItems {
   }
 
   get #items(): ReadableItems {
-    return this.#spread?.sequence ?? new PackedItems(this.#packed);
+    return this.#unpacked?.tree ?? new PackedItems(this.#packed);
   }
 
   insert(index: number, items: readonly Buffer[]): void {
-    if (this.#spread) this.#spread.sequence.insert(index, items);
+    if (this.#unpacked) this.#unpacked.tree.insert(index, items);
     else this.#repack(index, 0, items);
   }
 
   replace(index: number, item: Buffer): void {
-    if (this.#spread) this.#spread.sequence.replace(index, item);
+    if (this.#unpacked) this.#unpacked.tree.replace(index, item);
     else this.#repack(index, 1, [item]);
   }
 
   remove(index: number, count = 1): void {
-    if (this.#spread) this.#spread.sequence.remove(index, count);
+    if (this.#unpacked) this.#unpacked.tree.remove(index, count);
     else this.#repack(index, count, []);
   }
 
@@ -110,10 +110,10 @@ export class List implements ReadableItems {
   }
 
   #headNow(): Parameters<typeof putHead>[3] {
-    if (!this.#spread) return this.#packed.length > 0 ? { run: this.#packed } : undefined;
-    const { id, sequence } = this.#spread;
-    if (sequence.size === 0) return undefined;
-    return { id, size: sequence.size, changes: (this.#head?.changes ?? 0) + 1, facts: rootBytes(sequence.root) };
+    if (!this.#unpacked) return this.#packed.length > 0 ? { run: this.#packed } : undefined;
+    const { id, tree } = this.#unpacked;
+    if (tree.size === 0) return undefined;
+    return { id, size: tree.size, changes: (this.#head?.changes ?? 0) + 1, typeMeta: rootBytes(tree.root) };
   }
 
   #repack(index: number, removed: number, items: readonly Buffer[]): void {
@@ -121,10 +121,10 @@ export class List implements ReadableItems {
     const to = from + startOf(this.#packed.subarray(from), removed);
     this.#packed = spliced(this.#packed, from, to, items);
     if (this.#packed.length <= MAX_PACKED_BYTES || items.length === 0) return;
-    const spread = newSpread(this.#space.parts);
-    const sequence = new Sequence(spread, undefined, 0, false);
-    sequence.insert(0, itemsIn(this.#packed));
-    this.#spread = { id: spread.id, sequence };
+    const parts = newCollection(this.#space.parts);
+    const tree = new CountedBTree(parts, undefined, 0, false);
+    tree.insert(0, itemsIn(this.#packed));
+    this.#unpacked = { id: parts.id, tree };
     this.#packed = NOTHING;
   }
 }

@@ -2,7 +2,7 @@
 import { NO_LIST, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
-import { passing } from "../meter.ts";
+import { withoutRetaining } from "../meter.ts";
 import {
   type Args,
   at,
@@ -124,7 +124,7 @@ const insert: Edit = (space, args) => {
 function indexesOf(list: List, item: Buffer, max: number, isReverse: boolean): number[] {
   const indexes: number[] = [];
   let index = isReverse ? list.size - 1 : 0;
-  for (const other of passing(list.from(index, isReverse))) {
+  for (const other of withoutRetaining(list.from(index, isReverse))) {
     if (item.equals(other)) indexes.push(index);
     if (indexes.length >= max) break;
     index += isReverse ? -1 : 1;

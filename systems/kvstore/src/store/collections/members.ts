@@ -1,7 +1,7 @@
 /**
  * A stored map from names to values: the fields of a hash, the members of a set, the scores of a sorted set. A few
  * short ones are packed into the key's row in the order in which they were added, as in Redis. Otherwise each member
- * has a row of its own (a "part", see spread.ts), ordered by a checksum of its name. So a scan needs no state besides
+ * has a row of its own (a "part", see parts.ts), ordered by a checksum of its name. So a scan needs no state besides
  * its cursor, and a random checksum leads to a random member.
  *
  *     checksum (32 bit) | 0 | member              value
@@ -10,12 +10,12 @@
 import { createHash } from "node:crypto";
 import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { spend } from "../meter.ts";
-import { checksum } from "../seal.ts";
+import { chargeSteps } from "../meter.ts";
+import { checksum } from "../row-checksum.ts";
 import type { FieldTimes } from "../value.ts";
-import { type Head, headAt, headIn, isPacked, type Kind, putHead } from "./head.ts";
+import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } from "./head.ts";
+import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "./parts.ts";
 import { countIn, endOf, isItemAt, itemAt, itemsIn, spliced, startOf } from "./runs.ts";
-import { newSpread, type Part, PREFIX_BYTES, Spread, SpreadReader } from "./spread.ts";
 
 /** The table of parts that holds the members. Each kind may define further tables. */
 export const MEMBERS = 0;
@@ -65,14 +65,14 @@ const NO_MEMBERS: ReadableMembers = {
 };
 
 /** For a hash, this includes expired fields; hash-reader.ts leaves them out. */
-export const readMembers = (space: ReadableKeyspace, key: Uint8Array, kind: Kind): ReadableMembers =>
+export const readMembers = (space: ReadableKeyspace, key: Uint8Array, kind: CollectionType): ReadableMembers =>
   membersIn(space, headAt(space, key, kind));
 
 export function membersIn(space: ReadableKeyspace, head: Head | undefined): ReadableMembers {
   if (!head) return NO_MEMBERS;
   return isPacked(head)
     ? new PackedMembers(head.run)
-    : new SpreadMembers(new SpreadReader(space.parts, head.id), head.size);
+    : new UnpackedMembers(new PartsReader(space.parts, head.id), head.size);
 }
 
 /** The members of a key, for changes. Nothing is stored until `save`. */
@@ -81,16 +81,16 @@ export class Members implements ReadableMembers {
   readonly head: Head;
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
-  readonly #kind: Kind;
+  readonly #kind: CollectionType;
   readonly #limits: PackingLimits;
   #before: Buffer | undefined;
   #packed: Buffer | undefined;
-  #spread: Spread | undefined;
+  #unpacked: CollectionParts | undefined;
   #size: number;
   /** The last name that was used and its key among the parts: most changes begin with a look-up. */
   #last: readonly [name: Uint8Array, partKey: Buffer] | undefined;
 
-  constructor(space: Keyspace, key: Uint8Array, kind: Kind, limits: PackingLimits) {
+  constructor(space: Keyspace, key: Uint8Array, kind: CollectionType, limits: PackingLimits) {
     this.#space = space;
     this.#key = key;
     this.#kind = kind;
@@ -99,7 +99,7 @@ export class Members implements ReadableMembers {
     const head: Head = headIn(this.#before, kind) ?? { run: NOTHING };
     this.head = head;
     if (isPacked(head)) this.#packed = head.run;
-    else this.#spread = new Spread(space.parts, head.id);
+    else this.#unpacked = new CollectionParts(space.parts, head.id);
     this.#size = isPacked(head) ? countIn(head.run) / 2 : head.size;
   }
 
@@ -108,8 +108,8 @@ export class Members implements ReadableMembers {
   }
 
   /** The parts, once the members have outgrown the row. The kind may keep tables of its own there. */
-  get spread(): Spread | undefined {
-    return this.#spread;
+  get parts(): CollectionParts | undefined {
+    return this.#unpacked;
   }
 
   /** The packed members, while there are no parts. */
@@ -118,13 +118,13 @@ export class Members implements ReadableMembers {
   }
 
   /** The kind's own data in the head of a collection with parts. */
-  get facts(): Buffer {
-    return this.head.facts ?? NOTHING;
+  get typeMeta(): Buffer {
+    return this.head.typeMeta ?? NOTHING;
   }
 
   get(name: Uint8Array): Buffer | undefined {
-    if (!this.#packed) return readMember(this.#spread as Spread, name, this.#partKeyOf(name));
-    spend(this.#size / MEMBERS_PER_STEP);
+    if (!this.#packed) return readMember(this.#unpacked as CollectionParts, name, this.#partKeyOf(name));
+    chargeSteps(this.#size / MEMBERS_PER_STEP);
     return valueIn(this.#packed, name);
   }
 
@@ -145,7 +145,7 @@ export class Members implements ReadableMembers {
     if (isNew) this.#size++;
     if (this.#packed && !this.#fits(name, value)) this.#unpack();
     if (this.#packed) this.#packed = this.#repacked(this.#packed, [name, value], isNew);
-    else putMember(this.#spread as Spread, this.#partKeyOf(name), name, value);
+    else putMember(this.#unpacked as CollectionParts, this.#partKeyOf(name), name, value);
     return isNew;
   }
 
@@ -156,14 +156,14 @@ export class Members implements ReadableMembers {
     if (this.#packed) {
       const run = without(this.#packed, name);
       this.#packed = this.#limits.without?.(run, name) ?? run;
-    } else this.#spread?.removeBy(this.#partKeyOf(name));
+    } else this.#unpacked?.removeBy(this.#partKeyOf(name));
     return true;
   }
 
   /** Removes a member that is among the parts. `id` is from `memberIdOf`. */
   deleteById(id: Buffer): void {
     this.#size--;
-    this.#spread?.remove(MEMBERS, id);
+    this.#unpacked?.remove(MEMBERS, id);
   }
 
   /** Moves a packed member, so that `index` others come before it. */
@@ -174,13 +174,15 @@ export class Members implements ReadableMembers {
     this.#packed = spliced(others, at, at, [name, valueIn(run, name) as Buffer]);
   }
 
-  /** Writes the key's row. `facts` is the kind's own data. Packed members only have it together with `fieldTimes`. */
-  save(facts: Buffer = this.facts, fieldTimes?: FieldTimes): void {
+  /**
+   * Writes the key's row. `typeMeta` is the kind's own data. Packed members only have it together with `fieldTimes`.
+   */
+  save(typeMeta: Buffer = this.typeMeta, fieldTimes?: FieldTimes): void {
     let head: Head | undefined;
-    if (this.#packed) head = fieldTimes ? { run: this.#packed, facts, fieldTimes } : { run: this.#packed };
-    else if (this.#spread) {
+    if (this.#packed) head = fieldTimes ? { run: this.#packed, typeMeta, fieldTimes } : { run: this.#packed };
+    else if (this.#unpacked) {
       const changes = (isPacked(this.head) ? 0 : this.head.changes) + 1;
-      head = { id: this.#spread.id, size: this.#size, changes, facts, fieldTimes };
+      head = { id: this.#unpacked.id, size: this.#size, changes, typeMeta, fieldTimes };
     }
     putHead(this.#space, this.#key, this.#kind, this.#size > 0 ? head : undefined, this.#before);
     // The members may be changed and saved again.
@@ -188,7 +190,9 @@ export class Members implements ReadableMembers {
   }
 
   get #reader(): ReadableMembers {
-    return this.#packed ? new PackedMembers(this.#packed) : new SpreadMembers(this.#spread as Spread, this.#size);
+    return this.#packed
+      ? new PackedMembers(this.#packed)
+      : new UnpackedMembers(this.#unpacked as CollectionParts, this.#size);
   }
 
   /** A changed member keeps its place unless the kind's order moves it. */
@@ -210,16 +214,15 @@ export class Members implements ReadableMembers {
   }
 
   #partKeyOf(name: Uint8Array): Buffer {
-    if (this.#last?.[0] !== name) this.#last = [name, partKeyOf(this.#spread as Spread, name)];
+    if (this.#last?.[0] !== name) this.#last = [name, partKeyOf(this.#unpacked as CollectionParts, name)];
     return this.#last[1];
   }
 
   #unpack(): void {
-    const spread = newSpread(this.#space.parts);
-    for (const [name, value] of pairsIn(this.#packed ?? NOTHING))
-      putMember(spread, partKeyOf(spread, name), name, value);
+    const parts = newCollection(this.#space.parts);
+    for (const [name, value] of pairsIn(this.#packed ?? NOTHING)) putMember(parts, partKeyOf(parts, name), name, value);
     this.#packed = undefined;
-    this.#spread = spread;
+    this.#unpacked = parts;
   }
 }
 
@@ -252,28 +255,28 @@ class PackedMembers implements ReadableMembers {
   }
 }
 
-class SpreadMembers implements ReadableMembers {
+class UnpackedMembers implements ReadableMembers {
   readonly size: number;
-  readonly #spread: SpreadReader;
+  readonly #unpacked: PartsReader;
 
-  constructor(spread: SpreadReader, size: number) {
-    this.#spread = spread;
+  constructor(parts: PartsReader, size: number) {
+    this.#unpacked = parts;
     this.size = size;
   }
 
   get(name: Uint8Array): Buffer | undefined {
-    return readMember(this.#spread, name);
+    return readMember(this.#unpacked, name);
   }
 
   *all(): Generator<Member> {
-    for (const part of this.#spread.range(MEMBERS)) yield memberOf(part);
+    for (const part of this.#unpacked.range(MEMBERS)) yield memberOf(part);
   }
 
   /** The cursor is the last checksum plus one. Members with the same checksum are returned together. */
   page(cursor: number, count: number): ReturnType<ReadableMembers["page"]> {
     const members: Member[] = [];
     let [last, sizeBytes] = [-1, 0];
-    for (const part of this.#spread.range(MEMBERS, { start: checksumBytes(cursor) })) {
+    for (const part of this.#unpacked.range(MEMBERS, { start: checksumBytes(cursor) })) {
       const checksum = part.key.readUInt32BE(0);
       if ((members.length >= count || sizeBytes >= MAX_PAGE_BYTES) && checksum !== last)
         return { next: last + 1, members };
@@ -292,7 +295,7 @@ class SpreadMembers implements ReadableMembers {
     const point = chance * CHECKSUMS;
     let left = Math.floor((point % 1) * Math.min(FAIR, this.size));
     for (const from of [{ start: checksumBytes(Math.floor(point)) }, {}])
-      for (const part of this.#spread.range(MEMBERS, { ...from, limit: left + 1 }))
+      for (const part of this.#unpacked.range(MEMBERS, { ...from, limit: left + 1 }))
         if (left-- === 0) return memberOf(part);
     return undefined;
   }
@@ -327,10 +330,10 @@ function checksumBytes(value: number): Buffer {
   return bytes;
 }
 
-function partKeyOf(spread: SpreadReader, name: Uint8Array): Buffer {
+function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
   const isLong = name.length > LONG_BYTES;
   const rest = isLong ? createHash("sha256").update(name).digest() : name;
-  const key = spread.keyFor(MEMBERS, 5 + rest.length);
+  const key = parts.keyFor(MEMBERS, 5 + rest.length);
   const at = key.length - rest.length;
   setUint32(key, checksum(name, NOTHING), at - 5);
   key[at - 1] = isLong ? LONG : SHORT;
@@ -339,8 +342,8 @@ function partKeyOf(spread: SpreadReader, name: Uint8Array): Buffer {
 }
 
 /** The member's key in its table. It has a bounded length, so other tables can refer to the member by it. */
-export const memberIdOf = (spread: SpreadReader, name: Uint8Array): Buffer =>
-  partKeyOf(spread, name).subarray(PREFIX_BYTES);
+export const memberIdOf = (parts: PartsReader, name: Uint8Array): Buffer =>
+  partKeyOf(parts, name).subarray(PREFIX_BYTES);
 
 /** How many members come before this one in a run; -1 if it is not there. */
 export function indexIn(run: Buffer, name: Uint8Array): number {
@@ -348,15 +351,15 @@ export function indexIn(run: Buffer, name: Uint8Array): number {
   return at < 0 ? at : countIn(run.subarray(0, at)) / 2;
 }
 
-function readMember(spread: SpreadReader, name: Uint8Array, partKey = partKeyOf(spread, name)): Buffer | undefined {
-  const value = spread.getBy(partKey);
+function readMember(parts: PartsReader, name: Uint8Array, partKey = partKeyOf(parts, name)): Buffer | undefined {
+  const value = parts.getBy(partKey);
   return value && name.length > LONG_BYTES ? value.subarray(sizedLength(name)) : value;
 }
 
-function putMember(spread: Spread, key: Buffer, name: Buffer, value: Buffer): void {
-  if (name.length <= LONG_BYTES) spread.roomBy(key, value.length).set(value);
+function putMember(parts: CollectionParts, key: Buffer, name: Buffer, value: Buffer): void {
+  if (name.length <= LONG_BYTES) parts.allocateBy(key, value.length).set(value);
   else {
-    const room = spread.roomBy(key, sizedLength(name) + value.length);
+    const room = parts.allocateBy(key, sizedLength(name) + value.length);
     room.set(value, writeSized(room, name, 0));
   }
 }

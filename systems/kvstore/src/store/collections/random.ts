@@ -26,7 +26,7 @@ export function randomSourceFrom(seed: Buffer): RandomSource {
 const MANY = 16;
 
 /** Picks `count` different members, or all if there are fewer. Negative: that many members, with repetitions. */
-export function chosen(members: ReadableMembers, count: number, chance: RandomSource): readonly Member[] {
+export function pickRandom(members: ReadableMembers, count: number, chance: RandomSource): readonly Member[] {
   if (members.size === 0 || count === 0) return [];
   if (count >= members.size) return [...members.all()];
   const isMany = Math.abs(count) * MANY > members.size;

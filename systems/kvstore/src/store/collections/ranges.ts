@@ -3,7 +3,7 @@ import { SYNTAX_ERROR } from "../../reply.ts";
 import { type Args, indexRangeWithin, integer, readOptions, refusal } from "./arguments.ts";
 import { firstIndex } from "./runs.ts";
 import { parseBound, SCORE_BYTES, scoreBytes } from "./scores.ts";
-import { nameIn, type ReadableSorted } from "./sorted.ts";
+import { nameIn, type ReadableSortedSet } from "./sorted.ts";
 
 export type RangeKind = "rank" | "score" | "name";
 
@@ -11,7 +11,7 @@ export type RangeKind = "rank" | "score" | "name";
 export type IndexRange = readonly [from: number, to: number];
 
 /** Finds the indexes in a set. The bounds were parsed before. */
-export type Range = (sorted: ReadableSorted) => IndexRange;
+export type Range = (sorted: ReadableSortedSet) => IndexRange;
 
 /** Pass the lower bound first. */
 export function rangeOf(kind: RangeKind, first: Buffer | undefined, last: Buffer | undefined): Range {
@@ -27,7 +27,7 @@ export function rangeOf(kind: RangeKind, first: Buffer | undefined, last: Buffer
   };
 }
 
-type Bound = (sorted: ReadableSorted) => number;
+type Bound = (sorted: ReadableSortedSet) => number;
 
 /** Parses `1`, `(1` (exclusive) or `-inf`. */
 function scoreBound(word: Buffer | undefined, isLow: boolean): Bound {
@@ -77,7 +77,7 @@ export interface RangeForm {
 export interface Selection {
   readonly withScores: boolean;
   /** The items, in the order asked for. */
-  select(sorted: ReadableSorted): Iterable<Buffer>;
+  select(sorted: ReadableSortedSet): Iterable<Buffer>;
 }
 
 /**
@@ -111,7 +111,7 @@ function kindOnce(before: RangeKind | undefined, kind: RangeKind): RangeKind {
   return kind;
 }
 
-interface Cut {
+interface RangeOptions {
   readonly kind: RangeKind | undefined;
   readonly isReverse: boolean | undefined;
   readonly offset: number;
@@ -119,9 +119,9 @@ interface Cut {
 }
 
 function* selected(
-  sorted: ReadableSorted,
+  sorted: ReadableSortedSet,
   indexes: IndexRange,
-  { kind, isReverse, offset, limit }: Cut,
+  { kind, isReverse, offset, limit }: RangeOptions,
 ): Generator<Buffer> {
   // In reverse order, ranks count from the last member.
   const [from, to] = isReverse && kind === "rank" ? [sorted.size - indexes[1], sorted.size - indexes[0]] : indexes;

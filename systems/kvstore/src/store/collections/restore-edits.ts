@@ -13,10 +13,10 @@ const timeIn = (word: Buffer | undefined): number => Math.min(count(word), MAX_T
 /** Changes the groups of a stream without an event. The arguments begin with key, group and consumer. */
 function changeGroups(space: Keyspace, args: Args, change: (groups: Groups) => void): typeof OK {
   const stream = Stream.at(space, at(args, 0));
-  const groups = stream && new Groups(stream.spread);
+  const groups = stream && new Groups(stream.parts);
   if (Math.max(at(args, 1).length, at(args, 2).length) > MAX_NAME_BYTES) throw refusal("a name is too long");
   if (!stream || !groups?.get(at(args, 1))) throw noGroup(args[0], args[1]);
-  if (space.doing) space.doing = { ...space.doing, event: "" };
+  if (space.operation) space.operation = { ...space.operation, event: "" };
   change(groups);
   stream.save();
   return OK;

@@ -1,9 +1,9 @@
 /**
  * Reads and edits "runs": byte strings of length-prefixed items. Small collections (head.ts) and the leaves of a B+
- * tree (sequence.ts) consist of them.
+ * tree (counted-btree.ts) consist of them.
  */
-import { behindVarint, sizedLength, varintAt, writeSized } from "../bytes.ts";
-import { hold, OBJECT_BYTES, spend } from "../meter.ts";
+import { sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
+import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 
 /** The most that one node may hold: small enough to rewrite with every change, large enough to keep the tree flat. */
 const MAX_ENTRIES = 64;
@@ -20,9 +20,9 @@ export type Side = "start" | "middle" | "end";
  * Divides the entries into pieces that fit. If the node grows at one end, the other pieces are filled completely;
  * otherwise every piece keeps some room.
  */
-export function pieces<T>(entries: readonly T[], bytesOf: (entry: T) => number, side: Side): T[][] {
+export function splitToFit<T>(entries: readonly T[], bytesOf: (entry: T) => number, side: Side): T[][] {
   if (side === "start")
-    return pieces([...entries].reverse(), bytesOf, "end")
+    return splitToFit([...entries].reverse(), bytesOf, "end")
       .map((piece) => piece.reverse())
       .reverse();
   const total = entries.reduce((sum, entry) => sum + bytesOf(entry), 0);
@@ -54,7 +54,7 @@ const NOTHING = Buffer.alloc(0);
 /** The run with its bytes `from` (inclusive) to `to` (exclusive) replaced by the items. */
 export function spliced(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {
   const length = run.length - (to - from) + runBytes(items);
-  spend(0, length);
+  chargeSteps(0, length);
   const next = Buffer.allocUnsafe(length);
   run.copy(next, 0, 0, from);
   let at = from;
@@ -64,11 +64,11 @@ export function spliced(run: Buffer, from: number, to: number, items: readonly U
 }
 
 /** Where the item that begins at `start` ends, and the next one begins. */
-export const endOf = (run: Buffer, start: number): number => behindVarint(run, start) + varintAt(run, start);
+export const endOf = (run: Buffer, start: number): number => varintEnd(run, start) + varintAt(run, start);
 
 /** A view of the item that begins at `start`. */
 export function itemAt(run: Buffer, start: number): Buffer {
-  const from = behindVarint(run, start);
+  const from = varintEnd(run, start);
   return run.subarray(from, from + varintAt(run, start));
 }
 
@@ -96,14 +96,14 @@ export function countIn(run: Buffer): number {
 export function itemsIn(run: Buffer): Buffer[] {
   const items: Buffer[] = [];
   for (let at = 0; at < run.length; at = endOf(run, at)) items.push(itemAt(run, at));
-  spend(items.length / 8);
-  hold((items.length * OBJECT_BYTES) / 2);
+  chargeSteps(items.length / 8);
+  chargeMemory((items.length * OBJECT_BYTES) / 2);
   return items;
 }
 
 /** Compares the item that begins at `start` with `other`: negative when the item sorts first. */
 export const compareAt = (run: Buffer, start: number, other: Uint8Array): number =>
-  compareSpan(run, behindVarint(run, start), varintAt(run, start), other);
+  compareSpan(run, varintEnd(run, start), varintAt(run, start), other);
 
 /**
  * Like `Buffer.compare` for a part of `run`. Usually the first bytes already differ, so that no view has to be made.
@@ -123,7 +123,7 @@ export function compareSpan(run: Buffer, from: number, length: number, other: Ui
  */
 export function isItemAt(run: Buffer, start: number, other: Uint8Array): boolean {
   if (varintAt(run, start) !== other.length) return false;
-  const from = behindVarint(run, start);
+  const from = varintEnd(run, start);
   for (let i = other.length - 1; i >= 0; i--) if (run[from + i] !== other[i]) return false;
   return true;
 }

@@ -7,7 +7,7 @@ import { type Args, at, count } from "./arguments.ts";
 import { collectBounded } from "./bounds.ts";
 import { compareIntegers, isInteger } from "./integers.ts";
 import { Members, type PackingLimits, readMembers } from "./members.ts";
-import { chosen, randomSourceFrom } from "./random.ts";
+import { pickRandom, randomSourceFrom } from "./random.ts";
 import { endOf, itemAt, itemsIn, runOf } from "./runs.ts";
 import { difference, intersection, union } from "./set-algebra.ts";
 
@@ -72,7 +72,7 @@ const move: Edit = (space, args) => {
 const pop: Edit = (space, [seed = NOTHING, key = NOTHING, number]) => {
   const wanted = number === undefined ? 1 : count(number);
   const set = openSet(space, key);
-  const names = collectBounded(chosen(set, wanted, randomSourceFrom(seed)), ([name]) => name);
+  const names = collectBounded(pickRandom(set, wanted, randomSourceFrom(seed)), ([name]) => name);
   for (const name of names) set.delete(name);
   if (names.length > 0) set.save();
   return number === undefined ? (names[0] ?? null) : new ReplySet(names);

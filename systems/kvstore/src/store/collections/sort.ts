@@ -3,7 +3,7 @@ import { WRONG_TYPE } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { comparing, spend } from "../meter.ts";
+import { chargeSteps, meteredCompare } from "../meter.ts";
 import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkWork, collectBounded } from "./bounds.ts";
@@ -13,7 +13,7 @@ import { readList } from "./list.ts";
 import { storeList } from "./lists.ts";
 import { readMembers } from "./members.ts";
 import { parseBound } from "./scores.ts";
-import { readSorted, scoredIn } from "./sorted.ts";
+import { readSortedSet, scoredIn } from "./sorted.ts";
 
 const NOTHING = Buffer.alloc(0);
 
@@ -49,7 +49,7 @@ function itemsAt(space: ReadableKeyspace, key: Buffer): Buffer[] {
   const stored = space.get(key);
   const type = stored ? typeOf(stored) : "list";
   if (type === "list") return counted(readList(space, key)).map((item) => item);
-  if (type === "zset") return counted(readSorted(space, key)).map((item) => scoredIn(item).name);
+  if (type === "zset") return counted(readSortedSet(space, key)).map((item) => scoredIn(item).name);
   if (type !== "set") throw WRONG_TYPE;
   const members = readMembers(space, key, "set");
   checkWork(members.size);
@@ -78,7 +78,7 @@ function lookedUp(space: ReadableKeyspace, pattern: Buffer, member: Buffer): Buf
   return hasField ? readHash(space, key).get(pattern.subarray(arrow + 2)) : valueIn(stored);
 }
 
-interface Weighed {
+interface SortItem {
   readonly member: Buffer;
   readonly text: Buffer | undefined;
   readonly number: number;
@@ -89,8 +89,8 @@ function ordered(
   members: readonly Buffer[],
   { by, isAlphabetic, isReverse }: Options,
 ): Buffer[] {
-  spend(4 * members.length);
-  const weighed = members.map((member): Weighed => {
+  chargeSteps(4 * members.length);
+  const weighed = members.map((member): SortItem => {
     const text = by ? lookedUp(space, by, member) : member;
     if (isAlphabetic || !text) return { member, text, number: 0 };
     const number = parseBound(text.toString("latin1"));
@@ -98,10 +98,12 @@ function ordered(
     return { member, text, number };
   });
   const compare = isAlphabetic
-    ? (a: Weighed, b: Weighed) =>
+    ? (a: SortItem, b: SortItem) =>
         a.text && b.text ? Buffer.compare(a.text, b.text) : Number(!!a.text) - Number(!!b.text)
-    : (a: Weighed, b: Weighed) => a.number - b.number || Buffer.compare(a.member, b.member);
-  return weighed.sort(comparing((a, b) => (isReverse ? compare(b, a) : compare(a, b)))).map(({ member }) => member);
+    : (a: SortItem, b: SortItem) => a.number - b.number || Buffer.compare(a.member, b.member);
+  return weighed
+    .sort(meteredCompare((a, b) => (isReverse ? compare(b, a) : compare(a, b))))
+    .map(({ member }) => member);
 }
 
 function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer | null)[] {

@@ -2,13 +2,13 @@
 
 import { SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { comparing } from "../meter.ts";
+import { meteredCompare } from "../meter.ts";
 import { type Args, decimal, integer, integerFrom, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkWork } from "./bounds.ts";
 import { typeOf } from "./head.ts";
 import { type ReadableMembers, readMembers } from "./members.ts";
 import { scoreIn } from "./scores.ts";
-import type { Scored } from "./sorted.ts";
+import type { ScoredMember } from "./sorted.ts";
 
 type Aggregate = (sum: number, score: number) => number;
 
@@ -41,7 +41,7 @@ export interface Combined {
   readonly withScores: boolean;
   /** Stop counting at this number; 0 for no limit. */
   readonly limit: number;
-  readonly members: Iterable<Scored>;
+  readonly members: Iterable<ScoredMember>;
 }
 
 /**
@@ -85,12 +85,12 @@ const scoreOf = ({ isPlain, weight }: Source, value: Buffer): number => weight *
 const bySize = (sources: readonly Source[]): Source[] => [...sources].sort((a, b) => a.members.size - b.members.size);
 
 const COMBINATIONS: Readonly<
-  Record<Combination, (sources: readonly Source[], aggregate: Aggregate) => Iterable<Scored>>
+  Record<Combination, (sources: readonly Source[], aggregate: Aggregate) => Iterable<ScoredMember>>
 > = { union, inter: intersection, diff: difference };
 
-function union(sources: readonly Source[], aggregate: Aggregate): Iterable<Scored> {
+function union(sources: readonly Source[], aggregate: Aggregate): Iterable<ScoredMember> {
   checkWork(sources.reduce((size, { members }) => size + members.size, 0));
-  const found = new Map<string, Scored>();
+  const found = new Map<string, ScoredMember>();
   for (const source of bySize(sources))
     for (const [name, value] of source.members.all()) {
       const id = name.toString("latin1");
@@ -100,7 +100,7 @@ function union(sources: readonly Source[], aggregate: Aggregate): Iterable<Score
   return found.values();
 }
 
-function* intersection(sources: readonly Source[], aggregate: Aggregate): Generator<Scored> {
+function* intersection(sources: readonly Source[], aggregate: Aggregate): Generator<ScoredMember> {
   const [smallest, ...others] = bySize(sources) as [Source, ...Source[]];
   checkWork(smallest.members.size * sources.length);
   next: for (const [name, value] of smallest.members.all()) {
@@ -114,14 +114,14 @@ function* intersection(sources: readonly Source[], aggregate: Aggregate): Genera
   }
 }
 
-function* difference([first, ...others]: readonly Source[]): Generator<Scored> {
+function* difference([first, ...others]: readonly Source[]): Generator<ScoredMember> {
   if (!first) return;
   checkWork(first.members.size * (1 + others.length));
   for (const [name, value] of first.members.all())
     if (!others.some(({ members }) => members.get(name))) yield { name, score: scoreOf(first, value) };
 }
 
-export const inOrder = (members: Iterable<Scored>): Scored[] =>
+export const inOrder = (members: Iterable<ScoredMember>): ScoredMember[] =>
   [...members].sort(
-    comparing((a, b) => (a.score === b.score ? Buffer.compare(a.name, b.name) : a.score < b.score ? -1 : 1)),
+    meteredCompare((a, b) => (a.score === b.score ? Buffer.compare(a.name, b.name) : a.score < b.score ? -1 : 1)),
   );

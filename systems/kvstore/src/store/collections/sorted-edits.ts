@@ -1,5 +1,5 @@
 /** Commands that change sorted sets. */
-import { Decimal, NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
+import { NO_LIST, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
@@ -7,7 +7,7 @@ import { checkWork, collectBounded } from "./bounds.ts";
 import { upTo } from "./lists.ts";
 import { type RangeKind, rangeOf, selectionOf } from "./ranges.ts";
 import { formatScore } from "./scores.ts";
-import { readSorted, type Scored, SortedSet, scoredIn } from "./sorted.ts";
+import { readSortedSet, type ScoredMember, SortedSet, scoredIn } from "./sorted.ts";
 import { type Combination, combined } from "./sorted-algebra.ts";
 
 const FLAGS = new Set(["NX", "XX", "CH", "INCR", "GT", "LT"]);
@@ -17,7 +17,7 @@ const INCREASES: ReadonlySet<string> = new Set(["INCR"]);
 const NINE = 0x39;
 const isFlag = (word: Buffer): boolean => (word[0] ?? 0) > NINE && FLAGS.has(keyword(word));
 
-export const scoreReply = (score: number): Decimal => new Decimal(formatScore(score));
+export const scoreReply = (score: number): ReplyDouble => new ReplyDouble(formatScore(score));
 
 /** ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...] */
 function add(space: Keyspace, [key, ...words]: Args, always: ReadonlySet<string>): Reply {
@@ -26,7 +26,7 @@ function add(space: Keyspace, [key, ...words]: Args, always: ReadonlySet<string>
   const pairs = first < 0 ? [] : words.slice(first);
   if (pairs.length === 0 || pairs.length % 2 === 1) throw refusal(SYNTAX_ERROR);
   checkFlags(flags, pairs.length / 2);
-  const wanted: Scored[] = [];
+  const wanted: ScoredMember[] = [];
   for (let i = 0; i < pairs.length; i += 2) wanted.push({ score: decimal(pairs[i]), name: pairs[i + 1] as Buffer });
   const set = new SortedSet(space, key as Buffer);
   const outcome = { added: 0, updated: 0, score: undefined as number | undefined };
@@ -85,7 +85,7 @@ const removeRange =
 type End = "MIN" | "MAX";
 
 /** Removes up to `many` members from one end, the outermost first. */
-function popped(set: SortedSet, end: End, many: number): readonly Scored[] {
+function popped(set: SortedSet, end: End, many: number): readonly ScoredMember[] {
   const number = Math.min(many, set.size);
   checkWork(number);
   // Check that all of them fit into a reply before any is removed.
@@ -95,7 +95,7 @@ function popped(set: SortedSet, end: End, many: number): readonly Scored[] {
   return taken;
 }
 
-const pairOf = ({ name, score }: Scored) => [name, scoreReply(score)] as const;
+const pairOf = ({ name, score }: ScoredMember) => [name, scoreReply(score)] as const;
 
 const pop =
   (end: End): Edit =>
@@ -119,7 +119,7 @@ const popFirst: Edit = (space, args) => {
 };
 
 /** Replaces whatever is at `key` by the members, whose names must differ. */
-export function storeSorted(space: Keyspace, key: Buffer, members: readonly Scored[]): Reply {
+export function storeSorted(space: Keyspace, key: Buffer, members: readonly ScoredMember[]): Reply {
   space.remove(key);
   const set = new SortedSet(space, key);
   set.fill(members);
@@ -135,8 +135,8 @@ const storeCombined =
 /** Arguments: destination, source, and a range as for ZRANGE. */
 const storeRange: Edit = (space, [target, source, ...words]) => {
   const { select } = selectionOf(words, { isStored: true });
-  const found: Scored[] = [];
-  for (const item of select(readSorted(space, source as Buffer))) {
+  const found: ScoredMember[] = [];
+  for (const item of select(readSortedSet(space, source as Buffer))) {
     found.push(scoredIn(item));
     checkWork(found.length);
   }

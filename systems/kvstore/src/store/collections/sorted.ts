@@ -1,28 +1,28 @@
 /**
  * Sorted sets. Each member's score is stored by the member's name (members.ts). Once there are many members, each also
- * has an item in a B+ tree (sequence.ts): the bytes of the score, then the name. So the byte order of the items is the
- * order of the set.
+ * has an item in a B+ tree (counted-btree.ts): the bytes of the score, then the name. So the byte order of the items is
+ * the order of the set.
  */
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { comparing, spend } from "../meter.ts";
+import { chargeSteps, meteredCompare } from "../meter.ts";
+import { CountedBTree } from "./counted-btree.ts";
+import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, isPacked } from "./head.ts";
 import type { ReadableItems } from "./list.ts";
 import { type Member, Members, type PackingLimits, pairsIn } from "./members.ts";
+import { PartsReader } from "./parts.ts";
 import { compareAt, countIn, endOf, itemAt, startOf } from "./runs.ts";
 import { SCORE_BYTES, scoreIn, writeScore } from "./scores.ts";
-import { Sequence } from "./sequence.ts";
-import { rootBytes, rootIn, SequenceReader } from "./sequence-reader.ts";
-import { SpreadReader } from "./spread.ts";
 
 const LIMITS: PackingLimits = { members: 128, bytes: 64, rankOf };
 const NOTHING = Buffer.alloc(0);
 
-export interface Scored {
+export interface ScoredMember {
   readonly name: Buffer;
   readonly score: number;
 }
 
-export interface ReadableSorted extends ReadableItems {
+export interface ReadableSortedSet extends ReadableItems {
   /** How many items are less than this one. */
   rankOf(item: Buffer): number;
 }
@@ -37,7 +37,7 @@ function itemOf(name: Uint8Array, score: number): Buffer {
 }
 
 export const nameIn = (item: Buffer): Buffer => item.subarray(SCORE_BYTES);
-export const scoredIn = (item: Buffer): Scored => ({ name: nameIn(item), score: scoreIn(item) });
+export const scoredIn = (item: Buffer): ScoredMember => ({ name: nameIn(item), score: scoreIn(item) });
 
 /** Where the first pair begins that is not less. Packed members are stored in order. */
 function rankOf(run: Buffer, name: Buffer, score: Buffer): number {
@@ -47,7 +47,7 @@ function rankOf(run: Buffer, name: Buffer, score: Buffer): number {
   return at;
 }
 
-class PackedSorted implements ReadableSorted {
+class PackedSortedSet implements ReadableSortedSet {
   readonly #run: Buffer;
 
   constructor(run: Buffer) {
@@ -78,21 +78,21 @@ class PackedSorted implements ReadableSorted {
   }
 }
 
-export function readSorted(space: ReadableKeyspace, key: Uint8Array): ReadableSorted {
+export function readSortedSet(space: ReadableKeyspace, key: Uint8Array): ReadableSortedSet {
   const head = headAt(space, key, "zset");
-  if (!head || isPacked(head)) return new PackedSorted(head?.run ?? NOTHING);
-  return new SequenceReader(new SpreadReader(space.parts, head.id), rootIn(head.facts), head.size);
+  if (!head || isPacked(head)) return new PackedSortedSet(head?.run ?? NOTHING);
+  return new CountedBTreeReader(new PartsReader(space.parts, head.id), rootIn(head.typeMeta), head.size);
 }
 
 /** The members of a key, for changes. Nothing is stored until `save`. */
 export class SortedSet {
   readonly #members: Members;
-  #sequence: Sequence | undefined;
+  #tree: CountedBTree | undefined;
 
   constructor(space: Keyspace, key: Uint8Array) {
     this.#members = new Members(space, key, "zset", LIMITS);
-    const { spread, facts, size } = this.#members;
-    if (spread) this.#sequence = new Sequence(spread, rootIn(facts), size, true);
+    const { parts, typeMeta, size } = this.#members;
+    if (parts) this.#tree = new CountedBTree(parts, rootIn(typeMeta), size, true);
   }
 
   get size(): number {
@@ -105,30 +105,30 @@ export class SortedSet {
   }
 
   /** The members in order. Read them before you change anything. */
-  get items(): ReadableSorted {
-    return this.#sequence ?? new PackedSorted(this.#members.packed ?? NOTHING);
+  get items(): ReadableSortedSet {
+    return this.#tree ?? new PackedSortedSet(this.#members.packed ?? NOTHING);
   }
 
   /** `old` is the member's present score, as `scoreOf` returns it. */
   set(name: Buffer, score: number, old: number | undefined): void {
     const item = itemOf(name, score);
     this.#members.set(name, item.subarray(0, SCORE_BYTES), old === undefined);
-    if (this.#sequence) {
-      if (old !== undefined) this.#sequence.delete(itemOf(name, old));
-      this.#sequence.add(item);
+    if (this.#tree) {
+      if (old !== undefined) this.#tree.delete(itemOf(name, old));
+      this.#tree.add(item);
     } else this.#arrange();
   }
 
   /** Fills a set that has no members yet. No name may occur twice. */
-  fill(members: readonly Scored[]): void {
+  fill(members: readonly ScoredMember[]): void {
     const items = members.map(({ name, score }) => {
       const item = itemOf(name, score);
       this.#members.set(name, item.subarray(0, SCORE_BYTES), true);
       return { item, score };
     });
     // Comparing the scores first saves most calls into native code.
-    items.sort(comparing((a, b) => a.score - b.score || Buffer.compare(a.item, b.item)));
-    spend(2 * items.length);
+    items.sort(meteredCompare((a, b) => a.score - b.score || Buffer.compare(a.item, b.item)));
+    chargeSteps(2 * items.length);
     this.#arrange(items.map(({ item }) => item));
   }
 
@@ -137,13 +137,13 @@ export class SortedSet {
     if (!old) return false;
     const item = joined([name, old]);
     this.#members.delete(name, true);
-    this.#sequence?.delete(item);
+    this.#tree?.delete(item);
     return true;
   }
 
   /** Removes and returns the members at the indexes from `from` (inclusive) to `to` (exclusive). */
-  take(from: number, to: number): readonly Scored[] {
-    const taken: Scored[] = [];
+  take(from: number, to: number): readonly ScoredMember[] {
+    const taken: ScoredMember[] = [];
     if (to - from === 1) taken.push(scoredIn(this.items.at(from)));
     else if (from < to)
       for (const item of this.items.from(from)) {
@@ -151,19 +151,19 @@ export class SortedSet {
         if (taken.length >= to - from) break;
       }
     for (const { name } of taken) this.#members.delete(name, true);
-    this.#sequence?.remove(from, taken.length);
+    this.#tree?.remove(from, taken.length);
     return taken;
   }
 
   save(): void {
-    this.#members.save(this.#sequence && rootBytes(this.#sequence.root));
+    this.#members.save(this.#tree && rootBytes(this.#tree.root));
   }
 
   /** Builds the sequence when the set has just outgrown its row. */
   #arrange(items?: readonly Buffer[]): void {
-    const { spread } = this.#members;
-    if (!spread) return;
-    this.#sequence = new Sequence(spread, undefined, 0, true);
-    this.#sequence.insert(0, items ?? [...this.#members.all()].map(joined).sort(comparing(Buffer.compare)));
+    const { parts } = this.#members;
+    if (!parts) return;
+    this.#tree = new CountedBTree(parts, undefined, 0, true);
+    this.#tree.insert(0, items ?? [...this.#members.all()].map(joined).sort(meteredCompare(Buffer.compare)));
   }
 }

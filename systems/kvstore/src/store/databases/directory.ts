@@ -1,41 +1,41 @@
 /**
- * Maps each of the sixteen Redis databases to the key range (an "area") that stores its keys. So SWAPDB and FLUSHDB
- * cost the same for any number of keys.
+ * Maps each of the sixteen logical databases of Redis to a physical database, the key range that stores its keys. So
+ * SWAPDB and FLUSHDB cost the same for any number of keys.
  *
- * Area 0 is the table of keys. The other areas are in the table for the rows ("parts") of large collections, under the
- * id 0, which no collection has (collections/spread.ts). So the log, snapshots and restores carry them like any other
- * data, and all databases share the parts of their collections, which makes MOVE as cheap as RENAME.
+ * Physical database 0 is the table of keys. The others are in the table for the rows ("parts") of large collections,
+ * under the id 0, which no collection has (collections/parts.ts). So the log, snapshots and restores carry them like
+ * any other data, and all databases share the parts of their collections, which makes MOVE as cheap as RENAME.
  *
  *     0 (48 bit) | 5                          the directory, as JSON
- *     0 (48 bit) | 6 | area (48 bit)          how many keys it has, and how many of them expire (48 bit each)
- *     0 (48 bit) | 7 | collection (48 bit)    a mark that spares the collection when area 0 is flushed (reclaim.ts)
- *     0 (48 bit) | 8 | area (48 bit) | key    the key's stored value (value.ts)
+ *     0 (48 bit) | 6 | db (48 bit)            how many keys it has, and how many of them expire (48 bit each)
+ *     0 (48 bit) | 7 | collection (48 bit)    a mark that spares the collection when physical database 0 is flushed (reclaim.ts)
+ *     0 (48 bit) | 8 | db (48 bit)   | key    the key's stored value (value.ts)
  *
  * There is no directory, and none of these rows, while only database 0 has been written since the store was last emptied.
  */
-import { Spread, SpreadReader } from "../collections/spread.ts";
-import type { Parts, ReadableParts } from "../keyspace.ts";
+import { CollectionParts, PartsReader } from "../collections/parts.ts";
+import type { PartsTable, ReadablePartsTable } from "../keyspace.ts";
 
 export const DATABASES = 16;
-export const MAIN_AREA = 0;
+export const MAIN_DB = 0;
 
-/** Tables of id 0, whose numbers must never change; spread.ts and metadata.ts define the lower ones. */
+/** Tables of id 0, whose numbers must never change; parts.ts and metadata.ts define the lower ones. */
 export const TABLES = { directory: 5, counts: 6, spared: 7, keys: 8 } as const;
 
-export interface Directory {
-  /** The area of each database. Exactly one has area 0. */
+export interface DatabaseDirectory {
+  /** The physical database ("area" in the stored JSON) of each logical one. Exactly one has number 0. */
   readonly areas: readonly number[];
-  /** The highest area so far. A flushed one is never used again. */
+  /** The highest physical database so far. A flushed one is never used again. */
   readonly lastArea: number;
-  /** How often area 0 was flushed. */
+  /** How often physical database 0 was flushed. */
   readonly flushes: number;
-  /** While flushed areas have keys left: the row at which their removal goes on, in hexadecimal. */
+  /** While flushed physical databases have keys left: the row at which their removal goes on, in hexadecimal. */
   readonly dropFrom?: string | undefined;
-  /** While area 0 has left collections behind: the ids among which they are. */
+  /** While physical database 0 has left collections behind: the ids among which they are. */
   readonly orphans?: readonly [first: number, last: number] | undefined;
 }
 
-export const FIRST_DIRECTORY: Directory = {
+export const FIRST_DIRECTORY: DatabaseDirectory = {
   areas: Array.from({ length: DATABASES }, (_, database) => database),
   lastArea: DATABASES - 1,
   flushes: 0,
@@ -45,12 +45,12 @@ const NOTHING = Buffer.alloc(0);
 
 export const DIRECTORY_KEY = Buffer.of(0, 0, 0, 0, 0, 0, TABLES.directory);
 
-export const directoryIn = (text: Buffer): Directory => JSON.parse(text.toString()) as Directory;
+export const directoryIn = (text: Buffer): DatabaseDirectory => JSON.parse(text.toString()) as DatabaseDirectory;
 
-export function readDirectory(parts: ReadableParts): Directory | undefined {
-  const text = new SpreadReader(parts, 0).get(TABLES.directory, NOTHING);
+export function readDirectory(parts: ReadablePartsTable): DatabaseDirectory | undefined {
+  const text = new PartsReader(parts, 0).get(TABLES.directory, NOTHING);
   return text && directoryIn(text);
 }
 
-export const writeDirectory = (parts: Parts, directory: Directory): void =>
-  new Spread(parts, 0).put(TABLES.directory, NOTHING, Buffer.from(JSON.stringify(directory)));
+export const writeDirectory = (parts: PartsTable, directory: DatabaseDirectory): void =>
+  new CollectionParts(parts, 0).put(TABLES.directory, NOTHING, Buffer.from(JSON.stringify(directory)));

@@ -1,72 +1,84 @@
 /**
- * Deletes the rows of flushed databases incrementally, in the background operation `reap`. An "area" is the key range
- * of one database (directory.ts).
+ * Deletes the rows of flushed databases incrementally, in the background operation `reap`. directory.ts explains
+ * physical databases.
  *
- * Another area than the first is only dropped from the directory. Its rows are removed here, and tell which collections
- * go with them. The table of keys is emptied at once, so nothing tells which of the collections were its own. Therefore
- * all others have a mark, and each collection that existed at the flush and has none is an orphan.
+ * A physical database other than 0 is only dropped from the directory. Its rows are removed here, and tell which
+ * collections go with them. The table of keys is emptied at once, so nothing tells which of the collections were its
+ * own. Therefore all others have a mark, and each collection that existed at the flush and has none is an orphan.
  */
 import { setUint48, uint48At } from "../bytes.ts";
-import { spreadIdIn } from "../collections/head.ts";
-import { dispose, firstOwnerFrom, lastSpreadId, Spread } from "../collections/spread.ts";
-import type { Parts } from "../keyspace.ts";
+import { collectionIdIn } from "../collections/head.ts";
+import { CollectionParts, dispose, firstCollectionFrom, lastCollectionId } from "../collections/parts.ts";
+import type { PartsTable } from "../keyspace.ts";
 import type { LayeredRows } from "../layered-rows.ts";
 import { MAX_TIME_MS } from "../value.ts";
-import { areaOf, rowKeyOf } from "./area-rows.ts";
-import { type Directory, MAIN_AREA, TABLES } from "./directory.ts";
+import { type DatabaseDirectory, MAIN_DB, TABLES } from "./directory.ts";
+import { physicalDbOf, rowKeyOf } from "./physical-db-rows.ts";
 
-/** No area has this number. */
-const BEHIND_ALL = rowKeyOf(MAX_TIME_MS);
+/** No physical database has this number. */
+const AFTER_ALL_KEYS = rowKeyOf(MAX_TIME_MS);
 
-/** The directory after the database was flushed. For area 0, the caller must empty the table of keys. */
-export function flushed(parts: Parts, directory: Directory, database: number): Directory {
-  const area = directory.areas[database] as number;
-  if (area === MAIN_AREA) return { ...directory, flushes: directory.flushes + 1, orphans: [1, lastSpreadId(parts)] };
-  new Spread(parts, 0).remove(TABLES.counts, area);
+/** The directory after the database was flushed. For physical database 0, the caller must empty the table of keys. */
+export function directoryAfterFlush(
+  parts: PartsTable,
+  directory: DatabaseDirectory,
+  database: number,
+): DatabaseDirectory {
+  const physicalDb = directory.areas[database] as number;
+  if (physicalDb === MAIN_DB)
+    return { ...directory, flushes: directory.flushes + 1, orphans: [1, lastCollectionId(parts)] };
+  new CollectionParts(parts, 0).remove(TABLES.counts, physicalDb);
   const lastArea = directory.lastArea + 1;
-  const start = rowKeyOf(area).toString("hex");
+  const start = rowKeyOf(physicalDb).toString("hex");
   const dropFrom = directory.dropFrom !== undefined && directory.dropFrom < start ? directory.dropFrom : start;
   return { ...directory, areas: directory.areas.with(database, lastArea), lastArea, dropFrom };
 }
 
-/** For a collection that moves into area 0: its mark then lasts only until the next flush of that area. */
-export function spareUntilFlush(parts: Parts, id: number, { flushes }: Directory): void {
-  setUint48(new Spread(parts, 0).room(TABLES.spared, id, 6), flushes, 0);
+/**
+ * For a collection that moves into physical database 0: its mark then lasts only until the next flush of that physical
+ * database.
+ */
+export function spareUntilFlush(parts: PartsTable, id: number, { flushes }: DatabaseDirectory): void {
+  setUint48(new CollectionParts(parts, 0).allocate(TABLES.spared, id, 6), flushes, 0);
 }
 
 /** Like `dispose`, for a store with a directory. */
-export function disposeMarked(parts: Parts, id: number): void {
+export function disposeMarked(parts: PartsTable, id: number): void {
   dispose(parts, id);
-  new Spread(parts, 0).remove(TABLES.spared, id);
+  new CollectionParts(parts, 0).remove(TABLES.spared, id);
 }
 
-/** Removes the row of a key whose area was dropped. */
+/** Removes the row of a key whose physical database was dropped. */
 export function dropRow(parts: LayeredRows, rowKey: Buffer): void {
-  const stored = parts.outline(rowKey);
-  const id = stored && spreadIdIn(stored);
+  const stored = parts.getHeader(rowKey);
+  const id = stored && collectionIdIn(stored);
   if (id !== undefined) disposeMarked(parts, id);
   parts.remove(rowKey);
 }
 
-export const hasLeftovers = ({ dropFrom, orphans }: Directory): boolean => (dropFrom ?? orphans) !== undefined;
+export const hasLeftovers = ({ dropFrom, orphans }: DatabaseDirectory): boolean => (dropFrom ?? orphans) !== undefined;
 
 /** Takes up to `limit` steps of each kind, and returns the directory after them. */
-export const reclaim = (parts: LayeredRows, directory: Directory, limit: number): Directory => ({
+export const reclaim = (parts: LayeredRows, directory: DatabaseDirectory, limit: number): DatabaseDirectory => ({
   ...directory,
   dropFrom: dropKeys(parts, directory, limit),
   orphans: disposeOrphans(parts, directory, limit),
 });
 
-function dropKeys(parts: LayeredRows, { areas, dropFrom }: Directory, limit: number): Directory["dropFrom"] {
+function dropKeys(
+  parts: LayeredRows,
+  { areas: physicalDbs, dropFrom }: DatabaseDirectory,
+  limit: number,
+): DatabaseDirectory["dropFrom"] {
   if (dropFrom === undefined) return undefined;
   let start: Buffer = Buffer.from(dropFrom, "hex");
   for (let left = limit; left > 0; ) {
-    const [first] = parts.range({ start, end: BEHIND_ALL, limit: 1, keysOnly: true });
+    const [first] = parts.range({ start, end: AFTER_ALL_KEYS, limit: 1, keysOnly: true });
     if (!first) return undefined;
-    const area = areaOf(first.key) as number;
-    const end = rowKeyOf(area + 1);
+    const physicalDb = physicalDbOf(first.key) as number;
+    const end = rowKeyOf(physicalDb + 1);
     const span = { start, end, includeEnd: false, limit: left, keysOnly: true };
-    const rows = areas.includes(area) ? [] : [...parts.range(span)];
+    const rows = physicalDbs.includes(physicalDb) ? [] : [...parts.range(span)];
     for (const { key } of rows) dropRow(parts, key);
     left -= rows.length;
     start = rows.at(-1)?.key ?? end;
@@ -74,13 +86,17 @@ function dropKeys(parts: LayeredRows, { areas, dropFrom }: Directory, limit: num
   return start.toString("hex");
 }
 
-function disposeOrphans(parts: LayeredRows, { orphans, flushes }: Directory, limit: number): Directory["orphans"] {
+function disposeOrphans(
+  parts: LayeredRows,
+  { orphans, flushes }: DatabaseDirectory,
+  limit: number,
+): DatabaseDirectory["orphans"] {
   if (!orphans) return undefined;
   let [next, last] = orphans;
   for (let left = limit; left > 0; left--) {
-    const id = firstOwnerFrom(parts, next);
+    const id = firstCollectionFrom(parts, next);
     if (id === undefined || id > last) return undefined;
-    const mark = new Spread(parts, 0).get(TABLES.spared, id);
+    const mark = new CollectionParts(parts, 0).get(TABLES.spared, id);
     const isSpared = mark !== undefined && (mark.length === 0 || uint48At(mark, 0) === flushes);
     if (!isSpared) disposeMarked(parts, id);
     next = id + 1;

@@ -5,10 +5,10 @@
 import { ownClaims, ownSlots, type ShardRecord } from "../../shards/record.ts";
 import { slotOf, slotTable } from "../../shards/slot.ts";
 import type { SnapshotSlots } from "../../shards/types.ts";
-import { spreadIdIn } from "../collections/head.ts";
-import { ownerOf } from "../collections/spread.ts";
-import { isSlotsRow } from "../fence.ts";
+import { collectionIdIn } from "../collections/head.ts";
+import { collectionIdOf } from "../collections/parts.ts";
 import type { Row } from "../keyspace.ts";
+import { isSlotsRow } from "../slot-ownership.ts";
 import { PAUSE, type SnapshotContent } from "../snapshot.ts";
 import { SLICE_BYTES, SLICE_ROWS } from "./copy.ts";
 
@@ -24,10 +24,13 @@ export function ownContent(record: ShardRecord, { rows, parts }: SnapshotContent
   const hidden = new Set<number | undefined>();
   const isOwn = ({ key, stored }: Row): boolean => {
     if (owned[slotOf(key)] === 1) return true;
-    hidden.add(spreadIdIn(stored));
+    hidden.add(collectionIdIn(stored));
     return false;
   };
-  return { rows: only(rows, isOwn), parts: only(parts, ({ key }) => !isSlotsRow(key) && !hidden.has(ownerOf(key))) };
+  return {
+    rows: only(rows, isOwn),
+    parts: only(parts, ({ key }) => !isSlotsRow(key) && !hidden.has(collectionIdOf(key))),
+  };
 }
 
 function* only(rows: Iterable<Row>, isWanted: (row: Row) => boolean): Generator<Row> {

@@ -3,12 +3,12 @@
  * which scanned rows change; those are sent again, as they are by then. So no LMDB read transaction stays open, a hot
  * key costs one note, and the target has the source's rows whenever no note is left.
  */
-import type { Copy } from "../../shards/sender.ts";
+import type { RowSource } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
-import { spreadIdIn } from "../collections/head.ts";
-import { ID_BYTES, idBytes, ownerOf } from "../collections/spread.ts";
-import type { Fence } from "../fence.ts";
-import { type MetadataKind, markOf, walkMetadata } from "../metadata.ts";
+import { collectionIdIn } from "../collections/head.ts";
+import { collectionIdOf, ID_BYTES, idBytes } from "../collections/parts.ts";
+import { type MetadataKind, versionOf, walkMetadata } from "../metadata.ts";
+import type { SlotOwnership } from "../slot-ownership.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 
 /** A slice of the walk ends after so many rows or bytes, whoever's they are. */
@@ -39,9 +39,9 @@ interface Collection {
 const textOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");
 const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
 
-export class SlotCopy implements Copy {
+export class SlotCopy implements RowSource {
   keys = 0;
-  readonly #fence: Fence;
+  readonly #ownership: SlotOwnership;
   readonly #slots: Uint8Array;
   readonly #writer = new BatchWriter();
   /** The last key that was walked. */
@@ -60,11 +60,11 @@ export class SlotCopy implements Copy {
   #marks: Map<MetadataKind, string | undefined> | undefined;
 
   /** One copy may run on a store at a time. `withMetadata`: the target gets the users, libraries and scripts too. */
-  constructor(fence: Fence, slots: SlotRanges, withMetadata: boolean) {
-    this.#fence = fence;
+  constructor(ownership: SlotOwnership, slots: SlotRanges, withMetadata: boolean) {
+    this.#ownership = ownership;
     this.#slots = slotTable(slots);
-    fence.keys.onWrite = (key) => this.#noteKey(key);
-    fence.space.parts.onWrite = (key) => this.#notePart(key as Buffer);
+    ownership.keys.onWrite = (key) => this.#noteKey(key);
+    ownership.space.parts.onWrite = (key) => this.#notePart(key as Buffer);
     this.#marks = withMetadata ? new Map() : undefined;
     this.#sendMetadata();
   }
@@ -108,8 +108,8 @@ export class SlotCopy implements Copy {
   }
 
   stop(): void {
-    this.#fence.keys.onWrite = undefined;
-    this.#fence.space.parts.onWrite = undefined;
+    this.#ownership.keys.onWrite = undefined;
+    this.#ownership.space.parts.onWrite = undefined;
   }
 
   #noteKey(key: Uint8Array): void {
@@ -119,7 +119,7 @@ export class SlotCopy implements Copy {
 
   /** Not every change of a part changes its head too. */
   #notePart(key: Buffer): void {
-    const collection = this.#byId.get(ownerOf(key));
+    const collection = this.#byId.get(collectionIdOf(key));
     if (!collection) return;
     const text = textOf(key);
     if (collection.cursor !== undefined && text > collection.cursor) return;
@@ -135,7 +135,7 @@ export class SlotCopy implements Copy {
     if (this.#writer.fill >= 1) return;
     let [rows, sizeBytes] = [0, 0];
     const from = this.#cursor && { start: this.#cursor, afterStart: true };
-    for (const { key, stored } of this.#fence.keys.rows({ ...from, reusesBuffers: true })) {
+    for (const { key, stored } of this.#ownership.keys.rows({ ...from, reusesBuffers: true })) {
       if (this.#slots[slotOf(key)] === 1) this.#sendFirst(key, stored);
       sizeBytes += stored.length;
       if (this.#writer.fill >= 1 || ++rows >= SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#unfinished !== undefined) {
@@ -148,7 +148,7 @@ export class SlotCopy implements Copy {
 
   #sendFirst(key: Buffer, stored: Buffer): void {
     this.keys++;
-    if (spreadIdIn(stored) === undefined) this.#writer.add(ITEMS.newKey, key, stored);
+    if (collectionIdIn(stored) === undefined) this.#writer.add(ITEMS.newKey, key, stored);
     else if (!this.#send(textOf(key), Buffer.from(key), stored, 1)) this.#unfinished = textOf(key);
   }
 
@@ -163,12 +163,12 @@ export class SlotCopy implements Copy {
   #sendAgain(name: string, maxFill: number): boolean {
     if (this.#writer.fill >= maxFill) return false;
     const key = bytesOf(name);
-    return this.#send(name, key, this.#fence.keys.get(key), maxFill);
+    return this.#send(name, key, this.#ownership.keys.get(key), maxFill);
   }
 
   /** Returns whether all that the target lacks of this key has fitted. */
   #send(name: string, key: Buffer, stored: Buffer | undefined, maxFill: number): boolean {
-    const id = stored && spreadIdIn(stored);
+    const id = stored && collectionIdIn(stored);
     const sent = this.#byName.get(name);
     // If the collection was sent under another name meanwhile, the changes since were noted for that one.
     const isKnown = sent !== undefined && sent.id === id && this.#byId.get(id) === sent;
@@ -191,7 +191,7 @@ export class SlotCopy implements Copy {
   }
 
   #sendParts(collection: Collection, owner: Buffer, maxFill: number): boolean {
-    const { parts } = this.#fence.space;
+    const { parts } = this.#ownership.space;
     const writer = this.#writer;
     const add = (key: Buffer, stored: Buffer | undefined): void =>
       writer.add(stored ? ITEMS.part : ITEMS.removePart, key.subarray(ID_BYTES), stored, owner);
@@ -219,9 +219,9 @@ export class SlotCopy implements Copy {
   }
 
   #sendMetadata(): void {
-    const { parts } = this.#fence.space;
+    const { parts } = this.#ownership.space;
     for (const kind of METADATA_ORDER) {
-      const mark = markOf(parts, kind)?.toString("hex");
+      const mark = versionOf(parts, kind)?.toString("hex");
       if (!this.#marks || (this.#marks.has(kind) && this.#marks.get(kind) === mark)) continue;
       this.#marks.set(kind, mark);
       this.#writer.add(ITEMS.removeNotes, bytesOf(kind));

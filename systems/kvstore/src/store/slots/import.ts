@@ -3,37 +3,37 @@
  * owns their slots, and cause no notifications.
  */
 import { KvStoreError, newerVersion } from "../../errors.ts";
-import { decode, encode, spreadIdIn, typeOf } from "../collections/head.ts";
-import { idBytes, newSpread, Spread } from "../collections/spread.ts";
-import { type Fence, PIECES } from "../fence.ts";
+import { collectionIdIn, decode, encode, typeOf } from "../collections/head.ts";
+import { CollectionParts, idBytes, newCollection } from "../collections/parts.ts";
 import {
   METADATA_EDITS,
   type MetadataChange,
   type MetadataKind,
-  markOf,
   metadataArguments,
+  versionOf,
   walkMetadata,
 } from "../metadata.ts";
-import { rowBytes } from "../tally.ts";
-import { expiryIn, OUTLINE_BYTES } from "../value.ts";
+import { rowBytes } from "../size-counter.ts";
+import { PIECES, type SlotOwnership } from "../slot-ownership.ts";
+import { expiryIn, MAX_HEADER_BYTES } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
 
-export class Import {
+export class SlotImport {
   /** How many more keys there are than before. */
   addedKeys = 0;
   /** The same for the bytes of rows. The parts of a removed collection are not taken off. */
   addedBytes = 0;
-  readonly #fence: Fence;
+  readonly #ownership: SlotOwnership;
   readonly #version: number;
-  readonly #pieces: Spread;
+  readonly #pieces: CollectionParts;
   /** The start of the keys of the parts that come next. */
   #prefix: Buffer | undefined;
 
   /** `version` is that of the shard's migration state (shards/record.ts), which differs for each batch. */
-  constructor(fence: Fence, version: number) {
-    this.#fence = fence;
+  constructor(ownership: SlotOwnership, version: number) {
+    this.#ownership = ownership;
     this.#version = version;
-    this.#pieces = new Spread(fence.space.parts, 0);
+    this.#pieces = new CollectionParts(ownership.space.parts, 0);
   }
 
   /** Throws `corrupt` for a batch that does not fit the ones before. Some of its rows may be stored by then. */
@@ -56,28 +56,28 @@ export class Import {
   }
 
   #replace(key: Buffer, value: Buffer | undefined, old: Buffer | undefined, hasParts = false): void {
-    const { space, keys } = this.#fence;
-    const isSpread = value !== undefined && spreadIdIn(value) !== undefined;
-    const id = !isSpread ? undefined : hasParts ? idIn(old) : newSpread(space.parts).id;
+    const { space, keys } = this.#ownership;
+    const isSpread = value !== undefined && collectionIdIn(value) !== undefined;
+    const id = !isSpread ? undefined : hasParts ? idIn(old) : newCollection(space.parts).id;
     this.#prefix = id === undefined ? undefined : idBytes(id);
-    const mayBeCut = old?.length === OUTLINE_BYTES;
+    const mayBeCut = old?.length === MAX_HEADER_BYTES;
     this.addedBytes += rowBytes(key, value?.length) - (mayBeCut ? keys.bytesOf(key) : rowBytes(key, old?.length));
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);
     this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
   }
 
   #old(key: Buffer): Buffer | undefined {
-    return this.#fence.keys.outline(this.#foreign(key));
+    return this.#ownership.keys.getHeader(this.#foreign(key));
   }
 
   #foreign(key: Buffer): Buffer {
-    if (!this.#fence.isForeign(key)) throw misfit("a key of one of this shard's own slots");
+    if (!this.#ownership.isForeign(key)) throw misfit("a key of one of this shard's own slots");
     return key;
   }
 
   #replacePart(rest: Buffer, value: Buffer | undefined): void {
     if (!this.#prefix) throw misfit("a part without its collection");
-    const { parts } = this.#fence.space;
+    const { parts } = this.#ownership.space;
     const key = Buffer.concat([this.#prefix, rest]);
     this.addedBytes += rowBytes(key, value?.length) - parts.bytesOf(key);
     if (value) parts.put(key, value);
@@ -98,8 +98,8 @@ export class Import {
   }
 
   #removeMetadata(kind: MetadataKind): void {
-    const { parts } = this.#fence.space;
-    if (markOf(parts, kind) === undefined) return;
+    const { parts } = this.#ownership.space;
+    if (versionOf(parts, kind) === undefined) return;
     const removals = Array.from(walkMetadata(parts, kind), ([name]): MetadataChange => [name, undefined]);
     this.#changeMetadata(kind, removals);
   }
@@ -110,13 +110,13 @@ export class Import {
   }
 
   #changeMetadata(kind: MetadataKind, changes: readonly MetadataChange[]): void {
-    const mark = Buffer.from(`${this.#fence.record?.incarnation} ${this.#version}`);
-    METADATA_EDITS.note(this.#fence.space, metadataArguments(kind, mark, changes) as readonly Buffer[]);
+    const mark = Buffer.from(`${this.#ownership.record?.incarnation} ${this.#version}`);
+    METADATA_EDITS.note(this.#ownership.space, metadataArguments(kind, mark, changes) as readonly Buffer[]);
   }
 }
 
 function idIn(stored: Buffer | undefined): number {
-  const id = stored && spreadIdIn(stored);
+  const id = stored && collectionIdIn(stored);
   if (id === undefined) throw misfit("changes of a collection that is not here");
   return id;
 }

@@ -3,13 +3,13 @@
  * entries under way may or may not survive a failover. Its rows are a map. The record's rules, the mover, the coordinator
  * and the routes are the product's.
  */
-import { Mover, type MoverPorts, TICK_MS } from "../../../src/shards/mover.ts";
+import { type MoverPorts, SlotMover, TICK_MS } from "../../../src/shards/mover.ts";
 import { joinedTo } from "../../../src/shards/plan.ts";
-import { afterWipe, applyChange, type Change, ownSlots, type ShardRecord } from "../../../src/shards/record.ts";
-import { Router } from "../../../src/shards/routes.ts";
-import type { Copy } from "../../../src/shards/sender.ts";
+import { afterFlush, applyChange, ownSlots, type RecordChange, type ShardRecord } from "../../../src/shards/record.ts";
+import { SlotRouter } from "../../../src/shards/routes.ts";
+import type { RowSource } from "../../../src/shards/sender.ts";
 import { countSlots, hasSlot, type SlotRanges, slotOf } from "../../../src/shards/slot.ts";
-import { type Message, Statuses } from "../../../src/shards/status.ts";
+import { type Message, StatusTable } from "../../../src/shards/status.ts";
 import type { Route } from "../../../src/shards/types.ts";
 import type { World } from "./world.ts";
 
@@ -30,7 +30,7 @@ export class State {
     return this.record !== undefined && hasSlot(ownSlots(this.record), slotOfText(key));
   }
 
-  change(change: Change, batch: Uint8Array | undefined): boolean {
+  change(change: RecordChange, batch: Uint8Array | undefined): boolean {
     const record = applyChange(this.record, change);
     if (!record) return false;
     const { size } = this.rows;
@@ -42,7 +42,7 @@ export class State {
     return true;
   }
 
-  /** As the fence does it. */
+  /** As `SlotOwnership` does it. */
   write(key: string, value: string, minds: "the freeze" | "no freeze"): boolean {
     if (!this.owns(key)) return false;
     const { move, stage } = this.record?.outgoing ?? {};
@@ -55,14 +55,14 @@ export class State {
 
   /** A restore of what the shard has anyway. */
   restore(isForced: boolean): void {
-    const record = this.record && (afterWipe(this.record, true) ?? (isForced ? this.record : undefined));
+    const record = this.record && (afterFlush(this.record, true) ?? (isForced ? this.record : undefined));
     if (!record) return;
     this.record = record;
     for (const key of this.rows.keys()) if (!this.owns(key)) this.rows.delete(key);
   }
 }
 
-class MapCopy implements Copy {
+class MapCopy implements RowSource {
   keys = 0;
   readonly isTooLarge: boolean;
   readonly #state: State;
@@ -108,7 +108,7 @@ interface Entry {
 /** One process, from when it becomes its shard's primary until it ends. */
 export class Primary {
   readonly shard: number;
-  readonly statuses: Statuses;
+  readonly statuses: StatusTable;
   /** The shard's own, until this primary is replaced; then a copy that stays behind. */
   state: State;
   isCurrent = true;
@@ -116,16 +116,16 @@ export class Primary {
   pausedUntil = 0;
   obstacle: string | undefined;
   readonly #world: World;
-  readonly #mover: Mover;
+  readonly #mover: SlotMover;
   #entries: Entry[] = [];
-  #router: Router | undefined;
+  #router: SlotRouter | undefined;
 
   constructor(world: World, shard: number, state: State, term: string) {
     this.#world = world;
     this.shard = shard;
     this.state = state;
-    this.statuses = new Statuses(() => world.scheduler.now);
-    this.#mover = new Mover(this.#ports(term));
+    this.statuses = new StatusTable(() => world.scheduler.now);
+    this.#mover = new SlotMover(this.#ports(term));
     const tick = (): void => {
       this.#mover.tick();
       this.after(TICK_MS, tick);
@@ -152,7 +152,7 @@ export class Primary {
   route(key: string, isWrite: boolean): Route {
     const { record } = this.state;
     const heard = joinedTo(record?.storeId, this.statuses).map((status) => status.record);
-    this.#router ??= new Router(this.shard);
+    this.#router ??= new SlotRouter(this.shard);
     this.#router.update(record, heard, this.#mover.throttled);
     return this.#router.route(slotOfText(key), isWrite);
   }
@@ -209,7 +209,7 @@ export class Primary {
       },
       wanted: () => world.wanted,
       witnesses: () => (world.flaw === "shard 0 asks nobody" ? [] : [...world.shards.keys()].slice(1)),
-      obstacles: () => ({ obstacle: this.obstacle }),
+      blockers: () => ({ obstacle: this.obstacle }),
       isBacklogged: () => world.random.chance(0.05),
       countKeys: () => this.state.rows.size,
       startCopy: (slots) => new MapCopy(this.state, slots, world.flaw !== "the copy misses writes", world.maxSlots),

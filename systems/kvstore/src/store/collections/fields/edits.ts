@@ -82,10 +82,10 @@ export function reapFields(space: Keyspace, key: Buffer, limit: number): number 
 
 function saveExpired(space: Keyspace, hash: ExpiringHash, event: string, expiredFields: number): void {
   if (expiredFields === 0) return;
-  const { doing } = space;
-  space.doing = { ...(doing as CurrentOperation), event, expiredFields };
+  const { operation } = space;
+  space.operation = { ...(operation as CurrentOperation), event, expiredFields };
   hash.save();
-  space.doing = doing;
+  space.operation = operation;
 }
 
 export const FIELD_EXPIRY_EDITS = {

@@ -10,7 +10,7 @@ import { type Expiries, expiriesOf, PackedExpiries } from "./expiries.ts";
 
 /** Redis' default `hash-max-listpack-entries` and `hash-max-listpack-value`. */
 const LIMITS: PackingLimits = { members: 512, bytes: 64 };
-const NO_FACTS = Buffer.alloc(0);
+const NO_TYPE_META = Buffer.alloc(0);
 
 /** Nothing is stored until `save`. */
 export interface Hash {
@@ -84,7 +84,7 @@ export class ExpiringHash implements Hash {
   save(): void {
     const summary = this.#expiries.summary();
     const last = summary?.count === this.#fields.size ? summary.latest : MAX_TIME_MS;
-    this.#fields.save(summary?.facts ?? NO_FACTS, summary && { first: summary.earliest, last });
+    this.#fields.save(summary?.typeMeta ?? NO_TYPE_META, summary && { first: summary.earliest, last });
   }
 
   #isExpired(field: Buffer): boolean {

@@ -4,13 +4,13 @@ import type { Edit } from "../../edit.ts";
 import { integer, readOptions, refusal } from "../arguments.ts";
 import { type Id, idOf, LAST_ID, msOf, numberOf, textOfId } from "./ids.ts";
 import { idIn, trimmingIn, type WantedId } from "./options.ts";
-import { EMPTY_FACTS, Stream, type StreamFacts } from "./stream.ts";
+import { EMPTY_META, Stream, type StreamMeta } from "./stream.ts";
 
 const MAX_NUMBER = 2n ** 64n - 1n;
 const EXHAUSTED = "The stream has exhausted the last possible ID, unable to add more items";
 
 /** The id of the new entry. */
-function nextId({ id, isPartial }: WantedId, { lastId }: StreamFacts, now: number): Id {
+function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number): Id {
   if (lastId === LAST_ID) throw refusal(EXHAUSTED);
   const ms = BigInt(now);
   if (id === undefined) return ms > msOf(lastId) ? idOf(ms, 0n) : lastId + 1n;
@@ -23,12 +23,12 @@ function nextId({ id, isPartial }: WantedId, { lastId }: StreamFacts, now: numbe
 
 /** XADD key [NOMKSTREAM] [trimming] id field value ... */
 const add: Edit = (space, [key, ...words]) => {
-  const { trimming, makes, wanted, rest: fields } = trimmingIn(words, true);
+  const { trimming, createsStream: makes, wanted, rest: fields } = trimmingIn(words, true);
   if (fields.length === 0 || fields.length % 2 !== 0) return wrongArity("xadd");
   if (wanted.id === 0n && !wanted.isPartial) throw refusal("The ID specified in XADD must be greater than 0-0");
   const stream = Stream.at(space, key as Buffer);
   if (!stream && !makes) return null;
-  const id = nextId(wanted, stream?.facts ?? EMPTY_FACTS, space.now);
+  const id = nextId(wanted, stream?.meta ?? EMPTY_META, space.now);
   const changed = stream ?? Stream.make(space, key as Buffer);
   changed.append(id, fields);
   if (trimming) changed.trim(trimming);
@@ -81,8 +81,8 @@ const setId: Edit = (space, [key, word, ...words]): Reply => {
   if (wanted.added !== undefined && wanted.added < stream.size)
     throw refusal("The entries_added specified in XSETID is smaller than the target stream length");
   // The last id of an empty stream may move backwards.
-  const firstId = lastId < stream.facts.firstId ? 0n : stream.facts.firstId;
-  stream.facts = { ...stream.facts, ...wanted, lastId, firstId };
+  const firstId = lastId < stream.meta.firstId ? 0n : stream.meta.firstId;
+  stream.meta = { ...stream.meta, ...wanted, lastId, firstId };
   stream.save();
   return OK;
 };

@@ -10,13 +10,13 @@ import { readAfter } from "./progress.ts";
 import { entryReply } from "./replies.ts";
 import { Stream } from "./stream.ts";
 
-interface Opened {
+interface OpenGroup {
   readonly stream: Stream;
   readonly groups: Groups;
   readonly group: Group;
 }
 
-const open = (stream: Stream): Groups => new Groups(stream.spread);
+const open = (stream: Stream): Groups => new Groups(stream.parts);
 
 function nameIn(word: Buffer | undefined): Buffer {
   const name = word ?? Buffer.alloc(0);
@@ -33,7 +33,7 @@ function streamFor(space: Keyspace, key: Buffer | undefined): Stream {
   return stream;
 }
 
-function opened(space: Keyspace, key: Buffer | undefined, word: Buffer | undefined): Opened {
+function opened(space: Keyspace, key: Buffer | undefined, word: Buffer | undefined): OpenGroup {
   const stream = streamFor(space, key);
   const groups = open(stream);
   const group = groups.get(nameIn(word));
@@ -43,21 +43,24 @@ function opened(space: Keyspace, key: Buffer | undefined, word: Buffer | undefin
 
 /** `$` is the stream's last id. */
 const startIn = (word: Buffer | undefined, stream: Stream | undefined): Id =>
-  String(word) === "$" ? (stream?.facts.lastId ?? 0n) : idIn(word);
+  String(word) === "$" ? (stream?.meta.lastId ?? 0n) : idIn(word);
 
 /** Options of CREATE and SETID. Only CREATE may have MKSTREAM. */
-function groupOptions(word: Buffer, words: Args): { readonly makes: boolean; readonly read: number | undefined } {
-  let makes = false;
+function groupOptions(
+  word: Buffer,
+  words: Args,
+): { readonly createsStream: boolean; readonly read: number | undefined } {
+  let createsStream = false;
   let read = -1;
   for (let i = 0; i < words.length; i++) {
     const option = keyword(words[i]);
-    if (option === "MKSTREAM" && keyword(word) === "CREATE") makes = true;
+    if (option === "MKSTREAM" && keyword(word) === "CREATE") createsStream = true;
     else if (option === "ENTRIESREAD" && i + 1 < words.length) {
       read = integer(words[++i]);
       if (read < -1) throw refusal("value for ENTRIESREAD must be positive or -1");
     } else throw wrongSubcommand(word, "XGROUP");
   }
-  return { makes, read: read < 0 ? undefined : read };
+  return { createsStream, read: read < 0 ? undefined : read };
 }
 
 /** `word` is the subcommand as the client has written it. */
@@ -65,9 +68,9 @@ type Sub = (space: Keyspace, key: Buffer | undefined, words: Args, word: Buffer)
 
 const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
   CREATE: (space, key, [name, start, ...words], word) => {
-    const { makes, read } = groupOptions(word, words);
+    const { createsStream, read } = groupOptions(word, words);
     const known = Stream.at(space, key as Buffer);
-    if (!known && !makes) throw refusal(KEY_NEEDED);
+    if (!known && !createsStream) throw refusal(KEY_NEEDED);
     if (words.length > 3) throw wrongSubcommand(word, "XGROUP");
     const lastId = startIn(start, known);
     const stream = known ?? Stream.make(space, key as Buffer);
@@ -115,7 +118,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
 function see(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
   const { now } = space;
   const known = groups.consumer(group, name);
-  if (!known && space.doing) space.doing = { ...space.doing, event: "xgroup-createconsumer" };
+  if (!known && space.operation) space.operation = { ...space.operation, event: "xgroup-createconsumer" };
   const old = known ?? { name, seenAt: now, activeAt: 0, pending: 0 };
   groups.putConsumer(group, { ...old, seenAt: now, activeAt: isActive ? now : old.activeAt });
 }
@@ -174,7 +177,7 @@ const acknowledge: Edit = (space, [key, name, ...words]) => {
   return done;
 };
 
-const claimable = (space: Keyspace, key: Buffer | undefined, name: Buffer | undefined): Opened => {
+const claimable = (space: Keyspace, key: Buffer | undefined, name: Buffer | undefined): OpenGroup => {
   const stream = Stream.at(space, key as Buffer);
   const groups = stream && open(stream);
   const group = groups?.get(nameIn(name));

@@ -1,5 +1,5 @@
 /**
- * The consumer groups of a stream, stored in rows beside its entries (spread.ts):
+ * The consumer groups of a stream, stored in rows beside its entries (parts.ts):
  *
  *     group                                   last id that was delivered, entries read
  *     (length | group) | id                   a pending entry: delivered when, how often, to whom
@@ -7,7 +7,7 @@
  *     (length | group) | (length | consumer) | id       the same pending entry, by its consumer
  */
 import { sizedLength, writeSized } from "../../bytes.ts";
-import type { Spread, SpreadReader } from "../spread.ts";
+import type { CollectionParts, PartsReader } from "../parts.ts";
 import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";
 
 const GROUPS = 1;
@@ -59,88 +59,88 @@ const within = (prefix: Buffer, from: Id = 0n) => ({
 const BEHIND_NAMES = Buffer.alloc(MAX_NAME_BYTES + 1, 0xff);
 
 export class GroupsReader {
-  readonly #spread: SpreadReader;
+  readonly #parts: PartsReader;
 
-  constructor(spread: SpreadReader) {
-    this.#spread = spread;
+  constructor(parts: PartsReader) {
+    this.#parts = parts;
   }
 
   get(name: Uint8Array): Group | undefined {
-    const value = this.#spread.get(GROUPS, name);
+    const value = this.#parts.get(GROUPS, name);
     return value && groupOf(Buffer.from(name), value);
   }
 
   all(): readonly Group[] {
-    return [...this.#spread.range(GROUPS)].map(({ key, value }) => groupOf(key, value));
+    return [...this.#parts.range(GROUPS)].map(({ key, value }) => groupOf(key, value));
   }
 
   pendingAt(group: Uint8Array, id: Id): PendingEntry | undefined {
-    const value = this.#spread.get(PENDING, Buffer.concat([sized(group), idBytes(id)]));
+    const value = this.#parts.get(PENDING, Buffer.concat([sized(group), idBytes(id)]));
     return value && pendingOf(id, value);
   }
 
   /** The pending entries of all consumers, in order of id. */
   *pending(group: Uint8Array, from?: Id): Generator<PendingEntry> {
     const prefix = sized(group);
-    for (const { key, value } of this.#spread.range(PENDING, within(prefix, from)))
+    for (const { key, value } of this.#parts.range(PENDING, within(prefix, from)))
       yield pendingOf(idIn(key, prefix.length), value);
   }
 
   /** The pending entries of one consumer, in order of id. */
   *owned(group: Uint8Array, consumer: Uint8Array, from?: Id): Generator<Id> {
     const prefix = sized(group, consumer);
-    for (const { key } of this.#spread.range(OWNED, within(prefix, from))) yield idIn(key, prefix.length);
+    for (const { key } of this.#parts.range(OWNED, within(prefix, from))) yield idIn(key, prefix.length);
   }
 
   consumer(group: Uint8Array, name: Uint8Array): Consumer | undefined {
-    const value = this.#spread.get(CONSUMERS, Buffer.concat([sized(group), name]));
+    const value = this.#parts.get(CONSUMERS, Buffer.concat([sized(group), name]));
     return value && consumerOf(Buffer.from(name), value);
   }
 
   consumers(group: Uint8Array): readonly Consumer[] {
     const prefix = sized(group);
     const span = { start: prefix, end: Buffer.concat([prefix, BEHIND_NAMES]) };
-    return [...this.#spread.range(CONSUMERS, span)].map(({ key, value }) =>
+    return [...this.#parts.range(CONSUMERS, span)].map(({ key, value }) =>
       consumerOf(key.subarray(prefix.length), value),
     );
   }
 }
 
 export class Groups extends GroupsReader {
-  readonly #spread: Spread;
+  readonly #parts: CollectionParts;
 
-  constructor(spread: Spread) {
-    super(spread);
-    this.#spread = spread;
+  constructor(parts: CollectionParts) {
+    super(parts);
+    this.#parts = parts;
   }
 
   put({ name, lastId, read }: Group): void {
     const value = Buffer.allocUnsafe(ID_BYTES + 6);
     value.set(idBytes(lastId));
     value.writeUIntBE(read === undefined ? UNKNOWN : Math.min(read, MAX_READ), ID_BYTES, 6);
-    this.#spread.put(GROUPS, name, value);
+    this.#parts.put(GROUPS, name, value);
   }
 
   remove(name: Uint8Array): void {
     for (const consumer of this.consumers(name)) this.removeConsumer(name, consumer.name);
-    this.#spread.remove(GROUPS, name);
+    this.#parts.remove(GROUPS, name);
   }
 
   putConsumer(group: Uint8Array, { name, seenAt, activeAt, pending }: Consumer): void {
     const value = Buffer.allocUnsafe(18);
     let at = 0;
     for (const part of [seenAt, activeAt, pending]) at = value.writeUIntBE(part, at, 6);
-    this.#spread.put(CONSUMERS, Buffer.concat([sized(group), name]), value);
+    this.#parts.put(CONSUMERS, Buffer.concat([sized(group), name]), value);
   }
 
   /** Returns how many entries were pending for the consumer. They are not pending any more. */
   removeConsumer(group: Uint8Array, name: Uint8Array): number {
     const ids = [...this.owned(group, name)];
     for (const id of ids) {
-      this.#spread.remove(PENDING, Buffer.concat([sized(group), idBytes(id)]));
-      this.#spread.remove(OWNED, Buffer.concat([sized(group, name), idBytes(id)]));
+      this.#parts.remove(PENDING, Buffer.concat([sized(group), idBytes(id)]));
+      this.#parts.remove(OWNED, Buffer.concat([sized(group, name), idBytes(id)]));
     }
-    this.#spread.remove(CONSUMERS, Buffer.concat([sized(group), name]));
+    this.#parts.remove(CONSUMERS, Buffer.concat([sized(group), name]));
     return ids.length;
   }
 
@@ -153,9 +153,9 @@ export class Groups extends GroupsReader {
     value.writeUIntBE(deliveredAt, 0, 6);
     value.writeUInt32BE(Math.min(deliveries, MAX_DELIVERIES), 6);
     value.set(consumer, 10);
-    this.#spread.put(PENDING, Buffer.concat([sized(group), idBytes(id)]), value);
+    this.#parts.put(PENDING, Buffer.concat([sized(group), idBytes(id)]), value);
     if (!isNew) return;
-    this.#spread.put(OWNED, Buffer.concat([sized(group, consumer), idBytes(id)]));
+    this.#parts.put(OWNED, Buffer.concat([sized(group, consumer), idBytes(id)]));
     this.#count(group, consumer, 1);
   }
 
@@ -163,8 +163,8 @@ export class Groups extends GroupsReader {
   acknowledge(group: Uint8Array, id: Id): boolean {
     const old = this.pendingAt(group, id);
     if (!old) return false;
-    this.#spread.remove(PENDING, Buffer.concat([sized(group), idBytes(id)]));
-    this.#spread.remove(OWNED, Buffer.concat([sized(group, old.consumer), idBytes(id)]));
+    this.#parts.remove(PENDING, Buffer.concat([sized(group), idBytes(id)]));
+    this.#parts.remove(OWNED, Buffer.concat([sized(group, old.consumer), idBytes(id)]));
     this.#count(group, old.consumer, -1);
     return true;
   }

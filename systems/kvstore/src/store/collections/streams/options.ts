@@ -32,7 +32,7 @@ const ONE_KIND = "syntax error, MAXLEN and MINID options at the same time are no
 interface TrimmingWords {
   /** Undefined if nothing is to be trimmed. */
   readonly trimming: Trimming | undefined;
-  readonly makes: boolean;
+  readonly createsStream: boolean;
   /** For XADD. */
   readonly wanted: WantedId;
   /** The arguments behind the id. */
@@ -60,7 +60,7 @@ function wantedIdIn(word: Buffer | undefined): WantedId {
  * Parses `MAXLEN|MINID [=|~] threshold`, `LIMIT count` and, for XADD, `NOMKSTREAM`, in any order. XADD's id ends them.
  */
 export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
-  let [threshold, isLoose, makes]: [Pick<Trimming, "length" | "minId"> | undefined, boolean, boolean] = [
+  let [threshold, isApproximate, createsStream]: [Pick<Trimming, "length" | "minId"> | undefined, boolean, boolean] = [
     undefined,
     false,
     true,
@@ -74,19 +74,19 @@ export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
     if ((option === "MAXLEN" || option === "MINID") && hasValue) {
       if (threshold) throw refusal(ONE_KIND);
       const sign = at + 2 < words.length ? String(words[at + 1]) : "";
-      isLoose = sign === "~";
-      if (isLoose || sign === "=") at++;
+      isApproximate = sign === "~";
+      if (isApproximate || sign === "=") at++;
       threshold = option === "MAXLEN" ? { length: lengthIn(words[++at]) } : { minId: idIn(words[++at]) };
     } else if (option === "LIMIT" && hasValue) {
       limit = integer(words[++at]);
       if (limit < 0) throw refusal("The LIMIT argument must be >= 0.");
-    } else if (isAdd && option === "NOMKSTREAM") makes = false;
+    } else if (isAdd && option === "NOMKSTREAM") createsStream = false;
     else if (isAdd) {
       wanted = wantedIdIn(words[at++]);
       break;
     } else throw refusal("syntax error");
   }
-  return { trimming: trimmingOf(threshold, isLoose, limit, isAdd), makes, wanted, rest: words.slice(at) };
+  return { trimming: trimmingOf(threshold, isApproximate, limit, isAdd), createsStream, wanted, rest: words.slice(at) };
 }
 
 function lengthIn(word: Buffer | undefined): number {
@@ -97,16 +97,22 @@ function lengthIn(word: Buffer | undefined): number {
 
 function trimmingOf(
   threshold: Pick<Trimming, "length" | "minId"> | undefined,
-  isLoose: boolean,
+  isApproximate: boolean,
   limit: number | undefined,
   isAdd: boolean,
 ): Trimming | undefined {
   if (limit && !threshold) throw refusal("syntax error, LIMIT cannot be used without specifying a trimming strategy");
   if (!isAdd && !threshold) throw refusal("syntax error, XTRIM must be called with a trimming strategy");
-  if (limit !== undefined && !isLoose) throw refusal("syntax error, LIMIT cannot be used without the special ~ option");
+  if (limit !== undefined && !isApproximate)
+    throw refusal("syntax error, LIMIT cannot be used without the special ~ option");
   if (!threshold) return undefined;
   const { length, minId } = threshold;
-  return { length, minId, isLoose, limit: isLoose ? (limit ?? MAX_LOOSE) || undefined : undefined };
+  return {
+    length,
+    minId,
+    isApproximate: isApproximate,
+    limit: isApproximate ? (limit ?? MAX_LOOSE) || undefined : undefined,
+  };
 }
 
 export const noGroup = (key: Buffer | undefined, group: Buffer | undefined, where = ""): ReturnType<typeof refusal> =>

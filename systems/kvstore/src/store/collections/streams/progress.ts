@@ -3,40 +3,40 @@
  * are left only while no entry ahead of the group was deleted from the middle of the stream.
  */
 import type { Id } from "./ids.ts";
-import type { StreamFacts } from "./stream.ts";
+import type { StreamMeta } from "./stream.ts";
 
-interface Extent {
+interface StreamExtent {
   readonly size: number;
-  readonly facts: Omit<StreamFacts, "firstId">;
+  readonly meta: Omit<StreamMeta, "firstId">;
   /** The id of the first entry that still exists. */
   readonly oldest: Id;
 }
 
 /** A group's last id, and how many entries it had read by then. */
-interface Progress {
+interface GroupProgress {
   readonly lastId: Id;
   readonly read: number | undefined;
 }
 
-const hasGaps = (stream: Extent): boolean => {
-  const { maxDeletedId } = stream.facts;
+const hasGaps = (stream: StreamExtent): boolean => {
+  const { maxDeletedId } = stream.meta;
   return stream.size > 0 && maxDeletedId !== 0n && stream.oldest <= maxDeletedId;
 };
 
 /** How many entries were ever added up to `id`; undefined when the stream alone does not tell. */
-export function countAt(stream: Extent, id: Id): number | undefined {
-  const { size, facts } = stream;
-  if (facts.added === 0) return 0;
-  if (id === facts.lastId || (size === 0 && id < facts.lastId)) return facts.added;
-  if (id > facts.lastId || hasGaps(stream) || id > stream.oldest) return undefined;
-  return facts.added - size + (id === stream.oldest ? 1 : 0);
+export function countAt(stream: StreamExtent, id: Id): number | undefined {
+  const { size, meta } = stream;
+  if (meta.added === 0) return 0;
+  if (id === meta.lastId || (size === 0 && id < meta.lastId)) return meta.added;
+  if (id > meta.lastId || hasGaps(stream) || id > stream.oldest) return undefined;
+  return meta.added - size + (id === stream.oldest ? 1 : 0);
 }
 
 /** Whether no deleted entry may lie after `lastId`, so that the group's count can be continued. */
-const isCounted = (stream: Extent, lastId: Id): boolean => lastId > stream.facts.maxDeletedId || !hasGaps(stream);
+const isCounted = (stream: StreamExtent, lastId: Id): boolean => lastId > stream.meta.maxDeletedId || !hasGaps(stream);
 
 /** The group's count after it received the entries with these ids. */
-export function readAfter(stream: Extent, { read }: Progress, ids: readonly Id[]): number | undefined {
+export function readAfter(stream: StreamExtent, { read }: GroupProgress, ids: readonly Id[]): number | undefined {
   return ids.reduce<number | undefined>(
     (count, lastId) => (count !== undefined && isCounted(stream, lastId) ? count + 1 : countAt(stream, lastId)),
     read,
@@ -44,8 +44,8 @@ export function readAfter(stream: Extent, { read }: Progress, ids: readonly Id[]
 }
 
 /** How many entries the group has not read yet; undefined when this is unknown. */
-export function lagOf(stream: Extent, group: Progress): number | undefined {
-  const { added } = stream.facts;
+export function lagOf(stream: StreamExtent, group: GroupProgress): number | undefined {
+  const { added } = stream.meta;
   if (added === 0) return 0;
   const known = isCounted(stream, group.lastId) ? group.read : undefined;
   const read = known ?? countAt(stream, group.lastId);

@@ -1,12 +1,12 @@
 /**
  * The storage of a Redis stream: entries in order of their ids, each with fields and values. They are in rows of their
- * own (spread.ts), and the key's row holds the last id.
+ * own (parts.ts), and the key's row holds the last id.
  */
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
-import { headAt, isPacked, putHead, type SpreadHead } from "../head.ts";
+import { headAt, isPacked, putHead, type UnpackedHead } from "../head.ts";
+import { CollectionParts, newCollection, type Part, PartsReader } from "../parts.ts";
 import { itemsIn, runOf } from "../runs.ts";
-import { newSpread, type Part, Spread, SpreadReader } from "../spread.ts";
 import { ID_BYTES, type Id, idBytes, idIn, writeId } from "./ids.ts";
 
 /** The table of entries; groups.ts defines those of groups. */
@@ -21,7 +21,7 @@ export interface StreamEntry {
   readonly fields: readonly Buffer[];
 }
 
-export interface StreamFacts {
+export interface StreamMeta {
   readonly lastId: Id;
   readonly maxDeletedId: Id;
   /** How many entries were ever added. */
@@ -41,18 +41,18 @@ export interface StreamSpan {
 
 export class StreamReader {
   readonly size: number;
-  readonly facts: StreamFacts;
-  readonly spread: SpreadReader;
+  readonly meta: StreamMeta;
+  readonly parts: PartsReader;
   #oldest: Id | undefined;
 
-  constructor(spread: SpreadReader, size: number, facts: StreamFacts) {
-    this.spread = spread;
+  constructor(parts: PartsReader, size: number, meta: StreamMeta) {
+    this.parts = parts;
     this.size = size;
-    this.facts = facts;
+    this.meta = meta;
   }
 
   get(id: Id): StreamEntry | undefined {
-    const value = this.spread.get(ENTRIES, idBytes(id));
+    const value = this.parts.get(ENTRIES, idBytes(id));
     return value && { id, fields: itemsIn(value) };
   }
 
@@ -64,21 +64,21 @@ export class StreamReader {
 
   /** Finish the walk before you change anything. */
   *range({ start, end, ...query }: StreamSpan = {}): Generator<StreamEntry> {
-    const from = start !== undefined && start > this.facts.firstId ? start : this.facts.firstId;
+    const from = start !== undefined && start > this.meta.firstId ? start : this.meta.firstId;
     if (end !== undefined && from > end) return;
     const bounds = {
       start: idBytes(from),
       ...(end !== undefined && { end: idBytes(end) }),
     };
-    for (const part of this.spread.range(ENTRIES, { ...query, ...bounds })) yield entryOf(part);
+    for (const part of this.parts.range(ENTRIES, { ...query, ...bounds })) yield entryOf(part);
   }
 }
 
 const entryOf = ({ key, value }: Part): StreamEntry => ({ id: idIn(key), fields: itemsIn(value) });
 
-export const EMPTY_FACTS: StreamFacts = { lastId: 0n, maxDeletedId: 0n, added: 0, firstId: 0n };
+export const EMPTY_META: StreamMeta = { lastId: 0n, maxDeletedId: 0n, added: 0, firstId: 0n };
 
-const factsIn = (bytes: Buffer): StreamFacts => ({
+const decodeMeta = (bytes: Buffer): StreamMeta => ({
   lastId: idIn(bytes, 0),
   maxDeletedId: idIn(bytes, ID_BYTES),
   added: uint48At(bytes, 2 * ID_BYTES),
@@ -88,7 +88,7 @@ const factsIn = (bytes: Buffer): StreamFacts => ({
 /** XSETID can set any count. Higher ones are stored as this. */
 const MAX_ADDED = 2 ** 48 - 1;
 
-function factsBytes({ lastId, maxDeletedId, added, firstId }: StreamFacts): Buffer {
+function encodeMeta({ lastId, maxDeletedId, added, firstId }: StreamMeta): Buffer {
   const bytes = Buffer.allocUnsafe(3 * ID_BYTES + 6);
   writeId(bytes, lastId, 0);
   writeId(bytes, maxDeletedId, ID_BYTES);
@@ -97,36 +97,36 @@ function factsBytes({ lastId, maxDeletedId, added, firstId }: StreamFacts): Buff
   return bytes;
 }
 
-const spreadHeadAt = (space: ReadableKeyspace, key: Uint8Array): SpreadHead | undefined => {
+const streamHeadAt = (space: ReadableKeyspace, key: Uint8Array): UnpackedHead | undefined => {
   const head = headAt(space, key, "stream");
   return head && !isPacked(head) ? head : undefined;
 };
 
 export function readStream(space: ReadableKeyspace, key: Uint8Array): StreamReader | undefined {
-  const head = spreadHeadAt(space, key);
-  return head && new StreamReader(new SpreadReader(space.parts, head.id), head.size, factsIn(head.facts));
+  const head = streamHeadAt(space, key);
+  return head && new StreamReader(new PartsReader(space.parts, head.id), head.size, decodeMeta(head.typeMeta));
 }
 
 /** A stream for changes. The head is stored by `save`. An empty stream remains, with its groups and its last id. */
 export class Stream {
-  readonly spread: Spread;
+  readonly parts: CollectionParts;
   size: number;
-  facts: StreamFacts;
+  meta: StreamMeta;
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
   readonly #changes: number;
 
-  private constructor(space: Keyspace, key: Uint8Array, head: SpreadHead | undefined) {
+  private constructor(space: Keyspace, key: Uint8Array, head: UnpackedHead | undefined) {
     this.#space = space;
     this.#key = key;
-    this.spread = head ? new Spread(space.parts, head.id) : newSpread(space.parts);
+    this.parts = head ? new CollectionParts(space.parts, head.id) : newCollection(space.parts);
     this.size = head?.size ?? 0;
     this.#changes = head?.changes ?? 0;
-    this.facts = head ? factsIn(head.facts) : EMPTY_FACTS;
+    this.meta = head ? decodeMeta(head.typeMeta) : EMPTY_META;
   }
 
   static at(space: Keyspace, key: Uint8Array): Stream | undefined {
-    const head = spreadHeadAt(space, key);
+    const head = streamHeadAt(space, key);
     return head && new Stream(space, key, head);
   }
 
@@ -135,39 +135,39 @@ export class Stream {
   }
 
   get reader(): StreamReader {
-    return new StreamReader(this.spread, this.size, this.facts);
+    return new StreamReader(this.parts, this.size, this.meta);
   }
 
   append(id: Id, fields: readonly Buffer[]): void {
-    this.spread.put(ENTRIES, idBytes(id), runOf(fields));
+    this.parts.put(ENTRIES, idBytes(id), runOf(fields));
     this.size++;
-    const { maxDeletedId, added, firstId } = this.facts;
-    this.facts = { lastId: id, maxDeletedId, added: added + 1, firstId };
+    const { maxDeletedId, added, firstId } = this.meta;
+    this.meta = { lastId: id, maxDeletedId, added: added + 1, firstId };
   }
 
   /** Returns whether the entry existed. */
   remove(id: Id): boolean {
     const key = idBytes(id);
-    if (!this.spread.get(ENTRIES, key)) return false;
-    this.spread.remove(ENTRIES, key);
+    if (!this.parts.get(ENTRIES, key)) return false;
+    this.parts.remove(ENTRIES, key);
     this.size--;
-    if (id > this.facts.maxDeletedId) this.facts = { ...this.facts, maxDeletedId: id };
+    if (id > this.meta.maxDeletedId) this.meta = { ...this.meta, maxDeletedId: id };
     return true;
   }
 
   /**
    * Removes the oldest entries until `length` are left, or all below `minId`, but at most `limit`. Returns how many.
    */
-  trim({ length, minId, limit = Number.POSITIVE_INFINITY, isLoose }: Trimming): number {
+  trim({ length, minId, limit = Number.POSITIVE_INFINITY, isApproximate: isLoose }: Trimming): number {
     const max = Math.min(limit, length === undefined ? this.size : this.size - length);
     const surplus = isLoose && length !== undefined ? this.#inBlocks(max) : max;
-    if (surplus <= 0 || (minId !== undefined && minId <= this.facts.firstId)) return 0;
-    const span = { start: idBytes(this.facts.firstId), ...(minId !== undefined && { end: idBytes(minId - 1n) }) };
-    const old = [...this.spread.range(ENTRIES, { ...span, limit: surplus, keysOnly: true })];
-    for (const { key } of old) this.spread.remove(ENTRIES, key);
+    if (surplus <= 0 || (minId !== undefined && minId <= this.meta.firstId)) return 0;
+    const span = { start: idBytes(this.meta.firstId), ...(minId !== undefined && { end: idBytes(minId - 1n) }) };
+    const old = [...this.parts.range(ENTRIES, { ...span, limit: surplus, keysOnly: true })];
+    for (const { key } of old) this.parts.remove(ENTRIES, key);
     this.size -= old.length;
     const last = old.at(-1);
-    if (last) this.facts = { ...this.facts, firstId: idIn(last.key) + 1n };
+    if (last) this.meta = { ...this.meta, firstId: idIn(last.key) + 1n };
     return old.length;
   }
 
@@ -177,13 +177,13 @@ export class Stream {
    */
   #inBlocks(max: number): number {
     if (max >= this.size) return this.size;
-    const first = BLOCK - ((this.facts.added - this.size) % BLOCK);
+    const first = BLOCK - ((this.meta.added - this.size) % BLOCK);
     return max < first ? 0 : max - ((max - first) % BLOCK);
   }
 
   save(): void {
-    const { id } = this.spread;
-    const head = { id, size: this.size, changes: this.#changes + 1, facts: factsBytes(this.facts) };
+    const { id } = this.parts;
+    const head = { id, size: this.size, changes: this.#changes + 1, typeMeta: encodeMeta(this.meta) };
     putHead(this.#space, this.#key, "stream", head);
   }
 }
@@ -194,5 +194,5 @@ export interface Trimming {
   readonly minId?: Id | undefined;
   readonly limit?: number | undefined;
   /** Whether a few more than `length` may remain. */
-  readonly isLoose?: boolean;
+  readonly isApproximate?: boolean;
 }

@@ -1,0 +1,60 @@
+/** Formats and parses the "record": the Lease annotation that holds the in-sync set and the cluster's id, as JSON. */
+import type { ObservedLease, ReplicationMode } from "../types.ts";
+import type { InSyncSet } from "./messages.ts";
+
+export interface InSyncRecord extends InSyncSet {
+  /** Chosen once, when a cluster first starts. */
+  readonly dataId: string;
+}
+
+export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncSet): string {
+  const { epoch, version, members, isPromised } = set;
+  return JSON.stringify({
+    dataId,
+    mode,
+    epoch,
+    version,
+    members: [...members].sort(),
+    ...(isPromised && { isPromised }),
+  });
+}
+
+/** Caches the last parsed record: it is read many times a second, and hardly ever changes. */
+let last: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };
+
+/** Undefined if there is no record or if it is corrupt. In both cases the rule for a lost record applies. */
+export function readRecord(record: ObservedLease | undefined, annotation: string): InSyncRecord | undefined {
+  const text = record?.annotations[annotation];
+  if (text === undefined) return undefined;
+  if (text !== last.text) last = { text, record: parseRecord(text) };
+  return last.record;
+}
+
+function parseRecord(text: string): InSyncRecord | undefined {
+  try {
+    const { dataId, epoch, version, members, isPromised } = JSON.parse(text) as Record<string, unknown>;
+    if (typeof dataId !== "string" || !Number.isInteger(epoch) || !Number.isInteger(version)) return undefined;
+    if (!Array.isArray(members) || !members.every((member) => typeof member === "string")) return undefined;
+    const set = { epoch: epoch as number, version: version as number, members };
+    return { dataId, ...set, ...(isPromised === true && { isPromised }) };
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Identifies a write of the Lease, ordered by (epoch, renewal). It only grows, unless someone puts an older copy in the
+ * Lease's place.
+ */
+export interface LeaseVersion {
+  readonly epoch: number;
+  readonly renewal: number;
+}
+
+export function newerVersion(a: LeaseVersion, b: LeaseVersion | undefined): LeaseVersion {
+  return b === undefined || a.epoch > b.epoch || (a.epoch === b.epoch && a.renewal >= b.renewal) ? a : b;
+}
+
+export function isNewer(a: InSyncSet, b: InSyncSet | undefined): boolean {
+  return b === undefined || a.epoch > b.epoch || (a.epoch === b.epoch && a.version > b.version);
+}

@@ -1,0 +1,107 @@
+/** Tracks whether the disk is full (ENOSPC). While it is, writes wait, new proposals are refused, and reads go on. */
+import { fullDiskMs } from "../core/in-sync.ts";
+import { LeaseLogError } from "../errors.ts";
+import type { LogClock, LogSink, LogTiming } from "../options.ts";
+
+const RETRY_MS = 250;
+
+export class DiskFullTracker {
+  readonly #dir: string;
+  readonly #clock: LogClock;
+  readonly #logger: LogSink;
+  /** Number of log writes that wait for room. */
+  #waiting = 0;
+  #isSystemFull = false;
+  #reviewed = false;
+  #fullSince: number | undefined;
+  #isFlushed = true;
+  #isStopped = false;
+
+  constructor(dir: string, clock: LogClock, logger: LogSink) {
+    this.#dir = dir;
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Why nothing can be written now; undefined while there is room. */
+  get problem(): string | undefined {
+    return this.#waiting === 0
+      ? undefined
+      : `the disk that holds ${this.#dir} is full; what was acknowledged is safe, and writes go on once there is room`;
+  }
+
+  /** Whether the log or the system has been without room for so long that another node should lead. */
+  isFullForLong(timing: Pick<LogTiming, "slowReplicaMs">): boolean {
+    return this.#fullSince !== undefined && this.#clock.now() - this.#fullSince > fullDiskMs(timing);
+  }
+
+  /** Called when a write begins to wait for room, and when it has finally succeeded. */
+  readonly setWaiting = (isWaiting: boolean): void => {
+    const wasFull = this.#waiting > 0;
+    this.#waiting += isWaiting ? 1 : -1;
+    this.#remember();
+    const isFull = this.#waiting > 0;
+    if (isFull === wasFull) return;
+    if (isFull) this.#logger.error({ dir: this.#dir }, "the disk is full: writes wait, reads continue");
+    else this.#logger.info({ dir: this.#dir }, "the disk has room again: writes continue");
+  };
+
+  /**
+   * Notes whether a flush of the state succeeded. Only the first of several failures is logged. What a failed flush
+   * lacks is still in the log, which is then not shortened.
+   */
+  recordFlush(error?: unknown): void {
+    if (error !== undefined && this.#isFlushed)
+      this.#logger.warn({ error: String(error) }, "the state was not flushed");
+    this.#isFlushed = error === undefined;
+  }
+
+  /** Whether the log or the system lacks room; undefined if that has not changed since the last call. */
+  pollChange(isSystemFull: boolean): boolean | undefined {
+    this.#isSystemFull = isSystemFull;
+    this.#remember();
+    const isFull = this.#fullSince !== undefined;
+    if (isFull === this.#reviewed) return undefined;
+    this.#reviewed = isFull;
+    return isFull;
+  }
+
+  #remember(): void {
+    const isFull = this.#waiting > 0 || this.#isSystemFull;
+    this.#fullSince = isFull ? (this.#fullSince ?? this.#clock.now()) : undefined;
+  }
+
+  /** The error to refuse proposals with; undefined while there is room. */
+  get refusal(): LeaseLogError | undefined {
+    const { problem } = this;
+    return problem === undefined ? undefined : new LeaseLogError("disk-full", `nothing was written: ${problem}`);
+  }
+
+  /**
+   * Runs the write, and repeats it for as long as it fails for lack of room. Rejects with any other error; after
+   * `stop`, also with lack of room.
+   */
+  async retryWhileFull(write: () => Promise<void>): Promise<void> {
+    for (let wasFull = false; ; wasFull = true) {
+      try {
+        await write();
+        if (wasFull) this.setWaiting(false);
+        return;
+      } catch (error) {
+        if (!isNoSpace(error) || this.#isStopped) throw error;
+        if (!wasFull) this.setWaiting(true);
+        await new Promise<void>((resolve) => void this.#clock.after(RETRY_MS, resolve));
+      }
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+}
+
+export function isNoSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const code = "code" in error ? error.code : undefined;
+  return code === "ENOSPC" || code === "EDQUOT" || code === "disk-full";
+}

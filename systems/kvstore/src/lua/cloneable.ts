@@ -1,0 +1,42 @@
+/** Lua values in a form that can be sent to another thread. Functions and tokens become nil. */
+import { LuaTable } from "./table.ts";
+import type { Value } from "./values.ts";
+
+export type Cloneable = undefined | boolean | number | string | CloneableTable;
+
+interface CloneableTable {
+  readonly items: Cloneable[];
+  /** The keys that are not among the items, with their values. */
+  readonly entries: [key: Cloneable, value: Cloneable][];
+}
+
+/** A table may contain itself, so `known` has the tables that were met before. */
+export function toCloneable(value: Value, known = new Map<LuaTable, CloneableTable>()): Cloneable {
+  if (typeof value === "function") return undefined;
+  if (!(value instanceof LuaTable)) return value;
+  if (value.type !== "table") return undefined;
+  const before = known.get(value);
+  if (before) return before;
+  const plain: CloneableTable = { items: [], entries: [] };
+  known.set(value, plain);
+  for (const item of value.items) plain.items.push(toCloneable(item, known));
+  for (let entry = value.next(value.length || undefined); entry; entry = value.next(entry[0]))
+    plain.entries.push([toCloneable(entry[0], known), toCloneable(entry[1], known)]);
+  return plain;
+}
+
+/** The inverse of `toCloneable`. */
+export function fromCloneable(plain: Cloneable, known = new Map<CloneableTable, LuaTable>()): Value {
+  if (typeof plain !== "object") return plain;
+  const before = known.get(plain);
+  if (before) return before;
+  const table = new LuaTable();
+  known.set(plain, table);
+  for (const [i, item] of plain.items.entries()) table.set(i + 1, fromCloneable(item, known));
+  for (const [key, value] of plain.entries) {
+    const made = fromCloneable(key, known);
+    // A function can't be a key in another thread.
+    if (made !== undefined) table.set(made, fromCloneable(value, known));
+  }
+  return table;
+}

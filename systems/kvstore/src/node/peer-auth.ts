@@ -1,0 +1,164 @@
+/**
+ * Authentication between members: they prove to each other that they know a shared secret. Older versions know no
+ * secret and cannot do this. So while a kvstore is upgraded from such a version, members without proof are admitted
+ * too, until each member has proven itself to the primary.
+ *
+ * An annotation of the Lease records the rule. A new kvstore demands proof from the start. If the annotation is
+ * missing, the primary writes `required` as soon as all members have proven themselves, and no program takes that back.
+ * Only someone who may write to the Lease can: the value `optional`, set by hand, admits members without proof again.
+ */
+import type { Candidacy, ObservedLease, ReplicatedLogOptions } from "@coracle/lease-log";
+import type { Election, Logger, Peer, SharedSecret } from "@coracle/pod";
+import { messageOf } from "../errors.ts";
+
+export const PROOF_ANNOTATION = "coracle.dev/members-proof";
+const POLL_MS = 1000;
+
+type Proof = NonNullable<ReplicatedLogOptions["proof"]>;
+type SecretState = ReturnType<SharedSecret["state"]>;
+type AuthStatus = Pick<ObservedLease, "epoch" | "annotations"> | undefined;
+
+export interface PeerAuthOptions {
+  readonly id: string;
+  /** The name of the StatefulSet. */
+  readonly set: string;
+  readonly secret: Pick<SharedSecret, "values" | "state">;
+  /** A function, because the election is created after this object and needs it for its candidacy. */
+  readonly election: () => Pick<Election, "observed" | "term" | "annotate">;
+  /** The lowest number of a pod of this member's shard; default 0. */
+  readonly firstOrdinal?: number;
+  readonly peers: () => readonly Pick<Peer, "id">[];
+  readonly logger: Logger;
+}
+
+export class PeerAuthRollout {
+  readonly #options: PeerAuthOptions;
+  /** Whether each member proved itself when it was last dialled. */
+  readonly #proven = new Map<string, boolean>();
+  #timer: NodeJS.Timeout | undefined;
+  #lastMessage = "";
+
+  constructor(options: PeerAuthOptions) {
+    this.#options = options;
+  }
+
+  readonly proof: Proof = {
+    secrets: () => this.#options.secret.values(),
+    isRequired: () => isProofRequired(this.#options.secret.state(), this.#options.election().observed),
+    dialled: (peer, isProven) => void this.#proven.set(peer, isProven),
+  };
+
+  /** Why this member may not become the primary now; undefined if it may. */
+  abstention(record: ObservedLease | undefined): string | undefined {
+    const state = this.#options.secret.state();
+    if (state === "unknown") return "the secret that the members share is not read yet";
+    return state === "absent" && isProofRequired(state, record) ? STATUS_MESSAGES.shutOut : undefined;
+  }
+
+  /** Adds the annotation to the candidacy if there is no Lease yet. */
+  annotate(record: ObservedLease | undefined, candidacy: Candidacy): Candidacy {
+    if (this.#options.secret.state() !== "known" || hasLease(record) || "abstain" in candidacy) return candidacy;
+    return { ...candidacy, annotations: { ...candidacy.annotations, [PROOF_ANNOTATION]: "required" } };
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.check(), POLL_MS);
+    this.#timer.unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Checks the members once. Never rejects. */
+  async check(): Promise<void> {
+    const { secret, id, set, peers, firstOrdinal, logger } = this.#options;
+    const election = this.#options.election();
+    const isProven = (name: string): boolean => name === id || this.#proven.get(name) === true;
+    const waitsFor = unprovenMembers(set, [id, ...peers().map((peer) => peer.id)], isProven, firstOrdinal);
+    const word = statusMessageOf(secret.state(), election.observed, waitsFor);
+    // Each member has its own view of the others. Only the primary's view counts.
+    if (word === undefined || ((word === "open" || word === "allProven") && !election.term)) return;
+    if (word === "allProven" && !(await this.#demandProof())) return;
+    if (STATUS_MESSAGES[word] === this.#lastMessage) return;
+    this.#lastMessage = STATUS_MESSAGES[word];
+    logger[word === "allProven" ? "info" : "warn"](STATUS_MESSAGES[word], word === "open" ? { waitsFor } : {});
+  }
+
+  /**
+   * Demands proof from all members from now on. Returns false if the Lease could not be written; the next check will
+   * try again.
+   */
+  #demandProof(): Promise<boolean> {
+    const change = (now: Readonly<Record<string, string>>) => ({
+      [PROOF_ANNOTATION]: now[PROOF_ANNOTATION] ?? "required",
+    });
+    return this.#options
+      .election()
+      .annotate(change)
+      .then(
+        () => true,
+        (error: unknown) => {
+          this.#options.logger.debug("the Lease does not demand proof yet", { reason: messageOf(error) });
+          return false;
+        },
+      );
+  }
+}
+
+/** Messages for the operator. Each is logged once. */
+const STATUS_MESSAGES = {
+  unprotected:
+    "Members don't prove who they are: whoever reaches the replication port can take part. Apply the manifests of this version.",
+  shutOut: "The other members demand proof, and the Secret for it can't be read. Apply the manifests of this version.",
+  optional: `Members without proof are let in, as the annotation ${PROOF_ANNOTATION} of the Lease says.`,
+  open: "Members without proof are let in until all are upgraded.",
+  allProven: "All members have proven themselves: from now on nobody else is let in.",
+} as const;
+
+const hasLease = (record: AuthStatus): boolean => record !== undefined && record.epoch > 0;
+
+/**
+ * Without a Lease there can be no older primary, so proof can be demanded at once. Without a secret this member cannot
+ * give proof, so it demands none unless the annotation does.
+ */
+export function isProofRequired(secret: SecretState, record: AuthStatus): boolean {
+  const proof = record?.annotations[PROOF_ANNOTATION];
+  if (proof !== undefined) return proof !== "optional";
+  return secret !== "absent" && !hasLease(record);
+}
+
+/** The message that describes the present state; undefined if everything is as it should be. */
+export function statusMessageOf(
+  secret: SecretState,
+  record: AuthStatus,
+  waitsFor: readonly string[],
+): keyof typeof STATUS_MESSAGES | undefined {
+  const isRequired = isProofRequired(secret, record);
+  if (secret === "absent") return isRequired ? "shutOut" : "unprotected";
+  if (isRequired || secret === "unknown") return undefined;
+  if (record?.annotations[PROOF_ANNOTATION] !== undefined) return "optional";
+  return waitsFor.length > 0 ? "open" : "allProven";
+}
+
+/** The most names in a log line, however high the numbers of the pods are. */
+const MAX_NAMED = 10;
+
+/**
+ * Members that have not proven themselves yet. Every number below the highest visible one counts, even if that member
+ * is absent: an update starts at the highest number, so an absent member may come back in the old version. Members
+ * above the highest number were removed by scaling down.
+ */
+export function unprovenMembers(
+  set: string,
+  shown: readonly string[],
+  isProven: (name: string) => boolean,
+  first = 0,
+): readonly string[] {
+  const numbers = shown.filter((name) => name.startsWith(`${set}-`)).map((name) => Number(name.slice(set.length + 1)));
+  const highest = Math.max(...numbers.filter(Number.isInteger), -1);
+  const missing: string[] = [];
+  for (let n = first; n <= highest && missing.length < MAX_NAMED; n++)
+    if (!isProven(`${set}-${n}`)) missing.push(`${set}-${n}`);
+  return missing;
+}

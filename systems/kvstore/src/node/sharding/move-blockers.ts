@@ -1,0 +1,39 @@
+/** The reasons why a shard can't send or receive hash slots now, such as async mode, a backup or a full disk. */
+import type { ReplicatedLog } from "@coracle/lease-log";
+import type { Backend } from "../../server/backend.ts";
+import type { MoveBlockers } from "../../shards/status.ts";
+import { SHARDS_VERSION } from "../../store/versions.ts";
+
+export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
+  readonly log: Pick<ReplicatedLog, "status" | "canRead" | "subscribe">;
+}
+
+export function moveBlockersOf(
+  backend: ShardBackend,
+  shard: number,
+  { isHeld, wouldOverflow }: { readonly isHeld: boolean; readonly wouldOverflow: boolean },
+): MoveBlockers {
+  const { store, log, disk } = backend;
+  const obstacle =
+    whyNotSharded(backend, shard) ??
+    (log.status().mode === "async" ? ASYNC : undefined) ??
+    (isHeld || store.staged ? "a backup or restore is under way" : undefined);
+  return { obstacle, noRoom: disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined) };
+}
+
+const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";
+const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a handover; set it to sync";
+
+/** Why this group can't become a shard yet. */
+export function whyNotSharded({ store, log }: ShardBackend, shard: number): string | undefined {
+  const { ownership } = store;
+  const isNew = ownership.record === undefined;
+  // The first record ends the way back for good, so then it is not enough that no older member is connected.
+  const older = log
+    .status()
+    .replicas.filter(
+      ({ state, commandsVersion }) => commandsVersion < SHARDS_VERSION && (isNew || state !== "connecting"),
+    );
+  if (older.length > 0) return `${older.map(({ id }) => id).join(", ")} must run a version that knows shards`;
+  return isNew ? ownership.whyNotJoin(shard) : undefined;
+}

@@ -1,0 +1,68 @@
+/** How much the server's counters have grown in the last second, and since they were reset. */
+import { getHeapStatistics } from "node:v8";
+import type { ServerStats } from "../stats.ts";
+
+const POLL_MS = 1000;
+
+/** Memory that this process uses for objects and buffers. */
+export function usedBytes(): number {
+  const { used_heap_size, external_memory } = getHeapStatistics();
+  return used_heap_size + external_memory;
+}
+
+const difference = (after: Readonly<ServerStats>, before: Readonly<ServerStats>, factor = 1): ServerStats => {
+  const grown = { ...after };
+  for (const name of Object.keys(grown) as (keyof ServerStats)[]) grown[name] = (after[name] - before[name]) * factor;
+  return grown;
+};
+
+export class CounterRates {
+  readonly #stats: Readonly<ServerStats>;
+  readonly #timer: NodeJS.Timeout;
+  #zero: Readonly<ServerStats>;
+  #last: Readonly<ServerStats>;
+  #lastAt = performance.now();
+  #perSecond: ServerStats;
+  #peakBytes = usedBytes();
+
+  constructor(stats: Readonly<ServerStats>) {
+    this.#stats = stats;
+    this.#zero = { ...stats };
+    this.#last = { ...stats };
+    this.#perSecond = difference(stats, stats);
+    this.#timer = setInterval(() => this.#sample(), POLL_MS).unref();
+  }
+
+  /** The growth since the last reset. */
+  get total(): ServerStats {
+    return difference(this.#stats, this.#zero);
+  }
+
+  /** The growth per second, measured over the last second. */
+  get perSecond(): Readonly<ServerStats> {
+    return this.#perSecond;
+  }
+
+  /** The most memory that was in use at any second. */
+  get peakBytes(): number {
+    this.#peakBytes = Math.max(this.#peakBytes, usedBytes());
+    return this.#peakBytes;
+  }
+
+  reset(): void {
+    this.#zero = { ...this.#stats };
+    this.#peakBytes = usedBytes();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  #sample(): void {
+    const now = performance.now();
+    this.#perSecond = difference(this.#stats, this.#last, 1000 / (now - this.#lastAt));
+    this.#last = { ...this.#stats };
+    this.#lastAt = now;
+    this.#peakBytes = Math.max(this.#peakBytes, usedBytes());
+  }
+}

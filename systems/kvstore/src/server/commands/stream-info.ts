@@ -1,0 +1,201 @@
+/** XPENDING and XINFO: information about streams and their groups. */
+import { NO_LIST, type Reply, ReplyError, ReplyMap } from "../../reply.ts";
+import { type Args, integer, keyword, refusal } from "../../store/collections/arguments.ts";
+import { type Group, GroupsReader } from "../../store/collections/streams/groups.ts";
+import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
+import { boundIn, noGroup, noGroupOf, wrongSubcommand } from "../../store/collections/streams/options.ts";
+import { lagOf } from "../../store/collections/streams/progress.ts";
+import { entryReply } from "../../store/collections/streams/replies.ts";
+import { BLOCK, readStream, type StreamReader } from "../../store/collections/streams/stream.ts";
+import type { ReadableKeyspace } from "../../store/keyspace.ts";
+import type { ReadCommand } from "../command.ts";
+import { container, type Subcommands } from "./container.ts";
+
+function groupOf(space: ReadableKeyspace, key: Buffer | undefined, name: Buffer | undefined) {
+  const stream = readStream(space, key as Buffer);
+  const groups = stream && new GroupsReader(stream.parts);
+  const group = groups?.get(name as Buffer);
+  if (!groups || !group) throw noGroup(key, name);
+  return { stream, groups, group };
+}
+
+interface PendingSpan {
+  readonly minIdle: number;
+  readonly start: Id;
+  readonly end: Id;
+  readonly maxCount: number;
+  readonly consumer: Buffer | undefined;
+}
+
+/** [IDLE ms] start end count [consumer] */
+function pendingSpan(words: Args): PendingSpan | undefined {
+  if (words.length === 0) return undefined;
+  if (words.length < 3 || words.length > 6) throw refusal("syntax error");
+  const hasIdle = keyword(words[0]) === "IDLE";
+  const minIdle = hasIdle ? integer(words[1]) : 0;
+  if (hasIdle && words.length < 5) throw refusal("syntax error");
+  const [first, last, limit, consumer] = hasIdle ? words.slice(2) : words;
+  const maxCount = Math.max(0, integer(limit));
+  return { minIdle, start: boundIn(first, false), end: boundIn(last, true), maxCount, consumer };
+}
+
+/** XPENDING key group [[IDLE ms] start end count [consumer]] */
+const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
+  const span = pendingSpan(words);
+  const { groups, group } = groupOf(space, key, name);
+  if (!span) return summary(groups, group);
+  const rows: Reply[] = [];
+  for (const entry of groups.pending(group.name, span.start)) {
+    if (entry.id > span.end || rows.length >= span.maxCount) break;
+    const age = space.now - entry.deliveredAt;
+    if (age < span.minIdle || (span.consumer && Buffer.compare(span.consumer, entry.consumer) !== 0)) continue;
+    rows.push([textOfId(entry.id), entry.consumer, Math.max(0, age), entry.deliveries]);
+  }
+  return rows;
+};
+
+function summary(groups: GroupsReader, { name }: Group): Reply {
+  let [total, first, last]: [number, Id, Id] = [0, LAST_ID, 0n];
+  for (const { id } of groups.pending(name)) {
+    total++;
+    if (id < first) first = id;
+    last = id;
+  }
+  if (total === 0) return [0, null, null, NO_LIST];
+  const consumers = groups.consumers(name).filter((consumer) => consumer.pending > 0);
+  return [total, textOfId(first), textOfId(last), consumers.map((one) => [one.name, String(one.pending)])];
+}
+
+type Info = (space: ReadableKeyspace, args: Args) => Reply;
+
+/** [FULL [COUNT n]]: how many entries to show of each list. Undefined without FULL. */
+function fullLimit(word: Buffer | undefined, [full, option, value, ...more]: Args): number | undefined {
+  if (!full) return undefined;
+  const isCounted = option !== undefined;
+  if (keyword(full) !== "FULL" || more.length > 0 || (isCounted && (keyword(option) !== "COUNT" || !value)))
+    throw wrongSubcommand(word, "XINFO");
+  const count = isCounted ? integer(value) : DEFAULT_SHOWN;
+  return count === 0 ? Number.POSITIVE_INFINITY : count < 0 ? DEFAULT_SHOWN : count;
+}
+
+const DEFAULT_SHOWN = 10;
+
+const infoStream: Info = (space, [word, key, ...words]) => {
+  const stream = readStream(space, key as Buffer);
+  if (!stream) return new ReplyError("ERR no such key");
+  const limit = fullLimit(word, words);
+  const { meta: facts, size } = stream;
+  const groups = new GroupsReader(stream.parts);
+  const common: [Reply, Reply][] = [
+    ["length", size],
+    // Derived from the size, as if entries were stored in nodes of this many, like in Redis. Here each entry is a row.
+    ["radix-tree-keys", Math.ceil(size / BLOCK)],
+    ["radix-tree-nodes", Math.ceil(size / BLOCK) + 1],
+    ["last-generated-id", textOfId(facts.lastId)],
+    ["max-deleted-entry-id", textOfId(facts.maxDeletedId)],
+    ["entries-added", facts.added],
+    ["recorded-first-entry-id", textOfId(stream.oldest)],
+  ];
+  if (limit === undefined) {
+    const [oldest, newest] = [first(stream, false), first(stream, true)];
+    return new ReplyMap([
+      ...common,
+      ["groups", groups.all().length],
+      ["first-entry", oldest ? entryReply(oldest) : null],
+      ["last-entry", newest ? entryReply(newest) : null],
+    ]);
+  }
+  return new ReplyMap([
+    ...common,
+    ["entries", [...stream.range({ limit })].map(entryReply)],
+    ["groups", groups.all().map((group) => fullGroup(stream, groups, group, limit))],
+  ]);
+};
+
+const first = (stream: StreamReader, isReverse: boolean) => [...stream.range({ limit: 1, isReverse })][0];
+
+function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, limit: number): Reply {
+  const waiting = [...groups.pending(group.name)];
+  const consumers = groups.consumers(group.name).map(({ name, seenAt, activeAt, pending: owned }): Reply => {
+    const entries = waiting.filter(({ consumer }) => consumer.equals(name)).slice(0, limit);
+    return new ReplyMap([
+      ["name", name],
+      ["seen-time", seenAt],
+      ["active-time", activeAt || -1],
+      ["pel-count", owned],
+      ["pending", entries.map(({ id, deliveredAt, deliveries }) => [textOfId(id), deliveredAt, deliveries])],
+    ]);
+  });
+  return new ReplyMap([
+    ["name", group.name],
+    ["last-delivered-id", textOfId(group.lastId)],
+    ["entries-read", group.read ?? null],
+    ["lag", lagOf(stream, group) ?? null],
+    ["pel-count", waiting.length],
+    [
+      "pending",
+      waiting
+        .slice(0, limit)
+        .map(({ id, consumer, deliveredAt, deliveries }) => [textOfId(id), consumer, deliveredAt, deliveries]),
+    ],
+    ["consumers", consumers],
+  ]);
+}
+
+const infoGroups: Info = (space, [, key]) => {
+  const stream = readStream(space, key as Buffer);
+  if (!stream) return new ReplyError("ERR no such key");
+  const groups = new GroupsReader(stream.parts);
+  return groups.all().map((group): Reply => {
+    const consumers = groups.consumers(group.name);
+    return new ReplyMap([
+      ["name", group.name],
+      ["consumers", consumers.length],
+      ["pending", consumers.reduce((sum, consumer) => sum + consumer.pending, 0)],
+      ["last-delivered-id", textOfId(group.lastId)],
+      ["entries-read", group.read ?? null],
+      ["lag", lagOf(stream, group) ?? null],
+    ]);
+  });
+};
+
+const infoConsumers: Info = (space, [, key, name]) => {
+  const stream = readStream(space, key as Buffer);
+  if (!stream) return new ReplyError("ERR no such key");
+  const groups = new GroupsReader(stream.parts);
+  if (!groups.get(name as Buffer)) throw noGroupOf(key, name);
+  return groups.consumers(name as Buffer).map(
+    ({ name: who, pending: owned, seenAt, activeAt }): Reply =>
+      new ReplyMap([
+        ["name", who],
+        ["pending", owned],
+        ["idle", space.now - seenAt],
+        ["inactive", activeAt ? space.now - activeAt : -1],
+      ]),
+  );
+};
+
+const INFO: Subcommands<Info> = {
+  STREAM: { arity: -3, run: infoStream },
+  GROUPS: { arity: 3, run: infoGroups },
+  CONSUMERS: { arity: 4, run: infoConsumers },
+};
+
+export const STREAM_INFO_COMMANDS: readonly ReadCommand[] = [
+  {
+    kind: "read",
+    name: "xpending",
+    arity: -3,
+    keys: [1, 1, 1],
+    summary: "Tells which entries are not acknowledged.",
+    run: pending,
+  },
+  {
+    kind: "read",
+    name: "xinfo",
+    arity: -2,
+    keys: [2, 2, 1],
+    summary: "Tells about a stream, its groups and consumers.",
+    ...container("xinfo", INFO),
+  },
+];

@@ -1,0 +1,126 @@
+/** Settings that CONFIG SET changes while the server runs. They only affect this member, and are lost when it stops. */
+import { parseInteger } from "../store/numbers.ts";
+
+const MAX_LONG = 2n ** 63n - 1n;
+
+/** Applies the value. Returns the reason if the value is invalid. */
+type Setter = (text: string) => string | undefined;
+
+interface Setting {
+  readonly set: Setter;
+  text: string;
+}
+
+/**
+ * Redis' settings for storing values in memory: the name, its older name, and the default. They have no effect here,
+ * but some programs set them when they start.
+ */
+const KEEPING: readonly (readonly [name: string, older: string | undefined, value: number])[] = [
+  ["hash-max-listpack-entries", "hash-max-ziplist-entries", 512],
+  ["hash-max-listpack-value", "hash-max-ziplist-value", 64],
+  ["zset-max-listpack-entries", "zset-max-ziplist-entries", 128],
+  ["zset-max-listpack-value", "zset-max-ziplist-value", 64],
+  ["list-max-listpack-size", "list-max-ziplist-size", -2],
+  ["list-compress-depth", undefined, 0],
+  ["set-max-intset-entries", undefined, 512],
+  ["set-max-listpack-entries", undefined, 128],
+  ["set-max-listpack-value", undefined, 64],
+  ["stream-node-max-entries", undefined, 100],
+  ["stream-node-max-bytes", undefined, 4096],
+  ["hll-sparse-max-bytes", undefined, 3000],
+];
+
+export class RuntimeConfig {
+  /** Calls that take at least this long are in SLOWLOG. Negative: none are. */
+  slowerThanMicros = 10_000;
+  slowLogLength = 128;
+  /** Calls that take at least this long are in LATENCY. 0: none are. */
+  spikeMs = 0;
+  measuresLatency = true;
+  percentiles: readonly number[] = [50, 99, 99.9];
+  /** How many keys are remembered for clients that use tracking. 0: no limit. */
+  maxTrackedKeys = 1_000_000;
+  denialsLength = 128;
+  /** Once a script has run for this long, commands that wait for its end are refused. 0: they always wait. */
+  busyMs = 5000;
+  readonly #settings = new Map<string, Setting>();
+
+  constructor() {
+    this.#number("slowlog-log-slower-than", -1n, 10_000, (value) => {
+      this.slowerThanMicros = value;
+    });
+    this.#number("slowlog-max-len", 0n, 128, (value) => {
+      this.slowLogLength = value;
+    });
+    this.#number("latency-monitor-threshold", 0n, 0, (value) => {
+      this.spikeMs = value;
+    });
+    this.#number("tracking-table-max-keys", 0n, 1_000_000, (value) => {
+      this.maxTrackedKeys = value;
+    });
+    this.#number("acllog-max-len", 0n, 128, (value) => {
+      this.denialsLength = value;
+    });
+    this.#number("busy-reply-threshold", 0n, 5000, (value) => {
+      this.busyMs = value;
+    });
+    this.#alias("lua-time-limit", "busy-reply-threshold");
+    for (const [name, older, value] of KEEPING) {
+      this.#number(name, value < 0 ? -(2n ** 31n) : 0n, value, () => {});
+      if (older) this.#alias(older, name);
+    }
+    this.#add("latency-tracking", "yes", (text) => {
+      const word = text.toLowerCase();
+      if (word !== "yes" && word !== "no") return "argument must be 'yes' or 'no'";
+      this.measuresLatency = word === "yes";
+      return undefined;
+    });
+    this.#add("latency-tracking-info-percentiles", "50 99 99.9", (text) => this.#setPercentiles(text));
+  }
+
+  /** The values by name, as CONFIG GET shows them. */
+  get texts(): Readonly<Record<string, string>> {
+    return Object.fromEntries([...this.#settings].map(([name, { text }]) => [name, text]));
+  }
+
+  has(name: string): boolean {
+    return this.#settings.has(name);
+  }
+
+  /** Changes a setting. Returns the reason if the value is invalid. */
+  set(name: string, text: string): string | undefined {
+    const setting = this.#settings.get(name);
+    const problem = setting?.set(text);
+    if (setting && problem === undefined) setting.text = text.toLowerCase();
+    return problem;
+  }
+
+  #add(name: string, text: string, set: Setter): void {
+    this.#settings.set(name, { text, set });
+  }
+
+  #alias(older: string, name: string): void {
+    this.#settings.set(older, this.#settings.get(name) as Setting);
+  }
+
+  #number(name: string, min: bigint, value: number, take: (value: number) => void): void {
+    this.#add(name, String(value), (text) => {
+      const given = parseInteger(Buffer.from(text));
+      if (given === undefined) return "argument couldn't be parsed into an integer";
+      if (given < min) return `argument must be between ${min} and ${MAX_LONG} inclusive`;
+      take(Number(given));
+      return undefined;
+    });
+  }
+
+  #setPercentiles(text: string): string | undefined {
+    const words = text.split(" ").filter(Boolean);
+    if (!words.every((word) => /^\d+(\.\d+)?$/.test(word)))
+      return "Invalid latency-tracking-info-percentiles parameters";
+    const values = words.map(Number);
+    if (values.some((value) => value > 100))
+      return "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]";
+    this.percentiles = values;
+    return undefined;
+  }
+}

@@ -1,0 +1,28 @@
+/** Tells the clients that depend on a slot that it has moved to another shard. */
+import { PushMessage } from "../../reply.ts";
+import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
+import { wrongSlotReply } from "../cluster/wrong-slot.ts";
+import type { ServerContext } from "./context.ts";
+import type { Session } from "./session.ts";
+
+export function notifySlotsMoved({ sessions, waiters, watchers, tracking }: ServerContext, slots: SlotRanges): void {
+  const table = slotTable(slots);
+  const hasLeft = (key: Buffer): boolean => table[slotOf(key)] === 1;
+  for (const session of sessions) {
+    const awaited = waiters.keysOf(session).find(hasLeft);
+    if (awaited) waiters.end(session, wrongSlotReply(slotOf(awaited)));
+    for (const [key, , database] of session.transaction.watched) if (hasLeft(key)) watchers.changed(database, key);
+    unsubscribe(session, hasLeft);
+  }
+  // This member no longer learns when these keys change, so clients must not keep them in their caches.
+  tracking.changedAll();
+}
+
+/** Clients take a SUNSUBSCRIBE that they have not asked for as the sign to subscribe at the new owner. */
+function unsubscribe(session: Session, hasLeft: (channel: Buffer) => boolean): void {
+  const { shard } = session.subscriptions;
+  for (const name of [...shard].map((id) => Buffer.from(id, "latin1")).filter(hasLeft)) {
+    session.server.channels.unsubscribe(session, "shard", name);
+    session.push(new PushMessage(["sunsubscribe", name, shard.size]));
+  }
+}

@@ -1,0 +1,303 @@
+/**
+ * Inserts into and removes from the counted B+ tree of a large list or sorted set (counted-btree-reader.ts). Nearly all
+ * changes affect a single leaf. The others split nodes, add a root above them, or remove nodes.
+ */
+import { type Span, setUint48, sizedLength, spanOf, viewOf, writeSized } from "../bytes.ts";
+import {
+  CHILD_BYTES,
+  type Child,
+  COUNTS,
+  CountedBTreeReader,
+  ID_BYTES,
+  InnerNode,
+  NODES,
+  type Root,
+} from "./counted-btree-reader.ts";
+import type { CollectionParts } from "./parts.ts";
+import { compareAt, endOf, fits, itemsIn, runOf, type Side, spliced, splitToFit, startOf, startsIn } from "./runs.ts";
+
+const NOTHING = Buffer.alloc(0);
+const EMPTY = spanOf(NOTHING);
+
+/** A leaf and the path to it. */
+interface LeafPath {
+  /** The inner nodes from the root down, each with the child that the path takes. Their counts may be changed. */
+  readonly steps: readonly (readonly [node: InnerNode, child: number])[];
+  readonly leaf: number;
+  /** How many items the leaf has. */
+  readonly count: number;
+}
+
+/** Changes are written to the parts at once. The caller must store the new root in the collection's head. */
+export class CountedBTree extends CountedBTreeReader {
+  readonly #parts: CollectionParts;
+  readonly #isSorted: boolean;
+
+  constructor(parts: CollectionParts, root: Root | undefined, size: number, isSorted: boolean) {
+    super(parts, root ?? { id: 0, height: 0, lastId: 0 }, size);
+    this.#parts = parts;
+    this.#isSorted = isSorted;
+  }
+
+  /**
+   * Inserts items at an index. A sorted sequence must be empty and get all of its items at once; use `add` for later
+   * ones.
+   */
+  insert(index: number, items: readonly Buffer[]): void {
+    const [item] = items;
+    if (!item || (items.length === 1 && this.#changeAt(index, 0, item))) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { index: index, removed: 0, items }));
+    this.items += items.length;
+  }
+
+  replace(index: number, item: Buffer): void {
+    if (this.#changeAt(index, 1, item)) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { index: index, removed: 1, items: [item] }));
+  }
+
+  remove(index: number, count = 1): void {
+    if (count <= 0 || (count === 1 && this.#changeAt(index, 1))) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { index: index, removed: count, items: [] }));
+    this.items -= count;
+    this.#shrink();
+  }
+
+  /** Inserts an item into a sorted sequence at the index where it belongs. */
+  add(item: Buffer): void {
+    const path = this.#pathOf(item);
+    const run = this.leaf(path.leaf);
+    if (this.#changeLeafOf(path, run, offsetIn(run, item), 0, item)) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { index: this.rankOf(item), removed: 0, items: [item] }));
+    this.items++;
+  }
+
+  /** Removes an item from a sorted sequence. The item must exist. */
+  delete(item: Buffer): void {
+    const path = this.#pathOf(item);
+    const run = this.leaf(path.leaf);
+    if (!this.#changeLeafOf(path, run, offsetIn(run, item), 1)) this.remove(this.rankOf(item));
+  }
+
+  /**
+   * Tries to make the change in one leaf, which is enough in nearly all cases. Returns false, with nothing changed,
+   * when it is not.
+   */
+  #changeAt(index: number, removed: 0 | 1, item?: Buffer): boolean {
+    if (this.#isSorted && removed === 0) return false;
+    const steps: [InnerNode, number][] = [];
+    let { id, height } = this.root;
+    let [left, count] = [index, this.items];
+    for (; height > 0; height--) {
+      const node = this.#ownInner(id);
+      const child = left < count ? node.childAt(left) : node.size - 1;
+      steps.push([node, child]);
+      // For the last child, subtract instead of adding up the counts of all children before it.
+      const own = node.countOf(child);
+      left -= child === node.size - 1 ? count - own : node.before(child);
+      count = own;
+      id = node.idOf(child);
+    }
+    const run = this.leaf(id);
+    const at = left === count ? run.end : startOf(run.bytes, left, run.start);
+    return this.#changeLeafOf({ steps, leaf: id, count }, run, at, removed, item);
+  }
+
+  /** The path to the leaf whose span includes the item. */
+  #pathOf(item: Buffer): LeafPath {
+    const steps: [InnerNode, number][] = [];
+    let { id, height } = this.root;
+    let count = this.items;
+    for (; height > 0; height--) {
+      const node = this.#ownInner(id);
+      const child = node.childOf(item);
+      steps.push([node, child]);
+      count = node.countOf(child);
+      id = node.idOf(child);
+    }
+    return { steps, leaf: id, count };
+  }
+
+  /** Changes one leaf. `at` is where the change begins in the buffer that has the leaf's run. */
+  #changeLeafOf(
+    { steps, leaf, count }: LeafPath,
+    { bytes, start, end }: Span,
+    at: number,
+    removed: 0 | 1,
+    item?: Buffer,
+  ): boolean {
+    if (removed > 0 && at >= end) return false;
+    const to = removed > 0 ? endOf(bytes, at) : at;
+    const added = item ? sizedLength(item) : 0;
+    const difference = (item ? 1 : 0) - removed;
+    if (count + difference === 0 || !fits(count + difference, end - start - (to - at) + added)) return false;
+    const changed = this.#parts.splice(NODES, leaf, at - start, to - start, added);
+    if (item) writeSized(changed.bytes, item, changed.start + at - start);
+    if (difference !== 0) for (const [node, child] of steps) node.count(child, difference);
+    this.items += difference;
+    return true;
+  }
+
+  /** An inner node whose counts may be changed. */
+  #ownInner(id: number): InnerNode {
+    return new InnerNode(this.leaf(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY);
+  }
+
+  /** Adds levels above the nodes until there is a single root. */
+  #grow(nodes: readonly Child[]): void {
+    let level = nodes;
+    let { height } = this.root;
+    for (; level.length > 1; height++) level = this.#writeInner(this.#newId(), level, "end");
+    const id = level[0]?.id ?? this.#newId();
+    this.root = { id, height: level.length === 0 ? 0 : height, lastId: this.root.lastId };
+  }
+
+  /** While the root has only one child, makes that child the root. */
+  #shrink(): void {
+    while (this.root.height > 0) {
+      const { id, height, lastId } = this.root;
+      const node = this.inner(id);
+      if (node.size > 1) return;
+      this.#forget(id);
+      this.root = { id: node.idOf(0), height: height - 1, lastId };
+    }
+  }
+
+  /** Returns the nodes that replace this one: the node itself, several, or none. The first one keeps the old bound. */
+  #change(id: number, height: number, change: Change): Child[] {
+    if (height === 0) return this.#changeLeaf(id, change);
+    const node = this.inner(id);
+    const { index, removed, items } = change;
+    const child = removed === 0 && this.#isSorted ? node.childOf(items[0] as Buffer) : node.childAt(index);
+    const first = node.before(child);
+    if (index + removed > first + node.countOf(child)) return this.#removeAcross(id, height, node, change);
+    const nodes = this.#change(node.idOf(child), height - 1, { ...change, index: index - first });
+    if (nodes.length === 1) {
+      const difference = items.length - removed;
+      const count = node.before(node.size) + difference;
+      this.#ownInner(id).count(child, difference);
+      return [{ id, count, bound: NOTHING }];
+    }
+    const children = node.children();
+    children.splice(child, 1, ...withBound(nodes, children[child] as Child));
+    return this.#writeInner(id, children, sideOf(child, node.size));
+  }
+
+  #changeLeaf(id: number, { index, removed, items }: Change): Child[] {
+    const run = viewOf(this.leaf(id));
+    const starts = startsIn(run);
+    const size = starts.length - 1 - removed + items.length;
+    if (size === 0) {
+      this.#parts.remove(NODES, id);
+      return [];
+    }
+    const next = spliced(run, starts[index] as number, starts[index + removed] as number, items);
+    if (!fits(size, next.length)) return this.#writeLeaves(id, itemsIn(next), sideOf(index, starts.length));
+    this.#parts.put(NODES, id, next);
+    return [{ id, count: size, bound: NOTHING }];
+  }
+
+  /**
+   * Removes items from several children: some lose all items, the first and the last may keep a few. Only removals
+   * affect several children.
+   */
+  #removeAcross(id: number, height: number, node: InnerNode, { index, removed }: Change): Child[] {
+    const children: Child[] = [];
+    let first = 0;
+    for (const child of node.children()) {
+      const from = Math.min(child.count, Math.max(0, index - first));
+      const to = Math.min(child.count, Math.max(0, index + removed - first));
+      if (to - from === child.count) this.#drop(child.id, height - 1);
+      else if (from === to) children.push(child);
+      else {
+        const nodes = this.#change(child.id, height - 1, { index: from, removed: to - from, items: [] });
+        children.push(...withBound(nodes, child));
+      }
+      first += child.count;
+    }
+    return this.#writeInner(id, children, "end");
+  }
+
+  #writeLeaves(id: number, items: readonly Buffer[], side: Side): Child[] {
+    let last: Buffer | undefined;
+    return splitToFit(items, (item) => item.length + 1, side).map((piece) => {
+      const own = last ? this.#newId() : id;
+      const bound = last && this.#isSorted ? boundBetween(last, piece[0] as Buffer) : NOTHING;
+      last = piece.at(-1);
+      this.#parts.put(NODES, own, runOf(piece));
+      return { id: own, count: piece.length, bound };
+    });
+  }
+
+  #writeInner(id: number, children: readonly Child[], side: Side): Child[] {
+    if (children.length === 0) {
+      this.#forget(id);
+      return [];
+    }
+    const bytesOf = ({ bound }: Child): number => CHILD_BYTES + bound.length;
+    const size = children.reduce((sum, child) => sum + bytesOf(child), 0);
+    const parts = fits(children.length, size) ? [children] : splitToFit(children, bytesOf, side);
+    return parts.map((part, i) => {
+      const own = i === 0 ? id : this.#newId();
+      this.#parts.put(NODES, own, innerBytes(part));
+      const counts = this.#parts.allocate(COUNTS, own, part.length * ID_BYTES);
+      for (const [child, { count }] of part.entries()) setUint48(counts, count, child * ID_BYTES);
+      return { id: own, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? NOTHING };
+    });
+  }
+
+  #drop(id: number, height: number): void {
+    if (height > 0) {
+      const node = this.inner(id);
+      for (let i = 0; i < node.size; i++) this.#drop(node.idOf(i), height - 1);
+      this.#forget(id);
+    } else this.#parts.remove(NODES, id);
+  }
+
+  #forget(inner: number): void {
+    this.#parts.remove(NODES, inner);
+    this.#parts.remove(COUNTS, inner);
+  }
+
+  #newId(): number {
+    const lastId = this.root.lastId + 1;
+    this.root = { ...this.root, lastId };
+    return lastId;
+  }
+}
+
+interface Change {
+  readonly index: number;
+  readonly removed: number;
+  readonly items: readonly Buffer[];
+}
+
+/** Where the first item begins that is not less than `item`. */
+function offsetIn({ bytes, start, end }: Span, item: Buffer): number {
+  let at = start;
+  while (at < end && compareAt(bytes, at, item) < 0) at = endOf(bytes, at);
+  return at;
+}
+
+const withBound = ([first, ...others]: readonly Child[], { bound }: Child): Child[] =>
+  first ? [{ ...first, bound }, ...others] : [];
+
+const sideOf = (index: number, ends: number): Side => (index >= ends - 1 ? "end" : index === 0 ? "start" : "middle");
+
+/** The shortest bytes that are greater than `last` and at most `first`. */
+function boundBetween(last: Buffer, first: Buffer): Buffer {
+  let same = 0;
+  while (same < last.length && last[same] === first[same]) same++;
+  return first.subarray(0, same + 1);
+}
+
+function innerBytes(children: readonly Child[]): Buffer {
+  const table = Buffer.allocUnsafe(2 + children.length * CHILD_BYTES);
+  table.writeUInt16BE(children.length, 0);
+  let end = 0;
+  for (const [i, { id, bound }] of children.entries()) {
+    end += bound.length;
+    setUint48(table, id, 2 + i * CHILD_BYTES);
+    table.writeUInt32BE(end, 2 + i * CHILD_BYTES + ID_BYTES);
+  }
+  return Buffer.concat([table, ...children.map(({ bound }) => bound)]);
+}

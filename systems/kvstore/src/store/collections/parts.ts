@@ -1,0 +1,224 @@
+/**
+ * Stores a large collection in many rows ("parts"), apart from the table of keys. Each part belongs to a table of its
+ * collection, such as members by name or members by score.
+ *
+ *     id of the collection (48 bit) | table (8 bit) | key
+ *
+ * No collection has id 0. Its rows hold the last id that was assigned, and the ids of removed collections, whose parts
+ * `reapDisposed` removes step by step.
+ */
+import { type Span, setUint48, uint48At } from "../bytes.ts";
+import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
+import { OBJECT_BYTES, withoutRetaining } from "../meter.ts";
+import { valueIn } from "../value.ts";
+
+export const ID_BYTES = 6;
+/** The bytes before the key of a part in its table. */
+export const PREFIX_BYTES = ID_BYTES + 1;
+const EMPTY = Buffer.alloc(0);
+
+/** The tables of id 0. */
+const LAST_ID = 0;
+const DISPOSED = 1;
+
+export interface Part {
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+/** Reads the parts of one collection. */
+export class PartsReader {
+  readonly id: number;
+  readonly #parts: ReadablePartsTable;
+
+  constructor(parts: ReadablePartsTable, id: number) {
+    this.#parts = parts;
+    this.id = id;
+  }
+
+  /** A number as the key means its 48-bit form. */
+  get(table: number, key: Uint8Array | number): Buffer | undefined {
+    return this.#parts.value(partKey(this.id, table, key));
+  }
+
+  /** Where the value is that `get` would return. */
+  find(table: number, key: Uint8Array | number): Span | undefined {
+    return this.#parts.find(partKey(this.id, table, key));
+  }
+
+  /** Reads by a key that `keyFor` made. */
+  getBy(partKey: Buffer): Buffer | undefined {
+    return this.#parts.value(partKey);
+  }
+
+  /** The full key of a part. The caller must fill in its last `length` bytes. */
+  keyFor(table: number, length: number): Buffer {
+    const key = Buffer.allocUnsafe(PREFIX_BYTES + length);
+    setUint48(key, this.id, 0);
+    key[ID_BYTES] = table;
+    return key;
+  }
+
+  /** The parts in byte order of their keys, or in reverse. Finish the walk before you change anything. */
+  *range(table: number, { start, end, includeEnd = true, ...query }: RangeQuery = {}): Generator<Part> {
+    const rows = this.#parts.range({
+      ...query,
+      start: partKey(this.id, table, start ?? EMPTY),
+      end: end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY),
+      includeEnd: end !== undefined && includeEnd,
+    });
+    for (const { key, stored } of rows) yield { key: key.subarray(PREFIX_BYTES), value: valueIn(stored) };
+  }
+}
+
+export class CollectionParts extends PartsReader {
+  readonly #parts: PartsTable;
+
+  constructor(parts: PartsTable, id: number) {
+    super(parts, id);
+    this.#parts = parts;
+  }
+
+  put(table: number, key: Uint8Array | number, value: Uint8Array = EMPTY): void {
+    this.allocate(table, key, value.length).set(value);
+  }
+
+  /** Returns the buffer for a value of `length` bytes. Fill it at once. */
+  allocate(table: number, key: Uint8Array | number, length: number): Buffer {
+    return this.#parts.allocate(partKey(this.id, table, key), length);
+  }
+
+  /** Like `allocate`, with a key that `keyFor` made. */
+  allocateBy(partKey: Buffer, length: number): Buffer {
+    return this.#parts.allocate(partKey, length);
+  }
+
+  /** Removes by a key that `keyFor` made. */
+  removeBy(partKey: Buffer): void {
+    this.#parts.remove(partKey);
+  }
+
+  /** Where the value is, for changes in place. Do not use views of it that you read earlier. */
+  findWritable(table: number, key: Uint8Array | number): Span | undefined {
+    return this.#parts.findWritable(partKey(this.id, table, key));
+  }
+
+  /** Changes a value as `Parts.splice` does. */
+  splice(table: number, key: Uint8Array | number, from: number, to: number, length: number): Span {
+    return this.#parts.splice(partKey(this.id, table, key), from, to, length);
+  }
+
+  remove(table: number, key: Uint8Array | number): void {
+    this.#parts.remove(partKey(this.id, table, key));
+  }
+}
+
+/** Assigns an id for a new collection. */
+export function newCollection(parts: PartsTable): CollectionParts {
+  const id = nextId(parts);
+  new CollectionParts(parts, 0).put(LAST_ID, EMPTY, idBytes(id));
+  return new CollectionParts(parts, id);
+}
+
+export function lastCollectionId(parts: ReadablePartsTable): number {
+  const last = new PartsReader(parts, 0).get(LAST_ID, EMPTY);
+  return last ? uint48At(last, 0) : 0;
+}
+
+const nextId = (parts: PartsTable): number => lastCollectionId(parts) + 1;
+
+/** The lowest id from this one on that has parts. */
+export function firstCollectionFrom(parts: ReadablePartsTable, id: number): number | undefined {
+  const [first] = parts.range({ start: idBytes(id), limit: 1, keysOnly: true });
+  return first && collectionIdOf(first.key);
+}
+
+/** How much of a collection is read before it is written. */
+const PIECE_BYTES = 1024 * 1024;
+
+/**
+ * Copies all parts under a new id, and calls `checkpoint` after each piece. The id is assigned last. So until then the
+ * copies belong to nobody, and a second attempt writes the same rows.
+ */
+export function copyParts(parts: PartsTable, id: number, checkpoint: () => void): number {
+  const prefix = idBytes(nextId(parts));
+  for (let piece = pieceOf(parts, id); piece.length > 0; piece = pieceOf(parts, id, piece.at(-1)?.key)) {
+    for (const { key, stored } of piece) {
+      const value = valueIn(stored);
+      parts.allocate(Buffer.concat([prefix, key.subarray(ID_BYTES)]), value.length).set(value);
+    }
+    checkpoint();
+  }
+  return newCollection(parts).id;
+}
+
+function pieceOf(parts: PartsTable, id: number, after?: Buffer): readonly Row[] {
+  const span = { start: after ?? idBytes(id), afterStart: true, end: idBytes(id + 1), includeEnd: false };
+  const piece: Row[] = [];
+  let sizeBytes = 0;
+  for (const row of withoutRetaining(parts.range(span))) {
+    piece.push(row);
+    sizeBytes += OBJECT_BYTES + row.key.length + row.stored.length;
+    if (sizeBytes >= PIECE_BYTES) break;
+  }
+  return piece;
+}
+
+/** Marks the parts as unused, so that they are removed later. */
+export const dispose = (parts: PartsTable, id: number): void => new CollectionParts(parts, 0).put(DISPOSED, id);
+
+export function hasDisposed(parts: ReadablePartsTable): boolean {
+  for (const _ of new PartsReader(parts, 0).range(DISPOSED, { limit: 1, keysOnly: true })) return true;
+  return false;
+}
+
+/**
+ * Removes up to `limit` parts of removed collections. If it stops within one, it returns the last key. Pass that as
+ * `after` next time: it changes no result, but a walk from the start would pass all removals that are not in LMDB yet.
+ */
+export function reapDisposed(parts: PartsTable, limit: number, after?: Buffer): Buffer | undefined {
+  let left = limit;
+  for (const { key } of [...new PartsReader(parts, 0).range(DISPOSED, { limit, keysOnly: true })]) {
+    const id = key.readUIntBE(0, ID_BYTES);
+    const span = {
+      start: after && collectionIdOf(after) === id ? after : idBytes(id),
+      end: idBytes(id + 1),
+      includeEnd: false,
+    };
+    const rows = [...parts.range({ ...span, limit: left, keysOnly: true })];
+    for (const row of rows) parts.remove(row.key);
+    left -= rows.length;
+    if (left <= 0) return rows.at(-1)?.key;
+    parts.remove(partKey(0, DISPOSED, idBytes(id)));
+  }
+  return undefined;
+}
+
+/** The id of the collection that a row of the parts belongs to. */
+export const collectionIdOf = (key: Buffer): number => key.readUIntBE(0, ID_BYTES);
+
+/** Whether the row is metadata about collections, which belongs to none of them. */
+export const isSystemRow = (key: Buffer): boolean => collectionIdOf(key) === 0;
+
+/** The id of a removed collection, if the row marks one. */
+export const disposedIdIn = (key: Buffer): number | undefined =>
+  isSystemRow(key) && key[ID_BYTES] === DISPOSED ? key.readUIntBE(PREFIX_BYTES, ID_BYTES) : undefined;
+
+export function idBytes(id: number): Buffer {
+  const bytes = Buffer.allocUnsafe(ID_BYTES);
+  setUint48(bytes, id, 0);
+  return bytes;
+}
+
+/** Nobody keeps a numeric key, so all of them can share this buffer. */
+const NUMBERED = Buffer.alloc(PREFIX_BYTES + ID_BYTES);
+
+function partKey(id: number, table: number, key: Uint8Array | number): Buffer {
+  const isNumber = typeof key === "number";
+  const bytes = isNumber ? NUMBERED : Buffer.allocUnsafe(PREFIX_BYTES + key.length);
+  setUint48(bytes, id, 0);
+  bytes[ID_BYTES] = table;
+  if (isNumber) setUint48(bytes, key, PREFIX_BYTES);
+  else bytes.set(key, PREFIX_BYTES);
+  return bytes;
+}

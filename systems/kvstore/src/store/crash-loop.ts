@@ -1,0 +1,51 @@
+/**
+ * LMDB follows its pages without checking them. Damage inside the file can therefore end the process by a signal,
+ * without any message, at every start. So this counts starts that end early. After the second one in a row, a separate
+ * process reads the whole file before this process opens it.
+ */
+
+import { spawn } from "node:child_process";
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { compiledPath } from "@coracle/base/threads";
+import { corrupt } from "./datafile.ts";
+
+const FILE = "early-ends";
+/** A process that has run for this long did not end early. */
+const STEADY_MS = 30_000;
+/** After this many early ends in a row, the file is suspected to be damaged. */
+const SUSPICIOUS = 2;
+const READER = compiledPath("./read-all.js", import.meta.url);
+
+/**
+ * Call this before opening the file. Rejects with `damaged` when reading the file ends a process. Call the returned
+ * function after a clean close.
+ */
+export async function detectCrashLoop(dir: string): Promise<() => Promise<void>> {
+  const path = join(dir, FILE);
+  const before = Number(await readFile(path, "utf8").catch(() => 0)) || 0;
+  if (before >= SUSPICIOUS) await readThrough(dir);
+  // On a full disk this start is not counted.
+  await writeFile(path, String(before + 1)).catch(() => {});
+  const forget = (): Promise<void> => rm(path, { force: true });
+  const timer = setTimeout(() => void forget().catch(() => {}), STEADY_MS);
+  timer.unref();
+  return async () => {
+    clearTimeout(timer);
+    await forget();
+  };
+}
+
+async function readThrough(dir: string): Promise<void> {
+  const child = spawn(process.execPath, [READER, dir], { stdio: ["ignore", "ignore", "pipe"] });
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => {
+    if (stderr.length < 4096) stderr += chunk;
+  });
+  const [code, signal] = await new Promise<[number | null, string | null]>((resolve, reject) => {
+    child.once("error", reject);
+    child.once("close", (...ended) => resolve(ended));
+  });
+  if (code === 0) return;
+  throw corrupt(dir, signal ? `reading it ends a process by ${signal}` : stderr.trim() || `reading it fails (${code})`);
+}

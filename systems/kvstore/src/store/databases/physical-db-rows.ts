@@ -1,0 +1,117 @@
+/**
+ * Stores the keys of further Redis databases. Each has a key prefix in the table that also holds the rows
+ * of large collections (directory.ts).
+ */
+import { setUint48, uint48At } from "../bytes.ts";
+import { collectionIdIn } from "../collections/head.ts";
+import { CollectionParts, isSystemRow } from "../collections/parts.ts";
+import { MAX_KEY_BYTES, type RangeQuery, type Row } from "../keyspace.ts";
+import type { KeyRows, LayeredRows } from "../layered-rows.ts";
+import { expiryIn } from "../value.ts";
+import { TABLES } from "./directory.ts";
+
+const TABLE_AT = 6;
+const DB_AT = 7;
+const NUMBER_BYTES = 6;
+/** The bytes before the key in a row's key. */
+export const DB_PREFIX_BYTES = DB_AT + NUMBER_BYTES;
+
+const NOTHING = Buffer.alloc(0);
+
+/** The key of a key's row. */
+export function rowKeyOf(physicalDb: number, key: Uint8Array = NOTHING): Buffer {
+  const bytes = Buffer.allocUnsafe(DB_PREFIX_BYTES + key.length);
+  setUint48(bytes, 0, 0);
+  bytes[TABLE_AT] = TABLES.keys;
+  setUint48(bytes, physicalDb, DB_AT);
+  bytes.set(key, DB_PREFIX_BYTES);
+  return bytes;
+}
+
+/** The physical database, if the row of the parts is that of a key. */
+export const physicalDbOf = (rowKey: Buffer): number | undefined =>
+  rowKey[TABLE_AT] === TABLES.keys && isSystemRow(rowKey) ? uint48At(rowKey, DB_AT) : undefined;
+
+export const keyIn = (rowKey: Buffer): Buffer => rowKey.subarray(DB_PREFIX_BYTES);
+
+export class PhysicalDbRows implements KeyRows {
+  readonly #parts: LayeredRows;
+  readonly #physicalDb: number;
+
+  constructor(parts: LayeredRows, physicalDb: number) {
+    this.#parts = parts;
+    this.#physicalDb = physicalDb;
+  }
+
+  get size(): number {
+    return this.#counts()[0];
+  }
+
+  get expiring(): number {
+    return this.#counts()[1];
+  }
+
+  get(key: Uint8Array): Buffer | undefined {
+    return this.#parts.get(rowKeyOf(this.#physicalDb, key));
+  }
+
+  getHeader(key: Uint8Array): Buffer | undefined {
+    return this.#parts.getHeader(rowKeyOf(this.#physicalDb, key));
+  }
+
+  bytesOf(key: Uint8Array): number {
+    return this.#parts.bytesOf(rowKeyOf(this.#physicalDb, key));
+  }
+
+  *rows({ start, end, includeEnd = true, ...query }: RangeQuery): Generator<Row> {
+    // A longer bound selects the same keys, and LMDB could not take it.
+    const bound = (key: Uint8Array): Buffer => rowKeyOf(this.#physicalDb, key.subarray(0, MAX_KEY_BYTES + 1));
+    const rows = this.#parts.rows({
+      ...query,
+      start: bound(start ?? NOTHING),
+      end: end ? bound(end) : rowKeyOf(this.#physicalDb + 1),
+      includeEnd: end !== undefined && includeEnd,
+    });
+    for (const { key, stored } of rows) yield { key: keyIn(key), stored };
+  }
+
+  /** Walks over the expiries of all these physical databases, and gives up after `limit` of them. */
+  expiries(limit: number): number[] {
+    const times: number[] = [];
+    let left = limit;
+    for (const { key, expiresAt } of this.#parts.byExpiry()) {
+      if (physicalDbOf(key) === this.#physicalDb) times.push(expiresAt);
+      if (--left <= 0) break;
+    }
+    return times;
+  }
+
+  put(key: Uint8Array, stored: Buffer, old: Buffer | undefined): void {
+    const id = collectionIdIn(stored);
+    if (id !== undefined && id !== (old && collectionIdIn(old)))
+      new CollectionParts(this.#parts, 0).put(TABLES.spared, id);
+    this.#count(old ? 0 : 1, expires(stored) - expires(old));
+    this.#parts.put(rowKeyOf(this.#physicalDb, key), stored);
+  }
+
+  remove(key: Uint8Array, old: Buffer | undefined): void {
+    if (!old) return;
+    this.#count(-1, -expires(old));
+    this.#parts.remove(rowKeyOf(this.#physicalDb, key));
+  }
+
+  #counts(): readonly [size: number, expiring: number] {
+    const span = new CollectionParts(this.#parts, 0).find(TABLES.counts, this.#physicalDb);
+    return span ? [uint48At(span.bytes, span.start), uint48At(span.bytes, span.start + NUMBER_BYTES)] : [0, 0];
+  }
+
+  #count(moreKeys: number, moreExpiring: number): void {
+    if (moreKeys === 0 && moreExpiring === 0) return;
+    const [size, expiring] = this.#counts();
+    const bytes = new CollectionParts(this.#parts, 0).allocate(TABLES.counts, this.#physicalDb, 2 * NUMBER_BYTES);
+    setUint48(bytes, size + moreKeys, 0);
+    setUint48(bytes, expiring + moreExpiring, NUMBER_BYTES);
+  }
+}
+
+const expires = (stored: Buffer | undefined): number => (stored && expiryIn(stored) !== undefined ? 1 : 0);

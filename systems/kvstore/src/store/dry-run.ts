@@ -1,0 +1,137 @@
+/**
+ * A dry run of writes. Every member applies each log entry, so one that needs too much memory would crash them all. So
+ * the primary first runs the operations on a throwaway overlay of the data (`ScratchKeyspace`), and counts their memory
+ * and their work, in steps of about a microsecond. A command that exceeds a limit is refused, and never enters the log.
+ * So the limits are not part of any format, and members with other limits or versions still agree.
+ *
+ * A command is an operation, a transaction or a script. Its changes and its answers add up, as they do when its entry is
+ * applied. What an operation has read is free again when the next one begins.
+ */
+import { itemsOf, type Reply, replyBytes } from "../reply.ts";
+import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
+import { boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
+import type { OperationRunner } from "./keyspace.ts";
+import { LONG, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits, WorkMeter } from "./meter.ts";
+import { type Query, runOperation } from "./operations.ts";
+import { type PreparedEntry, replayNotifications } from "./prepared.ts";
+import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
+import type { ScratchKeyspace, Store } from "./store.ts";
+
+/** An entry takes no further command once it has this share of one command's memory, or this many steps. */
+export const ENTRY_SHARE = 1 / 16;
+const ENTRY_STEPS = 50_000;
+
+export class DryRun implements OperationRunner {
+  /** The data after the operations so far. It can't be used any more once one of them has thrown. */
+  readonly space: ScratchKeyspace;
+  /** The most memory that a command has taken. */
+  peakBytes = 0;
+  readonly #store: Pick<Store, "stagedScratch">;
+  readonly #limits: WorkLimits;
+  readonly #query: Query;
+  #staged: ScratchKeyspace | undefined;
+  #replyBytes = 0;
+  #steps = 0;
+  /** What the commands before the present one have cost. */
+  #before = { bytes: 0, steps: 0 };
+
+  /** `now` is the time of the entry. */
+  constructor(store: Pick<Store, "scratch" | "stagedScratch">, query: Query, limits: WorkLimits, now: number) {
+    this.space = store.scratch(now);
+    this.space.runner = this;
+    this.#store = store;
+    this.#query = query;
+    this.#limits = limits;
+  }
+
+  /** Whether the entry should end here. */
+  get isFull(): boolean {
+    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS;
+  }
+
+  /** The steps of all commands so far. */
+  get steps(): number {
+    return this.#steps;
+  }
+
+  /** Call this before each command. */
+  begin(): void {
+    this.#before = { bytes: this.#bytes, steps: this.#steps };
+  }
+
+  /**
+   * Throws `too-large` if the command exceeds a limit. Returns whether `space` shows the data after the operation, which
+   * it does not for the steps of a staged restore.
+   */
+  attempt(operation: Operation): boolean {
+    const decoded = operation as DecodedOperation;
+    if (!isRestoreOperation(decoded)) {
+      runOperation(this.space, decoded, this.#query);
+      return true;
+    }
+    if (decoded.code !== RESTORE_OPERATIONS.perform.code) return false;
+    this.#staged ??= Object.assign(this.#store.stagedScratch(), { runner: this });
+    for (const inner of decoded.args.slice(2)) runOperation(this.#staged, decodeOperation(inner), this.#query);
+    return false;
+  }
+
+  /**
+   * Like `attempt` for a whole command, but gives up and returns "long" if it should be prepared on another thread.
+   * `space` can't be used any more then.
+   */
+  attemptUnlessLong(operation: Operation): boolean | "long" {
+    // Most of a long string's steps are copies, and the other thread would add more of them.
+    const isForHere = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
+    if (isForHere) return this.attempt(operation);
+    const outcome = hasManyArguments(operation, this.#limits)
+      ? LONG
+      : unlessLong(this.#limits, () => this.attempt(operation));
+    return outcome === LONG ? "long" : outcome;
+  }
+
+  /** Whether `attemptUnlessLong` would give up. This leaves `space` as it is, so a short operation is run twice. */
+  isLong(operation: Operation): boolean {
+    const { space } = this;
+    const isCheap = new CostEstimate(space, this.#limits.maxBytes * ENTRY_SHARE).add(operation);
+    if (isCheap) return hasManyArguments(operation, this.#limits);
+    const scratch = (): ScratchKeyspace => Object.assign(space.scratch(), { now: space.now });
+    const probe = new DryRun({ scratch, stagedScratch: scratch }, this.#query, this.#limits, space.now);
+    return probe.attemptUnlessLong(operation) === "long";
+  }
+
+  /** Takes over what another thread has made of `space`. Throws `too-large` if the command now exceeds a limit. */
+  absorb({ changes, notifications }: Pick<PreparedEntry, "changes" | "notifications">, steps: number): void {
+    this.space.absorb(changes);
+    if (this.space.onChange) replayNotifications(notifications, this.space.onChange);
+    this.#steps += steps;
+    this.#meterSoFar().check();
+  }
+
+  run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
+    const limited = this.#meterSoFar();
+    limited.check();
+    // Elsewhere such an operation may need no dry run, so it is not refused for its own cost here either.
+    const meter = isBoundedByRequest(operation) ? new WorkMeter(NO_LIMITS) : limited;
+    const { steps } = meter;
+    try {
+      const reply = metered(meter, () => perform(operation));
+      this.#replyBytes += replyBytes(reply) + (itemsOf(reply).length * OBJECT_BYTES) / 2;
+      return reply;
+    } finally {
+      this.#steps += meter.steps - steps;
+      this.peakBytes = Math.max(this.peakBytes, meter.bytes);
+    }
+  }
+
+  #meterSoFar(): WorkMeter {
+    const meter = new WorkMeter(this.#limits);
+    meter.bytes = Math.max(0, this.#bytes - this.#before.bytes);
+    meter.steps = this.#steps - this.#before.steps;
+    return meter;
+  }
+
+  /** Changes count twice, as in overlay.ts. */
+  get #bytes(): number {
+    return 2 * (this.space.changedBytes + (this.#staged?.changedBytes ?? 0)) + this.#replyBytes;
+  }
+}

@@ -1,0 +1,399 @@
+/** Implements `Store` on LMDB: applies log entries in memory, and writes the changes to disk later. */
+import type { Entry, Position, StateMachine } from "@coracle/lease-log";
+import { KvStoreError } from "../errors.ts";
+import { type Reply, ReplyError } from "../reply.ts";
+import { EntryApplier, type EntryProgress } from "./applier.ts";
+import type { DiskGuard, DiskUse } from "./disk-guard.ts";
+import { type DecodedOperation, decodeEntry } from "./entry.ts";
+import { hasShardsFormat } from "./format-mark.ts";
+import type { ReadableDatabase } from "./keyspace.ts";
+import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
+import type { KeyCounts } from "./layered-rows.ts";
+import { type LmdbFile, type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
+import { layersOver, rowsOver } from "./lmdb-layers.ts";
+import { snapshotOf } from "./lmdb-snapshot.ts";
+import { type LmdbTables, renew, tablesOf } from "./lmdb-table.ts";
+import { LmdbWriter } from "./lmdb-writer.ts";
+import {
+  type FormatFeatures,
+  markRestoring,
+  readHasCollections,
+  readPosition,
+  readProgress,
+  readRestoreState,
+  readTime,
+} from "./meta-table.ts";
+import { type Query, runOperation } from "./operations.ts";
+import { copyOfOverlay } from "./overlay.ts";
+import type { FileUse } from "./pages.ts";
+import { type BaseState, type PreparedEntry, replayNotifications } from "./prepared.ts";
+import { dropEarlierReplies } from "./reply-limit.ts";
+import { clearInterruptedRestore, installSnapshot } from "./restore.ts";
+import type { PendingRestore } from "./restore-state.ts";
+import type { SlotOwnership } from "./slot-ownership.ts";
+import { otherTableSet, StagedRestore } from "./staged-restore.ts";
+import type { ScratchKeyspace, Store, StoreOptions } from "./store.ts";
+import { type AppliedState, type Layers, WriteBehind } from "./write-behind.ts";
+
+const ORIGIN: Position = { epoch: 0, index: 0 };
+
+const WRITE_DELAY_MS = 500; // How long an applied change may stay in memory before it is written to the tree.
+
+/** More than write-behind.ts lets accumulate between entries, so that only a large entry is written in parts. */
+const SPILL_BYTES = 96 * 1024 * 1024;
+
+/** With more from one long entry, writers will soon wait for LMDB. Counting their keys takes long too. */
+const MANY_CHANGES = 16_384;
+
+const UNLIMITED_DISK = {
+  maxChanges: Number.POSITIVE_INFINITY,
+  maxChangeBytes: Number.POSITIVE_INFINITY,
+  isWaiting: false,
+};
+
+const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be part of a transaction here`);
+
+export class LmdbStore implements Store {
+  readonly dir: string;
+  hasHadDatabases: boolean;
+  hasHadShardsFormat: boolean;
+  onRecord: (() => void) | undefined;
+  isListening = (): boolean => true;
+  readonly #lmdb: LmdbFile;
+  readonly #tables: LmdbTables;
+  readonly #slots: PerTable<Layers>;
+  readonly #space: LayeredKeyspace;
+  /** The content that a restore by a client stages. */
+  readonly #next: LayeredKeyspace;
+  readonly #stagedRestore: StagedRestore;
+  readonly #writer: LmdbWriter;
+  readonly #behind: WriteBehind;
+  readonly #unlock: () => Promise<void>;
+  readonly #now: () => number;
+  readonly #query: Query;
+  readonly #disk: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
+  readonly #applier: EntryApplier;
+  #applied: Position;
+  /** How much of the entry after `#applied` LMDB had when it was opened. */
+  #resumed: EntryProgress | undefined;
+  #timeMs: number;
+  #heldTimeMs: number | undefined;
+  #version = 0;
+  #prepared: PreparedEntry | undefined;
+  #isRestoring = false;
+  #isClosed = false;
+
+  constructor(
+    lmdb: LmdbFile,
+    unlock: () => Promise<void>,
+    {
+      dir,
+      now = Date.now,
+      query = NO_QUERIES,
+      writeDelayMs = WRITE_DELAY_MS,
+      spillBytes = SPILL_BYTES,
+      disk = UNLIMITED_DISK,
+    }: StoreOptions,
+  ) {
+    this.dir = dir;
+    this.#lmdb = lmdb;
+    this.#query = query;
+    this.#disk = disk;
+    this.#unlock = unlock;
+    this.#now = now;
+    readPosition(lmdb.meta, dir);
+    this.#tables = tablesOf(lmdb);
+    clearInterruptedRestore(lmdb, this.#tables);
+    renew(this.#tables);
+    const slots = layersOver(this.#tables);
+    this.#slots = slots;
+    const keyspace = (tableSet: TableSet): LayeredKeyspace =>
+      new LayeredKeyspace(rowsOver(slots[tableSet]), rowsOver(slots[partsOf(tableSet)]));
+    const state = readRestoreState(lmdb.meta);
+    this.#space = keyspace(state.live);
+    this.#next = keyspace(otherTableSet(state.live));
+    this.#space.hasCollections = readHasCollections(lmdb.meta);
+    this.hasHadDatabases = this.#space.hasDatabases;
+    this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
+    this.#stagedRestore = new StagedRestore(this.#space, this.#next, state);
+    this.#writer = new LmdbWriter(dir);
+    const pace = { delayMs: writeDelayMs, disk };
+    this.#behind = new WriteBehind(slots, this.#writer, state, pace);
+    this.#applied = readPosition(lmdb.meta, dir);
+    this.#timeMs = readTime(lmdb.meta);
+    this.#resumed = readProgress(lmdb.meta);
+    this.#applier = new EntryApplier({
+      isFull: () => this.#space.changedBytes >= spillBytes,
+      spill: (progress) => this.#behind.spill({ ...this.#state, progress }),
+    });
+    this.#space.runner = this.#applier;
+  }
+
+  get isRestoring(): boolean {
+    return this.#isRestoring || this.#resumed !== undefined;
+  }
+
+  get ownership(): SlotOwnership {
+    return this.#space.ownership;
+  }
+
+  get timeMs(): number {
+    return this.#timeMs;
+  }
+
+  count(database?: number): KeyCounts {
+    const { top, middle, lmdb } = this.#slots[this.#stagedRestore.state.live];
+    return this.#space.count(database, top.overlay.count + middle.overlay.count > MANY_CHANGES ? lmdb : undefined);
+  }
+
+  countExpiringHashes(database: number): number {
+    return this.#space.countExpiringHashes(database);
+  }
+
+  get expiring(): number {
+    return this.#space.count().expiring;
+  }
+
+  nextExpiry(): number | undefined {
+    return this.#space.nextExpiry();
+  }
+
+  expiries(limit: number, database = 0): readonly number[] {
+    return this.#space.rowsOf(database).expiries(limit);
+  }
+
+  nextReap(): number | undefined {
+    return this.#space.nextReap();
+  }
+
+  applied(): Position {
+    return this.#applied;
+  }
+
+  reader(): ReadableDatabase {
+    this.#space.now = Math.max(this.#timeMs, this.#heldTimeMs ?? this.#now());
+    return this.#space;
+  }
+
+  freezeClock(timeMs?: number): void {
+    this.#heldTimeMs = timeMs;
+  }
+
+  scratch(now: number): ScratchKeyspace {
+    const scratch = this.#space.scratch();
+    scratch.now = Math.max(this.#timeMs, now);
+    return scratch;
+  }
+
+  stagedScratch(): ScratchKeyspace {
+    return this.#next.scratch();
+  }
+
+  get version(): number {
+    return this.#version;
+  }
+
+  baseState(): BaseState {
+    const { live } = this.#stagedRestore.state;
+    const generations = (["middle", "top"] as const).map((layer) => ({
+      rows: copyOfOverlay(this.#slots[live][layer].overlay.image),
+      parts: copyOfOverlay(this.#slots[partsOf(live)][layer].overlay.image),
+    }));
+    return { version: this.#version, live, timeMs: this.#timeMs, tellsNew: this.tellsNew, generations };
+  }
+
+  setPrepared(prepared: PreparedEntry): void {
+    // Before the first entry, LMDB may hold the rest of a restore that has failed.
+    if (!this.isRestoring && this.#applied !== ORIGIN) this.#prepared = prepared;
+  }
+
+  get onChange(): ChangeListener | undefined {
+    return this.#space.onChange;
+  }
+
+  set onChange(listener: ChangeListener | undefined) {
+    this.#space.onChange = listener;
+  }
+
+  get tellsNew(): boolean {
+    return this.#space.tellsNew;
+  }
+
+  set tellsNew(isWanted: boolean) {
+    this.#space.tellsNew = isWanted;
+  }
+
+  get place(): number {
+    return this.#applier.operationIndex;
+  }
+
+  get problem(): KvStoreError | undefined {
+    return this.#behind.problem;
+  }
+
+  get written(): KeyCounts {
+    return this.#space.count(undefined, this.#tables[this.#stagedRestore.state.live]);
+  }
+
+  get fill(): number {
+    return this.#disk.isWaiting ? 1 : this.#behind.fill;
+  }
+
+  get maxOperations(): number {
+    return this.#disk.maxChanges / 4;
+  }
+
+  get use(): FileUse & Pick<DiskUse, "pendingBytes"> {
+    return { ...this.#tables[0].use, pendingBytes: this.#behind.pendingBytes };
+  }
+
+  get staged(): PendingRestore | undefined {
+    return this.#stagedRestore.state.staged;
+  }
+
+  apply(entries: readonly Entry[]): readonly (readonly Reply[])[] {
+    if (entries.length === 0) return [];
+    try {
+      // After a failed restore, the disk may even have been too full to empty the data file.
+      if (this.#applied === ORIGIN && clearInterruptedRestore(this.#lmdb, this.#tables)) this.#space.renew(false);
+      return entries.length === 1 ? entries.map(this.#applyEntry) : dropEarlierReplies(entries, this.#applyEntry);
+    } catch (error) {
+      this.#behind.abandon();
+      throw error;
+    }
+  }
+
+  readonly #applyEntry = (entry: Entry): readonly Reply[] => {
+    if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index)) this.#giveUp();
+    const before = this.#resumed ? undefined : this.ownership.record;
+    const replies = this.#run(entry);
+    this.#resumed = undefined;
+    this.#applied = { epoch: entry.epoch, index: entry.index };
+    this.#behind.advance(this.#state);
+    if (this.ownership.record !== before) this.onRecord?.();
+    return replies;
+  };
+
+  /** Time never runs backwards from one entry to the next, even if the clocks of successive primaries differ. */
+  #run(entry: Entry): readonly Reply[] {
+    this.#stagedRestore.enter(entry.epoch);
+    if (entry.command.length === 0) return [];
+    const prepared = this.#prepared && this.#takePrepared(this.#prepared, entry);
+    this.#version++;
+    if (prepared) return this.#absorb(prepared);
+    const decoded = decodedOrError(entry.command);
+    if (decoded instanceof ReplyError) return [decoded];
+    this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
+    this.#space.now = this.#timeMs;
+    return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
+  }
+
+  #takePrepared(prepared: PreparedEntry, { command }: Entry): PreparedEntry | undefined {
+    this.#prepared = undefined;
+    const isCurrent = prepared.version === this.#version && prepared.tellsNew === this.tellsNew;
+    return isCurrent && Buffer.compare(prepared.command, command) === 0 ? prepared : undefined;
+  }
+
+  #absorb({ timeMs, changes, notifications, replies }: PreparedEntry): readonly Reply[] {
+    this.#timeMs = timeMs;
+    this.#space.absorb(changes);
+    if (changes.rows.count + changes.parts.count > MANY_CHANGES) this.#writer.raisePriority();
+    // A long entry has one author.
+    this.#applier.operationIndex = 0;
+    if (this.onChange && this.isListening()) replayNotifications(notifications, this.onChange);
+    return replies;
+  }
+
+  readonly #runOperation = (operation: DecodedOperation): Reply =>
+    this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
+
+  get #state(): Omit<AppliedState, "step"> {
+    const features = featuresOf(this.#space, this.#next, this.staged !== undefined);
+    this.hasHadDatabases ||= this.#space.hasDatabases || this.#next.hasDatabases;
+    this.hasHadShardsFormat ||= features === "shards";
+    return { position: this.#applied, timeMs: this.#timeMs, restoreState: this.#stagedRestore.state, features };
+  }
+
+  /** In async mode, a primary may die in an entry that no other member has. The part of it can't be undone. */
+  #giveUp(): never {
+    this.#lmdb.transact(() => markRestoring(this.#lmdb.meta));
+    throw new KvStoreError(
+      "failed",
+      "The data has a part of a write that was lost in a failover. Restart this member: it then copies the data again.",
+    );
+  }
+
+  snapshot(): ReturnType<StateMachine["snapshot"]> {
+    return this.#copy(true);
+  }
+
+  backup(): ReturnType<StateMachine["snapshot"]> {
+    return this.#copy(false);
+  }
+
+  async #copy(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
+    if (this.#resumed)
+      throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
+    // A large entry may have been applied meanwhile.
+    do await this.#behind.drain();
+    while (readProgress(this.#lmdb.meta));
+    const { sizeBytes, reusableBytes } = this.#tables[0].use;
+    return { ...snapshotOf(this.#lmdb, this.dir, isForMember), sizeBytes: sizeBytes - reusableBytes };
+  }
+
+  async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#isRestoring = true;
+    this.#version++;
+    this.#prepared = undefined;
+    try {
+      await this.#behind.discard();
+      this.#applied = ORIGIN;
+      this.#resumed = undefined;
+      this.#timeMs = await installSnapshot(this.#lmdb, this.#tables, at, chunks, this.dir);
+      this.#applied = at;
+    } finally {
+      const state = readRestoreState(this.#lmdb.meta);
+      this.#stagedRestore.restored(state);
+      this.#behind.restored(state);
+      for (const space of [this.#space, this.#next]) space.renew(readHasCollections(this.#lmdb.meta));
+      this.#isRestoring = false;
+      this.#version++;
+      this.onChange?.(undefined, undefined, undefined, false);
+      this.onRecord?.();
+    }
+  }
+
+  async flush(): Promise<void> {
+    await this.#behind.drain();
+    await this.#lmdb.flush();
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    try {
+      // Changes for which the disk has no room are in the log, which replays them after a restart.
+      if (!this.#isRestoring) await this.flush().catch(() => {});
+    } finally {
+      await this.#behind.discard();
+      await this.#writer.close();
+      await this.#lmdb.close();
+      await this.#unlock();
+    }
+  }
+}
+
+function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace, isStaged: boolean): FormatFeatures {
+  if (hasShardsFormat(live.parts) || (isStaged && hasShardsFormat(next.parts))) return "shards";
+  if (live.hasDatabases || next.hasDatabases) return "databases";
+  return live.hasCollections || next.hasCollections ? "collections" : "none";
+}
+
+function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | ReplyError {
+  try {
+    return decodeEntry(command);
+  } catch (error) {
+    if (error instanceof KvStoreError && error.code === "corrupt") return new ReplyError(`ERR ${error.message}`);
+    throw error;
+  }
+}

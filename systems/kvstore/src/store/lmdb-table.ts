@@ -1,0 +1,185 @@
+/** One LMDB table of rows, with its expiry index and a row cache. Change it only inside a transaction. */
+import type { Span } from "./bytes.ts";
+import { hashOf } from "./key-hash.ts";
+import type { RangeQuery, Row } from "./keyspace.ts";
+import type { ExpiringKey, LowerLayer, Presence } from "./layer.ts";
+import { type LmdbFile, type PerTable, type RowTable, rowsOf, type TableIndex } from "./lmdb-file.ts";
+import { chargeSteps } from "./meter.ts";
+import type { Overlay } from "./overlay.ts";
+import type { FileUse } from "./pages.ts";
+import { RowCache } from "./row-cache.ts";
+import { firstExpiryIn } from "./value.ts";
+
+const TIME_BYTES = 6;
+/** What a row costs more if it is not cached. */
+const READ_STEPS = 2;
+/** Enough for some 600,000 short rows. */
+const CACHE_BYTES = 32 * 1024 * 1024;
+
+export class LmdbTable implements LowerLayer {
+  readonly #lmdb: LmdbFile;
+  readonly #content: RowTable;
+  /**
+   * Invariant: every cached row is in LMDB, or hidden by a layer above. `get` fills the cache only outside of
+   * transactions, so a failed transaction leaves no wrong rows in it. Rows that another thread has written are added
+   * too.
+   */
+  readonly #cache = new RowCache(CACHE_BYTES);
+  readonly #read = (key: Uint8Array): Buffer | undefined => {
+    chargeSteps(READ_STEPS);
+    return this.#content.get(key);
+  };
+  /** How many rows the index of expiries has. While there are none, a write need not read the row that it replaces. */
+  #expiring: number;
+  /** How many rows the table has, as of the last `renew`. */
+  #size: number;
+  #use: FileUse = { sizeBytes: 0, reusableBytes: 0 };
+
+  constructor(lmdb: LmdbFile, tableIndex: TableIndex) {
+    this.#lmdb = lmdb;
+    this.#content = lmdb.tables[tableIndex];
+    this.#expiring = countOf(this.#content.expiries);
+    this.#size = countOf(this.#content.data);
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** How full the data file is, as of the last `renew`. */
+  get use(): FileUse {
+    return this.#use;
+  }
+
+  get expiring(): number {
+    return this.#expiring;
+  }
+
+  get(key: Uint8Array, hash = hashOf(key), skipped = 0): Buffer | undefined {
+    return this.#cache.get(key, this.#read, hash, skipped);
+  }
+
+  find(key: Uint8Array, hash: number, skipped: number): Span | undefined {
+    return this.#cache.find(key, this.#read, hash, skipped);
+  }
+
+  getHeader(key: Uint8Array, hash: number): Buffer | undefined {
+    return this.#cache.get(key, NOT_READ, hash) ?? this.#content.getHeader(key);
+  }
+
+  lengthOf(key: Uint8Array, hash: number): number | undefined {
+    return this.#cache.get(key, NOT_READ, hash)?.length ?? this.#content.lengthOf(key);
+  }
+
+  peek(key: Uint8Array): Presence {
+    const stored = this.#content.getHeader(key);
+    return stored ? { expiresAt: firstExpiryIn(stored) } : "absent";
+  }
+
+  rows(query: RangeQuery): Iterable<Row> {
+    return this.#content.rows(query);
+  }
+
+  put(key: Uint8Array, stored: Buffer): void {
+    this.#cache.drop(key);
+    this.#unindex(key);
+    this.#content.put(key, stored);
+    const expiresAt = firstExpiryIn(stored);
+    if (expiresAt === undefined) return;
+    this.#content.expiries.putSync(indexKey(expiresAt, key), EMPTY);
+    this.#expiring++;
+  }
+
+  remove(key: Uint8Array): void {
+    this.#cache.drop(key);
+    this.#unindex(key);
+    this.#content.data.removeSync(key as Buffer);
+  }
+
+  clear(): void {
+    this.#cache.clear();
+    this.#content.data.clearSync();
+    this.#content.expiries.clearSync();
+    this.#expiring = 0;
+  }
+
+  /** Removes about `limit` rows of content that nobody reads any more. */
+  sweep(limit: number): void {
+    for (const table of [this.#content.data, this.#content.expiries])
+      for (const key of [...table.getKeys({ start: EMPTY, limit })]) table.removeSync(key);
+  }
+
+  *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
+    if (this.#expiring === 0) return;
+    if (after && after.expiresAt >= time) return;
+    const from = after && { start: indexKey(after.expiresAt, after.key), afterStart: true };
+    const until = { ...from, end: indexKey(time), includeEnd: false };
+    for (const { key } of rowsOf(this.#content.expiries, until, this.#lmdb.view))
+      yield { key: key.subarray(TIME_BYTES), expiresAt: key.readUIntBE(0, TIME_BYTES) };
+  }
+
+  /**
+   * Takes over changes that another thread has written. Until now a layer above has hidden them. If they began by
+   * removing everything, the whole cache is dropped first.
+   */
+  adopt({ rows, hidesLower }: Pick<Overlay, "rows" | "hidesLower">): void {
+    if (hidesLower) this.#cache.clear();
+    this.#cache.adopt(rows);
+  }
+
+  /** Call this when another thread is going to remove all rows. Until it has, a layer above must hide them. */
+  forgetAll(): void {
+    this.#cache.clear();
+  }
+
+  /** Counts the rows again, since another thread may have written or a transaction may have failed. */
+  recount(): void {
+    this.#expiring = countOf(this.#content.expiries);
+    this.#size = countOf(this.#content.data);
+  }
+
+  /**
+   * From now on, reads see what this thread or another has written. Call it after each transaction, even a failed one.
+   */
+  renew(): void {
+    this.#lmdb.renew();
+    this.recount();
+    this.#use = this.#lmdb.use;
+  }
+
+  #unindex(key: Uint8Array): void {
+    if (this.#expiring === 0) return;
+    const old = this.#content.getHeader(key);
+    const expiresAt = old && firstExpiryIn(old);
+    if (expiresAt === undefined) return;
+    this.#content.expiries.removeSync(indexKey(expiresAt, key));
+    this.#expiring--;
+  }
+}
+
+export type LmdbTables = PerTable<LmdbTable>;
+
+export const tablesOf = (lmdb: LmdbFile): LmdbTables => [
+  new LmdbTable(lmdb, 0),
+  new LmdbTable(lmdb, 1),
+  new LmdbTable(lmdb, 2),
+  new LmdbTable(lmdb, 3),
+];
+
+/** Renews all of them; they share one view of LMDB. */
+export function renew([first, ...others]: LmdbTables): void {
+  first.renew();
+  for (const other of others) other.recount();
+}
+
+const EMPTY = Buffer.alloc(0);
+const NOT_READ = (): undefined => undefined;
+
+const countOf = (table: RowTable["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;
+
+function indexKey(timeMs: number, key: Uint8Array = EMPTY): Buffer {
+  const bytes = Buffer.allocUnsafe(TIME_BYTES + key.length);
+  bytes.writeUIntBE(timeMs, 0, TIME_BYTES);
+  bytes.set(key, TIME_BYTES);
+  return bytes;
+}

@@ -1,0 +1,75 @@
+/**
+ * The worker thread that writes to LMDB (see lmdb-writer.ts). Two threads of one process share LMDB's file: one writes
+ * while the other keeps reading.
+ */
+import { setPriority } from "node:os";
+import { workerData } from "node:worker_threads";
+import { KvStoreError, messageOf } from "../errors.ts";
+import { reportGarbage } from "./garbage.ts";
+import { openLmdb, partsOf } from "./lmdb-file.ts";
+import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
+import type { CommitTask, SweepTask, TableChanges, Task, ThreadData, WriterAnswer } from "./lmdb-writer.ts";
+import { writePosition, writeRestoreState, writeTime } from "./meta-table.ts";
+import { newestRows } from "./row-format.ts";
+
+const NICE = 10;
+/**
+ * How many rows one sweep removes. It takes some hundredths of a second, for which the next commit may have to wait.
+ */
+const SWEEP_ROWS = 8192;
+const { dir, port, answered, isUrgent } = workerData as ThreadData;
+// On Linux this only affects this thread. The thread that serves clients has priority.
+if (process.platform === "linux" && !isUrgent) setPriority(NICE);
+const lmdb = openLmdb(dir);
+const tables = tablesOf(lmdb);
+
+port.on("message", (task: Task) => {
+  if (task === "close") void lmdb.close().then(() => port.close());
+  else answer(attempt(() => ("sweeps" in task ? sweep(task) : commit(task))));
+  // Only once this function has returned is the task garbage.
+  if (task !== "close" && "changes" in task) setImmediate(reportGarbage, sizeOf(task));
+});
+
+const sizeOf = ({ changes }: CommitTask): number =>
+  changes.flatMap(({ rows }) => rows.parts).reduce((size, { length }) => size + length, 0);
+
+function answer(result: WriterAnswer): void {
+  port.postMessage(result);
+  // Wakes `LmdbWriter.finish`, which waits without receiving messages.
+  Atomics.add(answered, 0, 1);
+  Atomics.notify(answered, 0);
+}
+
+function attempt(change: () => void): WriterAnswer {
+  try {
+    lmdb.transact(() => {
+      // The main thread may have restored a snapshot.
+      for (const space of tables) space.recount();
+      change();
+    });
+    return {};
+  } catch (error) {
+    return { failure: { code: error instanceof KvStoreError ? error.code : "failed", message: messageOf(error) } };
+  }
+}
+
+function sweep({ sweeps }: SweepTask): void {
+  tables[sweeps].sweep(SWEEP_ROWS);
+  tables[partsOf(sweeps)].sweep(SWEEP_ROWS);
+}
+
+function commit({ changes, position, timeMs, restoreState, features, progress }: CommitTask): void {
+  for (const [tableIndex, space] of tables.entries()) change(space, changes[tableIndex] as TableChanges);
+  writePosition(lmdb.meta, position, restoreState.live, features, progress);
+  writeTime(lmdb.meta, timeMs);
+  writeRestoreState(lmdb.meta, restoreState);
+}
+
+function change(space: LmdbTable, { clears, rows }: TableChanges): void {
+  if (clears) space.clear();
+  // Writing in key order is cheaper, since neighbouring keys share pages of LMDB.
+  for (const { key, stored } of newestRows(rows)) {
+    if (stored) space.put(key, stored);
+    else space.remove(key);
+  }
+}

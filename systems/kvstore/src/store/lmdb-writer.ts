@@ -1,0 +1,176 @@
+/**
+ * Writes to LMDB on a worker thread. A transaction of many changes takes tenths of a second, most of it
+ * spent waiting for the disk. On the main thread, no client would be answered meanwhile. The thread is started when it
+ * is first needed.
+ *
+ * It has a low priority, so that it takes no time from the thread that serves clients. But long writes make changes
+ * faster than it writes them, and then all writers wait for it: on a busy machine ten times as long as its work takes.
+ * A thread may not raise its own priority again, so `raisePriority` has it replaced by one of normal priority for a
+ * while.
+ */
+
+import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
+import { compiledPath } from "@coracle/base/threads";
+import type { Position } from "@coracle/lease-log";
+import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
+import type { EntryProgress } from "./applier.ts";
+import type { TableSet } from "./lmdb-file.ts";
+import type { FormatFeatures } from "./meta-table.ts";
+import type { StagedRestoreState } from "./restore-state.ts";
+import type { RowCopy } from "./row-format.ts";
+import { waitForMessage } from "./wait-for-message.ts";
+
+const THREAD = compiledPath("./lmdb-writer-thread.js", import.meta.url);
+/** After this long without an answer, the disk counts as broken. */
+const TIMEOUT_MS = 120_000;
+const URGENT_MS = 30_000;
+
+export interface TableChanges {
+  readonly rows: RowCopy;
+  /** Whether everything in that table is removed first. */
+  readonly clears: boolean;
+}
+
+export interface CommitTask {
+  /** The changes of each table. */
+  readonly changes: readonly TableChanges[];
+  readonly position: Position;
+  readonly timeMs: number;
+  readonly restoreState: StagedRestoreState;
+  readonly features: FormatFeatures;
+  readonly progress?: EntryProgress | undefined;
+}
+
+/** Removes some rows of the set of tables that is not live. */
+export interface SweepTask {
+  readonly sweeps: TableSet;
+}
+
+export type Task = CommitTask | SweepTask | "close";
+
+export interface ThreadData {
+  readonly dir: string;
+  readonly port: MessagePort;
+  readonly answered: Int32Array;
+  readonly isUrgent: boolean;
+}
+
+export interface WriterAnswer {
+  readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
+}
+
+interface Thread {
+  readonly worker: Worker;
+  readonly port: MessagePort;
+  /** How many answers the thread has given. */
+  readonly answered: Int32Array;
+  readonly ended: Promise<void>;
+  readonly isUrgent: boolean;
+}
+
+type Done = (failure: KvStoreError | undefined) => void;
+
+export class LmdbWriter {
+  readonly #dir: string;
+  #thread: Thread | undefined;
+  #done: Done | undefined;
+  #urgentUntil = 0;
+  /** Settles when all threads that were told to end have ended. */
+  #retired: Promise<unknown> = Promise.resolve();
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  get isBusy(): boolean {
+    return this.#done !== undefined;
+  }
+
+  /** Gives the writes that begin in the near future normal priority. */
+  raisePriority(): void {
+    this.#urgentUntil = performance.now() + URGENT_MS;
+  }
+
+  /**
+   * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The buffers of
+   * the changes are transferred to the thread.
+   */
+  write(task: CommitTask | SweepTask, done: Done): void {
+    const isUrgent = performance.now() < this.#urgentUntil;
+    if (this.#thread?.isUrgent !== isUrgent) this.#retire();
+    this.#thread ??= this.#start(isUrgent);
+    // Keep the process alive until the write is done.
+    this.#thread.port.ref();
+    this.#thread.worker.ref();
+    this.#done = done;
+    const parts = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
+    this.#thread.port.postMessage(
+      task satisfies Task,
+      parts.map(({ buffer }) => buffer),
+    );
+  }
+
+  /** Blocks until the write under way is done and `done` has been called. */
+  finish(): void {
+    const thread = this.#thread;
+    if (!thread || !this.#done) return;
+    const answer = waitForMessage<WriterAnswer>(thread.port, thread.answered, TIMEOUT_MS);
+    if (answer) this.#take(answer);
+    else this.#end(broken("it has not answered for two minutes"));
+  }
+
+  /** Call this when no write is under way. A later write starts the thread again. */
+  async close(): Promise<void> {
+    this.#retire();
+    await this.#retired;
+  }
+
+  #retire(): void {
+    const thread = this.#thread;
+    this.#thread = undefined;
+    if (!thread) return;
+    thread.worker.ref();
+    thread.port.postMessage("close" satisfies Task);
+    this.#retired = this.#retired.then(() => thread.ended);
+  }
+
+  #start(isUrgent: boolean): Thread {
+    const { port1: port, port2 } = new MessageChannel();
+    const answered = new Int32Array(new SharedArrayBuffer(4));
+    const workerData: ThreadData = { dir: this.#dir, port: port2, answered, isUrgent };
+    const worker = new Worker(THREAD, { workerData, transferList: [port2], execArgv: [] });
+    port.on("message", (answer: WriterAnswer) => this.#take(answer));
+    const lost = (why: string): void => {
+      if (this.#thread?.worker !== worker) return;
+      this.#thread = undefined;
+      this.#end(broken(why));
+    };
+    worker.on("error", (error) => lost(error.message));
+    const ended = new Promise<void>((resolve) => {
+      worker.once("exit", () => {
+        lost("its thread ended");
+        resolve();
+      });
+    });
+    return { worker, port, answered, ended, isUrgent };
+  }
+
+  #take({ failure }: WriterAnswer): void {
+    this.#end(failure && new KvStoreError(failure.code, failure.message));
+  }
+
+  #end(failure: KvStoreError | undefined): void {
+    const done = this.#done;
+    if (!done) return;
+    this.#done = undefined;
+    this.#thread?.port.unref();
+    this.#thread?.worker.unref();
+    done(failure);
+  }
+}
+
+const broken = (why: string): KvStoreError =>
+  new KvStoreError(
+    "failed",
+    `The data file can't be written: ${why}. What was acknowledged is safe in the log; restart this member, and look at its disk if it happens again.`,
+  );

@@ -1,0 +1,197 @@
+/**
+ * Restricts a shard's keyspace to the hash slots that it owns. The ownership (the "record", see shards/record.ts) is
+ * stored as a row of the data, so it is always consistent with the keys: in a dry run, on another thread, and on a
+ * lagging replica. An unsharded store has no record, and nothing is checked.
+ *
+ *     0 (48 bit) | 16                      the record, as JSON
+ *     0 (48 bit) | 17 | batch (48 bit)     a piece of a long value that is coming in (import.ts)
+ */
+import { KvStoreError } from "../errors.ts";
+import { afterFlush, applyChange, ownSlots, type ShardRecord } from "../shards/record.ts";
+import { countSlots, SLOTS, slotOf, slotTable } from "../shards/slot.ts";
+import { CollectionParts, isSystemRow } from "./collections/parts.ts";
+import { markShardsFormat } from "./format-mark.ts";
+import type { KeyspaceOwnership } from "./keyspace.ts";
+import type { ExpiringKey } from "./layer.ts";
+import type { LayeredKeyspace } from "./layered-keyspace.ts";
+import type { KeyCounts, LayeredRows } from "./layered-rows.ts";
+
+const RECORD = 16;
+export const PIECES = 17;
+export const RECORD_KEY = Buffer.of(0, 0, 0, 0, 0, 0, RECORD);
+
+/** Whether the row of the parts is one of the above, which no backup has. */
+export const isSlotsRow = (key: Buffer): boolean => (key[6] === RECORD || key[6] === PIECES) && isSystemRow(key);
+
+const [FOREIGN, OPEN, FROZEN] = [0, 1, 2];
+/** How many keys that it may not touch the search for expired keys passes. Those behind them wait until they are gone. */
+const MAX_PASSED = 4096;
+const NO_KEYS: KeyCounts = { size: 0, expiring: 0 };
+
+interface SlotStates {
+  readonly record: ShardRecord;
+  /** For each slot; undefined while all are open. */
+  readonly states: Uint8Array | undefined;
+}
+
+function slotStatesOf(record: ShardRecord): SlotStates {
+  const owned = ownSlots(record);
+  const frozen = record.outgoing?.stage === "frozen" ? record.outgoing.move.slots : [];
+  if (frozen.length === 0 && countSlots(owned) === SLOTS) return { record, states: undefined };
+  const states = slotTable(owned);
+  for (const [first, last] of frozen) states.fill(FROZEN, first, last + 1);
+  return { record, states };
+}
+
+export const recordIn = (text: Buffer): ShardRecord => JSON.parse(text.toString()) as ShardRecord;
+
+export class SlotOwnership implements KeyspaceOwnership {
+  readonly space: LayeredKeyspace;
+  /** The table of keys, with hidden and expired ones. */
+  readonly keys: LayeredRows;
+  /** Null until it is read. */
+  #cached: SlotStates | undefined | null = null;
+
+  constructor(space: LayeredKeyspace, keys: LayeredRows) {
+    this.space = space;
+    this.keys = keys;
+  }
+
+  get record(): ShardRecord | undefined {
+    return this.#slotStates?.record;
+  }
+
+  get #slotStates(): SlotStates | undefined {
+    if (this.#cached === null) {
+      const { parts } = this.space;
+      const text = parts.isUnused ? undefined : parts.value(RECORD_KEY);
+      this.#cached = text && slotStatesOf(recordIn(text));
+    }
+    return this.#cached;
+  }
+
+  /** Call this after the parts were changed in another way than by `write`. */
+  invalidate(): void {
+    this.#cached = null;
+  }
+
+  /** Call this when the rows must not be read any more. */
+  abandon(): void {
+    this.#cached = undefined;
+  }
+
+  /** For a throwaway overlay over the other's data, which saves reading the record again. */
+  inherit(other: SlotOwnership): void {
+    this.#cached = other.#slotStates;
+  }
+
+  write(record: ShardRecord): void {
+    const { parts } = this.space;
+    const rows = new CollectionParts(parts, 0);
+    if (!record.incoming) for (const { key } of [...rows.range(PIECES)]) rows.remove(PIECES, key);
+    rows.put(RECORD, new Uint8Array(0), Buffer.from(JSON.stringify(record)));
+    markShardsFormat(parts);
+    this.#cached = slotStatesOf(record);
+  }
+
+  #stateOf(key: Uint8Array): number {
+    const states = this.#slotStates?.states;
+    return states ? (states[slotOf(key)] as number) : OPEN;
+  }
+
+  /** Whether the key is this shard's, and not in a handover. */
+  isOpen(key: Uint8Array): boolean {
+    return this.#stateOf(key) === OPEN;
+  }
+
+  isForeign(key: Uint8Array): boolean {
+    return this.#stateOf(key) === FOREIGN;
+  }
+
+  /** Whether walks must leave out foreign keys. */
+  get hasHidden(): boolean {
+    const record = this.record;
+    return record !== undefined && (record.hasLeftovers || record.incoming !== undefined);
+  }
+
+  /** `size` without the hidden keys. */
+  visibleCount(size: number): number {
+    return Math.max(0, size - (this.record?.hiddenKeys ?? 0));
+  }
+
+  /** Throws `wrong-slot` for a foreign key. */
+  checkRead(key: Uint8Array): void {
+    if (this.#stateOf(key) === FOREIGN) throw notHere(key);
+  }
+
+  /**
+   * The same before a change. The server holds back writes to a frozen slot. One that comes anyway can't be refused here,
+   * since it may have changed parts already. So it ends the move, whose target does not have it.
+   */
+  checkWrite(key: Uint8Array, database: number): void {
+    const record = this.record;
+    if (!record) return;
+    if (database !== 0) throw ONE_DATABASE;
+    const state = this.#stateOf(key);
+    if (state === FOREIGN) throw notHere(key);
+    if (state === FROZEN) this.endFreeze();
+  }
+
+  /** Gives up a frozen move. Call this for a change that its target may need, and would not get any more. */
+  endFreeze(): void {
+    const { record } = this;
+    if (record?.outgoing?.stage !== "frozen") return;
+    this.write(applyChange(record, { type: "abort", id: record.outgoing.move.id }) ?? record);
+  }
+
+  checkDatabases(): void {
+    if (this.record) throw ONE_DATABASE;
+  }
+
+  /** Of keys in order of expiry, those that may be reaped. A target's rows must stay as the source has sent them. */
+  reapable(keys: Iterable<ExpiringKey>): Iterable<ExpiringKey> {
+    return this.hasHidden || this.record?.outgoing?.stage === "frozen" ? this.#openOnes(keys) : keys;
+  }
+
+  *#openOnes(keys: Iterable<ExpiringKey>): Generator<ExpiringKey> {
+    let passed = 0;
+    for (const one of keys) {
+      if (this.isOpen(one.key)) yield one;
+      else if (++passed > MAX_PASSED) return;
+    }
+  }
+
+  /**
+   * Calls `wipe`, which removes or replaces all keys, and keeps the record. Throws `wrong-slot` instead during a handover
+   * to this shard.
+   */
+  keepAcross(wipe: () => void, mayBringForeignKeys = false): void {
+    const before = this.record;
+    const after = before && afterFlush(before, mayBringForeignKeys);
+    if (before && !after) throw HANDING_OVER;
+    wipe();
+    if (after) this.write(after);
+  }
+
+  /** Why this data can't become that shard's. */
+  whyNotJoin(shard: number): string | undefined {
+    const { space } = this;
+    if (shard !== 0 && space.count().size > 0)
+      return "it has keys from before it was a shard; remove them with FLUSHALL if they are not needed";
+    return whyNotOneDatabase(space);
+  }
+}
+
+export function whyNotOneDatabase(space: LayeredKeyspace): string | undefined {
+  if (!space.hasDatabases) return undefined;
+  if (space.rowsOf(0) !== space.ownership.keys)
+    return "shards have only database 0, and SWAPDB has exchanged it with another; swap them back";
+  const { size } = space.count(undefined, NO_KEYS);
+  return size > 0 ? `shards have only database 0, and others hold ${size} keys; move or flush them` : undefined;
+}
+
+const notHere = (key: Uint8Array): KvStoreError =>
+  new KvStoreError("wrong-slot", `TRYAGAIN slot ${slotOf(key)} is not served by this shard; the key was not touched`);
+
+export const HANDING_OVER = new KvStoreError("wrong-slot", "TRYAGAIN slots are being handed over; nothing was changed");
+const ONE_DATABASE = new KvStoreError("bad-arguments", "ERR a store with shards has only database 0");

@@ -1,0 +1,13 @@
+import { crc32 } from "node:zlib";
+import { expect, it } from "vitest";
+import { verifyChecksum, withChecksum } from "../src/store/row-checksum.ts";
+
+it("a row of any length is stored with zlib's CRC-32 of its key and value, as in earlier versions", () => {
+  const bytes = Buffer.from(Array.from({ length: 300 }, (_, i) => i * 151));
+  for (let length = 7; length <= bytes.length; length++) {
+    const [key, stored] = [bytes.subarray(0, length % 7), bytes.subarray(length % 7, length)];
+    const row = withChecksum(key, stored);
+    expect(row.readUInt32BE(stored.length)).toBe(crc32(bytes.subarray(0, length)));
+    expect(verifyChecksum(key, row)?.equals(stored)).toBe(true);
+  }
+});
