@@ -129,6 +129,7 @@ export const QUEUED = new SimpleString("QUEUED");
 
 export const wrongArity = (command: string): ReplyError =>
   new ReplyError(`ERR wrong number of arguments for '${command}' command`);
+export const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
 export const SYNTAX_ERROR = new ReplyError("ERR syntax error");
 export const NOT_AN_INTEGER = new ReplyError("ERR value is not an integer or out of range");
 export const NOT_A_FLOAT = new ReplyError("ERR value is not a valid float");

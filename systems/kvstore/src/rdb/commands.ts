@@ -1,4 +1,6 @@
 /** Converts the parsed elements of an RDB dump into the commands that create its keys. */
+
+import { MAX_FIELD_TIME_MS } from "../store/collections/fields/edits.ts";
 import { textOfId } from "../store/collections/streams/ids.ts";
 import type { KeyName, RdbElement } from "./types.ts";
 
@@ -8,8 +10,6 @@ export type Words = readonly Word[];
 /** A command ends before it has more elements or bytes than this, unless one element is larger. */
 const MAX_ELEMENTS = 256;
 const MAX_BYTES = 128 * 1024;
-/** The latest expiry of a field, in the year 4199. Valkey allows later ones. */
-const MAX_FIELD_TIME_MS = 2 ** 46 - 1;
 
 export const bytesOf = (words: Words): number => words.reduce((sum, word) => sum + word.length, 0);
 

@@ -1,4 +1,6 @@
 /** A streaming parser for the RDB dumps of Redis and Valkey. */
+
+import { EMPTY } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { Crc64 } from "./crc64.ts";
 import {
@@ -161,7 +163,7 @@ class DumpReader {
       } else {
         elements.push(wanted);
         if (wanted.kind === "key") this.#lastKey = wanted.key;
-        this.#resume(NOTHING);
+        this.#resume(EMPTY);
       }
     }
     return elements;
@@ -193,8 +195,6 @@ class DumpReader {
   }
 }
 
-const NOTHING = Buffer.alloc(0);
-
 /** Holds the received bytes, and returns them in the sizes that the parser needs. */
 class InputBuffer {
   size = 0;
@@ -209,7 +209,7 @@ class InputBuffer {
     if (length > this.size) return undefined;
     this.size -= length;
     const [first] = this.#held;
-    if (length === 0 || !first) return NOTHING;
+    if (length === 0 || !first) return EMPTY;
     if (first.length >= length) {
       this.#held[0] = first.subarray(length);
       if (first.length === length) this.#held.shift();

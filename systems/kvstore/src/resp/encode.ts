@@ -1,4 +1,6 @@
 /** Encodes replies as RESP2, RESP3 or plain lines of text. */
+
+import { latin1 } from "../buffers.ts";
 import {
   EncodedReply,
   MultipleReplies,
@@ -106,6 +108,3 @@ function plain(reply: Reply): string {
   if (typeof reply === "string") return escaped(reply);
   return reply instanceof Uint8Array ? escaped(latin1(reply)) : reply.map(plain).join("||");
 }
-
-const latin1 = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");

@@ -6,6 +6,8 @@
  * Lines are read with one character per byte. The patterns list the blanks, since `\s` also matches the byte A0, which
  * is a part of letters such as "à".
  */
+
+import { fromLatin1 } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 
 const LEGACY_VERBS = new Set(["put", "read", "delete", "readrange", "batchput"]);
@@ -21,11 +23,9 @@ export function parseInline(line: Buffer): InlineRequest | undefined {
   const text = line.toString("latin1");
   const verb = /^[ \t\r\n\v\f]*([^ \t\r\n\v\f]+)/.exec(text)?.[1];
   if (verb === undefined) return undefined;
-  if (LEGACY_VERBS.has(verb.toLowerCase())) return { args: legacyWords(text).map(toBytes), isPlain: true };
-  return { args: redisWords(text).map(toBytes), isPlain: false };
+  if (LEGACY_VERBS.has(verb.toLowerCase())) return { args: legacyWords(text).map(fromLatin1), isPlain: true };
+  return { args: redisWords(text).map(fromLatin1), isPlain: false };
 }
-
-const toBytes = (text: string): Buffer => Buffer.from(text, "latin1");
 
 function legacyWords(line: string): string[] {
   const [, verb = "", key, rest] =

@@ -4,6 +4,8 @@
  * argument that arrives in many chunks is assembled in one buffer of the announced size. The limits bound the memory
  * that is held between chunks.
  */
+
+import { EMPTY } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
 
@@ -21,12 +23,11 @@ const BULK = 36;
 const NEAR_BYTES = 16;
 /** Longer than any command's name. Longer names are not remembered. */
 const MAX_NAME_LENGTH = 32;
-const NOTHING = Buffer.alloc(0);
 
 export class RequestParser {
   /** The limits for the next request. */
   limits: RequestLimits;
-  #input: Buffer = NOTHING;
+  #input: Buffer = EMPTY;
   #at = 0;
   /** How many bulk strings of the present array are still missing; -1 between requests. */
   #missing = -1;
@@ -166,7 +167,7 @@ export class RequestParser {
   }
 
   #endPartial(): Buffer {
-    const bytes = this.#partial ?? NOTHING;
+    const bytes = this.#partial ?? EMPTY;
     this.#partial = undefined;
     this.#partialBytes = 0;
     return bytes;

@@ -10,6 +10,7 @@ import {
   ReplyMap,
   SimpleString,
   VerbatimString,
+  WRONG_PASSWORD,
   wrongArity,
 } from "../reply.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
@@ -32,7 +33,6 @@ const MAX_SUBSCRIPTIONS = 64;
 const MAX_NAME_BYTES = 128;
 
 const NO_AUTH = new ReplyError("NOAUTH Authentication required.");
-const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
 const NO_USERS = new ReplyError("WRONGPASS Sentinel's port has only the user default: log in without a user name");
 const TOO_LONG = new ReplyError(`ERR a name may have ${MAX_NAME_BYTES} bytes here`);
 

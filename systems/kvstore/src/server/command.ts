@@ -1,5 +1,6 @@
 /** The types of the command table's entries: each Redis command's name, arity, key positions and implementation. */
 import { type Reply, ReplyError } from "../reply.ts";
+import { type Args, at, keyword } from "../store/collections/arguments.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
 import { isTooLarge, metered, stepsSoFar, type WorkLimits, WorkMeter } from "../store/meter.ts";
@@ -9,8 +10,7 @@ import type { ScanCursors } from "./cursors.ts";
 import type { MetadataWriter } from "./metadata.ts";
 import type { Offload } from "./proposal.ts";
 
-/** The arguments after the command's name. */
-export type Args = readonly Buffer[];
+export { type Args, at, keyword };
 
 export interface Subcommand extends CommandTraits {
   readonly arity: number;
@@ -161,9 +161,6 @@ export const hasFlag = (command: CommandSpec, flag: Flag, args?: Args): boolean 
 export const hasWord = (args: Args, ...words: readonly string[]): boolean =>
   args.some((arg) => words.includes(keyword(arg)));
 
-/** A keyword argument in upper case. */
-export const keyword = (arg: Buffer | undefined): string => arg?.toString("latin1").toUpperCase() ?? "";
-
 /**
  * The keys after the argument that gives their number. The `before` keys in front of it, such as a destination, come
  * first. A number that the command will refuse counts as 0.
@@ -175,8 +172,3 @@ export const keysCounted =
     const isValid = count > 0 && before + count < args.length;
     return [...args.slice(0, before), ...(isValid ? args.slice(before + 1, before + 1 + count) : [])];
   };
-
-export const EMPTY_ARG = Buffer.alloc(0);
-
-/** The argument at `index`. The arity was checked before, so it exists. */
-export const at = (args: Args, index: number): Buffer => args[index] ?? EMPTY_ARG;

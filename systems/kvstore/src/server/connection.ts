@@ -19,12 +19,12 @@ import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
 import { callOf } from "./calls.ts";
 import { hasFlag } from "./command.ts";
-import { drained } from "./drained.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call } from "./session/call.ts";
 import { isLeftUnanswered } from "./session/read-access.ts";
 import type { Session } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
+import { drained } from "./sockets.ts";
 
 /** The most calls in one group. */
 const MAX_GROUP_CALLS = 1024;

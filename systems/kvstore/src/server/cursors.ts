@@ -11,6 +11,8 @@
  * If the cache does not have the position and no key begins with it any more, the walk starts again. It then repeats
  * keys, as Redis allows, and skips none.
  */
+
+import { EMPTY } from "../buffers.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace, type Row } from "../store/keyspace.ts";
 import { withoutRetaining } from "../store/meter.ts";
 import { checksum } from "../store/row-checksum.ts";
@@ -23,7 +25,6 @@ const CACHE_BYTES = 4 * 1024 * 1024;
 const ENTRY_BYTES = 128;
 /** After this many keys with the same prefix, a search jumps behind them instead of reading on. */
 const JUMP_AFTER = 8;
-const NOTHING = Buffer.alloc(0);
 
 /** Positions are Latin-1 strings of bytes. */
 export class ScanCursors {
@@ -52,7 +53,7 @@ export class ScanCursors {
   /** Where the walk continues. */
   find(space: ReadableKeyspace, cursor: string): Buffer {
     const known = this.known(cursor);
-    return known === undefined ? (search(space, Number(cursor)) ?? NOTHING) : Buffer.from(known, "latin1");
+    return known === undefined ? (search(space, Number(cursor)) ?? EMPTY) : Buffer.from(known, "latin1");
   }
 
   #forget(cursor: string): void {
@@ -70,11 +71,11 @@ export function positionBetween(last: Buffer, next: Buffer): string {
 }
 
 const stemLengthOf = (length: number): number => Math.max(0, length - TAIL_BYTES);
-const stemChecksum = (stem: Buffer): number => checksum(stem, NOTHING) % STEM_CHECKSUMS;
+const stemChecksum = (stem: Buffer): number => checksum(stem, EMPTY) % STEM_CHECKSUMS;
 
 function cursorOf(position: Buffer): string {
   const ofStem = stemChecksum(position.subarray(0, stemLengthOf(position.length)));
-  return String((position.length * STEM_CHECKSUMS + ofStem) * CHECKSUMS + checksum(position, NOTHING));
+  return String((position.length * STEM_CHECKSUMS + ofStem) * CHECKSUMS + checksum(position, EMPTY));
 }
 
 /** The first position with this fingerprint, so that a second one with the same could only cause repeats. */
@@ -82,10 +83,10 @@ function search(space: ReadableKeyspace, cursor: number): Buffer | undefined {
   const length = Math.floor(cursor / CHECKSUMS / STEM_CHECKSUMS);
   const ofStem = Math.floor(cursor / CHECKSUMS) % STEM_CHECKSUMS;
   if (length < 1 || length > MAX_KEY_BYTES) return undefined;
-  for (const stem of prefixes(space, NOTHING, stemLengthOf(length))) {
+  for (const stem of prefixes(space, EMPTY, stemLengthOf(length))) {
     if (stemChecksum(stem) !== ofStem) continue;
     for (const prefix of prefixes(space, stem, length))
-      if (checksum(prefix, NOTHING) === cursor % CHECKSUMS) return prefix;
+      if (checksum(prefix, EMPTY) === cursor % CHECKSUMS) return prefix;
   }
   return undefined;
 }

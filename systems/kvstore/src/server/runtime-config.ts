@@ -1,7 +1,7 @@
 /** Settings that CONFIG SET changes while the server runs. They only affect this member, and are lost when it stops. */
-import { parseInteger } from "../store/numbers.ts";
 
-const MAX_LONG = 2n ** 63n - 1n;
+import { MAX_LONG } from "../store/collections/arguments.ts";
+import { parseInteger } from "../store/numbers.ts";
 
 /** Applies the value. Returns the reason if the value is invalid. */
 type Setter = (text: string) => string | undefined;

@@ -1,6 +1,6 @@
 /** Sends a snapshot on a client's connection: bulk strings of any length, then an empty one as the end. */
 import type { Socket } from "node:net";
-import { drained } from "./drained.ts";
+import { drained } from "./sockets.ts";
 
 export async function streamSnapshot(socket: Socket, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const chunk of chunks) {

@@ -1,4 +1,4 @@
-/** Shared by the TCP listeners for clients: listening, rejecting a connection, and detecting TLS. */
+/** Socket helpers that the Redis port and the Sentinel port share. */
 import type { Server, Socket } from "node:net";
 
 const LINGER_MS = 1000;
@@ -26,3 +26,15 @@ export function rejectConnection(socket: Socket, error: string): void {
 }
 
 export const isEncrypted = (socket: Socket): boolean => "encrypted" in socket;
+
+/** Resolves when the socket has sent all of its buffered data, or is closed. */
+export function drained(socket: Socket): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      socket.off("drain", done).off("close", done);
+      resolve();
+    };
+    if (socket.destroyed || !socket.writableNeedDrain) resolve();
+    else socket.on("drain", done).on("close", done);
+  });
+}

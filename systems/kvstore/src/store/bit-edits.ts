@@ -1,4 +1,6 @@
 /** BITOP and BITFIELD: strings as bits. */
+
+import { EMPTY } from "../buffers.ts";
 import { type Reply, SYNTAX_ERROR } from "../reply.ts";
 import { type Args, at, keyword, refusal } from "./collections/arguments.ts";
 import type { Edit } from "./edit.ts";
@@ -12,11 +14,10 @@ const MAX_BITS = 64n * 1024n * 1024n * 8n;
 /** The work for the meter: bytes that BITOP joins in one step, and steps for one field of BITFIELD. */
 const JOINED_PER_STEP = 256;
 const FIELD_STEPS = 4;
-const NOTHING = Buffer.alloc(0);
 
 const stringAt = (space: ReadableKeyspace, key: Buffer): Buffer => {
   const stored = space.get(key);
-  return stored ? valueIn(stored) : NOTHING;
+  return stored ? valueIn(stored) : EMPTY;
 };
 
 const JOINS: Readonly<Record<string, (a: number, b: number) => number>> = {
@@ -31,7 +32,7 @@ const combine: Edit = (space, [word, target, ...keys]) => {
   const join = JOINS[name];
   if (!join && name !== "NOT") throw refusal(SYNTAX_ERROR);
   if (!join && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
-  const [first = NOTHING, ...others] = keys.map((key) => stringAt(space, key));
+  const [first = EMPTY, ...others] = keys.map((key) => stringAt(space, key));
   const result = Buffer.alloc(others.reduce((maxLength, { length }) => Math.max(maxLength, length), first.length));
   chargeSteps((result.length * keys.length) / JOINED_PER_STEP);
   result.set(first);
@@ -132,7 +133,7 @@ export function readFields(space: ReadableKeyspace, [key, ...words]: Args): Repl
 function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
   const fields = fieldsOf(words);
   const old = space.get(key as Buffer);
-  const before = old ? valueIn(old) : NOTHING;
+  const before = old ? valueIn(old) : EMPTY;
   const ends = fields.map(({ name, offset, bits }) => (name === "GET" ? 0 : (offset + bits + 7) >> 3));
   const value = Buffer.alloc(ends.reduce((last, end) => Math.max(last, end), before.length));
   chargeSteps(FIELD_STEPS * fields.length);

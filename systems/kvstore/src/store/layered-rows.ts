@@ -1,4 +1,6 @@
 /** A merged view of one table: the newest in-memory layer of changes over the older layers and LMDB. */
+
+import { EMPTY } from "../buffers.ts";
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { PartsTable, RangeQuery, Row } from "./keyspace.ts";
@@ -14,7 +16,6 @@ type LowerLayers = Pick<LmdbTable, "forgetAll" | "size">;
 
 /** The tag that precedes the string in a part's row. */
 const TAG_BYTES = 1;
-const NOTHING = Buffer.alloc(0);
 
 /** What a walk spends on each row. */
 export const ROW_STEPS = 3;
@@ -165,7 +166,7 @@ export class LayeredRows implements PartsTable, KeyRows {
     const position = overlay.positionOf(key, hash);
     const changed = position < 0 ? undefined : overlay.splice(position, from, to, length);
     if (changed) return changed;
-    const before = this.#layer.get(key, hash, TAG_BYTES) ?? NOTHING;
+    const before = this.#layer.get(key, hash, TAG_BYTES) ?? EMPTY;
     const own = overlay.resizable(key, before.length - (to - from) + length, hash);
     before.copy(own, 0, 0, from);
     before.copy(own, from + length, to);

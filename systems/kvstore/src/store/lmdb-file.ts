@@ -10,6 +10,7 @@
  * for the disk, large ones belong in the thread of lmdb-writer.ts.
  */
 import { type Database, open, type RangeOptions, type RootDatabase } from "lmdb";
+import { EMPTY } from "../buffers.ts";
 import { uint32At } from "./bytes.ts";
 import { corrupt } from "./datafile.ts";
 import { asDiskError, isNearlyFull, NEARLY_FULL_BYTES } from "./disk-errors.ts";
@@ -147,7 +148,7 @@ export function openLmdb(dir: string): LmdbFile {
     },
     *rows(query, transaction = view?.transaction) {
       const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : data;
-      if (query.keysOnly) for (const key of keysOf(walked, query, transaction)) yield { key, stored: NOTHING };
+      if (query.keysOnly) for (const key of keysOf(walked, query, transaction)) yield { key, stored: EMPTY };
       else if (query.reusesBuffers)
         for (const { key, value } of walked.getRange(optionsOf(query, transaction))) yield { key, stored: value };
       else for (const { key, stored } of rowsOf(data, query, transaction)) yield { key, stored: verified(key, stored) };
@@ -214,7 +215,7 @@ export function openLmdb(dir: string): LmdbFile {
 /** The same table for one walk, which gets each key and each checked stored value in the same buffer. */
 function reusingBuffers(table: Table, damaged: (key: Uint8Array) => never): Table {
   const [keys, values] = [new ReusedBuffer(), new ReusedBuffer()];
-  let key: Buffer = NOTHING;
+  let key: Buffer = EMPTY;
   const readKey: typeof keyEncoder.readKey = (source, start, end) => {
     key = keys.copyOf(source, start + 1, end);
     return key;
@@ -242,8 +243,7 @@ const optionsOf = (query: RangeQuery, transaction?: ReadTransaction): RangeOptio
   ...(transaction && { transaction }),
 });
 
-const NOTHING = Buffer.alloc(0);
-const FIRST_KEY = NOTHING;
+const FIRST_KEY = EMPTY;
 /** Sorts after every key, even the longest. */
 const AFTER_ALL_KEYS = Buffer.alloc(MAX_KEY_BYTES + 1, 0xff);
 

@@ -1,4 +1,6 @@
 /** One LMDB table of rows, with its expiry index and a row cache. Change it only inside a transaction. */
+
+import { EMPTY } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
@@ -172,7 +174,6 @@ export function renew([first, ...others]: LmdbTables): void {
   for (const other of others) other.recount();
 }
 
-const EMPTY = Buffer.alloc(0);
 const NOT_READ = (): undefined => undefined;
 
 const countOf = (table: RowTable["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;

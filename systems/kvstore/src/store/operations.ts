@@ -3,6 +3,8 @@
  * another operation. An operation must return an answer for any arguments. The answer and the effect must depend on the
  * arguments and the keyspace alone.
  */
+
+import { EMPTY } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import {
   MAX_REPLY_BYTES,
@@ -14,6 +16,7 @@ import {
   TOO_LARGE_A_REPLY,
   WOULD_OVERFLOW,
 } from "../reply.ts";
+import type { Args } from "./collections/arguments.ts";
 import { copyValue } from "./collections/copy-value.ts";
 import { EDITS } from "./edits.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
@@ -25,7 +28,6 @@ import { changeSlots } from "./slots/change.ts";
 import { expiryIn, isCollection, storedPadded, storedValue, valueIn, withExpiry } from "./value.ts";
 import { encodeGuards, GUARDS_CODE, guardsHold, type WatchGuard } from "./watch-guards.ts";
 
-type Args = readonly Buffer[];
 type Run = (space: Keyspace, args: Args, query: Query) => Reply;
 
 /** Runs a read command inside a transaction, where it must see the writes before it. */
@@ -34,7 +36,6 @@ export type Query = (space: ReadableKeyspace, name: string, args: Args) => Reply
 /** The longest value that APPEND and SETRANGE may produce. */
 export const MAX_VALUE_BYTES = 64 * 1024 * 1024;
 
-const EMPTY = Buffer.alloc(0);
 const arg = (args: Args, index: number): Buffer => args[index] ?? EMPTY;
 const text = (args: Args, index: number): string => arg(args, index).toString("latin1");
 

@@ -6,6 +6,8 @@
  * Nothing depends on it. The same code makes the same rows from the same data, so a member that applies the entry
  * unprepared, or is of an earlier version, has the same result.
  */
+
+import { EMPTY } from "../buffers.ts";
 import type { Reply } from "../reply.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation, startsWith } from "./entry.ts";
@@ -45,7 +47,6 @@ const [OPERATION, ALL, REMOVED, CHANGED, NEW, DATABASE] = [0, 1, 2, 3, 4, 5];
 const CHUNK_BYTES = 256 * 1024;
 /** Enough of a value to tell its expiry and its type. */
 const NOTIFIED_BYTES = MAX_HEADER_BYTES + FIELD_TIMES_BYTES + 1;
-const NOTHING = Buffer.alloc(0);
 
 /**
  * What the listener to changes must be told once the entry is applied. As objects, a million of them would take the
@@ -55,13 +56,13 @@ const NOTHING = Buffer.alloc(0);
  */
 export class NotificationBuffer {
   readonly #chunks: Buffer<ArrayBuffer>[] = [];
-  #chunk = NOTHING;
+  #chunk = EMPTY;
   #at = 0;
   #operation: CurrentOperation | undefined;
   #database: number | undefined;
 
   readonly add: ChangeListener = (key, stored, operation, isNew, database) => {
-    if (database !== this.#database) this.#write(DATABASE, database === undefined ? NOTHING : Buffer.of(database));
+    if (database !== this.#database) this.#write(DATABASE, database === undefined ? EMPTY : Buffer.of(database));
     this.#database = database;
     if (operation && operation !== this.#operation) {
       // Only the events of collections depend on the arguments.
@@ -72,7 +73,7 @@ export class NotificationBuffer {
     const kind = !key ? ALL : !stored ? REMOVED : isNew ? NEW : CHANGED;
     this.#write(
       kind,
-      key ?? NOTHING,
+      key ?? EMPTY,
       stored && stored.length > NOTIFIED_BYTES ? stored.subarray(0, NOTIFIED_BYTES) : stored,
     );
   };
@@ -82,7 +83,7 @@ export class NotificationBuffer {
     return this.#at === 0 ? this.#chunks : [...this.#chunks, this.#chunk.subarray(0, this.#at)];
   }
 
-  #write(kind: number, first: Uint8Array, second: Uint8Array = NOTHING): void {
+  #write(kind: number, first: Uint8Array, second: Uint8Array = EMPTY): void {
     const length = 1 + sizedLength(first) + sizedLength(second);
     if (this.#at + length > this.#chunk.length) {
       if (this.#at > 0) this.#chunks.push(this.#chunk.subarray(0, this.#at));

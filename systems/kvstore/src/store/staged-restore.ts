@@ -8,6 +8,7 @@
  * primary records this in the log), when another staged restore begins, and at the first entry of the next primary.
  */
 import { OK, type Reply, ReplyError } from "../reply.ts";
+import type { Args } from "./collections/arguments.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { TableSet } from "./lmdb-file.ts";
@@ -27,7 +28,6 @@ const INCOMPLETE = new ReplyError("GONE not all parts of this restore are there;
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be part of a restore`);
 const TOO_LONG = new ReplyError("ERR string exceeds maximum allowed size");
 
-type Args = readonly Buffer[];
 type Run = (restore: StagedRestore, id: string, args: Args) => Reply;
 
 /** These codes, like those in operations.ts, must never change. The first argument is always the restore's id. */

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
+import { EMPTY } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
 import { THROTTLE_FILL } from "../../server/proposer.ts";
 import type { KvServer } from "../../server/server.ts";
@@ -34,7 +35,6 @@ type Server = Pick<KvServer, "proposer" | "eviction">;
 
 const TOPIC = "slots";
 const AFTER_FAULT_MS = 1000;
-const NOTHING = Buffer.alloc(0);
 const EVENTS = { begun: "began to move slots", moved: "moved slots", aborted: "gave up moving slots" };
 
 export class MemberShards implements Shards {
@@ -267,7 +267,7 @@ export class MemberShards implements Shards {
       commit: (change, rows, done) => {
         // Not within the proposer's own turn: the next step may walk many keys, and clients' replies come first.
         const end = (hasFitted: boolean): void => void setImmediate(() => this.#safely(() => done(hasFitted)));
-        const step = operation("slots", JSON.stringify(change), rows ?? NOTHING);
+        const step = operation("slots", JSON.stringify(change), rows ?? EMPTY);
         proposer.propose([step], {
           endsBatch: change.type === "freeze",
           acknowledged: (replies, first) => end(replies[first] === 1),
@@ -300,7 +300,7 @@ const SERVE: Route = { kind: "serve" };
 const NO_CLAIMS: readonly SlotClaim[] = [];
 
 /** The message as JSON, then the rows, each with its length. */
-function encode(message: Message, rows: Uint8Array = NOTHING): Buffer {
+function encode(message: Message, rows: Uint8Array = EMPTY): Buffer {
   const text = Buffer.from(JSON.stringify(message));
   const body = Buffer.allocUnsafe(sizedLength(text) + sizedLength(rows));
   writeSized(body, rows, writeSized(body, text, 0));

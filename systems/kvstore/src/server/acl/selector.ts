@@ -2,6 +2,8 @@
  * An ACL selector, a set of permissions: which commands a user may run, and on which keys and channels. A user has one
  * such set and may have more. A command is allowed if any one of them allows it.
  */
+
+import { latin1 } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { type Args, type CommandSpec, fullNameOf, hasFlag } from "../command.ts";
 import { compileGlob, type Glob } from "../glob.ts";
@@ -56,8 +58,6 @@ interface Pattern {
 
 /** The prefix of a key pattern, indexed by `Access`. */
 const MARKS = ["", "%R~", "%W~", "~"] as const;
-
-const latin1 = (word: Buffer): string => word.toString("latin1");
 
 export class Selector {
   readonly #catalog: CommandCatalog;

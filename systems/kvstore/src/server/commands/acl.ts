@@ -1,5 +1,6 @@
 /** ACL: users and what they may do. */
 import { randomBytes } from "node:crypto";
+import { fromLatin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
 import { readAllMetadata } from "../../store/metadata.ts";
@@ -16,10 +17,9 @@ import type { Session } from "../session/session.ts";
 import { textOfUser } from "../session/users.ts";
 import { container, type Subcommands } from "./container.ts";
 
-const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";
 
-type Row = (session: Session, args: Args) => Reply | Promise<Reply>;
+type Handler = (session: Session, args: Args) => Reply | Promise<Reply>;
 
 const MAX_USERS = 10_000;
 const FIXED = new ReplyError(
@@ -119,11 +119,11 @@ function cutOff(session: Session, users: ReadonlySet<string>): void {
 
 const describeSelector = ({ commandWords, keyWords, channelWords }: Selector): (readonly [Reply, Reply])[] => [
   ["commands", commandWords.join(" ")],
-  ["keys", bytesOf(keyWords.join(" "))],
-  ["channels", bytesOf(channelWords.join(" "))],
+  ["keys", fromLatin1(keyWords.join(" "))],
+  ["channels", fromLatin1(channelWords.join(" "))],
 ];
 
-const getUser: Row = ({ server }, args) => {
+const getUser: Handler = ({ server }, args) => {
   const user = server.users.find(latin1(args[1]));
   if (!user) return null;
   const [own, ...others] = user.selectors;
@@ -136,7 +136,7 @@ const getUser: Row = ({ server }, args) => {
 };
 
 /** ACL CAT [category] */
-const categories: Row = ({ server }, args) => {
+const categories: Handler = ({ server }, args) => {
   if (args.length === 1) return CATEGORIES;
   if (args.length > 2) return wrongNumber(args);
   const wanted = latin1(args[1]).toLowerCase();
@@ -150,7 +150,7 @@ const wrongNumber = ([word]: Args): ReplyError =>
 const MAX_BITS = 4096;
 
 /** ACL GENPASS [bits] */
-const password: Row = (_, args) => {
+const password: Handler = (_, args) => {
   if (args.length > 2) return wrongNumber(args);
   const bits = args[1] ? parseInteger(args[1]) : 256n;
   if (bits === undefined) return NOT_AN_INTEGER;
@@ -165,7 +165,7 @@ const password: Row = (_, args) => {
 };
 
 /** ACL LOG [count | RESET] */
-const log: Row = ({ server: { users } }, args) => {
+const log: Handler = ({ server: { users } }, args) => {
   if (args.length > 2) return wrongNumber(args);
   if (keyword(args[1]) === "RESET") {
     users.forgetDenials();
@@ -180,10 +180,10 @@ const log: Row = ({ server: { users } }, args) => {
         ["count", count],
         ["reason", reason],
         ["context", context],
-        ["object", bytesOf(object)],
-        ["username", bytesOf(user)],
+        ["object", fromLatin1(object)],
+        ["username", fromLatin1(user)],
         ["age-seconds", new ReplyDouble(String((Date.now() - atMs) / 1000))],
-        ["client-info", bytesOf(client)],
+        ["client-info", fromLatin1(client)],
         ["entry-id", id],
         ["timestamp-created", firstAtMs],
         ["timestamp-last-updated", atMs],
@@ -192,7 +192,7 @@ const log: Row = ({ server: { users } }, args) => {
 };
 
 /** ACL DRYRUN user command argument ... */
-const tryOut: Row = ({ server }, [, name, word, ...args]) => {
+const tryOut: Handler = ({ server }, [, name, word, ...args]) => {
   const user = server.users.find(latin1(name));
   if (!user) return new ReplyError(`ERR User '${latin1(name)}' not found`);
   const command = server.findCommand(latin1(word));
@@ -205,20 +205,20 @@ const tryOut: Row = ({ server }, [, name, word, ...args]) => {
   if (!denial) return OK;
   const what =
     denial.reason === "command" ? `run the '${full}' command` : `access the '${denial.object}' ${denial.reason}`;
-  return bytesOf(`User ${user.name} has no permissions to ${what}`);
+  return fromLatin1(`User ${user.name} has no permissions to ${what}`);
 };
 
 const NO_FILE = new ReplyError(
   "ERR This Redis instance is not configured to use an ACL file. Users are part of the data here.",
 );
 
-const ROWS: Subcommands<Row> = {
-  WHOAMI: { arity: 2, run: ({ client }) => bytesOf(client.user) },
-  USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.all.map(({ name }) => bytesOf(name)) },
+const HANDLERS: Subcommands<Handler> = {
+  WHOAMI: { arity: 2, run: ({ client }) => fromLatin1(client.user) },
+  USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.all.map(({ name }) => fromLatin1(name)) },
   LIST: {
     arity: 2,
     flags: ["admin"],
-    run: ({ server }) => server.users.all.map(({ name, words }) => bytesOf(`user ${name} ${words.join(" ")}`)),
+    run: ({ server }) => server.users.all.map(({ name, words }) => fromLatin1(`user ${name} ${words.join(" ")}`)),
   },
   GETUSER: { arity: 3, flags: ["admin"], run: getUser },
   SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: (session, args) => runPlanned(planSet, session, args) },
@@ -235,7 +235,7 @@ const ROWS: Subcommands<Row> = {
   SAVE: { arity: 2, flags: ["admin"], run: () => NO_FILE },
 };
 
-const { subcommands, run } = container("acl", ROWS);
+const { subcommands, run } = container("acl", HANDLERS);
 const CHANGES: Readonly<Record<string, PlanCommand>> = { SETUSER: planSet, DELUSER: planRemove };
 
 /**

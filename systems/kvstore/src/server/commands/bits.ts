@@ -1,4 +1,6 @@
 /** Commands that treat strings as arrays of bits. The first bit is the highest one of the first byte. */
+
+import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { readFields } from "../../store/bit-edits.ts";
 import { integer, refusal } from "../../store/collections/arguments.ts";
@@ -6,7 +8,7 @@ import { countSeen } from "../../store/hyperloglog.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
-import { type Args, at, EMPTY_ARG, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readUnless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
@@ -29,7 +31,7 @@ function planSetBit(args: Args): ReturnType<WriteCommand["plan"]> {
 function getBit(space: ReadableKeyspace, args: Args): Reply {
   const offset = bitOffset(at(args, 1));
   if (offset === undefined) return BAD_OFFSET;
-  return bitOf(valueAt(space, at(args, 0)) ?? EMPTY_ARG, offset);
+  return bitOf(valueAt(space, at(args, 0)) ?? EMPTY, offset);
 }
 
 const bitOf = (value: Buffer, offset: number): number => ((value[offset >> 3] ?? 0) >> (7 - (offset & 7))) & 1;

@@ -9,7 +9,7 @@ import { metered, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { type Args, at, type CommandResult, type ExecutionContext, keysCounted } from "../command.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { Command, SessionCommand } from "../session/command.ts";
+import type { FindCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
@@ -94,12 +94,10 @@ function timeoutIn(arg: Buffer): number | ReplyError {
   return seconds < 0 ? new ReplyError("ERR timeout is negative") : Math.min(2 ** 31 - 1, Math.ceil(seconds * 1000));
 }
 
-type Find = (name: string) => Command | undefined;
-
 /** Runs an ordinary command, by its name. */
 type Write = (session: Session, context: ExecutionContext, name: string, args: Args) => CommandResult;
 
-export function blockingCommands(find: Find): readonly SessionCommand[] {
+export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
   const write: Write = (session, context, name, args) => {
     const command = find(name);
     return command?.kind === "write"

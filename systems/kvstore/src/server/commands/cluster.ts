@@ -24,10 +24,10 @@ import { container, type Subcommands } from "./container.ts";
 
 const NO_CLUSTER = new ReplyError("ERR This instance has cluster support disabled");
 
-type Row = (session: Session, args: Args, shards: Shards) => Reply | Promise<Reply>;
+type Handler = (session: Session, args: Args, shards: Shards) => Reply | Promise<Reply>;
 
 const ofLayout =
-  (reply: (layout: Layout, session: Session, args: Args, shards: Shards) => Reply): Row =>
+  (reply: (layout: Layout, session: Session, args: Args, shards: Shards) => Reply): Handler =>
   (session, args, shards) =>
     reply(layoutOf(shards, session), session, args, shards);
 
@@ -63,7 +63,7 @@ function walkSlot(space: ReadableKeyspace, args: Args): Reply {
 const SLOT_WALK: ReadCommand = { kind: "read", name: "cluster", arity: -3, summary: "", run: walkSlot };
 
 /** COUNTKEYSINSLOT slot, or GETKEYSINSLOT slot count */
-const keysInSlot: Row = (session, args, shards) => {
+const keysInSlot: Handler = (session, args, shards) => {
   const isCount = args.length === 2;
   const [slot, limit] = [parseInteger(at(args, 1)), isCount ? 0n : parseInteger(at(args, 2))];
   if (slot === undefined || limit === undefined) return NOT_AN_INTEGER;
@@ -74,7 +74,7 @@ const keysInSlot: Row = (session, args, shards) => {
   return new Promise((resolve, reject) => answerReads(session, [call], ([reply]) => resolve(reply ?? null), reject));
 };
 
-const ANSWERED: Subcommands<Row> = {
+const ANSWERED: Subcommands<Handler> = {
   COUNTKEYSINSLOT: { arity: 3, run: keysInSlot },
   GETKEYSINSLOT: { arity: 4, run: keysInSlot },
   INFO: {
@@ -112,7 +112,7 @@ const REFUSED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   "there is no gossip. CLUSTER PROGRESS tells which shards are reachable": { "COUNT-FAILURE-REPORTS": 3, LINKS: 2 },
 };
 
-const refusals: Subcommands<Row> = Object.fromEntries(
+const refusals: Subcommands<Handler> = Object.fromEntries(
   Object.entries(REFUSED).flatMap(([advice, arities]) =>
     Object.entries(arities).map(([name, arity]) => {
       const refusal = new ReplyError(`ERR CLUSTER ${name} is not supported: ${advice}`);
@@ -122,9 +122,9 @@ const refusals: Subcommands<Row> = Object.fromEntries(
 );
 
 /** HELP lists only those that are answered. */
-const subcommands: Subcommands<Row> = { ...container("cluster", ANSWERED).subcommands, ...refusals };
+const subcommands: Subcommands<Handler> = { ...container("cluster", ANSWERED).subcommands, ...refusals };
 
-const command = (row: Omit<SessionCommand, "kind" | "run">, run: Row): SessionCommand => ({
+const command = (row: Omit<SessionCommand, "kind" | "run">, run: Handler): SessionCommand => ({
   ...row,
   kind: "session",
   run: (session, args) => {
@@ -134,7 +134,7 @@ const command = (row: Omit<SessionCommand, "kind" | "run">, run: Row): SessionCo
 });
 
 const setReadonly =
-  (isReadonly: boolean): Row =>
+  (isReadonly: boolean): Handler =>
   ({ client }) => {
     client.isReadonly = isReadonly;
     return OK;

@@ -1,24 +1,20 @@
 /** Commands about the connection itself. */
-import { OK, type Reply, ReplyError, ReplyMap, SimpleString, wrongArity } from "../../reply.ts";
+import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { isOneOf } from "../passwords.ts";
 import { isSubscribed } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { SessionCommand } from "../session/command.ts";
+import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { VERSION } from "../version.ts";
 import { CLIENT_COMMAND, refuseName } from "./client.ts";
-
-const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
 
 function ping(session: Session, args: Args): Reply {
   if (args.length > 1) return wrongArity("ping");
   if (session.respVersion === 2 && isSubscribed(session)) return ["pong", args[0] ?? ""];
   return args[0] ?? new SimpleString("PONG");
 }
-
-const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
 
 /** The check takes the same time for every password. */
 function logIn(session: Session, user: Buffer | undefined, password: Buffer): Reply {
@@ -111,7 +107,7 @@ function quit(session: Session): Reply {
  * The request that a browser sends when a web page tricks it into connecting to this port. The connection ends before
  * the request's body is read, since that might contain commands.
  */
-export const HTTP_REQUEST: SessionCommand = command({
+export const HTTP_REQUEST: SessionCommand = sessionCommand({
   name: "post",
   arity: -1,
   insideMulti: true,
@@ -124,22 +120,22 @@ export const HTTP_REQUEST: SessionCommand = command({
 });
 
 export const CONNECTION_COMMANDS: readonly SessionCommand[] = [
-  command({
+  sessionCommand({
     name: "ping",
     arity: -1,
     flags: ["fast", "allow-subscribed", "allow-script", "repeatable", "deny-busy"],
     summary: "Answers PONG or its argument.",
     run: ping,
   }),
-  command({
+  sessionCommand({
     name: "echo",
     arity: 2,
     flags: ["fast", "allow-script", "repeatable"],
     summary: "Answers its argument.",
     run: (_, args) => at(args, 0),
   }),
-  command({ name: "auth", arity: -2, flags: ["fast", "no-auth"], summary: "Logs in.", run: auth }),
-  command({
+  sessionCommand({ name: "auth", arity: -2, flags: ["fast", "no-auth"], summary: "Logs in.", run: auth }),
+  sessionCommand({
     name: "hello",
     arity: -1,
     flags: ["fast", "no-auth"],
@@ -147,7 +143,7 @@ export const CONNECTION_COMMANDS: readonly SessionCommand[] = [
     run: hello,
   }),
   CLIENT_COMMAND,
-  command({
+  sessionCommand({
     name: "reset",
     arity: 1,
     flags: ["fast", "no-auth", "allow-subscribed"],
@@ -155,7 +151,7 @@ export const CONNECTION_COMMANDS: readonly SessionCommand[] = [
     summary: "Resets the connection.",
     run: reset,
   }),
-  command({
+  sessionCommand({
     name: "quit",
     arity: -1,
     flags: ["fast", "no-auth", "allow-subscribed"],

@@ -1,5 +1,6 @@
 /** Expiry options and commands. Every kind of time is converted to milliseconds since 1970 before it is logged. */
 import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
+import { MAX_LONG } from "../../store/collections/arguments.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
 import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
@@ -26,8 +27,6 @@ export function futureTime(arg: Buffer, unit: TimeUnit, now: number, command: st
   const time = value > 0n ? absolute(value, unit, now) : undefined;
   return time ?? invalidExpire(command);
 }
-
-const MAX_LONG = 2n ** 63n - 1n;
 
 /** Limits the time to the range that can be stored. Undefined if 64 bits cannot hold it. */
 function absolute(value: bigint, { scale, isAbsolute }: TimeUnit, now: number): number | undefined {

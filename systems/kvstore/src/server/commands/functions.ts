@@ -28,7 +28,7 @@ const MAX_BYTES = 16 * 1024 * 1024;
 
 const BAD_PAYLOAD = new ReplyError("ERR failed loading the given functions payload");
 
-type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
+type Handler = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
 
 const current = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
 
@@ -73,7 +73,7 @@ const wrongNumber = ([word]: Args): KvStoreError =>
   refusal(`unknown subcommand or wrong number of arguments for '${word}'. Try FUNCTION HELP.`);
 
 /** FUNCTION LOAD [REPLACE] code */
-const load: Row = (session, [, ...words], context) => {
+const load: Handler = (session, [, ...words], context) => {
   const options = words.slice(0, -1);
   const unknown = options.find((word) => keyword(word) !== "REPLACE");
   if (unknown) throw refusal(`Unknown option given: ${unknown}`);
@@ -96,7 +96,7 @@ export function libraryToRestore({ server }: Session, args: Args): Operation | R
   }
 }
 
-const remove: Row = (session, args, context) => {
+const remove: Handler = (session, args, context) => {
   const before = current(session, context);
   const name = at(args, 1).toString("latin1");
   if (!before.libraries.has(name)) throw refusal("Library not found");
@@ -104,7 +104,7 @@ const remove: Row = (session, args, context) => {
   return save(session, context, rest, OK);
 };
 
-const flush: Row = (session, args, context) => {
+const flush: Handler = (session, args, context) => {
   if (args.length > 2) throw wrongNumber(args);
   if (args[1] && !["SYNC", "ASYNC"].includes(keyword(args[1])))
     throw refusal("FUNCTION FLUSH only supports SYNC|ASYNC option");
@@ -112,7 +112,7 @@ const flush: Row = (session, args, context) => {
 };
 
 /** FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE] */
-const list: Row = (session, [, ...words], context) => {
+const list: Handler = (session, [, ...words], context) => {
   let glob: ReturnType<typeof compileGlob> | undefined;
   let withCode = false;
   for (let i = 0; i < words.length; i++) {
@@ -146,7 +146,7 @@ function describe({ name, code, functions }: FunctionLibrary, withCode: boolean)
   ]);
 }
 
-const stats: Row = (session, _, context) => {
+const stats: Handler = (session, _, context) => {
   const { longScript } = session.server;
   const { libraryCount, functionCount } = current(session, context);
   const counts: (readonly [Reply, Reply])[] = [
@@ -171,11 +171,11 @@ const runningFunction = ({ current: present }: LongScript): Reply =>
       ])
     : null;
 
-const dump: Row = (session, _, context) =>
+const dump: Handler = (session, _, context) =>
   payloadOfLibraries([...current(session, context).libraries.values()].map(({ code }) => code));
 
 /** FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE] */
-const restore: Row = (session, args, context) => {
+const restore: Handler = (session, args, context) => {
   const policy = keyword(args[2]) || "APPEND";
   if (args.length > 3) throw wrongNumber(args);
   if (!["FLUSH", "APPEND", "REPLACE"].includes(policy))
@@ -193,7 +193,7 @@ const restore: Row = (session, args, context) => {
   return save(session, context, joined([...before.libraries.values()], added), OK);
 };
 
-const ROWS: Subcommands<Row> = {
+const HANDLERS: Subcommands<Handler> = {
   LOAD: { arity: -3, flags: ["write", "deny-oom"], run: load },
   DELETE: { arity: 3, flags: ["write"], run: remove },
   FLUSH: { arity: -2, flags: ["write"], run: flush },
@@ -204,7 +204,7 @@ const ROWS: Subcommands<Row> = {
   KILL: { arity: 2, flags: ["allow-busy"], run: ({ server }) => server.longScript.kill(true) },
 };
 
-const { subcommands, run: runRow } = container("function", ROWS);
+const { subcommands, run: runRow } = container("function", HANDLERS);
 
 /** Returns the error if an argument is invalid. */
 const planFunction: PlanCommand = (session, args, context) => {

@@ -1,5 +1,6 @@
 /** Commands for keys of any type, and those that list keys. */
 import { isAscii } from "node:buffer";
+import { latin1 } from "../../buffers.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
@@ -15,8 +16,6 @@ import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
 const existing = (space: ReadableKeyspace, keys: Args): number =>
   keys.filter((key) => withTemporaryMemory(() => space.get(key) !== undefined)).length;
-
-const latin1 = (key: Buffer): string => key.toString("latin1");
 
 /** The rows whose keys begin with the pattern's literal prefix. */
 function* candidates(space: ReadableKeyspace, glob: Glob): Generator<Row> {

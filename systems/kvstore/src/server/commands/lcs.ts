@@ -1,10 +1,12 @@
 /** LCS: the longest common subsequence of two strings. */
+
+import { EMPTY } from "../../buffers.ts";
 import { type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { integer, readOptions, refusal } from "../../store/collections/arguments.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, chargeSteps } from "../../store/meter.ts";
 import { isCollection, valueIn } from "../../store/value.ts";
-import { type Args, EMPTY_ARG, type ReadCommand } from "../command.ts";
+import type { Args, ReadCommand } from "../command.ts";
 
 /** The largest table, in cells. Filling it takes about a tenth of a second. */
 const MAX_CELLS = 16 * 1024 * 1024;
@@ -18,7 +20,7 @@ function commonOf(space: ReadableKeyspace, [first, second, ...words]: Args): Rep
   const stored = [first, second].map((key) => space.get(key as Buffer));
   if (stored.some((value) => value && isCollection(value)))
     return new ReplyError("ERR The specified keys must contain string values");
-  const [a = EMPTY_ARG, b = EMPTY_ARG] = stored.map((value) => (value ? valueIn(value) : EMPTY_ARG));
+  const [a = EMPTY, b = EMPTY] = stored.map((value) => (value ? valueIn(value) : EMPTY));
   let [withIndexes, isCounted, withLengths, minLength] = [false, false, false, 0];
   readOptions(words, {
     IDX: [0, () => (withIndexes = true)],

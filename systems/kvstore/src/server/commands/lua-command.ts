@@ -3,6 +3,8 @@
  * ("scratch") and yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the
  * script exceeds its time slice, `planLong` runs it again in a worker thread.
  */
+
+import { latin1 } from "../../buffers.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";
 import type { Args, CommandResult, ExecutionContext } from "../command.ts";
@@ -75,11 +77,9 @@ function outcomeOf({ calls }: PreparedScript, result: Result): CommandResult {
 
 const refused = (reply: ReplyError): CommandResult => ({ reply, operations: [] });
 
-const textOf = (word: Buffer): string => word.toString("latin1");
-
 const jobOf = ({ name, isFunction, source, keys, args }: PreparedScript): Job => ({
-  source: textOf(source),
+  source: latin1(source),
   callee: isFunction ? name : undefined,
-  keys: keys.map(textOf),
-  args: args.map(textOf),
+  keys: keys.map(latin1),
+  args: args.map(latin1),
 });

@@ -6,7 +6,7 @@ import { forward } from "../cluster/messages.ts";
 import { type Args, at } from "../command.ts";
 import { compileGlob } from "../glob.ts";
 import { type ChannelKind, countOf, isSubscribed } from "../session/channels.ts";
-import type { SessionCommand } from "../session/command.ts";
+import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 
@@ -57,21 +57,21 @@ const publish =
     return refuseOnReplica(session) ?? channels.publish(kind, Buffer.from(at(args, 0)), Buffer.from(at(args, 1)));
   };
 
-type Row = (session: Session, args: Args) => Reply;
+type Handler = (session: Session, args: Args) => Reply;
 
 const namesOf =
-  (kind: ChannelKind): Row =>
+  (kind: ChannelKind): Handler =>
   ({ server }, args) => {
     const glob = compileGlob(args[1]?.toString("latin1") ?? "*");
     return server.channels.names(kind).filter((name) => glob.matches(name.toString("latin1")));
   };
 
 const counts =
-  (kind: ChannelKind): Row =>
+  (kind: ChannelKind): Handler =>
   ({ server }, [, ...names]) =>
     names.flatMap((name) => [name, server.channels.subscribers(kind, name)]);
 
-const PUBSUB: Subcommands<Row> = {
+const PUBSUB: Subcommands<Handler> = {
   CHANNELS: { arity: -2, flags: ["pubsub"], run: namesOf("channel") },
   NUMSUB: { arity: -2, flags: ["pubsub"], run: counts("channel") },
   NUMPAT: { arity: 2, flags: ["pubsub"], run: ({ server }) => server.channels.names("pattern").length },
@@ -79,10 +79,8 @@ const PUBSUB: Subcommands<Row> = {
   SHARDNUMSUB: { arity: -2, flags: ["pubsub"], run: counts("shard") },
 };
 
-const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
-
 export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
-  command({
+  sessionCommand({
     name: "subscribe",
     arity: -2,
     flags: ["pubsub", "allow-subscribed"],
@@ -90,7 +88,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     summary: "Listens to channels.",
     run: subscribe("subscribe", "channel"),
   }),
-  command({
+  sessionCommand({
     name: "psubscribe",
     arity: -2,
     flags: ["pubsub", "allow-subscribed"],
@@ -98,7 +96,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     summary: "Listens to all channels that match.",
     run: subscribe("psubscribe", "pattern"),
   }),
-  command({
+  sessionCommand({
     name: "ssubscribe",
     arity: -2,
     flags: ["pubsub", "allow-subscribed"],
@@ -107,21 +105,21 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     summary: "Listens to shard channels.",
     run: subscribe("ssubscribe", "shard"),
   }),
-  command({
+  sessionCommand({
     name: "unsubscribe",
     arity: -1,
     flags: ["pubsub", "allow-subscribed"],
     summary: "Stops listening to channels.",
     run: unsubscribe("unsubscribe", "channel"),
   }),
-  command({
+  sessionCommand({
     name: "punsubscribe",
     arity: -1,
     flags: ["pubsub", "allow-subscribed"],
     summary: "Stops listening to patterns.",
     run: unsubscribe("punsubscribe", "pattern"),
   }),
-  command({
+  sessionCommand({
     name: "sunsubscribe",
     arity: -1,
     flags: ["pubsub", "allow-subscribed"],
@@ -129,7 +127,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     summary: "Stops listening to shard channels.",
     run: unsubscribe("sunsubscribe", "shard"),
   }),
-  command({
+  sessionCommand({
     name: "publish",
     arity: 3,
     flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
@@ -137,7 +135,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     summary: "Sends a message to a channel.",
     run: publish("channel"),
   }),
-  command({
+  sessionCommand({
     name: "spublish",
     arity: 3,
     flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
@@ -146,5 +144,5 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     summary: "Sends a message to a shard channel.",
     run: publish("shard"),
   }),
-  command({ name: "pubsub", arity: -2, summary: "Tells about channels.", ...container("pubsub", PUBSUB) }),
+  sessionCommand({ name: "pubsub", arity: -2, summary: "Tells about channels.", ...container("pubsub", PUBSUB) }),
 ];

@@ -1,4 +1,6 @@
 /** The options of SCAN, HSCAN, SSCAN and ZSCAN. */
+
+import { latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { CollectionType } from "../../store/collections/head.ts";
 import { parseInteger } from "../../store/numbers.ts";
@@ -12,8 +14,6 @@ const MAX_COUNT = 10_000;
 export const BAD_CURSOR = new ReplyError("ERR invalid cursor");
 
 export const isCursor = (text: string): boolean => /^\d{1,20}$/.test(text);
-
-const latin1 = (word: Buffer): string => word.toString("latin1");
 
 export interface ScanOptions {
   match: Glob | undefined;

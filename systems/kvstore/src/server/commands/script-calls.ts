@@ -2,6 +2,8 @@
  * Runs the commands that a Lua script calls with `redis.call`. They run on a throwaway overlay of the data ("scratch");
  * their writes are collected, and later applied by every member.
  */
+
+import { fromLatin1 } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import type { Value } from "../../lua/values.ts";
@@ -13,7 +15,7 @@ import { LONG, unlessLong } from "../../store/meter.ts";
 import type { CallCheck } from "../cluster/scripts.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { type Args, type CommandResult, contextIn, type ExecutionContext, type WriteCommand } from "../command.ts";
-import { bytesOf, toLua } from "../scripts/convert.ts";
+import { toLua } from "../scripts/convert.ts";
 import { LOG_LEVELS, type ScriptHost } from "../scripts/library.ts";
 import type { Command } from "../session/command.ts";
 import { mayWrite } from "../session/may-write.ts";
@@ -72,7 +74,7 @@ export class ScriptCalls implements ScriptHost {
   }
 
   callFromThread(words: readonly string[]): MaybePromise<Value> {
-    const [word, ...args] = words.map(bytesOf);
+    const [word, ...args] = words.map(fromLatin1);
     const name = String(word).toLowerCase();
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
@@ -89,13 +91,13 @@ export class ScriptCalls implements ScriptHost {
   mayCall([name = "", ...texts]: readonly string[]): boolean | undefined {
     const { users, findCommand } = this.#session.server;
     const [command, user] = [findCommand(name), users.find(this.#session.client.user)];
-    return command && user !== undefined && user.denial(command, texts.map(bytesOf)) === undefined;
+    return command && user !== undefined && user.denial(command, texts.map(fromLatin1)) === undefined;
   }
 
   log(level: number, text: string): void {
     if (level < LOG_LEVELS.LOG_NOTICE || ++this.#lines > MAX_LINES) return;
     const { logger } = this.#session.server;
-    const message = { text: bytesOf(text.slice(0, MAX_LINE_LENGTH)).toString() };
+    const message = { text: fromLatin1(text.slice(0, MAX_LINE_LENGTH)).toString() };
     if (level === LOG_LEVELS.LOG_WARNING) logger.warn("a script warns", message);
     else logger.info("a script says", message);
   }

@@ -1,4 +1,6 @@
 /** EVAL and related commands: Lua scripts, each of which runs as a whole at one moment. */
+
+import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
@@ -7,7 +9,6 @@ import {
   asCommandResult,
   at,
   type CommandResult,
-  EMPTY_ARG,
   type ExecutionContext,
   hasArity,
   hasFlag,
@@ -16,7 +17,7 @@ import {
 } from "../command.ts";
 import { changesToFlush, changesToLoad } from "../scripts/loaded.ts";
 import { shebangOf } from "../scripts/shebang.ts";
-import type { Command, PlanCommand, SessionCommand } from "../session/command.ts";
+import type { Command, FindCommand, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
@@ -30,7 +31,7 @@ export function keysAndArguments(
   [count, ...words]: Args,
   wrongCount: ReplyError,
 ): { keys: Args; args: Args } | ReplyError {
-  const keys = parseInteger(count ?? EMPTY_ARG);
+  const keys = parseInteger(count ?? EMPTY);
   if (keys === undefined) return wrongCount;
   if (keys > BigInt(words.length)) return new ReplyError("ERR Number of keys can't be greater than number of args");
   if (keys < 0n) return new ReplyError("ERR Number of keys can't be negative");
@@ -43,10 +44,8 @@ const UNKNOWN = new ReplyError("ERR Unknown Redis command called from script");
 const WRONG_ARITY = new ReplyError("ERR Wrong number of args calling Redis command from script");
 const NOT_ALLOWED = new ReplyError("ERR This Redis command is not allowed from script");
 
-type Find = (name: string) => Command | undefined;
-
 export const resolver =
-  (find: Find): Resolve =>
+  (find: FindCommand): Resolve =>
   (name, args) => {
     const command = find(name);
     if (!command) return UNKNOWN;
@@ -65,7 +64,7 @@ function declaresReadonly({ server: { scripts, backend } }: Session, isBySha: bo
 }
 
 /** `find` looks up any command, including these. */
-export function scriptCommands(find: Find): readonly Command[] {
+export function scriptCommands(find: FindCommand): readonly Command[] {
   const row = (name: string, summary: string): SessionCommand => {
     const [isBySha, isReadonly] = [name.startsWith("evalsha"), name.endsWith("_ro")];
     const prepare: Prepare = (session, [word, ...words], context) => {
@@ -109,20 +108,20 @@ export function scriptCommands(find: Find): readonly Command[] {
   ];
 }
 
-type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
+type Handler = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
 
 /**
  * If the data can't take the script now, only this member keeps it. redis-py loads each script before its first call,
  * and those that only read or remove must run even if the disk is full.
  */
-const load: Row = ({ server: { scripts, metadata } }, args, context) => {
+const load: Handler = ({ server: { scripts, metadata } }, args, context) => {
   const script = scripts.add(at(args, 1));
   if (script instanceof ReplyError) return script;
   const changes = metadata.takeScripts ? changesToLoad(context.space.parts, script, scripts.recent) : [];
   return { reply: script.sha, operations: metadata.changeNow("scripts", changes, context) };
 };
 
-const flush: Row = ({ server: { scripts, metadata } }, args, context) => {
+const flush: Handler = ({ server: { scripts, metadata } }, args, context) => {
   if (args.length > 2 || (args[1] && !["SYNC", "ASYNC"].includes(keyword(args[1])))) return SYNTAX_ERROR;
   const changes = changesToFlush(context.space.parts);
   const refusal = changes.length > 0 ? metadata.refusal() : undefined;
@@ -131,17 +130,17 @@ const flush: Row = ({ server: { scripts, metadata } }, args, context) => {
   return { reply: OK, operations: metadata.changeNow("scripts", changes, context) };
 };
 
-const exists: Row = ({ server: { scripts } }, [, ...shas], { space }) =>
+const exists: Handler = ({ server: { scripts } }, [, ...shas], { space }) =>
   shas.map((sha) => (scripts.has(String(sha), space.parts) ? 1 : 0));
 
-const ROWS: Subcommands<Row> = {
+const HANDLERS: Subcommands<Handler> = {
   LOAD: { arity: 3, flags: ["may-replicate"], run: load },
   EXISTS: { arity: -3, run: exists },
   FLUSH: { arity: -2, flags: ["may-replicate"], run: flush },
   KILL: { arity: 2, flags: ["allow-busy"], run: ({ server }) => server.longScript.kill(false) },
 };
 
-const { subcommands, run } = container("script", ROWS);
+const { subcommands, run } = container("script", HANDLERS);
 
 const planScript: PlanCommand = (session, args, context) => asCommandResult(run(session, args, context));
 

@@ -5,11 +5,9 @@ import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
 import { split } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
-import type { SessionCommand } from "../session/command.ts";
+import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { WAIT_COMMANDS } from "./wait.ts";
-
-const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
 
 /** In Redis' format: `["master", offset, replicas]` or `["slave", host, port, state, offset]`. */
 function role({ server }: Session): Reply {
@@ -67,7 +65,7 @@ function time(): Reply {
 }
 
 export const SERVER_COMMANDS: readonly SessionCommand[] = [
-  command({
+  sessionCommand({
     name: "info",
     arity: -1,
     flags: ["@dangerous"],
@@ -80,14 +78,14 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
         ),
       ),
   }),
-  command({
+  sessionCommand({
     name: "lastsave",
     arity: 1,
     flags: ["admin", "fast"],
     summary: "Tells when the newest change was made: it is on disk.",
     run: ({ server }) => lastSaveSeconds(server),
   }),
-  command({
+  sessionCommand({
     name: "role",
     arity: 1,
     flags: ["admin", "fast"],
@@ -95,8 +93,8 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     run: role,
   }),
   ...WAIT_COMMANDS,
-  command({ name: "failover", arity: -1, flags: ["admin"], summary: "Hands over to a replica.", run: failover }),
-  command({
+  sessionCommand({ name: "failover", arity: -1, flags: ["admin"], summary: "Hands over to a replica.", run: failover }),
+  sessionCommand({
     name: "monitor",
     arity: 1,
     flags: ["admin", "no-script"],
@@ -107,21 +105,21 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     },
     plan: () => ({ reply: ONE_ANSWER_EACH, operations: [] }),
   }),
-  command({
+  sessionCommand({
     name: "time",
     arity: 1,
     flags: ["fast", "allow-script", "repeatable"],
     summary: "Tells the server's time.",
     run: time,
   }),
-  command({
+  sessionCommand({
     name: "snapshot",
     arity: 1,
     flags: ["readonly", "admin", "all-keys"],
     summary: "Streams a consistent copy of all data, for backups.",
     run: snapshot,
   }),
-  command({
+  sessionCommand({
     name: "status",
     arity: 1,
     flags: ["admin"],

@@ -8,10 +8,10 @@ import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 
-type Row = (session: Session, args: Args) => Reply;
+type Handler = (session: Session, args: Args) => Reply;
 
 /** SLOWLOG GET [count]; -1 returns all. */
-const slowCalls: Row = ({ server: { commandStats } }, args) => {
+const slowCalls: Handler = ({ server: { commandStats } }, args) => {
   if (args.length > 2)
     return new ReplyError(`ERR unknown subcommand or wrong number of arguments for '${args[0]}'. Try SLOWLOG HELP.`);
   const count = args[1] ? parseInteger(args[1]) : 10n;
@@ -28,7 +28,7 @@ const slowCalls: Row = ({ server: { commandStats } }, args) => {
   ]);
 };
 
-const SLOWLOG: Subcommands<Row> = {
+const SLOWLOG: Subcommands<Handler> = {
   GET: { arity: -2, flags: ["admin"], run: slowCalls },
   LEN: { arity: 2, flags: ["admin"], run: ({ server }) => server.commandStats.slowLog.length },
   RESET: {
@@ -41,24 +41,24 @@ const SLOWLOG: Subcommands<Row> = {
   },
 };
 
-const latest: Row = ({ server: { commandStats } }) =>
+const latest: Handler = ({ server: { commandStats } }) =>
   [...commandStats.latencyMonitor.all].map(([kind, { samples, maxMs }]) => {
     const last = samples.at(-1);
     return [kind, last?.atSeconds ?? 0, last?.ms ?? 0, maxMs];
   });
 
-const history: Row = ({ server: { commandStats } }, args) =>
+const history: Handler = ({ server: { commandStats } }, args) =>
   (commandStats.latencyMonitor.all.get(String(args[1]))?.samples ?? []).map(({ atSeconds, ms }) => [atSeconds, ms]);
 
 /** LATENCY RESET [kind ...]: answers how many kinds were reset. */
-const reset: Row = ({ server: { commandStats } }, [, ...kinds]) => {
+const reset: Handler = ({ server: { commandStats } }, [, ...kinds]) => {
   const wanted =
     kinds.length > 0 ? kinds.map((kind) => String(kind).toLowerCase()) : [...commandStats.latencyMonitor.all.keys()];
   return wanted.filter((kind) => commandStats.latencyMonitor.forget(kind)).length;
 };
 
 /** LATENCY HISTOGRAM [command ...] */
-const histogram: Row = ({ server: { commandStats } }, [, ...names]) => {
+const histogram: Handler = ({ server: { commandStats } }, [, ...names]) => {
   const wanted = names.map((name) => String(name).toLowerCase());
   const isWanted = (name: string): boolean =>
     wanted.length === 0 || wanted.some((one) => name === one || name.startsWith(`${one}|`));
@@ -81,7 +81,7 @@ const average = ({ samples }: Series): number =>
   Math.round(samples.reduce((sum, { ms }) => sum + ms, 0) / Math.max(1, samples.length));
 
 /** LATENCY DOCTOR: summarises the slow commands, and says where to look next. */
-const doctor: Row = ({ server: { commandStats, config } }) => {
+const doctor: Handler = ({ server: { commandStats, config } }) => {
   const { all } = commandStats.latencyMonitor;
   if (all.size === 0)
     return new VerbatimString(
@@ -98,7 +98,7 @@ const doctor: Row = ({ server: { commandStats, config } }) => {
   return new VerbatimString(`${[...lines, advice].join("\n")}\n`);
 };
 
-const LATENCY: Subcommands<Row> = {
+const LATENCY: Subcommands<Handler> = {
   LATEST: { arity: 2, flags: ["admin"], run: latest },
   HISTORY: { arity: 3, flags: ["admin"], run: history },
   RESET: { arity: -2, flags: ["admin"], run: reset },

@@ -1,4 +1,6 @@
 /** Redis' string commands, such as GET and SET. */
+
+import { EMPTY } from "../../buffers.ts";
 import {
   MAX_REPLY_BYTES,
   NOT_AN_INTEGER,
@@ -15,7 +17,7 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
-import { type Args, at, EMPTY_ARG, hasWord, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, hasWord, type ReadCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { futureTime, TIME_OPTIONS } from "./expiry.ts";
 import { setOptions } from "./set-options.ts";
@@ -116,9 +118,9 @@ function planOverwrite(args: Args): Operation | ReplyError {
 function slice(space: ReadableKeyspace, args: Args): Reply {
   const [start, end] = [parseInteger(at(args, 1)), parseInteger(at(args, 2))];
   if (start === undefined || end === undefined) return NOT_AN_INTEGER;
-  const value = valueAt(space, at(args, 0)) ?? EMPTY_ARG;
+  const value = valueAt(space, at(args, 0)) ?? EMPTY;
   const offset = (index: bigint): number => Number(index < 0n ? index + BigInt(value.length) : index);
-  if (start < 0n && end < 0n && start > end) return EMPTY_ARG;
+  if (start < 0n && end < 0n && start > end) return EMPTY;
   return value.subarray(Math.max(0, offset(start)), Math.max(0, offset(end)) + 1);
 }
 

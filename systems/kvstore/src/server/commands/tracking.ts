@@ -2,6 +2,8 @@
  * CLIENT TRACKING and related commands: clients that cache what they have read are told when it changes
  * (session/tracking.ts).
  */
+
+import { latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
@@ -18,8 +20,6 @@ interface Options {
 const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);
 /** The most prefixes that one client may have, because every changed key is compared with each of them. */
 const MAX_PREFIXES = 100;
-
-const latin1 = (word: Buffer): string => word.toString("latin1");
 
 /** [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
 function optionsIn(session: Session, words: Args): Options | ReplyError {

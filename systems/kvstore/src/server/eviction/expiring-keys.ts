@@ -7,6 +7,7 @@
  * (store/databases/directory.ts).
  */
 
+import { EMPTY } from "../../buffers.ts";
 import { FIRST_DIRECTORY, MAIN_DB, readDirectory } from "../../store/databases/directory.ts";
 import { keyIn, physicalDbOf } from "../../store/databases/physical-db-rows.ts";
 import type { ExpiringKey } from "../../store/layer.ts";
@@ -19,7 +20,6 @@ type Found = FoundKey & ExpiringKey;
 
 /** The most rows that one search passes in a table. */
 const MAX_PASSED = 2048;
-const NOTHING = Buffer.alloc(0);
 
 export class ExpiringKeys {
   readonly #ownership: Store["ownership"];
@@ -52,7 +52,7 @@ export class ExpiringKeys {
     const due = firstExpiryIn(stored) as number;
     this.#isEmpty = false;
     for (const [table, { expiresAt }] of this.#cursors)
-      if (due <= expiresAt) this.#cursors.set(table, { expiresAt: Math.max(0, due - 1), key: NOTHING });
+      if (due <= expiresAt) this.#cursors.set(table, { expiresAt: Math.max(0, due - 1), key: EMPTY });
   }
 
   /** The keys that are due first, up to `limit` of each table. There may be more even if it finds none: see `isEmpty`. */

@@ -1,5 +1,6 @@
 /** Converts Redis replies to Lua values and back. */
 
+import { fromLatin1, latin1 } from "../../buffers.ts";
 import { LuaTable } from "../../lua/table.ts";
 import { toText, type Value } from "../../lua/values.ts";
 import {
@@ -21,11 +22,6 @@ import {
   VerbatimString,
 } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-
-const latin1 = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
-
-export const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
 
 /** What `redis.call` returns. An error becomes a table with the field `err`. */
 export function toLua(reply: Reply, version: RespVersion): Value {
@@ -91,7 +87,7 @@ interface ItemBudget {
 function converted(value: Value, depth: number, budget: ItemBudget): Reply {
   budget.items -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
   if (budget.items < 0) return null;
-  if (typeof value === "string") return bytesOf(value);
+  if (typeof value === "string") return fromLatin1(value);
   if (typeof value === "number")
     return Number.isFinite(value) ? BigInt.asIntN(64, BigInt(Math.trunc(value))) : -(2n ** 63n);
   if (value === true) return 1;
@@ -114,7 +110,7 @@ const firstNil = (items: readonly Value[]): number | undefined => {
 /** Converts tables with a field that names a type of reply, such as `ok` or `err`. */
 function specialReply(table: LuaTable, depth: number, budget: ItemBudget): Reply | undefined {
   const [error, status, double, map, set] = ["err", "ok", "double", "map", "set"].map((name) => table.get(name));
-  if (error !== undefined) return new ReplyError(bytesOf(toText(error) ?? "").toString());
+  if (error !== undefined) return new ReplyError(fromLatin1(toText(error) ?? "").toString());
   if (status !== undefined) return new SimpleString((toText(status) ?? "").replace(/[\r\n]/g, " "));
   if (typeof double === "number") return new ReplyDouble(toText(double) ?? "");
   const inner = (item: Value): Reply => converted(item, depth + 1, budget);

@@ -12,7 +12,7 @@ import { LatencyMonitor } from "../activity/latency-monitor.ts";
 import { SlowLog } from "../activity/slow-log.ts";
 import { type Args, fullNameOf, hasFlag } from "../command.ts";
 import type { RuntimeConfig } from "../runtime-config.ts";
-import type { Call } from "./call.ts";
+import type { Call, OnReplies } from "./call.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
 
@@ -25,8 +25,6 @@ export interface CommandActivity {
   failed: number;
   latency: Histogram | undefined;
 }
-
-type Done = (replies: readonly Reply[]) => void;
 
 /** Scripts can return any error code. Once there are this many codes, new ones are counted together. */
 const MAX_ERROR_CODES = 128;
@@ -62,7 +60,7 @@ export class CommandStats {
   /**
    * Wraps `done`, so that the time and outcome of these calls are recorded before it is called. The time starts now.
    */
-  timed(session: Session, kind: Call["kind"], calls: readonly Call[], done: Done): Done {
+  timed(session: Session, kind: Call["kind"], calls: readonly Call[], done: OnReplies): OnReplies {
     const startedAt = performance.now();
     return (replies) => {
       const waitedMs = kind === "session" ? session.client.takeWaitedMs() : 0;

@@ -20,3 +20,5 @@ export type Call =
   /** Queued until EXEC. */
   | CallOf<"queue", Command>
   | { readonly kind: "reply"; readonly reply: Reply; readonly isPlain: boolean };
+
+export type OnReplies = (replies: readonly Reply[]) => void;

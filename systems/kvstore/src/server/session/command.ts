@@ -35,3 +35,7 @@ export type PlanCommand = (session: Session, args: Args, context: ExecutionConte
 export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<CommandResult>;
 
 export type Command = ReadCommand | WriteCommand | SessionCommand;
+
+export type FindCommand = (name: string) => Command | undefined;
+
+export const sessionCommand = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });

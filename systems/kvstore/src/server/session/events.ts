@@ -5,6 +5,7 @@ import { typeOf } from "../../store/collections/head.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
 import { OPERATIONS, type OperationName } from "../../store/operations.ts";
 import { expiryIn } from "../../store/value.ts";
+import type { Args } from "../command.ts";
 import type { Channels } from "./channels.ts";
 
 /** Redis' letters for the kinds of events, in Redis' order. `A` stands for all except the last one. */
@@ -32,7 +33,6 @@ const NAMES: Partial<Readonly<Record<OperationName, string>>> = {
 };
 const GENERIC = new Set(["expire", "persist", "rename_to", "copy_to", "move_to", "restore"]);
 
-type Args = readonly Buffer[];
 /**
  * One or more event names, separated by spaces. `isFirst` tells whether the changed key is the first one that the
  * command names.

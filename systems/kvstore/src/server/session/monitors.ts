@@ -1,14 +1,11 @@
 /** MONITOR: clients that see every command that this member runs, except those of administrators. */
-import type { Reply } from "../../reply.ts";
 import { SimpleString } from "../../reply.ts";
 import { withoutSecrets } from "../activity/secrets.ts";
 import { type Args, hasFlag } from "../command.ts";
 import { selectedBy } from "../databases.ts";
-import type { Call } from "./call.ts";
+import type { Call, OnReplies } from "./call.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
-
-type Done = (replies: readonly Reply[]) => void;
 
 export class Monitors {
   /** Writes that did not fit into their entry are executed again. */
@@ -32,7 +29,7 @@ export class Monitors {
   }
 
   /** Shows these calls. Returns the function to call with their replies. */
-  watch(session: Session, kind: Call["kind"], calls: readonly Call[], done: Done): Done {
+  watch(session: Session, kind: Call["kind"], calls: readonly Call[], done: OnReplies): OnReplies {
     if (kind !== "read") {
       this.#notifyAll(session, calls);
       return done;

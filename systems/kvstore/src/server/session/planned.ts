@@ -3,6 +3,7 @@
  * it runs on a throwaway overlay of the data, and yields a reply and the operations to log.
  */
 import type { LeaseLogError } from "@coracle/lease-log";
+import { EMPTY } from "../../buffers.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
@@ -14,7 +15,6 @@ import {
   type Args,
   answerInPlace,
   type CommandResult,
-  EMPTY_ARG,
   type ExecutionContext,
   type ReadCommand,
   type WriteCommand,
@@ -164,7 +164,7 @@ export function runSessionCommand(
   if (database !== undefined) return { reply: OK, operations: [], database };
   const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;
   if (kind) {
-    const reply = session.server.channels.audience(kind, args[0] ?? EMPTY_ARG);
+    const reply = session.server.channels.audience(kind, args[0] ?? EMPTY);
     return { reply, operations: [], afterCommit: [() => void command.run(session, args)] };
   }
   const reply = command.run(session, args);

@@ -4,7 +4,7 @@ import { failureReply, redirectToPrimary } from "../access.ts";
 import { activeShards, type Backend, type ReplicaReads } from "../backend.ts";
 import type { Session } from "./session.ts";
 
-const LOADING = new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
+export const LOADING = new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
 
 /**
  * Refuses a read that this member may not answer. The primary answers reads, and replicas do if configured so. Resolves

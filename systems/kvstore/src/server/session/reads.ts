@@ -8,7 +8,7 @@ import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
 import { canReadNow } from "../access.ts";
 import { answerRead } from "../command.ts";
 import type { LongRead } from "../reads/long-reads.ts";
-import type { Call } from "./call.ts";
+import type { Call, OnReplies } from "./call.ts";
 import { admitRead } from "./read-access.ts";
 import type { Session } from "./session.ts";
 
@@ -20,13 +20,12 @@ const PART_BYTES = 1024 * 1024;
 const SMALL_BYTES = 16 * 1024;
 
 type Read = Call & { kind: "read" };
-type Done = (replies: readonly Reply[]) => void;
 
 /** Calls `done` with the replies to the first calls, at least one. It does so before it returns, if it can. */
 export function answerReads(
   session: Session,
   calls: readonly Call[],
-  done: Done,
+  done: OnReplies,
   failed: (error: unknown) => void,
 ): void {
   const replies = canReadNow(session.server.backend) ? inSlice(session, calls) : undefined;
@@ -34,7 +33,7 @@ export function answerReads(
   else answerLater(session, calls, done, replies === "long").catch(failed);
 }
 
-async function answerLater(session: Session, calls: readonly Call[], done: Done, isLong: boolean): Promise<void> {
+async function answerLater(session: Session, calls: readonly Call[], done: OnReplies, isLong: boolean): Promise<void> {
   const { outputBudget, longReads } = session.server;
   let outcome: Outcome = isLong ? "long" : "no room";
   for (let isFirst = true; outcome === "no room"; isFirst = false) {

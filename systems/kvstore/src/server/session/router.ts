@@ -10,12 +10,11 @@ import { HandoverWaiters } from "../cluster/handovers.ts";
 import { commonSlot, type FoundSlot, refuseInCluster, slotOfCommand } from "../cluster/keys.ts";
 import { primaryOf, servedRanges } from "../cluster/layout.ts";
 import { abortError, isFrozen, isWrongSlot, wrongSlotReply } from "../cluster/wrong-slot.ts";
-import type { Call } from "./call.ts";
+import type { Call, OnReplies } from "./call.ts";
 import { mayWrite } from "./may-write.ts";
 import type { Session } from "./session.ts";
 import type { QueuedCommand } from "./transaction.ts";
 
-type Done = (replies: readonly Reply[]) => void;
 type CommandCall = Exclude<Call, { kind: "reply" }>;
 
 const NOT_SERVED = new ReplyError("CLUSTERDOWN Hash slot not served");
@@ -37,7 +36,7 @@ export class Router {
   }
 
   /** Like `Session.execute`. The calls before the first one that must wait are answered without it. */
-  execute(session: Session, kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+  execute(session: Session, kind: Call["kind"], calls: readonly Call[], answer: OnReplies): void {
     const routed: Call[] = [];
     const slots: (number | undefined)[] = [];
     for (const call of calls) {

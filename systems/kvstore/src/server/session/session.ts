@@ -7,7 +7,7 @@ import { DATABASES_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
 import { failureReply, refuseDatabases, refuseIfMembersOutdated, refuseShardsFormat, refuseWrite } from "../access.ts";
 import { answerInPlace, type ReadCommand, type WriteCommand } from "../command.ts";
 import type { Proposal, WriteBarrier } from "../proposal.ts";
-import type { Call } from "./call.ts";
+import type { Call, OnReplies } from "./call.ts";
 import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
 import { answerReads, replyOf } from "./reads.ts";
@@ -101,7 +101,7 @@ export class Session {
    * exactly once, with the replies in order. It is called before this returns, unless something has to be waited for.
    * If the calls cost much, only the first ones are returned, and the rest must be executed again.
    */
-  execute(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+  execute(kind: Call["kind"], calls: readonly Call[], answer: OnReplies): void {
     const { pause, router } = this.server;
     if (pause.isOn && pause.holds(this, calls)) {
       // Do nothing for a client that has disconnected meanwhile.
@@ -114,7 +114,7 @@ export class Session {
   }
 
   /** Like `execute`, for calls that nothing holds back or sends elsewhere. */
-  run(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+  run(kind: Call["kind"], calls: readonly Call[], answer: OnReplies): void {
     const { commandStats, tracking, monitors } = this.server;
     this.lastActiveAt = Date.now();
     this.server.stats.commands += calls.length;
@@ -158,7 +158,7 @@ export class Session {
     return answerInPlace(command, this.server.lookups.reader(database), args, this.server);
   }
 
-  #write(calls: readonly Call[], done: Done): void {
+  #write(calls: readonly Call[], done: OnReplies): void {
     const now = Date.now();
     const operations: Operation[] = [];
     // The replies that are already known. The log's answers fill the gaps in order.
@@ -240,7 +240,6 @@ export class Session {
 }
 
 type CommitOptions = Pick<Proposal, "isCancelled" | "respVersion">;
-type Done = (replies: readonly Reply[]) => void;
 
 const isOperation = (planned: Operation | Reply): planned is Operation =>
   typeof planned === "object" && planned !== null && "code" in planned;

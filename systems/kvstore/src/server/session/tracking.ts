@@ -6,11 +6,13 @@
  * Messages are sent at the end of the turn, so that a client first gets the reply to its own change. When a member
  * stops being the primary, its clients are disconnected, which tells them that everything they cached may be outdated.
  */
+
+import { fromLatin1 } from "../../buffers.ts";
 import { PushMessage, type Reply } from "../../reply.ts";
 import type { Args } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 import type { RuntimeConfig } from "../runtime-config.ts";
-import type { Call } from "./call.ts";
+import type { Call, OnReplies } from "./call.ts";
 import { isSubscribed } from "./channels.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -33,10 +35,7 @@ export interface TrackingMode {
   isBroken: boolean;
 }
 
-type Done = (replies: readonly Reply[]) => void;
-
 const CHANNEL = "__redis__:invalidate";
-const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
 
 export class Tracking {
   readonly #tuning: RuntimeConfig;
@@ -111,7 +110,7 @@ export class Tracking {
   }
 
   /** Call this before each row of calls. Returns the function that must receive the replies, in place of `done`. */
-  before(session: Session, calls: readonly Call[], done: Done): Done {
+  before(session: Session, calls: readonly Call[], done: OnReplies): OnReplies {
     if (!session.client.tracking) return done;
     // Invalidations caused by the client's previous commands are sent between the replies.
     this.#notifyPending(session);
@@ -213,7 +212,7 @@ export class Tracking {
     for (const [session, keys] of this.#changed)
       for (const prefix of [...(session.client.tracking?.prefixes ?? [])].sort()) {
         const found = [...keys].filter((key) => key.startsWith(prefix));
-        if (found.length > 0) this.#notify(session, found.sort().map(bytesOf));
+        if (found.length > 0) this.#notify(session, found.sort().map(fromLatin1));
       }
     this.#changed.clear();
   }
@@ -223,7 +222,7 @@ export class Tracking {
     if (this.#pending.length === 0) return;
     const due = this.#pending.filter(([session]) => !only || session === only);
     this.#pending = only ? this.#pending.filter(([session]) => session !== only) : [];
-    for (const [session, key] of due) this.#notify(session, key === null ? null : [bytesOf(key)]);
+    for (const [session, key] of due) this.#notify(session, key === null ? null : [fromLatin1(key)]);
   }
 
   #notify(session: Session, keys: Reply): void {

@@ -16,6 +16,7 @@ import type { RuntimeConfig } from "../runtime-config.ts";
 import { clientLine } from "./client-line.ts";
 import { DEFAULT_USER } from "./client-state.ts";
 import type { Command } from "./command.ts";
+import { LOADING } from "./read-access.ts";
 import type { Session } from "./session.ts";
 
 export interface UsersOptions {
@@ -28,7 +29,6 @@ export interface UsersOptions {
 /** Options of SORT whose patterns name further keys. */
 const namesKeys = (option: string): boolean => option === "BY" || option === "GET";
 
-const LOADING = new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
 const GONE = new ReplyError("NOPERM this user does not exist any more");
 
 export class Users {

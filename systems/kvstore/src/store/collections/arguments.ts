@@ -1,19 +1,21 @@
 /** Parses arguments the way Redis does. An invalid argument throws the error that the client receives. */
+
+import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, type ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger, parseShort } from "../numbers.ts";
 import { parseDecimal } from "./scores.ts";
 
+/** The arguments after the command's name. */
 export type Args = readonly Buffer[];
 
-const NOTHING = Buffer.alloc(0);
-const MAX_LONG = 2n ** 63n - 1n;
+export const MAX_LONG = 2n ** 63n - 1n;
 
 export const refusal = (reply: ReplyError | string): KvStoreError =>
   new KvStoreError("bad-arguments", typeof reply === "string" ? `ERR ${reply}` : reply.message);
 
 /** The argument at `index`. The arity was checked before, so it exists. */
-export const at = (args: Args, index: number): Buffer => args[index] ?? NOTHING;
+export const at = (args: Args, index: number): Buffer => args[index] ?? EMPTY;
 
 /** The word as Redis' errors quote it: up to the first zero byte. */
 export const quoted = (word: Buffer | undefined): string => String(word).split("\0", 1)[0] as string;
@@ -23,9 +25,9 @@ export const keyword = (word: Buffer | undefined): string => word?.toString("lat
 
 /** Parses an integer. Values beyond 2^53 are rounded, which is harmless: no collection here has so many members. */
 export function integer(word: Buffer | undefined, otherwise: ReplyError | string = NOT_AN_INTEGER): number {
-  const short = parseShort(word ?? NOTHING);
+  const short = parseShort(word ?? EMPTY);
   if (short !== undefined) return short;
-  const value = parseInteger(word ?? NOTHING);
+  const value = parseInteger(word ?? EMPTY);
   if (value === undefined) throw refusal(otherwise);
   return Number(value);
 }
@@ -40,7 +42,7 @@ export const count = (word: Buffer | undefined): number =>
   integerFrom(0, word, "value is out of range, must be positive");
 
 export function decimal(word: Buffer | undefined, otherwise: ReplyError | string = NOT_A_FLOAT): number {
-  const value = parseDecimal(word ?? NOTHING);
+  const value = parseDecimal(word ?? EMPTY);
   if (value === undefined) throw refusal(otherwise);
   return value;
 }

@@ -2,6 +2,7 @@
  * Inserts into and removes from the counted B+ tree of a large list or sorted set (counted-btree-reader.ts). Nearly all
  * changes affect a single leaf. The others split nodes, add a root above them, or remove nodes.
  */
+import { EMPTY } from "../../buffers.ts";
 import { type Span, setUint48, sizedLength, spanOf, viewOf, writeSized } from "../bytes.ts";
 import {
   CHILD_BYTES,
@@ -16,8 +17,7 @@ import {
 import type { CollectionParts } from "./parts.ts";
 import { compareAt, endOf, fits, itemsIn, runOf, type Side, spliced, splitToFit, startOf, startsIn } from "./runs.ts";
 
-const NOTHING = Buffer.alloc(0);
-const EMPTY = spanOf(NOTHING);
+const EMPTY_SPAN = spanOf(EMPTY);
 
 /** A leaf and the path to it. */
 interface LeafPath {
@@ -139,7 +139,7 @@ export class CountedBTree extends CountedBTreeReader {
 
   /** An inner node whose counts may be changed. */
   #ownInner(id: number): InnerNode {
-    return new InnerNode(this.leaf(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY);
+    return new InnerNode(this.leaf(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY_SPAN);
   }
 
   /** Adds levels above the nodes until there is a single root. */
@@ -175,7 +175,7 @@ export class CountedBTree extends CountedBTreeReader {
       const difference = items.length - removed;
       const count = node.before(node.size) + difference;
       this.#ownInner(id).count(child, difference);
-      return [{ id, count, bound: NOTHING }];
+      return [{ id, count, bound: EMPTY }];
     }
     const children = node.children();
     children.splice(child, 1, ...withBound(nodes, children[child] as Child));
@@ -193,7 +193,7 @@ export class CountedBTree extends CountedBTreeReader {
     const next = spliced(run, starts[index] as number, starts[index + removed] as number, items);
     if (!fits(size, next.length)) return this.#writeLeaves(id, itemsIn(next), sideOf(index, starts.length));
     this.#parts.put(NODES, id, next);
-    return [{ id, count: size, bound: NOTHING }];
+    return [{ id, count: size, bound: EMPTY }];
   }
 
   /**
@@ -221,7 +221,7 @@ export class CountedBTree extends CountedBTreeReader {
     let last: Buffer | undefined;
     return splitToFit(items, (item) => item.length + 1, side).map((piece) => {
       const own = last ? this.#newId() : id;
-      const bound = last && this.#isSorted ? boundBetween(last, piece[0] as Buffer) : NOTHING;
+      const bound = last && this.#isSorted ? boundBetween(last, piece[0] as Buffer) : EMPTY;
       last = piece.at(-1);
       this.#parts.put(NODES, own, runOf(piece));
       return { id: own, count: piece.length, bound };
@@ -241,7 +241,7 @@ export class CountedBTree extends CountedBTreeReader {
       this.#parts.put(NODES, own, innerBytes(part));
       const counts = this.#parts.allocate(COUNTS, own, part.length * ID_BYTES);
       for (const [child, { count }] of part.entries()) setUint48(counts, count, child * ID_BYTES);
-      return { id: own, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? NOTHING };
+      return { id: own, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? EMPTY };
     });
   }
 

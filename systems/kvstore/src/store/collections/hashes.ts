@@ -1,4 +1,6 @@
 /** Commands that change hashes. */
+
+import { EMPTY } from "../../buffers.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, OK, type Reply, ReplyError, WOULD_OVERFLOW } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
@@ -6,10 +8,8 @@ import { addFloats, parseInteger } from "../numbers.ts";
 import { type Args, at } from "./arguments.ts";
 import { openHash } from "./fields/hash.ts";
 
-const NOTHING = Buffer.alloc(0);
-
 /** Arguments: the key, then fields and values in turn. The fields lose their expiries. Returns how many are new. */
-const setFields: Edit = (space, [key = NOTHING, ...pairs]) => {
+const setFields: Edit = (space, [key = EMPTY, ...pairs]) => {
   const hash = openHash(space, key);
   let added = 0;
   for (let i = 0; i + 1 < pairs.length; i += 2) {
@@ -20,7 +20,7 @@ const setFields: Edit = (space, [key = NOTHING, ...pairs]) => {
   return added;
 };
 
-const setIfAbsent: Edit = (space, [key = NOTHING, field = NOTHING, value = NOTHING]) => {
+const setIfAbsent: Edit = (space, [key = EMPTY, field = EMPTY, value = EMPTY]) => {
   const hash = openHash(space, key);
   if (hash.get(field)) return 0;
   hash.set(field, value);
@@ -28,7 +28,7 @@ const setIfAbsent: Edit = (space, [key = NOTHING, field = NOTHING, value = NOTHI
   return 1;
 };
 
-const removeFields: Edit = (space, [key = NOTHING, ...fields]) => {
+const removeFields: Edit = (space, [key = EMPTY, ...fields]) => {
   const hash = openHash(space, key);
   const removed = fields.filter((field) => hash.delete(field)).length;
   if (removed > 0) hash.save();
@@ -36,7 +36,7 @@ const removeFields: Edit = (space, [key = NOTHING, ...fields]) => {
 };
 
 /** Adds to a field. `by` is a valid number. `sum` receives the old value as text, if there is one. */
-function add(space: Keyspace, [key = NOTHING, field = NOTHING]: Args, sum: (old: Buffer | undefined) => Reply): Reply {
+function add(space: Keyspace, [key = EMPTY, field = EMPTY]: Args, sum: (old: Buffer | undefined) => Reply): Reply {
   const hash = openHash(space, key);
   const result = sum(hash.get(field));
   if (result instanceof ReplyError) return result;

@@ -2,6 +2,8 @@
  * The storage of a Redis list. A few short items are packed into the key's row; a longer list is a B+ tree
  * (counted-btree.ts).
  */
+
+import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
@@ -11,7 +13,6 @@ import { countIn, endOf, itemAt, itemsIn, spliced, startOf } from "./runs.ts";
 
 /** Clients cannot see where packing ends. At this size, rewriting the row costs as much as changing a sequence. */
 const MAX_PACKED_BYTES = 2048;
-const NOTHING = Buffer.alloc(0);
 
 export interface ReadableItems {
   readonly size: number;
@@ -44,7 +45,7 @@ class PackedItems implements ReadableItems {
 }
 
 export function readList(space: ReadableKeyspace, key: Uint8Array): ReadableItems {
-  const head = headAt(space, key, "list") ?? { run: NOTHING };
+  const head = headAt(space, key, "list") ?? { run: EMPTY };
   return isPacked(head)
     ? new PackedItems(head.run)
     : new CountedBTreeReader(new PartsReader(space.parts, head.id), rootIn(head.typeMeta), head.size);
@@ -56,14 +57,14 @@ export class List implements ReadableItems {
   readonly #key: Uint8Array;
   #before: Buffer | undefined;
   readonly #head: UnpackedHead | undefined;
-  #packed: Buffer = NOTHING;
+  #packed: Buffer = EMPTY;
   #unpacked: { readonly id: number; readonly tree: CountedBTree } | undefined;
 
   constructor(space: Keyspace, key: Uint8Array) {
     this.#space = space;
     this.#key = key;
     this.#before = space.get(key);
-    const head = headIn(this.#before, "list") ?? { run: NOTHING };
+    const head = headIn(this.#before, "list") ?? { run: EMPTY };
     if (isPacked(head)) this.#packed = head.run;
     else {
       this.#head = head;
@@ -125,6 +126,6 @@ export class List implements ReadableItems {
     const tree = new CountedBTree(parts, undefined, 0, false);
     tree.insert(0, itemsIn(this.#packed));
     this.#unpacked = { id: parts.id, tree };
-    this.#packed = NOTHING;
+    this.#packed = EMPTY;
   }
 }

@@ -8,6 +8,7 @@
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a long member
  */
 import { createHash } from "node:crypto";
+import { EMPTY } from "../../buffers.ts";
 import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
@@ -27,7 +28,6 @@ const CHECKSUMS = 2 ** 32;
 const FAIR = 8;
 /** How many packed members a search passes in one step. */
 const MEMBERS_PER_STEP = 64;
-const NOTHING = Buffer.alloc(0);
 
 /** A page of a scan ends early once its values have this size. */
 export const MAX_PAGE_BYTES = 8 * 1024 * 1024;
@@ -96,7 +96,7 @@ export class Members implements ReadableMembers {
     this.#kind = kind;
     this.#limits = limits;
     this.#before = space.get(key);
-    const head: Head = headIn(this.#before, kind) ?? { run: NOTHING };
+    const head: Head = headIn(this.#before, kind) ?? { run: EMPTY };
     this.head = head;
     if (isPacked(head)) this.#packed = head.run;
     else this.#unpacked = new CollectionParts(space.parts, head.id);
@@ -119,7 +119,7 @@ export class Members implements ReadableMembers {
 
   /** The kind's own data in the head of a collection with parts. */
   get typeMeta(): Buffer {
-    return this.head.typeMeta ?? NOTHING;
+    return this.head.typeMeta ?? EMPTY;
   }
 
   get(name: Uint8Array): Buffer | undefined {
@@ -220,7 +220,7 @@ export class Members implements ReadableMembers {
 
   #unpack(): void {
     const parts = newCollection(this.#space.parts);
-    for (const [name, value] of pairsIn(this.#packed ?? NOTHING)) putMember(parts, partKeyOf(parts, name), name, value);
+    for (const [name, value] of pairsIn(this.#packed ?? EMPTY)) putMember(parts, partKeyOf(parts, name), name, value);
     this.#packed = undefined;
     this.#unpacked = parts;
   }
@@ -335,7 +335,7 @@ function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
   const rest = isLong ? createHash("sha256").update(name).digest() : name;
   const key = parts.keyFor(MEMBERS, 5 + rest.length);
   const at = key.length - rest.length;
-  setUint32(key, checksum(name, NOTHING), at - 5);
+  setUint32(key, checksum(name, EMPTY), at - 5);
   key[at - 1] = isLong ? LONG : SHORT;
   key.set(rest, at);
   return key;

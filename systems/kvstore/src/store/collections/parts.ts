@@ -7,6 +7,8 @@
  * No collection has id 0. Its rows hold the last id that was assigned, and the ids of removed collections, whose parts
  * `reapDisposed` removes step by step.
  */
+
+import { EMPTY } from "../../buffers.ts";
 import { type Span, setUint48, uint48At } from "../bytes.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
 import { OBJECT_BYTES, withoutRetaining } from "../meter.ts";
@@ -15,7 +17,6 @@ import { valueIn } from "../value.ts";
 export const ID_BYTES = 6;
 /** The bytes before the key of a part in its table. */
 export const PREFIX_BYTES = ID_BYTES + 1;
-const EMPTY = Buffer.alloc(0);
 
 /** The tables of id 0. */
 const LAST_ID = 0;

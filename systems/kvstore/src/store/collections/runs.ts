@@ -2,6 +2,8 @@
  * Reads and edits "runs": byte strings of length-prefixed items. Small collections (head.ts) and the leaves of a B+
  * tree (counted-btree.ts) consist of them.
  */
+
+import { EMPTY } from "../../buffers.ts";
 import { sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 
@@ -47,9 +49,7 @@ export function splitToFit<T>(entries: readonly T[], bytesOf: (entry: T) => numb
 /** Bytes that the items take in a run. */
 const runBytes = (items: readonly Uint8Array[]): number => items.reduce((size, item) => size + sizedLength(item), 0);
 
-export const runOf = (items: readonly Uint8Array[]): Buffer => spliced(NOTHING, 0, 0, items);
-
-const NOTHING = Buffer.alloc(0);
+export const runOf = (items: readonly Uint8Array[]): Buffer => spliced(EMPTY, 0, 0, items);
 
 /** The run with its bytes `from` (inclusive) to `to` (exclusive) replaced by the items. */
 export function spliced(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {

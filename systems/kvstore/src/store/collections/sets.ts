@@ -1,4 +1,6 @@
 /** Commands that change sets. */
+
+import { EMPTY } from "../../buffers.ts";
 import type { Reply } from "../../reply.ts";
 import { ReplySet } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
@@ -18,7 +20,6 @@ const LIMITS: PackingLimits = {
   rankOf: (run, name) => (isInteger(name) ? insertionPointOfInteger(run, name) : run.length),
   without: (run, name) => (isInteger(name as Buffer) ? run : arranged(run)),
 };
-const NOTHING = Buffer.alloc(0);
 
 /** Returns the position in numeric order or, if the set has other names too, the end. */
 function insertionPointOfInteger(run: Buffer, name: Buffer): number {
@@ -35,19 +36,19 @@ function insertionPointOfInteger(run: Buffer, name: Buffer): number {
 function arranged(run: Buffer): Buffer {
   if (run.length > 0 && !isInteger(itemAt(run, 0))) return run;
   const names = itemsIn(run).filter((_, i) => i % 2 === 0);
-  return names.every(isInteger) ? runOf(names.sort(compareIntegers).flatMap((name) => [name, NOTHING])) : run;
+  return names.every(isInteger) ? runOf(names.sort(compareIntegers).flatMap((name) => [name, EMPTY])) : run;
 }
 
 const openSet = (space: Keyspace, key: Buffer): Members => new Members(space, key, "set", LIMITS);
 
-const add: Edit = (space, [key = NOTHING, ...names]) => {
+const add: Edit = (space, [key = EMPTY, ...names]) => {
   const set = openSet(space, key);
-  const added = names.filter((name) => set.get(name) === undefined && set.set(name, NOTHING, true)).length;
+  const added = names.filter((name) => set.get(name) === undefined && set.set(name, EMPTY, true)).length;
   if (added > 0) set.save();
   return added;
 };
 
-const remove: Edit = (space, [key = NOTHING, ...names]) => {
+const remove: Edit = (space, [key = EMPTY, ...names]) => {
   const set = openSet(space, key);
   const removed = names.filter((name) => set.delete(name)).length;
   if (removed > 0) set.save();
@@ -64,12 +65,12 @@ const move: Edit = (space, args) => {
   if (from.equals(to)) return 1;
   source.delete(name);
   source.save();
-  if (target.set(name, NOTHING)) target.save();
+  if (target.set(name, EMPTY)) target.save();
   return 1;
 };
 
 /** Arguments: seed, key, and how many members to remove; without a number, one member is returned by itself. */
-const pop: Edit = (space, [seed = NOTHING, key = NOTHING, number]) => {
+const pop: Edit = (space, [seed = EMPTY, key = EMPTY, number]) => {
   const wanted = number === undefined ? 1 : count(number);
   const set = openSet(space, key);
   const names = collectBounded(pickRandom(set, wanted, randomSourceFrom(seed)), ([name]) => name);
@@ -82,7 +83,7 @@ const pop: Edit = (space, [seed = NOTHING, key = NOTHING, number]) => {
 function storeSet(space: Keyspace, key: Buffer, names: readonly Buffer[]): Reply {
   space.remove(key);
   const set = openSet(space, key);
-  for (const name of names) set.set(name, NOTHING);
+  for (const name of names) set.set(name, EMPTY);
   set.save();
   return names.length;
 }
@@ -93,7 +94,7 @@ export const setsAt = (space: ReadableKeyspace, keys: Args) => keys.map((key) =>
 
 const storing =
   (combine: Combine): Edit =>
-  (space, [target = NOTHING, ...keys]) =>
+  (space, [target = EMPTY, ...keys]) =>
     storeSet(space, target, combine(setsAt(space, keys)));
 
 export const SET_EDITS = {

@@ -1,4 +1,6 @@
 /** SORT: orders the members of a list, a set or a sorted set by their own values, or by those of other keys. */
+
+import { EMPTY } from "../../buffers.ts";
 import { WRONG_TYPE } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
@@ -14,8 +16,6 @@ import { storeList } from "./lists.ts";
 import { readMembers } from "./members.ts";
 import { parseBound } from "./scores.ts";
 import { readSortedSet, scoredIn } from "./sorted.ts";
-
-const NOTHING = Buffer.alloc(0);
 
 interface Options {
   by: Buffer | undefined;
@@ -137,7 +137,7 @@ export const SORT_EDITS = {
       ? storeList(
           space,
           options.target,
-          found.map((item) => item ?? NOTHING),
+          found.map((item) => item ?? EMPTY),
         )
       : found;
   },

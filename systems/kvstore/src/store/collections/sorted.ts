@@ -3,6 +3,8 @@
  * has an item in a B+ tree (counted-btree.ts): the bytes of the score, then the name. So the byte order of the items is
  * the order of the set.
  */
+
+import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
 import { CountedBTree } from "./counted-btree.ts";
@@ -15,7 +17,6 @@ import { compareAt, countIn, endOf, itemAt, startOf } from "./runs.ts";
 import { SCORE_BYTES, scoreIn, writeScore } from "./scores.ts";
 
 const LIMITS: PackingLimits = { members: 128, bytes: 64, rankOf };
-const NOTHING = Buffer.alloc(0);
 
 export interface ScoredMember {
   readonly name: Buffer;
@@ -80,7 +81,7 @@ class PackedSortedSet implements ReadableSortedSet {
 
 export function readSortedSet(space: ReadableKeyspace, key: Uint8Array): ReadableSortedSet {
   const head = headAt(space, key, "zset");
-  if (!head || isPacked(head)) return new PackedSortedSet(head?.run ?? NOTHING);
+  if (!head || isPacked(head)) return new PackedSortedSet(head?.run ?? EMPTY);
   return new CountedBTreeReader(new PartsReader(space.parts, head.id), rootIn(head.typeMeta), head.size);
 }
 
@@ -106,7 +107,7 @@ export class SortedSet {
 
   /** The members in order. Read them before you change anything. */
   get items(): ReadableSortedSet {
-    return this.#tree ?? new PackedSortedSet(this.#members.packed ?? NOTHING);
+    return this.#tree ?? new PackedSortedSet(this.#members.packed ?? EMPTY);
   }
 
   /** `old` is the member's present score, as `scoreOf` returns it. */

@@ -13,6 +13,8 @@
  *
  * There is no directory, and none of these rows, while only database 0 has been written since the store was last emptied.
  */
+
+import { EMPTY } from "../../buffers.ts";
 import { CollectionParts, PartsReader } from "../collections/parts.ts";
 import type { PartsTable, ReadablePartsTable } from "../keyspace.ts";
 
@@ -41,16 +43,14 @@ export const FIRST_DIRECTORY: DatabaseDirectory = {
   flushes: 0,
 };
 
-const NOTHING = Buffer.alloc(0);
-
 export const DIRECTORY_KEY = Buffer.of(0, 0, 0, 0, 0, 0, TABLES.directory);
 
 export const directoryIn = (text: Buffer): DatabaseDirectory => JSON.parse(text.toString()) as DatabaseDirectory;
 
 export function readDirectory(parts: ReadablePartsTable): DatabaseDirectory | undefined {
-  const text = new PartsReader(parts, 0).get(TABLES.directory, NOTHING);
+  const text = new PartsReader(parts, 0).get(TABLES.directory, EMPTY);
   return text && directoryIn(text);
 }
 
 export const writeDirectory = (parts: PartsTable, directory: DatabaseDirectory): void =>
-  new CollectionParts(parts, 0).put(TABLES.directory, NOTHING, Buffer.from(JSON.stringify(directory)));
+  new CollectionParts(parts, 0).put(TABLES.directory, EMPTY, Buffer.from(JSON.stringify(directory)));

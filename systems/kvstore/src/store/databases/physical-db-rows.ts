@@ -2,6 +2,8 @@
  * Stores the keys of further Redis databases. Each has a key prefix in the table that also holds the rows
  * of large collections (directory.ts).
  */
+
+import { EMPTY } from "../../buffers.ts";
 import { setUint48, uint48At } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { CollectionParts, isSystemRow } from "../collections/parts.ts";
@@ -16,10 +18,8 @@ const NUMBER_BYTES = 6;
 /** The bytes before the key in a row's key. */
 export const DB_PREFIX_BYTES = DB_AT + NUMBER_BYTES;
 
-const NOTHING = Buffer.alloc(0);
-
 /** The key of a key's row. */
-export function rowKeyOf(physicalDb: number, key: Uint8Array = NOTHING): Buffer {
+export function rowKeyOf(physicalDb: number, key: Uint8Array = EMPTY): Buffer {
   const bytes = Buffer.allocUnsafe(DB_PREFIX_BYTES + key.length);
   setUint48(bytes, 0, 0);
   bytes[TABLE_AT] = TABLES.keys;
@@ -68,7 +68,7 @@ export class PhysicalDbRows implements KeyRows {
     const bound = (key: Uint8Array): Buffer => rowKeyOf(this.#physicalDb, key.subarray(0, MAX_KEY_BYTES + 1));
     const rows = this.#parts.rows({
       ...query,
-      start: bound(start ?? NOTHING),
+      start: bound(start ?? EMPTY),
       end: end ? bound(end) : rowKeyOf(this.#physicalDb + 1),
       includeEnd: end !== undefined && includeEnd,
     });

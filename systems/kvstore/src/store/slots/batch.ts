@@ -5,6 +5,8 @@
  *
  * A long value is cut. Each piece but the last ends a batch, and the last comes with the row's own kind plus `IS_JOINED`.
  */
+
+import { EMPTY } from "../../buffers.ts";
 import { ByteReader, sizedLength, writeSized } from "../bytes.ts";
 
 /** These numbers are stored in logs and must never change. */
@@ -41,7 +43,6 @@ const MAX_ITEMS = 2048;
 /** The target stores such an item without a lookup. */
 const NEW_KEY_SHARE = 0.5;
 const BATCH_BYTES = 512 * 1024;
-const NOTHING = Buffer.alloc(0);
 
 export function* itemsIn(batch: Uint8Array): Generator<Item> {
   for (const reader = new ByteReader(batch); !reader.atEnd; )
@@ -65,13 +66,13 @@ export class BatchWriter {
   }
 
   /** Copies the bytes. For a part, `owner` is the key of its collection. */
-  add(kind: number, key: Uint8Array, value: Uint8Array = NOTHING, owner?: Uint8Array): void {
+  add(kind: number, key: Uint8Array, value: Uint8Array = EMPTY, owner?: Uint8Array): void {
     let rest = value;
     for (; rest.length > BATCH_BYTES; rest = rest.subarray(BATCH_BYTES)) {
-      this.#write(ITEMS.piece, NOTHING, rest.subarray(0, BATCH_BYTES));
+      this.#write(ITEMS.piece, EMPTY, rest.subarray(0, BATCH_BYTES));
       this.#cut();
     }
-    if (owner && owner !== this.#owner) this.#write(ITEMS.owner, owner, NOTHING);
+    if (owner && owner !== this.#owner) this.#write(ITEMS.owner, owner, EMPTY);
     this.#write(rest === value ? kind : kind | IS_JOINED, key, rest);
     this.#owner = owner ?? key;
     if (this.#at >= BATCH_BYTES || this.#items >= MAX_ITEMS) this.#cut();

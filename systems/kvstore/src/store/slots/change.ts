@@ -2,14 +2,14 @@
  * The log operation that changes a shard's slot ownership and migration state (shards/record.ts). No client can send
  * it.
  */
+
+import { EMPTY } from "../../buffers.ts";
 import { applyChange, type RecordChange } from "../../shards/record.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
 import { SlotImport } from "./import.ts";
 
-const NOTHING = Buffer.alloc(0);
-
 /** Arguments: the change as JSON, and its batch, if it has one. Answers 1 if the change has fitted, else 0. */
-export function changeSlots(ownership: SlotOwnership, [text, batch = NOTHING]: readonly Buffer[]): number {
+export function changeSlots(ownership: SlotOwnership, [text, batch = EMPTY]: readonly Buffer[]): number {
   const change = JSON.parse(String(text)) as RecordChange;
   const record = applyChange(ownership.record, change);
   if (!record || (change.type === "join" && ownership.whyNotJoin(change.shard) !== undefined)) return 0;

@@ -3,6 +3,8 @@
  * which scanned rows change; those are sent again, as they are by then. So no LMDB read transaction stays open, a hot
  * key costs one note, and the target has the source's rows whenever no note is left.
  */
+
+import { fromLatin1, latin1 } from "../../buffers.ts";
 import type { RowSource } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { collectionIdIn } from "../collections/head.ts";
@@ -35,9 +37,6 @@ interface Collection {
   cursor: string | undefined;
   changed: Set<string> | undefined;
 }
-
-const textOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");
-const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
 
 export class SlotCopy implements RowSource {
   keys = 0;
@@ -114,14 +113,14 @@ export class SlotCopy implements RowSource {
 
   #noteKey(key: Uint8Array): void {
     if (this.#slots[slotOf(key)] === 0) return;
-    if (this.#isWalked || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#changed.add(textOf(key));
+    if (this.#isWalked || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#changed.add(latin1(key));
   }
 
   /** Not every change of a part changes its head too. */
   #notePart(key: Buffer): void {
     const collection = this.#byId.get(collectionIdOf(key));
     if (!collection) return;
-    const text = textOf(key);
+    const text = latin1(key);
     if (collection.cursor !== undefined && text > collection.cursor) return;
     collection.changed ??= new Set();
     if (!collection.changed.has(text)) this.#changedParts++;
@@ -149,7 +148,7 @@ export class SlotCopy implements RowSource {
   #sendFirst(key: Buffer, stored: Buffer): void {
     this.keys++;
     if (collectionIdIn(stored) === undefined) this.#writer.add(ITEMS.newKey, key, stored);
-    else if (!this.#send(textOf(key), Buffer.from(key), stored, 1)) this.#unfinished = textOf(key);
+    else if (!this.#send(latin1(key), Buffer.from(key), stored, 1)) this.#unfinished = latin1(key);
   }
 
   #sendChanged(maxFill: number): void {
@@ -162,7 +161,7 @@ export class SlotCopy implements RowSource {
 
   #sendAgain(name: string, maxFill: number): boolean {
     if (this.#writer.fill >= maxFill) return false;
-    const key = bytesOf(name);
+    const key = fromLatin1(name);
     return this.#send(name, key, this.#ownership.keys.get(key), maxFill);
   }
 
@@ -178,7 +177,7 @@ export class SlotCopy implements RowSource {
   }
 
   #follow(name: string, id: number): Collection {
-    const collection = { name, id, cursor: textOf(idBytes(id)), changed: undefined };
+    const collection = { name, id, cursor: latin1(idBytes(id)), changed: undefined };
     this.#byName.set(name, collection);
     this.#byId.set(id, collection);
     return collection;
@@ -201,16 +200,16 @@ export class SlotCopy implements RowSource {
       if (writer.fill >= changesFill) break;
       collection.changed?.delete(text);
       this.#changedParts--;
-      add(bytesOf(text), parts.get(bytesOf(text)));
+      add(fromLatin1(text), parts.get(fromLatin1(text)));
     }
     if (collection.changed?.size === 0) collection.changed = undefined;
     else if (collection.changed) this.#changed.add(collection.name);
     if (collection.cursor === undefined) return true;
-    const span = { start: bytesOf(collection.cursor), afterStart: true, end: idBytes(collection.id + 1) };
+    const span = { start: fromLatin1(collection.cursor), afterStart: true, end: idBytes(collection.id + 1) };
     for (const { key, stored } of parts.rows({ ...span, includeEnd: false })) {
       add(key, stored);
       if (writer.fill < maxFill) continue;
-      collection.cursor = textOf(key);
+      collection.cursor = latin1(key);
       this.#last.wasWalking = true;
       return false;
     }
@@ -224,9 +223,9 @@ export class SlotCopy implements RowSource {
       const mark = versionOf(parts, kind)?.toString("hex");
       if (!this.#marks || (this.#marks.has(kind) && this.#marks.get(kind) === mark)) continue;
       this.#marks.set(kind, mark);
-      this.#writer.add(ITEMS.removeNotes, bytesOf(kind));
+      this.#writer.add(ITEMS.removeNotes, fromLatin1(kind));
       for (const [name, text] of walkMetadata(parts, kind))
-        this.#writer.add(ITEMS.note, bytesOf(`${kind} ${name}`), text);
+        this.#writer.add(ITEMS.note, fromLatin1(`${kind} ${name}`), text);
     }
   }
 }

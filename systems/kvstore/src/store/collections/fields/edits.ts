@@ -6,7 +6,7 @@ import { type Args, at, integer, integerFrom, keyword, refusal } from "../argume
 import { type ExpiringHash, openExpiringHash } from "./hash.ts";
 
 /** Redis' limit, which is in the year 4199. */
-const MAX_FIELD_TIME_MS = 2 ** 46 - 1;
+export const MAX_FIELD_TIME_MS = 2 ** 46 - 1;
 
 /** The answers for one field. */
 export const NO_FIELD = -2;
