@@ -73,4 +73,4 @@ export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export { claimOf, volumePodOf } from "./volume-pod.ts";
 export { unreachable, waitUntilNone } from "./wait.ts";
-export { findWorkload, isRolledOut } from "./workloads.ts";
+export { findWorkload, ifFound, isRolledOut } from "./workloads.ts";

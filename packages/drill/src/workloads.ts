@@ -27,6 +27,7 @@ const KINDS: Readonly<Record<string, Resource<StatefulSet | Deployment>>> = {
   deployment: resource("apps/v1", "deployments"),
 };
 
+/** For `catch`: turns "not found" into undefined, and throws any other error again. */
 export const ifFound = (error: unknown): undefined => {
   if (!isKubeError(error, "not-found")) throw error;
 };

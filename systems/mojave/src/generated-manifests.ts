@@ -2,10 +2,10 @@
  * Kubernetes objects that differ in each installation, so that no manifest can contain them: the password for the
  * Bitcoin node's JSON-RPC, the signers' token, and for a new rollup their keys.
  */
+import { ifFound } from "@coracle/drill";
 import { randomBytes } from "node:crypto";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import { CUSTODY_MAP, SEQUENCERS, SIGNERS } from "./backup/context.ts";
-import { ifThere } from "./backup/workloads.ts";
 import { custodyText, publicKeyOf } from "./custody/vault.ts";
 
 interface Made {
@@ -64,7 +64,7 @@ export async function createDependent(kube: KubeClient): Promise<void> {
 
 /** `coracle down` leaves the claims. Signers with claims have keys of their own, which a new Secret would not replace. */
 async function hasRollup(kube: KubeClient): Promise<boolean> {
-  if (await kube.get(resources.statefulSets, SEQUENCERS, inNamespace).catch(ifThere)) return true;
+  if (await kube.get(resources.statefulSets, SEQUENCERS, inNamespace).catch(ifFound)) return true;
   const { items } = await kube.list(claims, inNamespace);
   return items.some(({ metadata }) => [SEQUENCERS, SIGNERS].some((set) => metadata?.name?.includes(`-${set}-`)));
 }

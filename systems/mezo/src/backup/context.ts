@@ -1,6 +1,6 @@
 /** The names and types that backing up and restoring mezo's validators share. */
 import type { BackupContext } from "@coracle/drill";
-import { resource } from "@coracle/kube";
+import { resource, nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, PersistentVolumeClaim, Secret } from "kubernetes-types/core/v1.js";
 
@@ -29,6 +29,3 @@ export async function validatorSets({ kube, namespace }: BackupContext): Promise
     .filter(({ spec }) => spec?.template.spec?.containers.some(({ name }) => name === CONTAINER))
     .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
-
-export const nameOf = ({ metadata }: { readonly metadata?: { readonly name?: string } }): string =>
-  metadata?.name ?? "";

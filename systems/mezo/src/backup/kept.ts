@@ -3,13 +3,13 @@
  * were paid by hand.
  */
 import type { BackupContext } from "@coracle/drill";
-import { isKubeError } from "@coracle/kube";
+import { isKubeError, nameOf } from "@coracle/kube";
 import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import { settledOf } from "../bridge/settled.ts";
 import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { list } from "../toml/rows.ts";
-import { nameOf, secrets } from "./context.ts";
+import { secrets } from "./context.ts";
 
 const APP = "app.toml";
 const SETTLED = "bridge.settled-withdrawals";

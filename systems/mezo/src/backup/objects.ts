@@ -4,13 +4,13 @@
  */
 
 import type { BackupContext } from "@coracle/drill";
-import { isKubeError } from "@coracle/kube";
+import { isKubeError, nameOf } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { type LastBlock, nextRevision, notBefore } from "../genesis/beginning.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
-import { configMaps, GENESIS, nameOf, type Objects, SETTINGS, secrets } from "./context.ts";
+import { configMaps, GENESIS, type Objects, SETTINGS, secrets } from "./context.ts";
 import { keepSecrets, keepSettled } from "./kept.ts";
 
 /**

@@ -10,12 +10,12 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type BackupContext, claimOf, until, volumePodOf } from "@coracle/drill";
-import { isKubeError, isPodReady, resources } from "@coracle/kube";
+import { isKubeError, isPodReady, resources, nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";
 import type { LastBlock } from "../genesis/beginning.ts";
-import { claims, FILES, HOME, nameOf, type Objects, statefulSets, validatorSets } from "./context.ts";
+import { claims, FILES, HOME, type Objects, statefulSets, validatorSets } from "./context.ts";
 import { beginRevision, putObjects, putUnchanged, unlessThere } from "./objects.ts";
 import { objectsOf } from "./save.ts";
 

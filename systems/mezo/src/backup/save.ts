@@ -4,11 +4,11 @@
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
-import { isPodReady, resources } from "@coracle/kube";
+import { isPodReady, resources, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
-import { CONTAINER, configMaps, FILES, GENESIS, HOME, nameOf, type Objects, SETTINGS, secrets } from "./context.ts";
+import { CONTAINER, configMaps, FILES, GENESIS, HOME, type Objects, SETTINGS, secrets } from "./context.ts";
 
 export interface Saved {
   readonly folder: string;

@@ -3,6 +3,7 @@
  * Bitcoin at which it began, and the transfer that each credit (a mint on the rollup) claims to complete. Those claims
  * are checked against the blocks.
  */
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
 import type { Bytes, ChainView } from "@coracle/evm";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
@@ -18,7 +19,7 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { readBitcoin } from "./bitcoin.ts";
-import { booksOf, WEI_PER_SATOSHI } from "./books.ts";
+import { booksOf } from "./books.ts";
 import { type RollupSide, readRollup } from "./rollup.ts";
 
 export interface AuditSources {

@@ -4,11 +4,9 @@ import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
 import { fingerprintOf } from "../bridge/marker.ts";
 import { scriptOf } from "../bridge/payout.ts";
-import { origins } from "../records/credits.ts";
+import { origins, WEI_PER_SATOSHI } from "../records/credits.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { Credited, RollupSide } from "./rollup.ts";
-
-export const WEI_PER_SATOSHI = 10n ** 10n;
 
 /** `chain` is the name of Bitcoin's chain. */
 export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): Books {

@@ -4,13 +4,13 @@
  */
 import { join } from "node:path";
 import { readText } from "@coracle/base/text";
-import { type BackupContext, until } from "@coracle/drill";
-import { resource, resources } from "@coracle/kube";
+import { type BackupContext, until, ifFound } from "@coracle/drill";
+import { resource, resources, nameOf } from "@coracle/kube";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/vault.ts";
 import { codeOf, MojaveError } from "../errors.ts";
 import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "./context.ts";
-import { ifThere, isInRestore, nameOf, resume, stop, type Workload } from "./workloads.ts";
+import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resource("v1", "persistentvolumeclaims");
 /** The signers' copies of the chain. Their keys are on other claims. */
@@ -41,7 +41,7 @@ export async function restoreCustody(
   recorded: Partial<RecordedVaults> = {},
 ): Promise<readonly string[]> {
   const { kube, namespace } = context;
-  const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifThere);
+  const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifFound);
   const { CUSTODY: current, SIGNER_URLS: urls } = settings?.data ?? {};
   const first = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
   const fits = (text: string | undefined) => first !== undefined && scriptsOf(text)[0] === first;
@@ -51,7 +51,7 @@ export async function restoreCustody(
     .toSorted((a, b) => scriptsOf(b).length - scriptsOf(a).length);
   // Sequencers don't start with CUSTODY alone.
   const next = urls || wanted === current ? wanted : undefined;
-  const object = await kube.get(resources.statefulSets, SIGNERS, { namespace }).catch(ifThere);
+  const object = await kube.get(resources.statefulSets, SIGNERS, { namespace }).catch(ifFound);
   const signers = object && ({ kind: resources.statefulSets, object } as Workload);
   const isChanged = next !== current;
   const former = isChanged && current ? [`CUSTODY was "${current}". Keep this text if its vault holds coins.`] : [];
@@ -98,6 +98,6 @@ function adviceFor({ wanted, next, hasSigners, isChanged }: Outcome): readonly s
 async function removeSignerData({ kube, namespace }: BackupContext): Promise<void> {
   const names = async () =>
     (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_DATA));
-  for (const name of await names()) await kube.delete(claims, name, { namespace }).catch(ifThere);
+  for (const name of await names()) await kube.delete(claims, name, { namespace }).catch(ifFound);
   await until("the signers' data to be gone", async () => (await names()).length === 0);
 }

@@ -7,6 +7,10 @@ import { recordNames } from "../records/names.ts";
 import { openRecords } from "../records/store.ts";
 import { recordsDirIn } from "../sequencer/open.ts";
 
+const LATER_KEY_PREFIX = recordNames.laterKey(0n).replace(/\d+$/, "");
+/** More than a key or its record's name, which may lie across two chunks of the file. */
+const OVERLAP_BYTES = 64;
+
 /** Whether the folder `old` may have a key that the folder `restored` lacks: another rollup's, or one from a rotation. */
 export async function mayHaveOtherKey(old: string, restored: string): Promise<boolean> {
   const file = join(recordsDirIn(old), "data.mdb");
@@ -19,20 +23,17 @@ export async function mayHaveOtherKey(old: string, restored: string): Promise<bo
 }
 
 async function hasOtherThan(file: string, keys: readonly (Uint8Array | undefined)[]): Promise<boolean> {
-  // A rebuilt folder may lack the keys between its first and its last.
-  const isRotated = await contains(file, Buffer.from(recordNames.laterKey(0n).replace(/\d+$/, "")));
-  for (const [generation, key] of (isRotated ? keys : keys.slice(0, 1)).entries()) {
-    const hasOne = generation === 0 || (await contains(file, Buffer.from(recordNames.laterKey(BigInt(generation)))));
-    if (hasOne && !(key && (await contains(file, key)))) return true;
-  }
-  return false;
-}
-
-async function contains(file: string, wanted: Uint8Array): Promise<boolean> {
-  let held = Buffer.alloc(0);
+  // Every folder has a first key. A rebuilt one may lack the keys between its first and its last.
+  const generations = new Set([0]);
+  const matching = new Set<number>();
+  let bytes = Buffer.alloc(0);
   for await (const chunk of createReadStream(file)) {
-    held = Buffer.concat([held.subarray(-wanted.length), chunk]);
-    if (held.includes(Buffer.from(wanted))) return true;
+    bytes = Buffer.concat([bytes.subarray(-OVERLAP_BYTES), chunk]);
+    const hasLaterKeys = bytes.includes(LATER_KEY_PREFIX);
+    for (const [generation, key] of keys.entries()) {
+      if (hasLaterKeys && bytes.includes(recordNames.laterKey(BigInt(generation)))) generations.add(generation);
+      if (key && bytes.includes(Buffer.from(key))) matching.add(generation);
+    }
   }
-  return false;
+  return [...generations].some((generation) => !matching.has(generation));
 }

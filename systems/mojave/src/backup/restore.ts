@@ -8,25 +8,15 @@ import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type BackupContext, claimOf, until, volumePodOf } from "@coracle/drill";
-import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
+import { type BackupContext, claimOf, until, volumePodOf, ifFound } from "@coracle/drill";
+import { isKubeError, type KubeObject, type Resource, resource, resources, nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
 import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./context.ts";
 import { restoreCustody, savedCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
-import {
-  ifThere,
-  isInRestore,
-  nameOf,
-  nodeWorkloads,
-  replicasOf,
-  resize,
-  resume,
-  stop,
-  type Workload,
-} from "./workloads.ts";
+import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
 const FIRST = `${SEQUENCERS}-0`;
@@ -53,7 +43,7 @@ export async function restore(
     throw new MojaveError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
   const set = await context.kube
     .get(resources.statefulSets, SEQUENCERS, { namespace: context.namespace })
-    .catch(ifThere);
+    .catch(ifFound);
   if (!set) throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
   const sequencers = { kind: resources.statefulSets, object: set } as Workload;
   if (replicasOf(sequencers) === 0)
@@ -105,7 +95,7 @@ async function leadAlone(context: BackupContext, sequencers: Workload): Promise<
   await resize(context, sequencers, 1);
   context.log(`starting ${FIRST}`);
   await until(`${FIRST} to lead`, async () => {
-    const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifThere);
+    const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifFound);
     return lease?.spec?.holderIdentity === FIRST;
   });
 }
@@ -120,8 +110,8 @@ async function remove<T extends KubeObject>(
   const { kube, namespace } = context;
   await kube
     .delete(kind, name, { namespace, ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }) })
-    .catch(ifThere);
-  await until(`${name} to be gone`, async () => !(await kube.get(kind, name, { namespace }).catch(ifThere)));
+    .catch(ifFound);
+  await until(`${name} to be gone`, async () => !(await kube.get(kind, name, { namespace }).catch(ifFound)));
 }
 
 /** Deletes all volume claims except that of the first sequencer, which has the backup. */

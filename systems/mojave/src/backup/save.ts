@@ -1,11 +1,10 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
 import { open, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
+import { type BackupContext, copyOutput, saveFolder, ifFound } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import { MojaveError } from "../errors.ts";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, FILE } from "./context.ts";
-import { ifThere } from "./workloads.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key";
 
@@ -31,7 +30,7 @@ export async function save(
   // It has only public keys. But without all of them, nobody can write the vault's script, and so spend its coins.
   const settings = await context.kube
     .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
-    .catch(ifThere);
+    .catch(ifFound);
   const custody = settings?.data?.CUSTODY;
   const saved = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, FILE);

@@ -2,11 +2,11 @@
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type BackupContext, until } from "@coracle/drill";
-import { isPodReady } from "@coracle/kube";
+import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
-import { nameOf, podsOf, replicasOf, type Workload } from "./workloads.ts";
+import { podsOf, replicasOf, type Workload } from "./workloads.ts";
 
 /** The newest block of a backup. */
 export interface LastBlock {

@@ -1,7 +1,7 @@
 /** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
 
 import { type BackupContext, until } from "@coracle/drill";
-import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
+import { type Resource, resource, resources, nameOf } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "./context.ts";
@@ -15,12 +15,6 @@ export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Dep
 const deployments = resource<Deployment>("apps/v1", "deployments");
 /** The number of replicas, for as long as a restore has changed it. So one that was broken off can be run again. */
 const REPLICAS = "coracle.dev/replicas-before-restore";
-
-export const nameOf = ({ metadata }: KubeObject): string => metadata?.name ?? "";
-
-export const ifThere = (error: unknown): undefined => {
-  if (!isKubeError(error, "not-found")) throw error;
-};
 
 export const isInRestore = ({ object }: Workload): boolean => object.metadata?.annotations?.[REPLICAS] !== undefined;
 

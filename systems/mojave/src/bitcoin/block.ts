@@ -12,6 +12,9 @@ export interface Outpoint {
   readonly index: number;
 }
 
+/** The sequence of an input whose transaction may be replaced by one that pays more (BIP 125). */
+export const REPLACEABLE = 0xfffffffd;
+
 export interface BitcoinInput extends Outpoint {
   readonly sequence: number;
   readonly witness: readonly Bytes[];

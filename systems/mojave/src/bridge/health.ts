@@ -1,7 +1,7 @@
 /** The bridge's health: waiting withdrawals, missing coins and problems. Any sequencer computes it without Bitcoin. */
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { codeOf } from "../errors.ts";
-import { creditIn, freeCredit, nextCredit, origins } from "../records/credits.ts";
+import { creditIn, freeCredit, nextCredit, origins, WEI_PER_SATOSHI } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { SeenDeposit } from "./deposits.ts";
@@ -13,7 +13,7 @@ import { problemIn, problemsIn } from "./problems.ts";
 import { nextIn, nextIndexed } from "./progress.ts";
 import type { Due } from "./queue.ts";
 import { isRescanning } from "./rescan.ts";
-import { type BridgeView, depositTransfer, WEI_PER_SATOSHI, withdrawalTransfer } from "./transfers.ts";
+import { type BridgeView, depositTransfer, withdrawalTransfer } from "./transfers.ts";
 
 const CONFIRMING = recordNames.uncredited("confirming", "");
 const UNNAMED = recordNames.uncredited("unnamed", "");

@@ -2,6 +2,7 @@
  * Sweeps coins to the bridge's newest address (vault) after its keys have changed: the bridge's own UTXOs, and deposits
  * that still arrive at an old address. The leader runs this.
  */
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { btc } from "@coracle/bridge";
 import { areEqual, type Bytes } from "@coracle/evm";
 import { numberOf } from "../records/names.ts";
@@ -15,7 +16,6 @@ import { report } from "./problems.ts";
 import { nextIn, nextIndexed } from "./progress.ts";
 import { isRescanning } from "./rescan.ts";
 import { Signing } from "./signing.ts";
-import { WEI_PER_SATOSHI } from "./transfers.ts";
 import { type LineOrder, laterScripts, ownScript, type Vault, type Vaults, vaultWith } from "./vaults.ts";
 
 /** For each block of Bitcoin. */

@@ -3,7 +3,7 @@ import type { Transfer } from "@coracle/bridge";
 import { fromHex, toChecksumAddress } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import { MojaveError } from "../errors.ts";
-import { creditIn, nextCredit } from "../records/credits.ts";
+import { creditIn, nextCredit, WEI_PER_SATOSHI } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { settledHeight } from "../settlement/status.ts";
@@ -26,7 +26,6 @@ export interface BridgeView {
 type Progress = Pick<Transfer, "state" | "waitsFor" | "reason"> & { readonly bitcoin?: string | undefined };
 
 const WEI_PER_GWEI = 10n ** 9n;
-export const WEI_PER_SATOSHI = 10n ** 10n;
 /** While the leader's bridge runs, it is a few hundred blocks behind at most. */
 const MAX_SEARCHED_BLOCKS = 1_000n;
 const NEXT_BLOCK = "the next block of the rollup";

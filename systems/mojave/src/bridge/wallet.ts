@@ -5,7 +5,7 @@ import { schnorr } from "@noble/curves/secp256k1.js";
 import { RawTx } from "@scure/btc-signer";
 import { RawOutput } from "@scure/btc-signer/script.js";
 import { tagSchnorr, taprootTweakPrivKey } from "@scure/btc-signer/utils.js";
-import { type BitcoinTransaction, parseOutpoint, readTransaction } from "../bitcoin/block.ts";
+import { type BitcoinTransaction, parseOutpoint, readTransaction, REPLACEABLE } from "../bitcoin/block.ts";
 import { bitcoinKey, networkOf, taprootOf } from "../bitcoin/keys.ts";
 import type { Pause } from "./ledger.ts";
 import { markerFields } from "./marker.ts";
@@ -22,8 +22,6 @@ export interface Wallet {
   sign(transaction: Unsigned): Promise<Bytes>;
 }
 
-/** Signals that the transaction may be replaced by one that pays more (BIP 125). */
-const REPLACEABLE = 0xfffffffd;
 const NO_RANDOMNESS = new Uint8Array(32);
 /** Version 0 of keys, and the position -1. */
 const NO_CODE_SEPARATOR = Uint8Array.of(0, 0xff, 0xff, 0xff, 0xff);

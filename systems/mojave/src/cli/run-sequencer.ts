@@ -1,4 +1,5 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
+import { pause } from "@coracle/base";
 import { existsSync } from "node:fs";
 import {
   createLogger,
@@ -15,7 +16,6 @@ import { registerBridgeMetrics } from "../bridge/metrics.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { MojaveError } from "../errors.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
-import { wait } from "../leader/wait.ts";
 import { hasWithdrawals, readNetwork } from "../network/network.ts";
 import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
@@ -105,6 +105,6 @@ async function failureOf({ log }: Sequencer, signal: AbortSignal): Promise<void>
   while (!signal.aborted) {
     const refusal = log.refusal();
     if (refusal?.code === "failed") throw new MojaveError("refused", refusal.message, { cause: refusal });
-    await wait(POLL_MS, signal);
+    await pause(POLL_MS, signal);
   }
 }

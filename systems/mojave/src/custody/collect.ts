@@ -2,13 +2,13 @@
  * Collects a threshold of signatures for a bridge transaction. All signers are asked at once, so a slow or dishonest
  * one causes no delay.
  */
+import { pause as sleep } from "@coracle/base";
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { Pause } from "../bridge/ledger.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import { wait } from "../leader/wait.ts";
 import type { Input } from "./inputs.ts";
-import type { RemoteSigner, SignRequest } from "./protocol.ts";
+import { type RemoteSigner, type SignRequest, printable } from "./protocol.ts";
 
 export interface Collecting {
   readonly signers: readonly RemoteSigner[];
@@ -48,11 +48,11 @@ export async function collect(
         reasons.set(signer, "has signed");
         hasSigned = true;
       } catch (error) {
-        if (!signal.aborted) reasons.set(signer, printable(messageOf(error)));
+        if (!signal.aborted) reasons.set(signer, printable(messageOf(error), MAX_REASON_LENGTH));
       }
       unanswered.delete(signer);
       if (isComplete() || unanswered.size === 0) done.abort();
-      else if (!hasSigned) await wait(RETRY_MS, signal);
+      else if (!hasSigned) await sleep(RETRY_MS, signal);
     }
   };
   const timer = setTimeout(() => done.abort(), timeoutMs);
@@ -64,9 +64,6 @@ export async function collect(
   const told = Array.from(reasons, ([{ name }, reason]) => `${name}: ${reason}`).join("; ") || "none is configured";
   throw new MojaveError("refused", `too few signers sign (${told})`);
 }
-
-/** A stranger's text goes into logs and terminals. */
-const printable = (text: string): string => text.slice(0, MAX_REASON_LENGTH).replace(/[^ -~]/g, "?");
 
 async function verified(answer: unknown, inputs: readonly Input[], { pause, signal }: Collecting) {
   const { refusal, key, signatures } = (answer ?? {}) as Record<string, unknown>;

@@ -6,13 +6,13 @@
  * "head"), and the head's id fixes all payouts before it. So whatever is signed for a head pays only what was unpaid
  * there, and Bitcoin confirms one at most.
  */
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { btc } from "@coracle/bridge";
 import { toChecksumAddress } from "@coracle/evm";
 import { sumOf } from "../bridge/coins.ts";
 import { planForward, planMove } from "../bridge/moves.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { type Claim, plan, type Unsigned } from "../bridge/plan.ts";
-import { WEI_PER_SATOSHI } from "../bridge/transfers.ts";
 import { type LineOrder, lineOrder, type Proposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
 import { type Books, claimsPaidBy } from "./books.ts";

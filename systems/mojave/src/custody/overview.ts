@@ -1,4 +1,5 @@
 /** Shows an operator the bridge's multisig (vault) and its signers, and plans the CUSTODY setting for a change. */
+import { printable } from "./protocol.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { readToken } from "../options/token.ts";
 import { connectSigner, type SignerStatus } from "./client.ts";
@@ -42,11 +43,6 @@ export function querySigners(urls: readonly string[]): Promise<readonly SignerLi
       );
   return Promise.all(urls.map(query));
 }
-
-const printable = (text: unknown): string =>
-  String(text)
-    .slice(0, 500)
-    .replace(/[^ -~]/g, "?");
 
 /** A signer may lie. With a comma in its key, it would get several places in a vault. */
 export function lineOf(url: string, status: SignerStatus | null): SignerLine {

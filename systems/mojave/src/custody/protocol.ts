@@ -27,6 +27,12 @@ export interface RemoteSigner {
   sign(request: SignRequest, signal: AbortSignal): Promise<unknown>;
 }
 
+/** Makes a signer's text safe for logs and terminals. */
+export const printable = (text: unknown, maxLength = 500): string =>
+  String(text)
+    .slice(0, maxLength)
+    .replace(/[^ -~]/g, "?");
+
 /** The tag keeps it from being the hash of any transaction. */
 export const acceptanceOf = ({ script }: Vault): Bytes => tagSchnorr("mojave/vault", script);
 

@@ -6,7 +6,7 @@ import { type Bytes, EMPTY, encodeBlock, fromInteger, toInteger } from "@coracle
 import { type Logger, silentLogger } from "@coracle/pod";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError } from "../errors.ts";
-import { wait } from "../leader/wait.ts";
+import { waitForEvent } from "../leader/wait-for-event.ts";
 import { recordNames } from "../records/names.ts";
 import { finalityOf } from "../settlement/finality.ts";
 import { Copies, sealsFrom } from "./copies.ts";
@@ -103,13 +103,13 @@ class Feed {
   readonly #table: Readonly<Record<string, (payload: Bytes, signal: AbortSignal) => Promise<Bytes>>> = {
     [methods.blocks]: async (payload, signal) => {
       const from = numberIn(payload);
-      if (!this.#blockAt(from)) await wait(NEWS_MS, signal, (wake) => this.#source.subscribe(wake));
+      if (!this.#blockAt(from)) await waitForEvent(NEWS_MS, signal, (wake) => this.#source.subscribe(wake));
       return this.#newsFrom(from);
     },
     [methods.waiting]: async (payload, signal) => {
       const from = numberIn(payload);
       const waiting = this.#waiting;
-      if (from === BigInt(waiting.end)) await wait(WAITING_MS, signal, (wake) => waiting.subscribe(wake));
+      if (from === BigInt(waiting.end)) await waitForEvent(WAITING_MS, signal, (wake) => waiting.subscribe(wake));
       return encodeWaiting(waiting.since(from));
     },
     [methods.submit]: (payload) => this.#submit(decodeTransactions(payload)),

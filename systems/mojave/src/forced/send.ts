@@ -2,7 +2,7 @@
 import type { Bytes } from "@coracle/evm";
 import { p2tr, TAPROOT_UNSPENDABLE_KEY, Transaction } from "@scure/btc-signer";
 import { pubSchnorr, randomPrivateKeyBytes } from "@scure/btc-signer/utils.js";
-import { readTransaction } from "../bitcoin/block.ts";
+import { readTransaction, REPLACEABLE } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import type { Call } from "../bitcoin/rpc.ts";
@@ -29,7 +29,6 @@ export interface SentForced {
 /** Goes back to the wallet, which can spend it to raise the fee. Nodes relay an output of this value to any address. */
 const CHANGE = 1_000n;
 const SATOSHIS = 1e8;
-const REPLACEABLE = 0xfffffffd;
 
 /**
  * Signs both transactions before it sends either, because only the reveal can spend the commit's output: its key is

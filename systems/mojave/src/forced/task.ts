@@ -1,10 +1,10 @@
 /** The leader's task that reads forced transactions from Bitcoin and queues them for inclusion in the next blocks. */
+import { pause as sleep } from "@coracle/base";
 import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { confirmed, decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";
 import { Draft, type Pause } from "../bridge/ledger.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { wait } from "../leader/wait.ts";
 import { checksIn } from "../records/checks.ts";
 import { freeCredit, nextCredit } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
@@ -40,10 +40,15 @@ export const createForcedTask = (given: Bitcoin, everyMs = 5_000): LeaderTask =>
   isVital: false,
   async run(term, onWorking) {
     const { records, record, chain, signal } = term;
-    const pause = () => setImmediate(undefined, { signal });
-    const context = { records, record, pause, bitcoin: onSameChain(given, term), chainId: chain.reader.chainId };
+    const context: ReadContext = {
+      records,
+      record,
+      bitcoin: onSameChain(given, term),
+      chainId: chain.reader.chainId,
+      pause: () => setImmediate(undefined, { signal }),
+    };
     try {
-      for (; !signal.aborted; await wait(everyMs, signal)) {
+      for (; !signal.aborted; await sleep(everyMs, signal)) {
         while (await readForced(context));
         onWorking?.();
       }

@@ -1,11 +1,11 @@
 /** The leader's task that replicates its own settings as those of the whole rollup (`records/policy.ts`). */
+import { pause } from "@coracle/base";
 import { isDeepStrictEqual } from "node:util";
 import type { LogStatus } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import { type Policy, policyChange, policyIn, postsDataAfter } from "../records/policy.ts";
 import type { LeaderTask } from "./task.ts";
-import { wait } from "./wait.ts";
 
 export interface PolicyOptions {
   /** What is undefined stays as the rollup has it. */
@@ -48,6 +48,6 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
       logger.info("the rollup's settings have changed", { ...policy, height: String(chain.head.number) });
     }
     onWorking?.();
-    while (!signal.aborted) await wait(HOUR_MS, signal);
+    while (!signal.aborted) await pause(HOUR_MS, signal);
   },
 });

@@ -2,9 +2,10 @@
  * Runs the leader's tasks for one term. A task that fails is started again after a pause, which grows while it keeps
  * failing.
  */
+import { pause } from "@coracle/base";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { LeaderTask, Term } from "./task.ts";
-import { wait } from "./wait.ts";
+import { waitForEvent } from "./wait-for-event.ts";
 
 export interface Failure {
   readonly task: string;
@@ -40,7 +41,7 @@ export class Supervisor {
   async run(term: Term): Promise<void> {
     this.#failures.clear();
     // Start the other tasks after the first block: everybody is waiting for it, and their first steps would delay it.
-    const firstBlock = wait(FIRST_BLOCK_MS, term.signal, (wake) => term.chain.subscribe(wake));
+    const firstBlock = waitForEvent(FIRST_BLOCK_MS, term.signal, (wake) => term.chain.subscribe(wake));
     const run = async (task: LeaderTask) => {
       if (!task.isVital) await firstBlock;
       await this.#supervise(task, term);
@@ -63,7 +64,7 @@ export class Supervisor {
       );
       clearTimeout(steady);
       // The term's signal may abort a moment after the error.
-      if (codeOf(error) === "not-leader") await wait(pauseMs, signal);
+      if (codeOf(error) === "not-leader") await pause(pauseMs, signal);
       if (signal.aborted) return;
       if (codeOf(error) === "unreachable") pauseMs = Math.min(pauseMs, UNREACHABLE_PAUSE_MS);
       const reason = messageOf(error);
@@ -77,7 +78,7 @@ export class Supervisor {
         epoch,
         pauseMs,
       });
-      await wait(pauseMs, signal);
+      await pause(pauseMs, signal);
     }
   }
 }

@@ -1,4 +1,5 @@
 /** The leader's task that watches its own health, and hands over to another sequencer if it can't do its work. */
+import { pause } from "@coracle/base";
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";
@@ -7,7 +8,6 @@ import { decodeGivenUp, encodeGivenUp, judge, type LeaderHealth, noteAfter } fro
 import type { Pace } from "./pace.ts";
 import type { Failure } from "./supervisor.ts";
 import type { LeaderTask, Term } from "./task.ts";
-import { wait } from "./wait.ts";
 
 export interface YieldingOptions {
   readonly id: string;
@@ -42,7 +42,7 @@ export function createYielding(options: YieldingOptions): LeaderTask {
       const blockTimer = new BlockTimer(term.chain, now);
       let lastReason: string | undefined;
       try {
-        for (; !term.signal.aborted; await wait(pollMs, term.signal)) {
+        for (; !term.signal.aborted; await pause(pollMs, term.signal)) {
           const health = healthOf(options, term, blockTimer.sinceMs - options.pace.idleMs(term.epoch));
           const verdict = judge(health);
           if (verdict.isFit) lastReason = undefined;
@@ -92,6 +92,6 @@ async function giveUp(
     .record([[recordNames.givenUp, encodeGivenUp(noteAfter(health))]])
     .then(() => log.switchover(to))
     .catch((error: unknown) => term.logger.warn("the hand-over failed", { reason: String(error) }));
-  await Promise.race([orderly, wait(ORDERLY_MS, term.signal)]);
+  await Promise.race([orderly, pause(ORDERLY_MS, term.signal)]);
   if (!term.signal.aborted) await election.stepDown(reason, to);
 }

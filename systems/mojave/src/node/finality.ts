@@ -1,5 +1,5 @@
+import { pause } from "@coracle/base";
 import type { Chain } from "@coracle/evm";
-import { wait } from "../leader/wait.ts";
 import { markFinality } from "../settlement/finality.ts";
 import type { Source } from "./sources.ts";
 
@@ -19,6 +19,6 @@ export async function followFinality(
       const marked = client.finality().then((finality) => markFinality(chain, finality));
       if (await marked.then(() => true).catch(() => false)) break;
     }
-    await wait(POLL_MS, signal);
+    await pause(POLL_MS, signal);
   }
 }

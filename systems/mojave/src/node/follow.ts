@@ -3,10 +3,10 @@
  * answer is used. So a source that is silent, behind or wrong causes no delay, and the node never has to switch between
  * sources. Only blocks that a node has missed are fetched from one source at a time.
  */
+import { pause } from "@coracle/base";
 import type { Logger } from "@coracle/pod";
 import { BlockHeld, codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { News, SealedBlock } from "../feed/protocol.ts";
-import { wait } from "../leader/wait.ts";
 import type { SealedChain } from "./blocks.ts";
 import type { Source } from "./sources.ts";
 
@@ -42,7 +42,7 @@ export class Follower {
   /** Requests blocks from this source until its signal aborts. Never rejects. */
   async follow(source: Source): Promise<void> {
     while (!source.signal.aborted) {
-      if (this.#fetching) await wait(RETRY_MS, source.signal);
+      if (this.#fetching) await pause(RETRY_MS, source.signal);
       else await this.#ask(source);
     }
   }
@@ -59,7 +59,7 @@ export class Follower {
       if (source.signal.aborted) return;
       if (error instanceof BlockHeld) return this.#hold(source, error);
       this.#note(source, error);
-      await wait(codeOf(error) === "invalid" ? penaltyMs : RETRY_MS, source.signal);
+      await pause(codeOf(error) === "invalid" ? penaltyMs : RETRY_MS, source.signal);
     }
   }
 
@@ -126,7 +126,7 @@ export class Follower {
     if (reason !== this.#lastHeld && code === "invalid") logger.error("the chain breaks a rule", { reason });
     else if (reason !== this.#lastHeld) logger.warn("waiting for Bitcoin", { reason });
     this.#lastHeld = reason;
-    await wait(HELD_MS, source.signal);
+    await pause(HELD_MS, source.signal);
   }
 
   /** Logs a failure only when its reason has changed. */

@@ -1,4 +1,5 @@
 /** Follows the rollup from Bitcoin alone. Such a node asks no sequencer, and has only the blocks that are settled. */
+import { pause } from "@coracle/base";
 import { type Address, areEqual, type Chain, type ChainNode, EMPTY, toChecksumAddress } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -7,7 +8,6 @@ import { confirmed, type Source } from "../bitcoin/follow.ts";
 import type { Checker, CheckSettings } from "../checks/checker.ts";
 import { resumeChecker } from "../checks/resume.ts";
 import { BlockHeld, MojaveError, messageOf, OtherBranch } from "../errors.ts";
-import { wait } from "../leader/wait.ts";
 import { derive } from "../rebuild/derive.ts";
 import type { RecordStore } from "../records/records.ts";
 import { finalityOf, markFinality } from "../settlement/finality.ts";
@@ -80,7 +80,7 @@ export class BitcoinFollower {
         this.#done = { hash, lag: await this.#take(reader, bitcoin, checker, signal).catch(ifUnusable) };
       return this.#done.lag;
     };
-    for (; !signal.aborted; await wait(pollMs, signal)) {
+    for (; !signal.aborted; await pause(pollMs, signal)) {
       const lag = await round().catch((error: unknown) => {
         if (isPassing(error) || signal.aborted) return messageOf(error);
         throw error;

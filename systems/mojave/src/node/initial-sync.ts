@@ -2,6 +2,7 @@
  * Starts a node with an empty disk. If there are few blocks, the node executes them all. Otherwise it begins with a
  * copy of a source's chain. A copy has only one state, so an archive takes one only if no source has the first block.
  */
+import { pause } from "@coracle/base";
 import { areEqual, EMPTY } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
@@ -9,7 +10,6 @@ import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.
 import type { CopyHead } from "../feed/protocol.ts";
 import type { Sealer } from "../leader/lineage.ts";
 import { openBlockSeal } from "../leader/seal.ts";
-import { wait } from "../leader/wait.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import { type BlockOptions, rememberLineage, requireSealer, SEALER } from "./sealers.ts";
@@ -67,7 +67,7 @@ export async function begin(options: InitialSyncOptions, signal: AbortSignal): P
     } catch (error) {
       if (!signal.aborted) logger.warn("no copy of the chain came", { reason: messageOf(error) });
     }
-    if (chain.head.number === 0n) await wait(PAUSE_MS, signal);
+    if (chain.head.number === 0n) await pause(PAUSE_MS, signal);
   }
   const seals = last && chain.head.number > 0n ? takeSeals(options, last) : Promise.resolve();
   return {

@@ -1,4 +1,5 @@
 /** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
+import { pause } from "@coracle/base";
 import { join } from "node:path";
 import {
   type Address,
@@ -20,7 +21,6 @@ import { MojaveError, OtherBranch } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
 import { epochOf } from "../leader/epoch.ts";
-import { wait } from "../leader/wait.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
@@ -239,7 +239,7 @@ export class MojaveNode {
     this.#blocks.checker = checker;
     mayFollow();
     try {
-      for (; checker && !signal.aborted; await wait(BITCOIN_POLL_MS, signal)) await checker.update();
+      for (; checker && !signal.aborted; await pause(BITCOIN_POLL_MS, signal)) await checker.update();
     } catch (error) {
       if (!signal.aborted) throw error;
     }

@@ -2,12 +2,12 @@
  * The peers that a node syncs from (sources). A DNS name may stand for several pods, and for others later. So names are
  * resolved again and again, and each address is a separate source.
  */
+import { pause } from "@coracle/base";
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 import { codeOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { FeedNetwork } from "../feed/protocol.ts";
-import { wait } from "../leader/wait.ts";
 
 export interface Source {
   /** For example `10.0.0.7:30305`. */
@@ -63,7 +63,7 @@ export class Sources {
       const found = await Promise.all(this.#options.addresses.map((address) => this.#lookUp(address)));
       if (!signal.aborted) this.#update(new Map(found.flat().map((address) => [nameOf(address), address])));
       const isCalm = this.#failures.size === 0 && this.all.every(({ height }) => height !== undefined);
-      await wait(isCalm ? CALM_MS : WORRIED_MS, signal);
+      await pause(isCalm ? CALM_MS : WORRIED_MS, signal);
     }
     for (const name of [...this.#known.keys()]) await this.#remove(name);
   }

@@ -1,4 +1,4 @@
-import { wait } from "../leader/wait.ts";
+import { pause } from "@coracle/base";
 import type { Source } from "./sources.ts";
 
 const POLL_MS = 2_000;
@@ -21,7 +21,7 @@ export class MinimumTip {
         break;
       }
       // The node is ready as soon as a source answers, so it must know the tip by then.
-      await wait(asked.length > 0 ? POLL_MS : FIRST_POLL_MS, signal);
+      await pause(asked.length > 0 ? POLL_MS : FIRST_POLL_MS, signal);
     }
   }
 }

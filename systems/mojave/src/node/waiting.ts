@@ -1,6 +1,6 @@
 /** Keeps a node's mempool in sync with that of the sequencers. */
+import { pause } from "@coracle/base";
 import type { Bytes } from "@coracle/evm";
-import { wait } from "../leader/wait.ts";
 import type { Source } from "./sources.ts";
 
 const RETRY_MS = 1000;
@@ -19,7 +19,7 @@ export async function followWaiting({ client, signal }: Source, keep: (raw: Byte
       number = end;
     } catch {
       // Ignore the error: the request for blocks to the same source reports it.
-      await wait(RETRY_MS, signal);
+      await pause(RETRY_MS, signal);
     }
   }
 }

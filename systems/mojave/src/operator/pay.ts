@@ -5,7 +5,7 @@ import { addressOfKey, type Chain, fromHex, type Hash, signTransaction, toHex } 
 import { createSerialQueue } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
 import { newestKey } from "../leader/rotation.ts";
-import { wait } from "../leader/wait.ts";
+import { waitForEvent } from "../leader/wait-for-event.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { suggestedTip } from "../settlement/fees.ts";
 
@@ -66,7 +66,7 @@ async function heightOf(chain: Chain, hash: Hash): Promise<number> {
         "unreachable",
         `Payment ${toHex(hash)} waits for a block, and none has come for ${TIMEOUT_MS / 1000} s. See: mojave-sequencer status`,
       );
-    await wait(TIMEOUT_MS, signal, (wake) => chain.subscribe(wake));
+    await waitForEvent(TIMEOUT_MS, signal, (wake) => chain.subscribe(wake));
   }
 }
 

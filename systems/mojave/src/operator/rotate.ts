@@ -6,7 +6,7 @@ import { parseCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
 import { generationOf } from "../leader/lineage.ts";
 import { lineageIn, whyNotNext } from "../leader/rotation.ts";
-import { wait } from "../leader/wait.ts";
+import { waitForEvent } from "../leader/wait-for-event.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
@@ -40,7 +40,7 @@ export async function rotateKey(sources: Sources, text = ""): Promise<Rotation> 
   for (const signal = AbortSignal.timeout(TIMEOUT_MS); !signal.aborted; ) {
     const rotation = rotationTo(records, key);
     if (rotation) return rotation;
-    await wait(TIMEOUT_MS, signal, (wake) => state.subscribe(wake));
+    await waitForEvent(TIMEOUT_MS, signal, (wake) => state.subscribe(wake));
   }
   throw new MojaveError("unreachable", "No leader has taken the key yet, but one may. Keep it, and run this again.");
 }

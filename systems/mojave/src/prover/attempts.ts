@@ -1,10 +1,10 @@
 /** Gets the proof of a batch: chooses a prover and checks its answer. */
+import { pause } from "@coracle/base";
 import { withTimeout } from "@coracle/base/async";
 import { type Address, areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type Batch, encodeBatch } from "../batch/batch.ts";
 import { type Proof, proverOf } from "../batch/proof.ts";
 import { codeOf, MojaveError } from "../errors.ts";
-import { wait } from "../leader/wait.ts";
 import type { WitnessStore } from "../witness/store.ts";
 import { askForProof, greet, type ProverClientOptions } from "./client.ts";
 import type { ProofAnswer } from "./protocol.ts";
@@ -37,7 +37,7 @@ export async function attemptProof(
   // Check first that the prover answers: creating a witness can be much work, and useless without a prover.
   await use(() => greet(address, client, signal));
   const witness = await witnesses.of(batch, signal, true).catch(async (error: unknown) => {
-    await wait(WITNESS_PAUSE_MS, signal);
+    await pause(WITNESS_PAUSE_MS, signal);
     throw error;
   });
   const limit = withTimeout(signal, PROOF_LIMIT_MS);
@@ -60,7 +60,7 @@ async function someProver(provers: Provers, signal: AbortSignal): Promise<string
     signal.throwIfAborted();
     const address = await provers.next(performance.now());
     if (address !== undefined) return address;
-    await wait(RESTING_MS, signal);
+    await pause(RESTING_MS, signal);
     if (!provers.isAnyKnown) throw new MojaveError("unreachable", "No prover in --prover.address can be reached.");
   }
 }

@@ -1,4 +1,5 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
+import { pause } from "@coracle/base";
 import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
@@ -12,7 +13,6 @@ import type { Pace } from "../leader/pace.ts";
 import { adoptNextKey, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { wait } from "../leader/wait.ts";
 import { creditsDue } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
@@ -46,7 +46,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOp
       // After a failover, the next block comes when the last leader would have made it.
       for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted; ) {
         const now = performance.now();
-        if (now < due) await wait(due - now, term.signal);
+        if (now < due) await pause(due - now, term.signal);
         else if (term.records.get(recordNames.nextKey)) await adoptNextKey(term);
         else if (term.records.get(recordNames.pause)) await term.news(blockMs);
         else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer)) await term.news(Math.max(1, idleLeftMs(term)));

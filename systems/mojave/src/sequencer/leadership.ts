@@ -1,10 +1,11 @@
 /** Starts a term with its tasks when this sequencer becomes the leader, and ends it when it no longer is. */
+import { pause } from "@coracle/base";
 import type { Bytes } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
 import { type Failure, Supervisor } from "../leader/supervisor.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { wait } from "../leader/wait.ts";
+import { waitForEvent } from "../leader/wait-for-event.ts";
 import type { RecordChange } from "../records/records.ts";
 import { sequencersKey } from "./bootstrap.ts";
 import type { Sequencer } from "./open.ts";
@@ -75,7 +76,7 @@ async function lead(
     } catch (error) {
       if (signal.aborted) return;
       options.logger.warn("the term has not begun yet", { epoch, reason: messageOf(error) });
-      await wait(RETRY_MS, signal);
+      await pause(RETRY_MS, signal);
     }
   }
 }
@@ -91,6 +92,6 @@ async function beginTerm(options: LeadershipOptions, epoch: number, signal: Abor
   };
   const key = await sequencersKey({ ...options, records, record });
   logger.info("leads", { epoch, height: heightOf(sequencer), reason: "holds the Lease" });
-  const news = (maxMs: number) => wait(maxMs, signal, (wake) => state.subscribe(wake));
+  const news = (maxMs: number) => waitForEvent(maxMs, signal, (wake) => state.subscribe(wake));
   return { epoch, signal, key, chain: node.chain, records, logger, record, news };
 }

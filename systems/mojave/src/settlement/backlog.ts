@@ -2,10 +2,10 @@
  * Slows the blocks down while Bitcoin can't keep up with their transactions. What is not on Bitcoin yet can't be
  * rebuilt from it, and withdrawals wait behind it.
  */
+import { pause } from "@coracle/base";
 import { setImmediate } from "node:timers/promises";
 import type { Block, Chain, ChainNode, Hash } from "@coracle/evm";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { wait } from "../leader/wait.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
@@ -43,7 +43,7 @@ export const createBacklogTask = ({ maxBytes, pollMs = 1_000 }: BacklogOptions):
   async run(term) {
     const { records, chain, signal } = term;
     const backlog = new Backlog(chain);
-    for (; !signal.aborted; await wait(pollMs, signal)) {
+    for (; !signal.aborted; await pause(pollMs, signal)) {
       const isLimited = Number.isFinite(maxBytes) && isPublishing(records);
       const from = isLimited && firstUnpublished(records, recordedFinality(records).safe);
       await publish(term, from === false ? 0 : await backlog.measure(from, maxBytes, signal), maxBytes);

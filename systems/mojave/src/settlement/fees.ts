@@ -3,11 +3,12 @@
  * rules already charge gas for each byte, and wallets ask for the tip. So their estimates are right, and no rule of
  * blocks changes.
  */
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
+import { pause } from "@coracle/base";
 import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
-import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { isPublishing } from "./backlog.ts";
@@ -25,7 +26,6 @@ export interface DataFeeOptions {
   readonly pollMs?: number;
 }
 
-const WEI_PER_SATOSHI = 1e10;
 /** A byte in a witness counts as a quarter of a virtual one. */
 const BYTES_PER_VIRTUAL_BYTE = 4;
 /** The least gas for a byte of calldata that is not zero (EIP-7623). Runs of zeros compress to almost nothing. */
@@ -33,7 +33,7 @@ const GAS_PER_BYTE = 40;
 
 /** In wei per unit of gas. */
 export const tipFor = (feeRate: number, percent: number): bigint =>
-  BigInt(Math.ceil((feeRate * WEI_PER_SATOSHI * percent) / (100 * BYTES_PER_VIRTUAL_BYTE * GAS_PER_BYTE)));
+  BigInt(Math.ceil((feeRate * Number(WEI_PER_SATOSHI) * percent) / (100 * BYTES_PER_VIRTUAL_BYTE * GAS_PER_BYTE)));
 
 /** Falls at once, but rises by at most an eighth. So a suggested tip is still enough after the next step. */
 export function nextTip(current: bigint, wanted: bigint): bigint {
@@ -75,7 +75,7 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
       // The committer reports a node that does not answer. The price stays meanwhile.
       const tip = nextTip(current, await wanted().catch(unlessBitcoin(current)));
       if (tip !== current) await record([[recordNames.minimumTip, tip > 0n ? fromInteger(tip) : undefined]]);
-      await wait(isPublishing(records) ? pollMs : Math.min(pollMs, 1_000), signal);
+      await pause(isPublishing(records) ? pollMs : Math.min(pollMs, 1_000), signal);
     }
   },
 });

@@ -4,7 +4,7 @@
  * Each transaction of the line spends the first output of the previous one. So there is only one line, whoever signed
  * its transactions and however often. Commits and reveals alternate on it.
  */
-import { type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
+import { type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger, areEqual } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 import {
   type BitcoinBlock,
@@ -117,7 +117,7 @@ function withTransaction(
   const spent = ledger.coins.filter(spends);
   const link = nextLink(ledger, transaction, spent, height, own);
   const paid = outputs.flatMap(({ value, script }, index) => {
-    const generation = own.wallets.findIndex((wallet) => wallet && isEqual(script, wallet));
+    const generation = own.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
     const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
     return (index > 0 || !link) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
   });
@@ -163,7 +163,6 @@ function nextLink(
 
 export const isSame = (one: Outpoint, other: Outpoint): boolean => one.txid === other.txid && one.index === other.index;
 
-const isEqual = (one: Bytes, other: Bytes): boolean => Buffer.from(one).equals(other);
 
 function withoutTheOld({ coins, links, ...ledger }: Ledger): Ledger {
   const since = ledger.trail[0].height - KEPT_BLOCKS;

@@ -8,7 +8,7 @@
  */
 import { areEqual, type Bytes, concat } from "@coracle/evm";
 import { p2tr, Transaction } from "@scure/btc-signer";
-import type { BitcoinOutput, Outpoint } from "../bitcoin/block.ts";
+import { type BitcoinOutput, type Outpoint, REPLACEABLE } from "../bitcoin/block.ts";
 import { MojaveError } from "../errors.ts";
 
 export interface Funds extends Outpoint {
@@ -65,7 +65,6 @@ type Input = NonNullable<Parameters<Transaction["addInput"]>[0]>;
 const SIGNATURE = new Uint8Array(64);
 /** Says that the script is alone in the output's tree. */
 const CONTROL_BLOCK = new Uint8Array(33);
-const REPLACEABLE = 0xfffffffd;
 /** Nodes do not relay a taproot output with a lower value. */
 const MIN_OUTPUT = 330n;
 /** OP_RETURN and a push of 32 bytes. */

@@ -2,12 +2,12 @@
  * Gets the committer's coins on a test chain from the Bitcoin node's own wallet. They are worth nothing there.
  */
 
+import { pause } from "@coracle/base";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { type BitcoinAddress, type Call, rpcOf } from "../bitcoin/rpc.ts";
 import { sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
 import { settlementStatus } from "./status.ts";
 
@@ -32,7 +32,7 @@ export const createTestCoins = (
     while (!term.signal.aborted) {
       if (chain === "regtest" && (await lacksCoins(call, term))) await fund(call, term);
       onWorking?.();
-      await wait(pollMs, term.signal);
+      await pause(pollMs, term.signal);
     }
   },
 });

@@ -1,4 +1,5 @@
 /** A signer of the bridge's multisig: it follows Bitcoin, and answers signing requests from what it finds there. */
+import { pause } from "@coracle/base";
 import { setImmediate } from "node:timers/promises";
 import type { Address } from "@coracle/evm";
 import { createSerialQueue, type Logger } from "@coracle/pod";
@@ -10,7 +11,6 @@ import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
 import { settledTransfers } from "../custody/transfers.ts";
 import { parseCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
-import { wait } from "../leader/wait.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
 import { type MojaveNode, openNode } from "../node/open.ts";
@@ -138,7 +138,7 @@ export class Signer {
 
   /** The name of the node's chain, on which the vault's addresses depend. Undefined if the signal aborts first. */
   async #bitcoinsChain(signal: AbortSignal): Promise<string | undefined> {
-    for (; !signal.aborted; await wait(FIRST_POLL_MS, signal)) {
+    for (; !signal.aborted; await pause(FIRST_POLL_MS, signal)) {
       const tip = await this.#attempt(() => this.#options.bitcoin.until(signal).tip(), signal);
       if (!tip) continue;
       this.#failure = READING;
@@ -153,7 +153,7 @@ export class Signer {
       this.#vault = vaultOf(cosigner);
       this.#failure = undefined;
     };
-    for (; !signal.aborted; await wait(POLL_MS, signal)) await this.#inTurn(() => this.#attempt(read, signal));
+    for (; !signal.aborted; await pause(POLL_MS, signal)) await this.#inTurn(() => this.#attempt(read, signal));
   }
 
   /** Resolves with undefined after a failure that may pass, which the status then shows. */

@@ -2,10 +2,10 @@
  * Resolves after this many milliseconds, when the signal aborts, or when `subscribe` calls the listener. Removes all
  * listeners and timers.
  */
-export function wait(
+export function waitForEvent(
   maxMs: number,
   signal: AbortSignal,
-  subscribe: (wake: () => void) => () => void = () => () => undefined,
+  subscribe: (wake: () => void) => () => void,
 ): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
