@@ -1,4 +1,5 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
+import { connectBitcoin } from "../bitcoin/client.ts";
 import { pause } from "@coracle/base";
 import { existsSync } from "node:fs";
 import {
@@ -63,7 +64,9 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   report(health, sequencer, status, settings.datadir);
 
   const interfaces = interfacesOf({ sequencer, settings, network, host, isOpen: inKubernetes, logger });
-  const operator = await serveOperator(settings.datadir, { sequencer, status });
+  const address = bitcoinAddress(settings);
+  const bitcoin = address && connectBitcoin(address);
+  const operator = await serveOperator(settings.datadir, { sequencer, status, bitcoin });
   await runPod({
     logger,
     health,

@@ -1,4 +1,5 @@
 /** The calls that an operator can make to a sequencer, from inside its pod. */
+import { type Bitcoin } from "../bitcoin/client.ts";
 import { fromInteger } from "@coracle/evm";
 import { decodeTrail } from "../bitcoin/follow.ts";
 import { rollupOf } from "../bridge/rollup.ts";
@@ -20,6 +21,8 @@ import type { SequencerStatus } from "./status.ts";
 export interface OperatorSources {
   readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records" | "service" | "state">;
   readonly status: () => SequencerStatus;
+  /** Undefined if no Bitcoin node is configured. */
+  readonly bitcoin?: Bitcoin | undefined;
 }
 
 export interface Switchover {
@@ -67,7 +70,7 @@ export const calls: Readonly<Record<string, Call>> = {
   },
   "rotate-key": (sources, { input }) => {
     requireLeader(sources);
-    return rotateKey(sources.sequencer, input);
+    return rotateKey({ ...sources.sequencer, bitcoin: sources.bitcoin }, input);
   },
   switchover: (sources, { to }) => handOver(sources, to),
   pay: (sources, { to, coins }) => {

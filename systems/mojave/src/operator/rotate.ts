@@ -1,4 +1,7 @@
 /** Gives the leader a new key for the sequencers. `leader/rotation.ts` takes it from there. */
+import { unspentCoins } from "../bridge/coins.ts";
+import { type Bitcoin } from "../bitcoin/client.ts";
+import { setImmediate } from "node:timers/promises";
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import { laterScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
@@ -14,7 +17,7 @@ import type { Records } from "../records/records.ts";
 import { SEQUENCER_VERSION } from "../sequencer/command.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
-import { recordedLedger, settledHeight } from "../settlement/status.ts";
+import { recordedLedger, settledHeight, newestTransactions } from "../settlement/status.ts";
 
 export interface Rotation {
   readonly account: string;
@@ -23,9 +26,12 @@ export interface Rotation {
   readonly rollup: string;
 }
 
-type Sources = Pick<Sequencer, "log" | "records" | "state">;
+interface Sources extends Pick<Sequencer, "log" | "records" | "state"> {
+  readonly bitcoin?: Pick<Bitcoin, "isSpent"> | undefined;
+}
 
 const TIMEOUT_MS = 20_000;
+const ATTEMPTS = 3;
 
 /** Resolves once all sequencers that are in sync have the succession. It may be repeated with the same key. */
 export async function rotateKey(sources: Sources, text = ""): Promise<Rotation> {
@@ -34,7 +40,7 @@ export async function rotateKey(sources: Sources, text = ""): Promise<Rotation> 
   if (!key) throw new MojaveError("usage", "Give the new private key on standard input, as 32 bytes in hex.");
   const done = rotationTo(records, key);
   if (done) return done;
-  const reason = whyNotNext(records, addressOfKey(key)) ?? whyNotNow(sources);
+  const reason = whyNotNext(records, addressOfKey(key)) ?? (await whyNotNow(sources));
   if (reason) throw new MojaveError("refused", reason);
   await propose(log, { kind: "records", changes: [[recordNames.nextKey, key]] });
   for (const signal = AbortSignal.timeout(TIMEOUT_MS); !signal.aborted; ) {
@@ -53,7 +59,7 @@ function rotationTo(records: Records, key: Bytes): Rotation | undefined {
   return { account, firstHeight: Number(last.firstHeight), rollup };
 }
 
-function whyNotNow({ log, records }: Sources): string | undefined {
+async function whyNotNow({ log, records, bitcoin }: Sources): Promise<string | undefined> {
   if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
   // A second succession from the same key would count here, but for no reader of Bitcoin.
   if ((recordedLedger(records)?.links.at(-1)?.generation ?? 0) > generationOf(lineageIn(records)))
@@ -61,14 +67,30 @@ function whyNotNow({ log, records }: Sources): string | undefined {
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
   if (!settledHeight(records))
     return "The key can be rotated once a commitment is settled. See: mojave-sequencer settlement";
-  return haveSignersTheDeposits(records)
-    ? undefined
-    : "The old key would still hold the deposits. Set CUSTODY first, and wait until the signers have them.";
+  if (!(await haveSignersTheDeposits(records)))
+    return "The old key would still hold the deposits. Set CUSTODY first, and wait until the signers have all of them.";
+  if (!bitcoin) return "The key can be rotated only with BITCOIN_URL.";
+  if (await knowsLastCommitment(records, bitcoin)) return undefined;
+  return "The Bitcoin node's last commitment is not one that this rollup knows, and may have rotated the key already. Nothing was changed. Try again once the leader and its Bitcoin node have caught up: mojave-sequencer settlement";
 }
 
-function haveSignersTheDeposits(records: Records): boolean {
+async function haveSignersTheDeposits(records: Records): Promise<boolean> {
   const [text, chain] = [custodyIn(records), records.get(recordNames.bitcoinChain)];
   if (!text || !chain) return false;
   const [name = ""] = Buffer.from(chain).toString().split(" ");
-  return parseCustody(text, name).vaults[0].quorum !== undefined || laterScripts(records).length > 0;
+  if (parseCustody(text, name).vaults[0].quorum) return true;
+  if (laterScripts(records).length === 0) return false;
+  // Many coins take several moves. Those without a script are still at the address of the sequencers' key.
+  return (await unspentCoins(records, () => setImmediate())).every(({ script }) => script !== undefined);
+}
+
+/**
+ * Each transaction of the committer spends the first output of the one before. So if one of those that the records have is
+ * unspent, in blocks and in the mempool, there is no later one. After a restore, the ledger may take hours to show that.
+ */
+async function knowsLastCommitment(records: Records, bitcoin: Pick<Bitcoin, "isSpent">): Promise<boolean> {
+  // The committer may send a further transaction while the node is asked.
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++)
+    for (const txid of newestTransactions(records)) if (!(await bitcoin.isSpent({ txid, index: 0 }))) return true;
+  return false;
 }

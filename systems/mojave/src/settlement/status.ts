@@ -1,4 +1,5 @@
 /** The state of the settlement on Bitcoin, from the records that every sequencer has. */
+import { decodePair } from "./pair.ts";
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import { newestKey } from "../leader/rotation.ts";
@@ -77,3 +78,14 @@ export function committerAddress(records: Records): string | undefined {
 /** The last batch that is in a block of Bitcoin, or that has a commitment of its own on the way there. */
 export const lastCommitted = (records: Records): number =>
   Math.max(lastNumber(records, "commitment"), Number(recordedLedger(records)?.links.at(-1)?.batch ?? 0n));
+
+/** The ids of the committer's last mined transaction, and of those that it has signed since. */
+export function newestTransactions(records: Records): readonly string[] {
+  const last = recordedLedger(records)?.links.at(-1);
+  if (!last) return [];
+  const signed = [
+    ...records.list("commitment/", { after: recordNames.commitment(last.batch) }),
+    ...records.list("post/", { after: recordNames.post(BigInt(last.posts ?? 0)) }),
+  ].map(([, value]) => decodePair(value));
+  return [last.txid, ...signed.flatMap(({ commit, reveal }) => (commit ? [commit.id, reveal.id] : [reveal.id]))];
+}

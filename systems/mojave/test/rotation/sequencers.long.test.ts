@@ -82,7 +82,7 @@ async function follow(ends: Ends, dir: string, options: Partial<NodeOptions>) {
 
 /** Runs the operator's command. */
 async function rotate(sequencer: TestSequencer, dir: string) {
-  const server = await serveOperator(dir, { sequencer, status: undefined });
+  const server = await serveOperator(dir, { sequencer, status: undefined, bitcoin });
   const words = [ownProgram("systems/mojave/bin/mojave-sequencer.js"), "rotate-key", "--json", "--datadir", dir];
   const running = promisify(execFile)(process.execPath, words);
   running.child.stdin.end(`${toHex(NEW_KEY)}\n`);
