@@ -48,6 +48,8 @@ export interface System {
    * `BackupModule`.
    */
   readonly backup?: string;
+  /** The claims with data that no backup has, by the start of their names, and what to say before deleting them. */
+  readonly irreplaceable?: { readonly claims: string; readonly warning: string };
   readonly bridge?: BridgeRule;
   readonly shards?: ShardsRule;
   /** The CronJob whose pods can access the backups, and the arguments with which its program restores one. */
@@ -92,6 +94,7 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
     ...(coracle.role && { role: coracle.role }),
     ...(coracle.details && { details: coracle.details }),
     ...(coracle.switchover && { switchover: coracle.switchover }),
+    ...(coracle.irreplaceable && { irreplaceable: coracle.irreplaceable }),
     ...(coracle.bridge && { bridge: coracle.bridge }),
     ...(coracle.shards && { shards: coracle.shards }),
     ...(coracle.restore && { restore: coracle.restore }),

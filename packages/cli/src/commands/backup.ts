@@ -1,5 +1,5 @@
 /** `backup` and `restore`: they find the system, and hand it to its way of making backups. */
-import { createInterface } from "node:readline/promises";
+import { isConfirmed } from "../confirm.ts";
 import type { BackupContext, BackupResult } from "@coracle/drill";
 import { connect, officialConfig } from "../connect.ts";
 import { ofKind } from "../deployment.ts";
@@ -42,13 +42,6 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
       throw refusal;
     return { title: `Restore ${what} from ${found.name}`, run: found.restore };
   });
-}
-
-async function isConfirmed(question: string): Promise<boolean> {
-  const questions = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await questions.question(`${question} Type yes: `);
-  questions.close();
-  return answer.trim() === "yes";
 }
 
 /** `where` names the namespace, since the system may have been found in another one than that of its manifests. */

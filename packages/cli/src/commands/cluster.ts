@@ -1,4 +1,5 @@
 /** `coracle cluster`: starts, stops, shows and deletes the embedded cluster, Coracle's Kubernetes in one process. */
+import { isConfirmed } from "../confirm.ts";
 import { readFile } from "node:fs/promises";
 import type { KubeClient } from "@coracle/kube";
 import { resources } from "@coracle/kube";
@@ -8,7 +9,6 @@ import { type DaemonRecord, runningDaemon } from "../daemon-record.ts";
 import { deleteCluster } from "../delete-cluster.ts";
 import { CliError } from "../errors.ts";
 import { coracleCommand } from "../hints.ts";
-import type { Home } from "../home.ts";
 import { numberOption } from "../options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
@@ -105,7 +105,7 @@ export async function remove(
   _: readonly string[],
   options: OptionValues,
 ): Promise<void> {
-  if (options.yes !== true && !(await confirmed(home)))
+  if (options.yes !== true && !(await isConfirmed(`Delete the cluster in ${home.dir} with all objects and volumes?`)))
     throw new CliError(
       "Nothing was deleted. To delete the cluster with all its volumes without a question: coracle cluster delete --yes",
       {
@@ -114,13 +114,4 @@ export async function remove(
     );
   await deleteCluster(home);
   output.result({ deleted: true }, () => "The cluster, its objects and its volumes are gone.");
-}
-
-async function confirmed(home: Home): Promise<boolean> {
-  if (!process.stdin.isTTY) return false;
-  const { createInterface } = await import("node:readline/promises");
-  const questions = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await questions.question(`Delete the cluster in ${home.dir} with all objects and volumes? Type yes: `);
-  questions.close();
-  return answer.trim() === "yes";
 }

@@ -46,6 +46,7 @@ export const commands: readonly CommandRow[] = [
       context,
       variant,
       { flags: "--delete-data", description: "delete its claims, volumes and namespace too" },
+      { flags: "--yes", description: "do not ask before deleting keys that no backup has" },
       { flags: "--timeout <seconds>", description: "how long to wait (default 120)" },
     ],
     examples: ["coracle down kvstore", "coracle down kvstore --delete-data"],

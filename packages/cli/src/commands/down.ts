@@ -1,4 +1,5 @@
 /** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
+import { isConfirmed } from "../confirm.ts";
 import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -9,7 +10,7 @@ import { CliError } from "../errors.ts";
 import { generatedHere } from "../generated-manifests.ts";
 import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
-import { findSystem } from "../systems.ts";
+import { findSystem, type System } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
@@ -41,6 +42,7 @@ export async function down(
     );
     const listed = deployment.items.filter(({ object }) => deletesData || !holdsData.has(object.kind)).reverse();
     const doomed = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
+    await warnOfLoss(system, doomed, options);
     await runSteps([
       { title: `Delete ${deployment.system.name}`, run: (report) => deleteAll(kube, doomed, report) },
       {
@@ -56,6 +58,14 @@ export async function down(
   } finally {
     kube.close();
   }
+}
+
+/** Asks only on a terminal: a script has said what it wants with `--delete-data`. */
+async function warnOfLoss({ name, irreplaceable }: System, doomed: readonly Item[], { yes }: OptionValues) {
+  if (!irreplaceable || !doomed.some(({ object }) => object.metadata.name.startsWith(irreplaceable.claims))) return;
+  process.stderr.write(`${irreplaceable.warning}\n`);
+  if (yes === true || !process.stdin.isTTY || (await isConfirmed(`Delete ${name} with all its data?`))) return;
+  throw new CliError("Nothing was deleted. Without --delete-data, the keys and the data stay.", { exitCode: 2 });
 }
 
 /**

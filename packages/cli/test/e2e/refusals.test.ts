@@ -1,8 +1,13 @@
 /** Tests what users are told when something is wrong: what happened, what was kept, and what to do. */
+import { program } from "@coracle/testing";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
+
+const kubectl = program("kubectl");
+/** util-linux's script(1) gives a command a terminal. */
+const hasScript = process.platform === "linux" && program("script");
 
 let coracle: Installation;
 beforeAll(async () => {
@@ -155,5 +160,30 @@ describe("the command line", () => {
     const outcome = await coracle.sh("coracle status", { env: { CORACLE_HOME: join(coracle.home, "empty") } });
     expect(outcome.stderr).toMatch(/No cluster runs here. Start one: coracle cluster start/);
     expect(await coracle.ok("coracle up --help")).toMatch(/Examples:\n {2}coracle up kvstore/);
+  });
+});
+
+describe("coracle down mojave --delete-data", () => {
+  const DOWN = "coracle down mojave --delete-data";
+  const KEY_CLAIM = `apiVersion: v1
+kind: Namespace
+metadata: {name: 1sixtech}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: signer-key-mojave-signer-0, namespace: 1sixtech}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+`;
+
+  it.runIf(kubectl && hasScript)("warns of the signers' keys, and on a terminal asks first", async () => {
+    const hasKey = async () =>
+      (await coracle.sh("kubectl get pvc -n 1sixtech signer-key-mojave-signer-0")).code === 0;
+    await coracle.ok("kubectl apply -f -", { input: KEY_CLAIM });
+    const declined = await coracle.sh(`script -qec '${DOWN}' /dev/null`, { input: "no\n" });
+    expect(declined.output).toMatch(/no backup has.*export-key.*Type yes.*Nothing was deleted/s);
+    expect([declined.code, await hasKey()]).toEqual([2, true]);
+    const scripted = await coracle.sh(DOWN);
+    expect(scripted.stderr).toContain("no backup has");
+    expect([scripted.code, await hasKey()]).toEqual([0, false]);
   });
 });
