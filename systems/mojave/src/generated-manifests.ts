@@ -2,8 +2,9 @@
  * Kubernetes objects that differ in each installation, so that no manifest can contain them: the password for the
  * Bitcoin node's JSON-RPC, the signers' token, and for a new rollup their keys.
  */
-import { ifFound } from "@coracle/drill";
+
 import { randomBytes } from "node:crypto";
+import { ifFound } from "@coracle/drill";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import { CUSTODY_MAP, SEQUENCERS, SIGNERS } from "./backup/context.ts";
 import { custodyText, publicKeyOf } from "./custody/vault.ts";

@@ -1,6 +1,7 @@
 /** `backup` and `restore`: they find the system, and hand it to its way of making backups. */
-import { isConfirmed } from "../confirm.ts";
+
 import type { BackupContext, BackupResult } from "@coracle/drill";
+import { isConfirmed } from "../confirm.ts";
 import { connect, officialConfig } from "../connect.ts";
 import { ofKind } from "../deployment.ts";
 import { CliError } from "../errors.ts";

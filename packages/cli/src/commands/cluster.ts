@@ -1,8 +1,9 @@
 /** `coracle cluster`: starts, stops, shows and deletes the embedded cluster, Coracle's Kubernetes in one process. */
-import { isConfirmed } from "../confirm.ts";
+
 import { readFile } from "node:fs/promises";
 import type { KubeClient } from "@coracle/kube";
 import { resources } from "@coracle/kube";
+import { isConfirmed } from "../confirm.ts";
 import { connectEmbedded } from "../connect.ts";
 import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
 import { type DaemonRecord, runningDaemon } from "../daemon-record.ts";

@@ -1,9 +1,10 @@
 /** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
-import { isConfirmed } from "../confirm.ts";
+
 import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
+import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
 import { type Deployment, type Item, itemName, ofKind, planDeployment, podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";

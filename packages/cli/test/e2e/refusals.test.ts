@@ -1,7 +1,8 @@
 /** Tests what users are told when something is wrong: what happened, what was kept, and what to do. */
-import { program } from "@coracle/testing";
+
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
 
@@ -176,8 +177,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 `;
 
   it.runIf(kubectl && hasScript)("warns of the signers' keys, and on a terminal asks first", async () => {
-    const hasKey = async () =>
-      (await coracle.sh("kubectl get pvc -n 1sixtech signer-key-mojave-signer-0")).code === 0;
+    const hasKey = async () => (await coracle.sh("kubectl get pvc -n 1sixtech signer-key-mojave-signer-0")).code === 0;
     await coracle.ok("kubectl apply -f -", { input: KEY_CLAIM });
     const declined = await coracle.sh(`script -qec '${DOWN}' /dev/null`, { input: "no\n" });
     expect(declined.output).toMatch(/no backup has.*export-key.*Type yes.*Nothing was deleted/s);

@@ -1,6 +1,6 @@
 /** The names and types that backing up and restoring mezo's validators share. */
 import type { BackupContext } from "@coracle/drill";
-import { resource, nameOf } from "@coracle/kube";
+import { nameOf, resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, PersistentVolumeClaim, Secret } from "kubernetes-types/core/v1.js";
 

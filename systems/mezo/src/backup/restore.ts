@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type BackupContext, claimOf, until, volumePodOf } from "@coracle/drill";
-import { isKubeError, isPodReady, resources, nameOf } from "@coracle/kube";
+import { isKubeError, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";

@@ -4,7 +4,7 @@
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
-import { isPodReady, resources, nameOf } from "@coracle/kube";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";

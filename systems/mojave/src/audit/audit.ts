@@ -3,7 +3,7 @@
  * Bitcoin at which it began, and the transfer that each credit (a mint on the rollup) claims to complete. Those claims
  * are checked against the blocks.
  */
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
 import type { Bytes, ChainView } from "@coracle/evm";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
@@ -15,6 +15,7 @@ import { ownScript } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";

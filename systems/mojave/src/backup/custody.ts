@@ -4,8 +4,8 @@
  */
 import { join } from "node:path";
 import { readText } from "@coracle/base/text";
-import { type BackupContext, until, ifFound } from "@coracle/drill";
-import { resource, resources, nameOf } from "@coracle/kube";
+import { type BackupContext, ifFound, until } from "@coracle/drill";
+import { nameOf, resource, resources } from "@coracle/kube";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/vault.ts";
 import { codeOf, MojaveError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
 import { open, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, saveFolder, ifFound } from "@coracle/drill";
+import { type BackupContext, copyOutput, ifFound, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import { MojaveError } from "../errors.ts";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, FILE } from "./context.ts";

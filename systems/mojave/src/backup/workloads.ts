@@ -1,7 +1,7 @@
 /** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
 
 import { type BackupContext, until } from "@coracle/drill";
-import { type Resource, resource, resources, nameOf } from "@coracle/kube";
+import { nameOf, type Resource, resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "./context.ts";

@@ -2,9 +2,10 @@
  * Sweeps coins to the bridge's newest address (vault) after its keys have changed: the bridge's own UTXOs, and deposits
  * that still arrive at an old address. The leader runs this.
  */
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+
 import { btc } from "@coracle/bridge";
 import { areEqual, type Bytes } from "@coracle/evm";
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { Context } from "./context.ts";

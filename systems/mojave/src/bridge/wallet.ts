@@ -5,7 +5,7 @@ import { schnorr } from "@noble/curves/secp256k1.js";
 import { RawTx } from "@scure/btc-signer";
 import { RawOutput } from "@scure/btc-signer/script.js";
 import { tagSchnorr, taprootTweakPrivKey } from "@scure/btc-signer/utils.js";
-import { type BitcoinTransaction, parseOutpoint, readTransaction, REPLACEABLE } from "../bitcoin/block.ts";
+import { type BitcoinTransaction, parseOutpoint, REPLACEABLE, readTransaction } from "../bitcoin/block.ts";
 import { bitcoinKey, networkOf, taprootOf } from "../bitcoin/keys.ts";
 import type { Pause } from "./ledger.ts";
 import { markerFields } from "./marker.ts";

@@ -1,7 +1,7 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
-import { connectBitcoin } from "../bitcoin/client.ts";
-import { pause } from "@coracle/base";
+
 import { existsSync } from "node:fs";
+import { pause } from "@coracle/base";
 import {
   createLogger,
   type HealthServer,
@@ -12,6 +12,7 @@ import {
   serveHealth,
 } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
+import { connectBitcoin } from "../bitcoin/client.ts";
 import { NO_CONTRACT } from "../bridge/fitness.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
 import { bridgeStatus } from "../bridge/status.ts";

@@ -8,7 +8,7 @@ import { schnorr } from "@noble/curves/secp256k1.js";
 import type { Pause } from "../bridge/ledger.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Input } from "./inputs.ts";
-import { type RemoteSigner, type SignRequest, printable } from "./protocol.ts";
+import { printable, type RemoteSigner, type SignRequest } from "./protocol.ts";
 
 export interface Collecting {
   readonly signers: readonly RemoteSigner[];

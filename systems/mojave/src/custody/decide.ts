@@ -6,7 +6,7 @@
  * "head"), and the head's id fixes all payouts before it. So whatever is signed for a head pays only what was unpaid
  * there, and Bitcoin confirms one at most.
  */
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+
 import { btc } from "@coracle/bridge";
 import { toChecksumAddress } from "@coracle/evm";
 import { sumOf } from "../bridge/coins.ts";
@@ -15,6 +15,7 @@ import { paymentsIn } from "../bridge/payments.ts";
 import { type Claim, plan, type Unsigned } from "../bridge/plan.ts";
 import { type LineOrder, lineOrder, type Proposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { type Books, claimsPaidBy } from "./books.ts";
 import type { VaultState } from "./reader.ts";
 import type { Custody } from "./vault.ts";

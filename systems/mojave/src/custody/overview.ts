@@ -1,8 +1,9 @@
 /** Shows an operator the bridge's multisig (vault) and its signers, and plans the CUSTODY setting for a change. */
-import { printable } from "./protocol.ts";
+
 import { MojaveError, messageOf } from "../errors.ts";
 import { readToken } from "../options/token.ts";
 import { connectSigner, type SignerStatus } from "./client.ts";
+import { printable } from "./protocol.ts";
 import { parseCustody } from "./vault.ts";
 
 /** What the sequencers have recorded. */

@@ -2,7 +2,7 @@
 import type { Bytes } from "@coracle/evm";
 import { p2tr, TAPROOT_UNSPENDABLE_KEY, Transaction } from "@scure/btc-signer";
 import { pubSchnorr, randomPrivateKeyBytes } from "@scure/btc-signer/utils.js";
-import { readTransaction, REPLACEABLE } from "../bitcoin/block.ts";
+import { REPLACEABLE, readTransaction } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import type { Call } from "../bitcoin/rpc.ts";

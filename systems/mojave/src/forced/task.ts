@@ -1,6 +1,7 @@
 /** The leader's task that reads forced transactions from Bitcoin and queues them for inclusion in the next blocks. */
-import { pause as sleep } from "@coracle/base";
+
 import { setImmediate } from "node:timers/promises";
+import { pause as sleep } from "@coracle/base";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { confirmed, decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";
 import { Draft, type Pause } from "../bridge/ledger.ts";

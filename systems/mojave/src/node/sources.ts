@@ -2,9 +2,10 @@
  * The peers that a node syncs from (sources). A DNS name may stand for several pods, and for others later. So names are
  * resolved again and again, and each address is a separate source.
  */
-import { pause } from "@coracle/base";
+
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
+import { pause } from "@coracle/base";
 import { codeOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { FeedNetwork } from "../feed/protocol.ts";

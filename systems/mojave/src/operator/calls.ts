@@ -1,6 +1,7 @@
 /** The calls that an operator can make to a sequencer, from inside its pod. */
-import { type Bitcoin } from "../bitcoin/client.ts";
+
 import { fromInteger } from "@coracle/evm";
+import type { Bitcoin } from "../bitcoin/client.ts";
 import { decodeTrail } from "../bitcoin/follow.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { bridgeStatus } from "../bridge/status.ts";

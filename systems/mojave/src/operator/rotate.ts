@@ -1,8 +1,9 @@
 /** Gives the leader a new key for the sequencers. `leader/rotation.ts` takes it from there. */
-import { unspentCoins } from "../bridge/coins.ts";
-import { type Bitcoin } from "../bitcoin/client.ts";
+
 import { setImmediate } from "node:timers/promises";
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { unspentCoins } from "../bridge/coins.ts";
 import { laterScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/vault.ts";
@@ -17,7 +18,7 @@ import type { Records } from "../records/records.ts";
 import { SEQUENCER_VERSION } from "../sequencer/command.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
-import { recordedLedger, settledHeight, newestTransactions } from "../settlement/status.ts";
+import { newestTransactions, recordedLedger, settledHeight } from "../settlement/status.ts";
 
 export interface Rotation {
   readonly account: string;

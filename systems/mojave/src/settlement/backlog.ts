@@ -2,8 +2,9 @@
  * Slows the blocks down while Bitcoin can't keep up with their transactions. What is not on Bitcoin yet can't be
  * rebuilt from it, and withdrawals wait behind it.
  */
-import { pause } from "@coracle/base";
+
 import { setImmediate } from "node:timers/promises";
+import { pause } from "@coracle/base";
 import type { Block, Chain, ChainNode, Hash } from "@coracle/evm";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { firstHeight } from "../records/first-height.ts";

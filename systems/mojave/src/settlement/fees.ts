@@ -3,12 +3,13 @@
  * rules already charge gas for each byte, and wallets ask for the tip. So their estimates are right, and no rule of
  * blocks changes.
  */
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+
 import { pause } from "@coracle/base";
 import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
+import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { isPublishing } from "./backlog.ts";

@@ -4,7 +4,7 @@
  * Each transaction of the line spends the first output of the previous one. So there is only one line, whoever signed
  * its transactions and however often. Commits and reveals alternate on it.
  */
-import { type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger, areEqual } from "@coracle/evm";
+import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 import {
   type BitcoinBlock,
@@ -162,7 +162,6 @@ function nextLink(
 }
 
 export const isSame = (one: Outpoint, other: Outpoint): boolean => one.txid === other.txid && one.index === other.index;
-
 
 function withoutTheOld({ coins, links, ...ledger }: Ledger): Ledger {
   const since = ledger.trail[0].height - KEPT_BLOCKS;

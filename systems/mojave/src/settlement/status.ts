@@ -1,5 +1,5 @@
 /** The state of the settlement on Bitcoin, from the records that every sequencer has. */
-import { decodePair } from "./pair.ts";
+
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import { newestKey } from "../leader/rotation.ts";
@@ -8,6 +8,7 @@ import type { Records } from "../records/records.ts";
 import { committerWallet } from "./committer.ts";
 import type { Finality } from "./finality.ts";
 import { decodeLedger, heightOf, type Ledger, usableCoins } from "./ledger.ts";
+import { decodePair } from "./pair.ts";
 
 export interface SettlementStatus {
   /** Bitcoin's height when the committer last checked; 0 if it never has. */
