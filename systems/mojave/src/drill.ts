@@ -11,7 +11,7 @@
 import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
 import { judgeAll } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
-import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting.ts";
+import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting-faults.ts";
 import { PORTS } from "./drill/members.ts";
 import { type Observation, observe } from "./drill/observation.ts";
 import { deleteAll, endLeader, wipe } from "./drill/pods.ts";

@@ -32,7 +32,7 @@ export type MojaveErrorCode =
 export { codeOf, messageOf } from "@coracle/pod/reason";
 
 /** The sequencers have signed a block that does not fit this node's blocks, as they do after a restore. */
-export class OtherBranch extends MojaveError {
+export class ConflictingChainError extends MojaveError {
   constructor(message: string) {
     super("invalid", message);
   }
@@ -42,12 +42,12 @@ export class OtherBranch extends MojaveError {
  * A block can't be taken as Bitcoin stands now: `invalid` if it breaks a rule, `missing` if this node's Bitcoin node
  * can't tell yet. Try again later.
  */
-export class BlockHeld extends MojaveError {
-  /** Set if the block would be taken once a later one is known to have this claim of a forced transaction. */
-  readonly claim: Uint8Array | undefined;
+export class BlockRejectedError extends MojaveError {
+  /** Set if the block would be taken once a later one is known to name this forced transaction. */
+  readonly forcedId: Uint8Array | undefined;
 
-  constructor(code: "invalid" | "missing", message: string, claim?: Uint8Array) {
+  constructor(code: "invalid" | "missing", message: string, forcedId?: Uint8Array) {
     super(code, message);
-    this.claim = claim;
+    this.forcedId = forcedId;
   }
 }

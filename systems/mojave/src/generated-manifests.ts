@@ -7,9 +7,9 @@ import { randomBytes } from "node:crypto";
 import { ifFound } from "@coracle/drill";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import { CUSTODY_MAP, SEQUENCERS, SIGNERS } from "./backup/context.ts";
-import { custodyText, publicKeyOf } from "./custody/vault.ts";
+import { custodyText, publicKeyOf } from "./custody/setting.ts";
 
-interface Made {
+interface GeneratedObject {
   readonly apiVersion: "v1";
   readonly kind: "Namespace" | "Secret";
   readonly metadata: { readonly name: string; readonly namespace?: string };
@@ -22,7 +22,7 @@ const NAMESPACE = "1sixtech";
  * `coracle up` creates only objects that the cluster does not have yet. So generating a new password each time does no
  * harm.
  */
-export const makeObjects = async (): Promise<readonly Made[]> => [
+export const makeObjects = async (): Promise<readonly GeneratedObject[]> => [
   { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } },
   {
     apiVersion: "v1",

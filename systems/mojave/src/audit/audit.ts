@@ -8,19 +8,19 @@ import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
 import type { Bytes, ChainView } from "@coracle/evm";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
-import { decodeTrail } from "../bitcoin/follow.ts";
+import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
 import { ownScript } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
-import { parseCustody } from "../custody/vault.ts";
+import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { readBitcoin } from "./bitcoin.ts";
-import { booksOf } from "./books.ts";
+import { booksOf } from "./match.ts";
 import { type RollupSide, readRollup } from "./rollup.ts";
 
 export interface AuditSources {
@@ -80,8 +80,8 @@ async function depositsUpTo(start: BlockRef, unspent: () => Promise<readonly Uns
 }
 
 function beginningIn(records: Records): { readonly key: Bytes; readonly start: BlockRef } {
-  const [key, trail] = [records.get(recordNames.key), records.get(recordNames.bridgeTrail)];
-  if (key && trail) return { key, start: decodeTrail(trail).at(-1) as BlockRef };
+  const [key, locator] = [records.get(recordNames.key), records.get(recordNames.bridgeLocator)];
+  if (key && locator) return { key, start: decodeLocator(locator).at(-1) as BlockRef };
   throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
 }
 

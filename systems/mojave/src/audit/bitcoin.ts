@@ -5,8 +5,8 @@
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
-import { markerIn, moveIn } from "../bridge/marker.ts";
 import { DUST } from "../bridge/payout.ts";
+import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import { MojaveError } from "../errors.ts";
 
 export interface Deposit {
@@ -34,7 +34,7 @@ export interface BitcoinSide {
   /** Oldest first. */
   readonly payments: readonly Payment[];
   /** The fees of the transactions that merged coins for a withdrawal, by its number and fingerprint. */
-  readonly mergeFees: ReadonlyMap<string, bigint>;
+  readonly consolidationFees: ReadonlyMap<string, bigint>;
   /** In satoshis. */
   readonly held: bigint;
 }
@@ -52,7 +52,7 @@ export async function readBitcoin(
   fromHeight: number,
   tip: BlockRef,
 ): Promise<BitcoinSide> {
-  const reading = new Reading(own);
+  const reading = new BitcoinScan(own);
   let previous: string | undefined;
   for (let height = fromHeight; height <= tip.height; height++) {
     const hash = height === tip.height ? tip.hash : await bitcoin.hashAt(height);
@@ -65,14 +65,14 @@ export async function readBitcoin(
     reading.take(block);
     previous = hash;
   }
-  const { deposits, payments, mergeFees, coins } = reading;
-  return { deposits, payments, mergeFees, held: sumOf(coins.values()) };
+  const { deposits, payments, consolidationFees, coins } = reading;
+  return { deposits, payments, consolidationFees, held: sumOf(coins.values()) };
 }
 
-class Reading {
+class BitcoinScan {
   readonly deposits: Deposit[] = [];
   readonly payments: Payment[] = [];
-  readonly mergeFees = new Map<string, bigint>();
+  readonly consolidationFees = new Map<string, bigint>();
   readonly coins = new Map<string, bigint>();
   /** The coins that were in a vault when the next one began to take deposits. */
   readonly #left = new Set<string>();
@@ -122,7 +122,8 @@ class Reading {
     const spent = inputs.map(({ txid, index }) => `${txid}:${index}`).filter((outpoint) => this.coins.has(outpoint));
     const had = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
     for (const outpoint of spent) this.coins.delete(outpoint);
-    if (spent.some((outpoint) => !this.#left.has(outpoint))) this.#follow(moveIn(transaction)?.script ?? this.#own);
+    if (spent.some((outpoint) => !this.#left.has(outpoint)))
+      this.#follow(vaultMoveIn(transaction)?.script ?? this.#own);
     const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
     const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#own);
     // The payments fill a smaller change up to this amount.
@@ -130,10 +131,10 @@ class Reading {
     if (hasChange) paying.pop();
     const fee = spent.length === inputs.length ? had - sumOf(outputs.map(({ value }) => value)) : 0n;
     const count = BigInt(paying.length);
-    const marker = markerIn(transaction);
-    const named = marker && { numbers: [Number(marker.first), Number(marker.first) + marker.detail] as const };
-    const merged = marker && count === 0n && `${marker.first} ${marker.detail}`;
-    if (merged) this.mergeFees.set(merged, (this.mergeFees.get(merged) ?? 0n) + fee);
+    const tag = payoutTagIn(transaction);
+    const named = tag && { numbers: [Number(tag.first), Number(tag.first) + tag.detail] as const };
+    const merged = tag && count === 0n && `${tag.first} ${tag.detail}`;
+    if (merged) this.consolidationFees.set(merged, (this.consolidationFees.get(merged) ?? 0n) + fee);
     for (const [index, { script, value }] of paying) {
       const shared = hasChange ? fee : fee > DUST ? fee - DUST : 0n;
       const fees = { minFee: shared / count, maxFee: (fee + filled) / count };

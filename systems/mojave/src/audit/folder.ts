@@ -30,7 +30,7 @@ export async function auditFolder(dir: string, { genesis }: Network, address: Bi
   return auditBridge({ view, records, bitcoin: connectBitcoin(address), unspent }).finally(() => records.close());
 }
 
-interface Scan {
+interface UtxoScan {
   readonly success: boolean;
   /** The amounts are in BTC. */
   readonly unspents: readonly { readonly txid: string; readonly height: number; readonly amount: number }[];
@@ -38,7 +38,7 @@ interface Scan {
 
 export async function unspentAt(address: BitcoinAddress, script: Bytes): Promise<readonly Unspent[]> {
   const call = rpcOf({ ...address, timeoutMs: SCAN_TIMEOUT_MS });
-  const found = (await call("scantxoutset", ["start", [`raw(${Buffer.from(script).toString("hex")})`]])) as Scan;
+  const found = (await call("scantxoutset", ["start", [`raw(${Buffer.from(script).toString("hex")})`]])) as UtxoScan;
   if (!found.success)
     throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
   return found.unspents.map(({ txid, height, amount }) => ({

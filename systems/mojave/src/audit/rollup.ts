@@ -1,6 +1,6 @@
 /** Reads the bridge's mints and withdrawals from the rollup's blocks and state, for the audit. */
 import { areEqual, type ChainView, EMPTY_ROOT, type Hash, mayContain, toHex } from "@coracle/evm";
-import { withdrawalCount } from "../bridge/progress.ts";
+import { withdrawalCount } from "../bridge/cursors.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
 import { decodeCredit, nextCredit, origins } from "../records/credits.ts";
@@ -8,7 +8,7 @@ import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 
-export interface Credited {
+export interface CreditEntry {
   readonly index: bigint;
   readonly origin: bigint;
   readonly to: string;
@@ -18,7 +18,7 @@ export interface Credited {
 }
 
 export interface RollupSide {
-  readonly credits: readonly Credited[];
+  readonly credits: readonly CreditEntry[];
   readonly withdrawals: readonly Withdrawal[];
   /** Blocks below this height are pruned. Their credits are from the records, and their withdrawals are only counted. */
   readonly firstHeight: bigint;
@@ -37,7 +37,7 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
     const found = records.get(recordNames.credit(index));
     return found && decodeCredit(found);
   };
-  const credits: Credited[] = [];
+  const credits: CreditEntry[] = [];
   const withdrawals: Withdrawal[] = [];
   for (let height = first; height <= newest.number; height++) {
     const hash = required(reader.hashAt(height), height) as Hash;
@@ -48,7 +48,7 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
     if (mayContain(logsBloom, WITHDRAWALS_ADDRESS))
       withdrawals.push(...withdrawalsIn(required(reader.receipts(hash), height)));
   }
-  const pruned: Credited[] = [];
+  const pruned: CreditEntry[] = [];
   const end = first > 1n ? (credits[0]?.index ?? nextCredit(records)) : 0n;
   for (let index = 0n; index < end; index++) {
     const { origin, to, gwei, source } = recordOf(index) ?? {};

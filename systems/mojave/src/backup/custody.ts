@@ -7,7 +7,7 @@ import { readText } from "@coracle/base/text";
 import { type BackupContext, ifFound, until } from "@coracle/drill";
 import { nameOf, resource, resources } from "@coracle/kube";
 import type { RecordedVaults } from "../custody/record.ts";
-import { scriptsOf } from "../custody/vault.ts";
+import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
 import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "./context.ts";
 import { isInRestore, resume, stop, type Workload } from "./workloads.ts";

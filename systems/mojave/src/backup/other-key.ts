@@ -1,7 +1,7 @@
 /** Finds out whether a restore would destroy a key that the backup lacks, and that may hold coins on Bitcoin. */
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
-import { MAX_SUCCESSIONS } from "../leader/lineage.ts";
+import { MAX_ROTATIONS } from "../leader/key-history.ts";
 import { keyAt } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import { openRecords } from "../records/store.ts";
@@ -16,7 +16,7 @@ export async function mayHaveOtherKey(old: string, restored: string): Promise<bo
   const file = join(recordsDirIn(old), "data.mdb");
   if (!existsSync(file)) return false;
   const records = openRecords(recordsDirIn(restored), { isReadOnly: true });
-  const keys = Array.from({ length: MAX_SUCCESSIONS + 1 }, (_, generation) => keyAt(records, generation));
+  const keys = Array.from({ length: MAX_ROTATIONS + 1 }, (_, generation) => keyAt(records, generation));
   await records.close();
   // The file is searched and not opened as a database: it may be damaged, which is often why a backup is restored.
   return hasOtherThan(file, keys).catch(() => true);

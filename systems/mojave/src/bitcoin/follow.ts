@@ -1,14 +1,14 @@
 /**
- * Follows Bitcoin's blocks through reorganisations of any depth. The caller stores a `Trail` (a block locator) together
+ * Follows Bitcoin's blocks through reorganisations of any depth. The caller stores a `BlockLocator` together
  * with its results from the blocks, in one write. So it continues exactly there after a crash.
  *
  * ```ts
- * let trail = await startTrail(bitcoin, 800_000);
+ * let locator = await startLocator(bitcoin, 800_000);
  * for (;;) {
- *   const step = await nextBlocks(bitcoin, trail);
+ *   const step = await nextBlocks(bitcoin, locator);
  *   if (step.undoneAbove !== undefined) forgetAbove(step.undoneAbove);
  *   for (const block of step.blocks) take(block);
- *   trail = step.trail;
+ *   locator = step.locator;
  * }
  * ```
  */
@@ -21,9 +21,9 @@ import { BitcoinError } from "./errors.ts";
  * A block locator: the last block that was returned, and earlier blocks at growing distances. The last entry is where
  * following began.
  */
-export type Trail = readonly [BlockRef, ...BlockRef[]];
+export type BlockLocator = readonly [BlockRef, ...BlockRef[]];
 
-export interface Step {
+export interface ChainUpdate {
   /**
    * Forget everything that was found in blocks above this height. It may come again in `blocks`. With -1, forget
    * everything.
@@ -31,10 +31,10 @@ export interface Step {
   readonly undoneAbove?: number;
   /** The next blocks, lowest first. Empty if there is nothing new. */
   readonly blocks: readonly BitcoinBlock[];
-  readonly trail: Trail;
+  readonly locator: BlockLocator;
 }
 
-export type Source = Pick<Bitcoin, "tip" | "hashAt" | "block">;
+export type BlockSource = Pick<Bitcoin, "tip" | "hashAt" | "block">;
 
 /** The most blocks per step, since each may have four million bytes. */
 const MAX_BLOCKS = 16;
@@ -42,10 +42,10 @@ const MAX_BLOCKS = 16;
 const DENSE = 32;
 
 /**
- * Starts a trail whose first block will be the one at this height. If the chain is not that high yet, it will be the
+ * Starts a locator whose first block will be the one at this height. If the chain is not that high yet, it will be the
  * next new block.
  */
-export async function startTrail(bitcoin: Source, height: number): Promise<Trail> {
+export async function startLocator(bitcoin: BlockSource, height: number): Promise<BlockLocator> {
   const tip = await bitcoin.tip();
   const before = Math.min(Math.max(0, height - 1), tip.height);
   return [{ height: before, hash: (await bitcoin.hashAt(before)) ?? tip.hash }];
@@ -55,7 +55,7 @@ export async function startTrail(bitcoin: Source, height: number): Promise<Trail
  * The height of the first block from this time on, in seconds since 1970. The times of blocks are only roughly in order,
  * so leave a margin. The search begins at the tip, since old blocks may be pruned.
  */
-export async function heightAt(bitcoin: Source, time: number): Promise<number> {
+export async function heightAt(bitcoin: BlockSource, time: number): Promise<number> {
   const isOlder = async (height: number): Promise<boolean> => {
     const hash = await bitcoin.hashAt(height);
     if (!hash) throw new BitcoinError("syncing", `The Bitcoin node no longer has a block at height ${height}.`);
@@ -72,14 +72,18 @@ export async function heightAt(bitcoin: Source, time: number): Promise<number> {
   return newer;
 }
 
-export async function nextBlocks(bitcoin: Source, trail: Trail, maxBlocks = MAX_BLOCKS): Promise<Step> {
+export async function nextBlocks(
+  bitcoin: BlockSource,
+  locator: BlockLocator,
+  maxBlocks = MAX_BLOCKS,
+): Promise<ChainUpdate> {
   const tip = await bitcoin.tip();
   // A node that was down for a while may have only the first part of the known chain. That is not a reorganisation.
-  if (trail.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, trail, tip)))
-    return { blocks: [], trail };
-  const kept = await activePart(bitcoin, trail);
+  if (locator.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, locator, tip)))
+    return { blocks: [], locator };
+  const kept = await activePart(bitcoin, locator);
   const blocks: BitcoinBlock[] = [];
-  let next = kept ?? (await startTrail(bitcoin, (trail.at(-1) as BlockRef).height + 1));
+  let next = kept ?? (await startLocator(bitcoin, (locator.at(-1) as BlockRef).height + 1));
   while (blocks.length < maxBlocks) {
     const height = next[0].height + 1;
     const hash = await bitcoin.hashAt(height);
@@ -89,25 +93,29 @@ export async function nextBlocks(bitcoin: Source, trail: Trail, maxBlocks = MAX_
     blocks.push(block);
     next = extended(next, block);
   }
-  const undoneAbove = kept === trail ? undefined : kept ? kept[0].height : -1;
-  return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, trail: next };
+  const undoneAbove = kept === locator ? undefined : kept ? kept[0].height : -1;
+  return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, locator: next };
 }
 
 /**
- * Whether the node's tip lies between two blocks of a thinned trail, and it agrees with the lower one; or below all of
- * them, unless it has a chain that may begin anew.
+ * Whether the node's tip lies between two blocks of a thinned locator, and it agrees with the lower one; or below all
+ * of them, unless it has a chain that may begin anew.
  */
-async function isBehind(bitcoin: Source, trail: Trail, tip: Awaited<ReturnType<Source["tip"]>>): Promise<boolean> {
-  if (tip.height < (trail.at(-1) as BlockRef).height) return tip.chain !== "regtest";
-  const below = tip.height < trail[0].height && trail.find(({ height }) => height <= tip.height);
+async function isBehind(
+  bitcoin: BlockSource,
+  locator: BlockLocator,
+  tip: Awaited<ReturnType<BlockSource["tip"]>>,
+): Promise<boolean> {
+  if (tip.height < (locator.at(-1) as BlockRef).height) return tip.chain !== "regtest";
+  const below = tip.height < locator[0].height && locator.find(({ height }) => height <= tip.height);
   return below ? (await bitcoin.hashAt(below.height)) === below.hash : false;
 }
 
-/** The part of the trail that is on the active chain. Undefined if there is none. */
-async function activePart(bitcoin: Source, trail: Trail): Promise<Trail | undefined> {
-  for (const [index, { height, hash }] of trail.entries())
+/** The part of the locator that is on the active chain. Undefined if there is none. */
+async function activePart(bitcoin: BlockSource, locator: BlockLocator): Promise<BlockLocator | undefined> {
+  for (const [index, { height, hash }] of locator.entries())
     if ((await bitcoin.hashAt(height)) === hash)
-      return index === 0 ? trail : (trail.slice(index) as readonly BlockRef[] as Trail);
+      return index === 0 ? locator : (locator.slice(index) as readonly BlockRef[] as BlockLocator);
   return undefined;
 }
 
@@ -115,28 +123,28 @@ async function activePart(bitcoin: Source, trail: Trail): Promise<Trail | undefi
  * Adds a block and thins out older ones. From 32 blocks below the top, every fourth block is kept; from 64 on, every
  * eighth, and so on.
  */
-function extended(trail: Trail, { height, hash }: BlockRef): Trail {
-  const first = trail.length - 1;
+function extended(locator: BlockLocator, { height, hash }: BlockRef): BlockLocator {
+  const first = locator.length - 1;
   const stays = (blockRef: BlockRef, index: number) => {
     const age = height - blockRef.height;
     return index === first || age < DENSE || blockRef.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
   };
-  return [{ height, hash }, ...trail.filter(stays)];
+  return [{ height, hash }, ...locator.filter(stays)];
 }
 
-export const encodeTrail = (trail: Trail): Bytes =>
-  encodeRlp(trail.map(({ height, hash }) => [height, Buffer.from(hash, "hex")]));
+export const encodeLocator = (locator: BlockLocator): Bytes =>
+  encodeRlp(locator.map(({ height, hash }) => [height, Buffer.from(hash, "hex")]));
 
-export function decodeTrail(bytes: Bytes): Trail {
+export function decodeLocator(bytes: Bytes): BlockLocator {
   const blockRefs = decodeRlp(bytes) as readonly (readonly [Bytes, Bytes])[];
   return blockRefs.map(([height, hash]) => ({
     height: Number(toInteger(height)),
     hash: Buffer.from(hash).toString("hex"),
-  })) as readonly BlockRef[] as Trail;
+  })) as readonly BlockRef[] as BlockLocator;
 }
 
 /** Presents the node as if its newest blocks, which lack confirmations, did not exist. */
-export function confirmed(bitcoin: Source, confirmations: number): Source {
+export function confirmed(bitcoin: BlockSource, confirmations: number): BlockSource {
   const unconfirmed = confirmations - 1;
   const lastHeight = async () => (await bitcoin.tip()).height - unconfirmed;
   return {

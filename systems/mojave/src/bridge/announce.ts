@@ -4,33 +4,33 @@
  */
 import { type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
-import { decodeTrail } from "../bitcoin/follow.ts";
+import { decodeLocator } from "../bitcoin/follow.ts";
 import { noticePieces, withPiece } from "../records/checks.ts";
 import { origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
-import { type Context, commit } from "./context.ts";
-import { Draft } from "./ledger.ts";
+import { type BridgeContext, commit } from "./context.ts";
+import { nextIndexed } from "./cursors.ts";
+import { Draft } from "./draft.ts";
 import { problemIn } from "./problems.ts";
-import { nextIndexed } from "./progress.ts";
 import { isRescanning } from "./rescan.ts";
 
 /** Does nothing before the policy's height, and nothing twice. The bridge must have begun. */
-export async function announceChecks(context: Context): Promise<void> {
+export async function announceChecks(context: BridgeContext): Promise<void> {
   const { records, rollup, wallet, confirmations, logger } = context;
   const { checksFrom } = policyIn(records);
   if (checksFrom === 0 || rollup.head() + 1n < checksFrom || records.get(recordNames.checks)) return;
   // A rescan may still credit old deposits, which nodes would not count.
   if (isRescanning(records)) return;
-  // Deposits that have their credits lie ahead of the trail. Nodes would count them, and accept a second credit.
+  // Deposits that have their credits lie ahead of the locator. Nodes would count them, and accept a second credit.
   if (problemIn(records, "rebuilt")) return;
-  const trail = decodeTrail(records.get(recordNames.bridgeTrail) as Bytes);
+  const locator = decodeLocator(records.get(recordNames.bridgeLocator) as Bytes);
   const [due] = records.list("due/", { limit: 1 });
   const checks = {
     chain: Buffer.from(records.get(recordNames.bitcoinChain) ?? EMPTY).toString(),
-    start: (trail.at(-1) as BlockRef).height + 1,
+    start: (locator.at(-1) as BlockRef).height + 1,
     script: toHex(wallet.script),
-    from: trail[0].height + 1,
+    from: locator[0].height + 1,
     confirmations,
     withdrawal: Number(due ? numberOf(due[0]) : nextIndexed(records).number),
   };

@@ -6,31 +6,31 @@ import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import {
+  type BlockLocator,
+  type BlockSource,
   confirmed,
-  decodeTrail,
-  encodeTrail,
+  decodeLocator,
+  encodeLocator,
   heightAt,
   nextBlocks,
-  type Source,
-  startTrail,
-  type Trail,
+  startLocator,
 } from "../bitcoin/follow.ts";
 import { MojaveError } from "../errors.ts";
 import { checksIn } from "../records/checks.ts";
 import { recordNames } from "../records/names.ts";
 import { announceChecks } from "./announce.ts";
-import { Arrivals } from "./arrivals.ts";
-import { type Context, commit } from "./context.ts";
-import { Draft, totalsIn } from "./ledger.ts";
+import { connectBlock, undoAbove } from "./connect-block.ts";
+import { type BridgeContext, commit } from "./context.ts";
+import { encodeCursor, nextIndexed } from "./cursors.ts";
+import { Draft, totalsIn } from "./draft.ts";
 import { Payer } from "./payer.ts";
 import { matchPayments } from "./payments.ts";
 import { problemChange, report } from "./problems.ts";
-import { encodeNext, nextIndexed } from "./progress.ts";
-import { addWithdrawal, endingOf } from "./queue.ts";
-import { takeBlock, undoAbove } from "./reading.ts";
+import { RecentBlocks } from "./recent-blocks.ts";
 import { beginRescan, rescan } from "./rescan.ts";
 import { upgradeRecords } from "./upgrade.ts";
 import { ownScript, vaultWith } from "./vaults.ts";
+import { addWithdrawal, outcomeOf } from "./withdrawal-queue.ts";
 
 /** The rollup's blocks, and the withdrawals, between two pauses. */
 const BLOCKS_AT_ONCE = 250n;
@@ -45,37 +45,37 @@ const NO_CHECKS =
   "it has no address and credits nothing until the checks are on, because its signers require them. Set BITCOIN_CHECKS=true";
 
 export class Bridge {
-  readonly #context: Context;
-  readonly #confirmed: Source;
-  readonly #arrivals: Arrivals;
+  readonly #context: BridgeContext;
+  readonly #confirmed: BlockSource;
+  readonly #recentBlocks: RecentBlocks;
   readonly #payer: Payer;
   /** The last block read when the node refused a block to the rescan. It is asked again after the next one. */
   #refusedAt: string | undefined;
 
-  constructor(context: Context) {
+  constructor(context: BridgeContext) {
     this.#context = context;
     this.#confirmed = confirmed(context.bitcoin, context.confirmations);
-    this.#arrivals = new Arrivals(context);
-    this.#payer = new Payer(context, this.#arrivals);
+    this.#recentBlocks = new RecentBlocks(context);
+    this.#payer = new Payer(context, this.#recentBlocks);
   }
 
   /** Does what can be done now. Resolves with true if the next round need not wait. */
   async round(): Promise<boolean> {
     if (!totalsIn(this.#context.records).isCurrent) await upgradeRecords(this.#context);
-    const trail = await this.#begin();
+    const locator = await this.#begin();
     const lackedChecks = this.#lacksChecks;
     await announceChecks(this.#context);
     await report(this.#context, "checks", this.#lacksChecks ? NO_CHECKS : undefined);
     // Once the notice is recorded, the next round gives out the address.
-    if (lackedChecks) return !this.#lacksChecks || this.#rescan(trail[0]);
+    if (lackedChecks) return !this.#lacksChecks || this.#rescan(locator[0]);
     // Payments on Bitcoin are matched with the withdrawals in the records, so those come first.
     while (await this.#indexWithdrawals());
-    if (await this.#readBlock(trail)) return true;
-    if (await this.#isNodeBehind(trail[0])) return false;
+    if (await this.#readBlock(locator)) return true;
+    if (await this.#isNodeBehind(locator[0])) return false;
     await report(this.#context, "rebuilt", undefined);
-    await this.#arrivals.update(trail[0]);
+    await this.#recentBlocks.update(locator[0]);
     if (!(await this.#awaitsUpgrade())) await this.#payer.pay();
-    return this.#rescan(trail[0]);
+    return this.#rescan(locator[0]);
   }
 
   get #lacksChecks(): boolean {
@@ -115,7 +115,7 @@ export class Bridge {
   }
 
   /** Records the address together with the place from which Bitcoin is read, so that no deposit comes before it. */
-  async #begin(): Promise<Trail> {
+  async #begin(): Promise<BlockLocator> {
     const { records, wallet, vaults } = this.#context;
     // Records that were rebuilt from Bitcoin know the first vault only from the notice.
     const announced = checksIn(records)?.script;
@@ -130,10 +130,13 @@ export class Bridge {
     if (address === undefined || this.#lacksChecks) draft.delete(recordNames.bridgeAddress);
     else if (!areEqual(records.get(recordNames.bridgeAddress) ?? EMPTY, Buffer.from(address)))
       draft.set(recordNames.bridgeAddress, Buffer.from(address));
-    if (!records.get(recordNames.bridgeTrail))
-      draft.set(recordNames.bridgeTrail, encodeTrail(await startTrail(this.#confirmed, await this.#startHeight())));
+    if (!records.get(recordNames.bridgeLocator))
+      draft.set(
+        recordNames.bridgeLocator,
+        encodeLocator(await startLocator(this.#confirmed, await this.#startHeight())),
+      );
     await commit(this.#context, draft);
-    return decodeTrail(records.get(recordNames.bridgeTrail) as Bytes);
+    return decodeLocator(records.get(recordNames.bridgeLocator) as Bytes);
   }
 
   /** Not Bitcoin's tip: these records may be from a backup that was made before the address was first given out. */
@@ -174,24 +177,27 @@ export class Bridge {
     }
     const isDone = number === count || height > head;
     if (isDone) notePruned(draft, number, count);
-    draft.set(recordNames.nextIndexed, encodeNext(isDone ? { number: count, height: head + 1n } : { number, height }));
+    draft.set(
+      recordNames.nextIndexed,
+      encodeCursor(isDone ? { number: count, height: head + 1n } : { number, height }),
+    );
     if (isDone) matchPayments(draft);
     await commit(this.#context, draft);
     return !isDone;
   }
 
   /** Reads the next block that has enough confirmations, or undoes blocks. Resolves with false if there is nothing new. */
-  async #readBlock(known: Trail): Promise<boolean> {
+  async #readBlock(known: BlockLocator): Promise<boolean> {
     const { records, wallet, pause, logger } = this.#context;
-    const { undoneAbove, blocks, trail } = await nextBlocks(this.#confirmed, known, 1);
+    const { undoneAbove, blocks, locator } = await nextBlocks(this.#confirmed, known, 1);
     if (undoneAbove === undefined && blocks.length === 0) return false;
     const draft = new Draft(records);
     if (undoneAbove !== undefined) {
       logger.warn("Bitcoin has undone blocks that counted as confirmed", { above: undoneAbove });
       if (!(await undoAbove(draft, undoneAbove, pause))) await beginRescan(draft, pause);
     }
-    for (const block of blocks) await takeBlock(draft, block, wallet.script, pause);
-    draft.set(recordNames.bridgeTrail, encodeTrail(trail));
+    for (const block of blocks) await connectBlock(draft, block, wallet.script, pause);
+    draft.set(recordNames.bridgeLocator, encodeLocator(locator));
     await commit(this.#context, draft);
     return true;
   }
@@ -201,6 +207,6 @@ export class Bridge {
 function notePruned(draft: Draft, first: bigint, end: bigint): void {
   for (let number = first; number < end; number++) {
     const problem = `number ${number} has not ended, and its block is pruned. It must be paid by hand`;
-    if (!endingOf(draft, number)) draft.set(...problemChange(draft, "missing", problem));
+    if (!outcomeOf(draft, number)) draft.set(...problemChange(draft, "missing", problem));
   }
 }

@@ -2,7 +2,7 @@
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { type Draft, type Pause, PRESENT, walk } from "./ledger.ts";
+import { type Draft, type Pause, PRESENT, walk } from "./draft.ts";
 
 export interface Coin {
   /** `ID:INDEX` of the output on Bitcoin. */

@@ -4,14 +4,14 @@
  */
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
-import type { Draft, Pause } from "./ledger.ts";
-import type { Rollup } from "./rollup.ts";
+import type { Draft, Pause } from "./draft.ts";
+import type { RollupView } from "./rollup.ts";
 import type { Vaults } from "./vaults.ts";
 import type { Wallet } from "./wallet.ts";
 
-export interface Context extends Pick<Term, "records" | "record" | "logger"> {
+export interface BridgeContext extends Pick<Term, "records" | "record" | "logger"> {
   readonly bitcoin: Bitcoin;
-  readonly rollup: Rollup;
+  readonly rollup: RollupView;
   /** Its address and script are those with which the bridge began. */
   readonly wallet: Wallet;
   /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
@@ -34,6 +34,6 @@ export interface Context extends Pick<Term, "records" | "record" | "logger"> {
 }
 
 /** Records a draft, unless it changes nothing. */
-export async function commit({ record }: Pick<Context, "record">, draft: Draft): Promise<void> {
+export async function commit({ record }: Pick<BridgeContext, "record">, draft: Draft): Promise<void> {
   if (draft.size > 0) await record(draft.changes());
 }

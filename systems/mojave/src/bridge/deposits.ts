@@ -4,11 +4,11 @@ import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { type Draft, decodeJson, encodeJson, PRESENT } from "./ledger.ts";
+import { type Draft, decodeJson, encodeJson, PRESENT } from "./draft.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 /** The record of a deposit that lacks confirmations or an account. */
-export interface SeenDeposit {
+export interface UncreditedDeposit {
   readonly satoshis: string;
   /** Empty if it names no account, or several. */
   readonly to: string;
@@ -17,7 +17,7 @@ export interface SeenDeposit {
   readonly time: number;
 }
 
-type Mined = Pick<SeenDeposit, "height" | "time">;
+type Mined = Pick<UncreditedDeposit, "height" | "time">;
 
 /** OP_RETURN and a push of 20 bytes. */
 const ACCOUNT_PREFIX = Buffer.from("6a14", "hex");
@@ -33,7 +33,7 @@ export const accountScript = (account: Bytes): Bytes => Buffer.concat([ACCOUNT_P
 
 /**
  * A deposit for this account is a gift like one for the contract. Nodes also let it stand in for the deposits that credits
- * lack (`checks/books.ts`). Other gifts don't, or the sequencers could take them back by minting.
+ * lack (`checks/accounting.ts`). Other gifts don't, or the sequencers could take them back by minting.
  */
 export const COVER_ACCOUNT = fromHex("0x00000000000000000000000000000000000b17c1");
 
@@ -52,12 +52,16 @@ function namedIn(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {
   return others.length === 0 ? account?.slice(2) : undefined;
 }
 
-export function encodeSeen({ outputs }: BitcoinTransaction, satoshis: bigint, { height, time }: Mined): Bytes {
+export function encodeUncredited({ outputs }: BitcoinTransaction, satoshis: bigint, { height, time }: Mined): Bytes {
   const account = accountIn(outputs);
   return encodeJson({ satoshis, to: account ? toChecksumAddress(account) : "", height, time });
 }
 
-export function seenDeposit(records: Records, why: "confirming" | "unnamed", id: string): SeenDeposit | undefined {
+export function uncreditedDeposit(
+  records: Records,
+  why: "confirming" | "unnamed",
+  id: string,
+): UncreditedDeposit | undefined {
   const found = records.get(recordNames.uncredited(why, id));
   return found && decodeJson(found);
 }
@@ -69,7 +73,7 @@ export function creditOfDeposit(records: Records, id: string): bigint | undefine
 }
 
 /** Records a deposit that has enough confirmations. */
-export function takeDeposit(draft: Draft, transaction: BitcoinTransaction, satoshis: bigint, mined: Mined): void {
+export function applyDeposit(draft: Draft, transaction: BitcoinTransaction, satoshis: bigint, mined: Mined): void {
   const { id, outputs } = transaction;
   draft.delete(recordNames.uncredited("confirming", id));
   draft.delete(recordNames.uncredited("undone", id));
@@ -79,7 +83,7 @@ export function takeDeposit(draft: Draft, transaction: BitcoinTransaction, satos
   // Coins never leave the contract. So a deposit for it is a gift, with which an operator makes up a shortfall.
   if (!to || !areEqual(to, WITHDRAWALS_ADDRESS)) draft.totals.owed += satoshis;
   if (!to) {
-    draft.set(recordNames.uncredited("unnamed", id), encodeSeen(transaction, satoshis, mined));
+    draft.set(recordNames.uncredited("unnamed", id), encodeUncredited(transaction, satoshis, mined));
     return;
   }
   const number = draft.addCredit({ origin: origins.bitcoin, to, gwei: satoshis * GWEI_PER_SATOSHI, source: id });
@@ -89,6 +93,6 @@ export function takeDeposit(draft: Draft, transaction: BitcoinTransaction, satos
 /** Bitcoin has undone this transaction. If it has a credit, that stays, and the bridge lacks its amount. */
 export function undoDeposit(draft: Draft, id: string): void {
   if (draft.get(recordNames.deposit(id))) draft.set(recordNames.uncredited("undone", id), PRESENT);
-  draft.totals.owed -= BigInt(seenDeposit(draft, "unnamed", id)?.satoshis ?? 0);
+  draft.totals.owed -= BigInt(uncreditedDeposit(draft, "unnamed", id)?.satoshis ?? 0);
   draft.delete(recordNames.uncredited("unnamed", id));
 }

@@ -4,16 +4,16 @@ import { codeOf } from "../errors.ts";
 import { creditIn, freeCredit, nextCredit, origins, WEI_PER_SATOSHI } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import type { SeenDeposit } from "./deposits.ts";
-import { decodeJson, totalsIn } from "./ledger.ts";
+import { legacyCursorIn, nextIndexed } from "./cursors.ts";
+import type { UncreditedDeposit } from "./deposits.ts";
+import { decodeJson, totalsIn } from "./draft.ts";
 import { advancedFees } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
 import { MAX_PAYMENTS } from "./plan.ts";
 import { problemIn, problemsIn } from "./problems.ts";
-import { nextIn, nextIndexed } from "./progress.ts";
-import type { Due } from "./queue.ts";
 import { isRescanning } from "./rescan.ts";
 import { type BridgeView, depositTransfer, withdrawalTransfer } from "./transfers.ts";
+import type { DueRecord } from "./withdrawal-queue.ts";
 
 const CONFIRMING = recordNames.uncredited("confirming", "");
 const UNNAMED = recordNames.uncredited("unnamed", "");
@@ -64,7 +64,7 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
   const { isCurrent, due } = totalsIn(records);
   if (isCurrent) return Number(due + rollup.count() - nextIndexed(records).number);
   const sent = pendingPayouts(records).flatMap(({ numbers }) => numbers);
-  return sent.length + Number(rollup.count() - nextIn(records).number);
+  return sent.length + Number(rollup.count() - legacyCursorIn(records).number);
 }
 
 /** In wei. Undefined while the totals can't show that nothing is lacking. */
@@ -85,10 +85,10 @@ function shortfallProblem(records: Records, lacking: bigint): string {
 }
 
 /** The deposits that lack confirmations, oldest first. */
-const confirmingDeposits = (records: Records): readonly (SeenDeposit & { readonly id: string })[] =>
+const confirmingDeposits = (records: Records): readonly (UncreditedDeposit & { readonly id: string })[] =>
   Array.from(records.list(CONFIRMING), ([name, value]) => ({
     id: name.slice(CONFIRMING.length),
-    ...decodeJson<SeenDeposit>(value),
+    ...decodeJson<UncreditedDeposit>(value),
   }))
     .filter(({ id }) => !records.get(recordNames.deposit(id)))
     .sort((a, b) => a.height - b.height);
@@ -109,7 +109,7 @@ function firstWithdrawal(view: BridgeView): Transfer | undefined {
 function firstStuck(view: BridgeView): Transfer | undefined {
   let freeSlots = MAX_PAYMENTS;
   for (const [name, value] of view.records.list("due/")) {
-    const { obstacle } = decodeJson<Due>(value);
+    const { obstacle } = decodeJson<DueRecord>(value);
     const transfer = obstacle === "coins" ? ifKnown(view, numberOf(name)) : undefined;
     if (transfer?.state === "stuck") return transfer;
     if (!obstacle && --freeSlots === 0) break;

@@ -7,7 +7,6 @@ import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import type { Arrivals } from "./arrivals.ts";
 import {
   anchorsFirst,
   type Coin,
@@ -18,11 +17,9 @@ import {
   unspentCoins,
   withFormerLargest,
 } from "./coins.ts";
-import { type Context, commit } from "./context.ts";
-import { Draft, totalsIn } from "./ledger.ts";
-import { markerIn, moveIn } from "./marker.ts";
-import { Mover } from "./mover.ts";
-import { mergeFeesOf } from "./payments.ts";
+import { type BridgeContext, commit } from "./context.ts";
+import { Draft, totalsIn } from "./draft.ts";
+import { consolidationFeesOf } from "./payments.ts";
 import {
   dropPayout,
   encodePayout,
@@ -34,20 +31,39 @@ import {
   pendingPayouts,
   pendingSince,
 } from "./payout.ts";
-import { type Claim, KEY_INPUT_SIZE, MAX_PAYMENTS, type Planned, plan, planMerge } from "./plan.ts";
+import { payoutTagIn, vaultMoveIn } from "./payout-tag.ts";
+import {
+  KEY_INPUT_SIZE,
+  MAX_PAYMENTS,
+  type PendingWithdrawal,
+  type PlannedTransaction,
+  planConsolidation,
+  planPayout,
+} from "./plan.ts";
 import { problemChange, problemIn, report } from "./problems.ts";
-import { dueFrom, dueIn, end, type IndexedWithdrawal, type Obstacle, putDue, takeUp, withdrawalIn } from "./queue.ts";
-import { Signing } from "./signing.ts";
+import type { RecentBlocks } from "./recent-blocks.ts";
+import { TransactionSigner } from "./transaction-signer.ts";
+import { VaultMover } from "./vault-mover.ts";
 import {
   firstForSigners,
   headIn,
-  type LineOrder,
   laterScripts,
-  lineOrder,
   ownScript,
   type Vault,
+  type VaultCoinOrder,
+  vaultCoinOrder,
   vaultWith,
 } from "./vaults.ts";
+import {
+  advanceLegacyCursor,
+  dueFrom,
+  dueIn,
+  endWithdrawal,
+  type IndexedWithdrawal,
+  type Obstacle,
+  putDue,
+  withdrawalIn,
+} from "./withdrawal-queue.ts";
 
 /** The fee is estimated for confirmation within this many blocks, since payouts are not urgent. */
 const WITHIN_BLOCKS = 6;
@@ -64,20 +80,20 @@ const RETURN_SHOWN_BLOCKS = 144;
 const MAX_FORMER_LARGEST = 4;
 
 export class Payer {
-  readonly #context: Context;
-  readonly #arrivals: Pick<Arrivals, "isSpent">;
+  readonly #context: BridgeContext;
+  readonly #recentBlocks: Pick<RecentBlocks, "isSpent">;
   /** The situation of the last plan. Planning reads all coins, so a plan that led to nothing is not repeated. */
-  #fruitless: string | undefined;
+  #lastFailedPlanKey: string | undefined;
   /** Whether this term has once found none of the coins spent. */
   #hasCheckedCoins = false;
-  readonly #signing: Signing;
-  readonly #mover: Mover | undefined;
+  readonly #signing: TransactionSigner;
+  readonly #mover: VaultMover | undefined;
 
-  constructor(context: Context, arrivals: Pick<Arrivals, "isSpent">) {
+  constructor(context: BridgeContext, recentBlocks: Pick<RecentBlocks, "isSpent">) {
     this.#context = context;
-    this.#arrivals = arrivals;
-    this.#signing = new Signing(context, "signers");
-    this.#mover = context.vaults && new Mover(context, context.vaults.list);
+    this.#recentBlocks = recentBlocks;
+    this.#signing = new TransactionSigner(context, "signers");
+    this.#mover = context.vaults && new VaultMover(context, context.vaults.list);
   }
 
   /** Call this only when all blocks of Bitcoin have been read. */
@@ -104,7 +120,7 @@ export class Payer {
   }
 
   /** What all plans have in common. */
-  #terms(feeRate: number) {
+  #planOptions(feeRate: number) {
     const { script: own, inputSize } = this.#vault as Vault;
     return { own, inputSize, feeRate, maxInputs: this.#context.maxInputs };
   }
@@ -124,13 +140,13 @@ export class Payer {
     return transaction !== undefined;
   }
 
-  async #recordMove(name: string, order: LineOrder, feeRate: number): Promise<Bytes | undefined> {
+  async #recordMove(name: string, order: VaultCoinOrder, feeRate: number): Promise<Bytes | undefined> {
     const move = await this.#mover?.next(order, feeRate);
     if (!move) return undefined;
     this.#context.logger.info("moving coins to the last vault", { coins: move.coins.length, feeRate });
     const draft = new Draft(this.#context.records);
     anchor(draft, order);
-    return this.#keep(draft, name, { ...move, feeRate });
+    return this.#recordSigned(draft, name, { ...move, feeRate });
   }
 
   /** Sends a payout again until it has enough confirmations. */
@@ -140,8 +156,8 @@ export class Payer {
     const coins = spends.map((outpoint) => coinAt(records, outpoint)).filter(isUnspent);
     const hasCoins = coins.length === spends.length;
     const isLate = this.#hasMissedBlocks(name);
-    const isMined = spends.some((outpoint) => this.#arrivals.isSpent(outpoint));
-    const newer = isLate && hasCoins && !isMined ? await this.#hurry(payout, coins) : undefined;
+    const isMined = spends.some((outpoint) => this.#recentBlocks.isSpent(outpoint));
+    const newer = isLate && hasCoins && !isMined ? await this.#speedUp(payout, coins) : undefined;
     const refusal = await bitcoin.send(newer ?? payout.transaction);
     // If the records have the coins, a version of the payout has spent them in a block that still lacks confirmations.
     const isExpected = refusal === undefined || (refusal.includes("missing") && hasCoins);
@@ -168,37 +184,42 @@ export class Payer {
    * Records a transaction with a higher fee in the place of a late payout, and returns it. If none of its withdrawals
    * can afford what Bitcoin asks, others go first. If there are no others, the fee rises by one step.
    */
-  async #hurry(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
+  async #speedUp(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
     const { feeRate } = payout;
     const step = Math.min(Math.max(feeRate * FEE_STEP, feeRate + MIN_INCREMENT), this.#context.maxFeeRate);
     if (step < feeRate + MIN_INCREMENT || !this.#signing.isDue()) return undefined;
     const wanted = await this.#feeRate(step);
-    if (moveIn(readTransaction(payout.transaction))) {
+    if (vaultMoveIn(readTransaction(payout.transaction))) {
       const order = await this.#coinOrder(this.#context.records);
       const moved = this.#mover?.isDue() ? await this.#recordMove(payout.name, order, wanted) : undefined;
       return moved ?? this.#replace(payout, wanted);
     }
     return (
-      (await this.#raise(payout, coins, wanted)) ??
+      (await this.#bumpFee(payout, coins, wanted)) ??
       (await this.#replace(payout, wanted)) ??
-      this.#raise(payout, coins, step)
+      this.#bumpFee(payout, coins, step)
     );
   }
 
   /** A version with the same coins, so only one of the two can be confirmed. Undefined if nobody can afford it. */
-  async #raise(payout: NamedPayout, coins: readonly Coin[], feeRate: number): Promise<Bytes | undefined> {
+  async #bumpFee(payout: NamedPayout, coins: readonly Coin[], feeRate: number): Promise<Bytes | undefined> {
     const { records, logger } = this.#context;
-    const request = { ...this.#terms(feeRate), coins, required: coins.length, maxInputs: coins.length };
-    const mergesFor = payout.numbers.length === 0 ? markerIn(readTransaction(payout.transaction))?.first : undefined;
-    const claims = (mergesFor === undefined ? payout.numbers : [mergesFor])
+    const request = { ...this.#planOptions(feeRate), coins, required: coins.length, maxInputs: coins.length };
+    const consolidatesFor =
+      payout.numbers.length === 0 ? payoutTagIn(readTransaction(payout.transaction))?.first : undefined;
+    const withdrawals = (consolidatesFor === undefined ? payout.numbers : [consolidatesFor])
       .toSorted((a, b) => Number(a - b))
       .flatMap((number) => (dueIn(records, number) && withdrawalIn(records, number)) ?? [])
-      .map((withdrawal) => this.#claimOf(withdrawal));
+      .map((withdrawal) => this.#pendingWithdrawalOf(withdrawal));
     // Signers choose the coins anew. The head is always among them.
-    const anew = this.#vault?.quorum && plan({ ...this.#terms(feeRate), ...(await this.#coinOrder(records)), claims });
+    const anew =
+      this.#vault?.quorum &&
+      planPayout({ ...this.#planOptions(feeRate), ...(await this.#coinOrder(records)), withdrawals });
     const same = () =>
-      mergesFor === undefined ? plan({ ...request, claims }).payout : claims[0] && planMerge(request, claims[0]);
-    const planned = anew ? (anew.payout ?? anew.merge) : same();
+      consolidatesFor === undefined
+        ? planPayout({ ...request, withdrawals }).payout
+        : withdrawals[0] && planConsolidation(request, withdrawals[0]);
+    const planned = anew ? (anew.payout ?? anew.consolidation) : same();
     if (!planned) return undefined;
     logger.info("a payout is not in a block yet: sending it again with a higher fee", { payout: payout.name, feeRate });
     return this.#record(new Draft(records), payout.name, planned, feeRate);
@@ -207,17 +228,17 @@ export class Payer {
   /** A payout for other withdrawals. It spends the same anchor, so only one of the two can be confirmed. */
   async #replace({ name, spends }: NamedPayout, feeRate: number): Promise<Bytes | undefined> {
     const { records, logger } = this.#context;
-    const claims = this.#settledClaims();
-    const situation = `${name} ${situationOf(records, claims, feeRate)}`;
-    if (claims.length === 0 || situation === this.#fruitless) return undefined;
+    const withdrawals = this.#settledWithdrawals();
+    const planKey = `${name} ${planKeyOf(records, withdrawals, feeRate)}`;
+    if (withdrawals.length === 0 || planKey === this.#lastFailedPlanKey) return undefined;
     const without = new Draft(records);
     dropPayout(without, name, spends);
     const order = await this.#coinOrder(without);
-    const { payout, merge, obstacles } = plan({ ...order, ...this.#terms(feeRate), claims });
-    const planned = payout ?? merge;
+    const { payout, consolidation, obstacles } = planPayout({ ...order, ...this.#planOptions(feeRate), withdrawals });
+    const planned = payout ?? consolidation;
     const draft = planned ? without : new Draft(records);
-    for (const claim of claims) this.#noteObstacle(draft, claim, obstacles.get(claim), false);
-    this.#fruitless = planned ? undefined : situation;
+    for (const withdrawal of withdrawals) this.#noteObstacle(draft, withdrawal, obstacles.get(withdrawal), false);
+    this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft).then(() => undefined);
     logger.info("a payout's withdrawals can't afford its fee: others go first", { payout: name, feeRate });
     anchor(draft, order);
@@ -232,24 +253,25 @@ export class Payer {
 
   async #payDue(): Promise<void> {
     const { records, bitcoin } = this.#context;
-    const claims = this.#settledClaims();
-    if (claims.length === 0) return this.#signing.clear().then(() => report(this.#context, "payout", undefined));
+    const withdrawals = this.#settledWithdrawals();
+    if (withdrawals.length === 0) return this.#signing.clear().then(() => report(this.#context, "payout", undefined));
     if (!this.#signing.isDue()) return;
     const feeRate = await this.#feeRate();
-    const situation = situationOf(records, claims, feeRate);
-    if (situation === this.#fruitless) return;
+    const planKey = planKeyOf(records, withdrawals, feeRate);
+    if (planKey === this.#lastFailedPlanKey) return;
     const order = await this.#coinOrder(records);
     const spent = await this.#firstSpent(order);
     if (await this.#awaitsUnknownPayout(order, spent)) return;
-    const { payout, merge, obstacles } = plan({ ...order, ...this.#terms(feeRate), claims });
+    const { payout, consolidation, obstacles } = planPayout({ ...order, ...this.#planOptions(feeRate), withdrawals });
     const last = lastPayout(records);
-    // Merges and payouts take turns, so that neither kind of withdrawal holds up the other.
-    const wasMerge = payoutIn(records, recordNames.payout(last))?.numbers.length === 0;
-    const planned = wasMerge ? (payout ?? merge) : (merge ?? payout);
+    // Consolidations and payouts take turns, so that neither kind of withdrawal holds up the other.
+    const wasConsolidation = payoutIn(records, recordNames.payout(last))?.numbers.length === 0;
+    const planned = wasConsolidation ? (payout ?? consolidation) : (consolidation ?? payout);
     const draft = new Draft(records);
     if (planned) draft.delete(recordNames.bridgeProblem("returned"));
-    for (const claim of claims) this.#noteObstacle(draft, claim, obstacles.get(claim), spent === undefined);
-    this.#fruitless = planned ? undefined : situation;
+    for (const withdrawal of withdrawals)
+      this.#noteObstacle(draft, withdrawal, obstacles.get(withdrawal), spent === undefined);
+    this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft);
     anchor(draft, order);
     const transaction = await this.#record(draft, recordNames.payout(last + 1n), planned, feeRate);
@@ -261,7 +283,7 @@ export class Payer {
    * The oldest withdrawals that may be paid, and are in no payout. Those that could not be paid before take no place from
    * the others.
    */
-  #settledClaims(): readonly Claim[] {
+  #settledWithdrawals(): readonly PendingWithdrawal[] {
     const { records } = this.#context;
     const settled = this.#context.settled() ?? -1n;
     const sent = new Set(pendingPayouts(records).flatMap(({ numbers }) => numbers));
@@ -273,11 +295,11 @@ export class Payer {
       if (!withdrawal.obstacle) freeSlots--;
       due.push(withdrawal);
     }
-    return due.map((withdrawal) => this.#claimOf(withdrawal));
+    return due.map((withdrawal) => this.#pendingWithdrawalOf(withdrawal));
   }
 
   /** A payment to the bridge itself would belong to nobody, so its address counts as none. */
-  #claimOf(withdrawal: IndexedWithdrawal): Claim {
+  #pendingWithdrawalOf(withdrawal: IndexedWithdrawal): PendingWithdrawal {
     const { records, wallet } = this.#context;
     const isOwn = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
     // A payment to a vault that was signed before the coins moved there has lost its head to the move.
@@ -287,15 +309,15 @@ export class Payer {
     return {
       ...withdrawal,
       ...((isCircular || isPassed) && { script: EMPTY }),
-      mergeFees: mergeFeesOf(records, withdrawal),
+      consolidationFees: consolidationFeesOf(records, withdrawal),
     };
   }
 
-  async #coinOrder(records: Records): Promise<LineOrder> {
+  async #coinOrder(records: Records): Promise<VaultCoinOrder> {
     const { wallet, maxInputs, pause } = this.#context;
     const { quorum, script: own } = this.#vault as Vault;
     if (quorum)
-      return lineOrder({ coins: await unspentCoins(records, pause), own, head: headIn(records) }, wallet.script);
+      return vaultCoinOrder({ coins: await unspentCoins(records, pause), own, head: headIn(records) }, wallet.script);
     const order = await anchorsFirst(records, pause);
     const required = Math.min(maxInputs, order.required + MAX_FORMER_LARGEST);
     return { ...(followsEarlierVersion(records) ? withFormerLargest(order, required) : order), left: [] };
@@ -324,7 +346,7 @@ export class Payer {
    * of the two can be confirmed.
    */
   async #awaitsUnknownPayout({ coins, required }: CoinOrder, spent: Coin | undefined): Promise<boolean> {
-    const isMined = spent !== undefined && this.#arrivals.isSpent(spent.outpoint);
+    const isMined = spent !== undefined && this.#recentBlocks.isSpent(spent.outpoint);
     const mayCompete = !spent || (coins.indexOf(spent) < required && !followsEarlierVersion(this.#context.records));
     const problem = `they wait for a transaction that the records lack, as after a restore. It spends ${spent?.outpoint}, and is in no block yet`;
     await report(this.#context, "payout", isMined || mayCompete ? undefined : problem);
@@ -335,10 +357,15 @@ export class Payer {
    * Returns the coins of a withdrawal that can't be paid, unless a transaction for it may still be confirmed. Signers can't
    * know that none may, so they accept a return only for the address.
    */
-  #noteObstacle(draft: Draft, claim: Claim, obstacle: Obstacle | undefined, areCoinsFree: boolean): void {
-    const { number, from, satoshis, to, mergeFees } = claim;
+  #noteObstacle(
+    draft: Draft,
+    withdrawal: PendingWithdrawal,
+    obstacle: Obstacle | undefined,
+    areCoinsFree: boolean,
+  ): void {
+    const { number, from, satoshis, to, consolidationFees } = withdrawal;
     const due = dueIn(draft, number);
-    const mustWait = this.#context.vaults || !areCoinsFree || due?.wasSigned || mergeFees > 0n;
+    const mustWait = this.#context.vaults || !areCoinsFree || due?.wasSigned || consolidationFees > 0n;
     if (obstacle === undefined || (obstacle !== "address" && mustWait)) {
       if (due?.obstacle !== obstacle) putDue(draft, number, { ...due, obstacle });
       return;
@@ -346,46 +373,46 @@ export class Payer {
     this.#context.logger.warn("a withdrawal can't be paid: returning its coins", { number: Number(number), to });
     const gwei = satoshis * GWEI_PER_SATOSHI;
     const credit = draft.addCredit({ origin: origins.returned, to: from, gwei, source: String(number) });
-    end(draft, number, { state: "returned", credit: String(credit) });
-    takeUp(draft, claim);
+    endWithdrawal(draft, number, { state: "returned", credit: String(credit) });
+    advanceLegacyCursor(draft, withdrawal);
     const problem = `number ${number} was returned, because the bridge has fewer coins on Bitcoin than its ${satoshis} satoshis`;
     if (obstacle === "coins") draft.set(...problemChange(draft, "returned", problem));
   }
 
   /** Gets a transaction signed, and records it with the draft. Resolves with undefined if signers refuse. */
-  async #record(draft: Draft, name: string, planned: Planned, feeRate: number): Promise<Bytes | undefined> {
+  async #record(draft: Draft, name: string, planned: PlannedTransaction, feeRate: number): Promise<Bytes | undefined> {
     const kind = planned.outputs.length > 1 ? "payout" : "merge";
-    const numbers = planned.claims.map(({ number }) => Number(number));
+    const numbers = planned.withdrawals.map(({ number }) => Number(number));
     const transaction = await this.#signing.sign(planned, { kind, numbers, feeRate });
-    return transaction && this.#keep(draft, name, { ...planned, transaction, feeRate });
+    return transaction && this.#recordSigned(draft, name, { ...planned, transaction, feeRate });
   }
 
   /** Only a transaction that is recorded may be sent. */
-  async #keep(
+  async #recordSigned(
     draft: Draft,
     name: string,
-    signed: Planned & Pick<NamedPayout, "transaction" | "feeRate">,
+    signed: PlannedTransaction & Pick<NamedPayout, "transaction" | "feeRate">,
   ): Promise<Bytes> {
-    const { claims, coins, outputs, transaction, feeRate } = signed;
-    const height = claims[0]?.height ?? this.#context.rollup.head();
-    const numbers = outputs.length > 1 ? claims.map(({ number }) => number) : [];
+    const { withdrawals, coins, outputs, transaction, feeRate } = signed;
+    const height = withdrawals[0]?.height ?? this.#context.rollup.head();
+    const numbers = outputs.length > 1 ? withdrawals.map(({ number }) => number) : [];
     const spends = coins.map(({ outpoint }) => outpoint);
     draft.set(name, encodePayout({ numbers, height, transaction, spends, feeRate }));
     markPending(draft, name);
-    for (const claim of claims) putDue(draft, claim.number, { wasSigned: true });
-    for (const last of claims.slice(-1)) takeUp(draft, last);
+    for (const withdrawal of withdrawals) putDue(draft, withdrawal.number, { wasSigned: true });
+    for (const last of withdrawals.slice(-1)) advanceLegacyCursor(draft, last);
     await commit(this.#context, draft);
     return transaction;
   }
 }
 
-const situationOf = (records: Records, claims: readonly Claim[], feeRate: number): string =>
-  [heightRead(records), totalsIn(records).held, feeRate, ...claims.map(({ number }) => number)].join();
+const planKeyOf = (records: Records, withdrawals: readonly PendingWithdrawal[], feeRate: number): string =>
+  [heightRead(records), totalsIn(records).held, feeRate, ...withdrawals.map(({ number }) => number)].join();
 
 /** Whether the last payout is an earlier version's. A restore may then have lost another of its payouts. */
 function followsEarlierVersion(records: Records): boolean {
   const last = payoutIn(records, recordNames.payout(lastPayout(records)));
-  return last ? !markerIn(readTransaction(last.transaction)) : records.get(recordNames.bridgeUpgraded) !== undefined;
+  return last ? !payoutTagIn(readTransaction(last.transaction)) : records.get(recordNames.bridgeUpgraded) !== undefined;
 }
 
 /** Whatever replaces a payout must spend the coins that it had to spend. */

@@ -3,16 +3,17 @@
  * matter whether the records have it, another version of it, or nothing: Bitcoin may confirm any version that was ever
  * sent, and a restore loses records. A payment for which there is no withdrawal is a shortfall.
  *
- * A payout is a Bitcoin transaction of the bridge, and a payment one of its outputs to a user. A merge consolidates the
- * bridge's UTXOs. Both carry a marker: the numbers of their withdrawals, in the lock time and a sequence (marker.ts).
+ * A payout is a Bitcoin transaction of the bridge, and a payment one of its outputs to a user. A consolidation combines
+ * the bridge's UTXOs. Both carry a tag: the numbers of their withdrawals, in the lock time and a sequence
+ * (payout-tag.ts).
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type Coin, sumOf } from "./coins.ts";
-import { type Draft, decodeJson, encodeJson, PRESENT } from "./ledger.ts";
-import { fingerprintOf, markerIn } from "./marker.ts";
+import { nextIndexed } from "./cursors.ts";
+import { type Draft, decodeJson, encodeJson, PRESENT } from "./draft.ts";
 import {
   DUST,
   dropPayout,
@@ -23,9 +24,9 @@ import {
   payoutIn,
   pendingPayouts,
 } from "./payout.ts";
+import { fingerprintOf, payoutTagIn } from "./payout-tag.ts";
 import { virtualSize } from "./plan.ts";
-import { nextIndexed } from "./progress.ts";
-import { end, type IndexedWithdrawal, takeUp, withdrawalIn } from "./queue.ts";
+import { advanceLegacyCursor, endWithdrawal, type IndexedWithdrawal, withdrawalIn } from "./withdrawal-queue.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 
 /** The least and the greatest possible value, as decimal numbers. */
@@ -35,21 +36,21 @@ type Range = readonly [string, string];
 export interface Payment {
   /** In hex. */
   readonly script: string;
-  /** What its withdrawal must be worth after the fees of merges, and what number it must have. */
+  /** What its withdrawal must be worth after the fees of consolidations, and what number it must have. */
   readonly satoshis: Range;
   readonly numbers: Range;
-  /** Whether an earlier version has made it. That knows no merges, and may have paid the whole amount. */
+  /** Whether an earlier version has made it. That knows no consolidations, and may have paid the whole amount. */
   readonly isUnmarked?: boolean;
   /** The name of its payout, if it has one. */
   readonly payout?: string;
 }
 
-interface MergeFee {
+interface ConsolidationFee {
   readonly fingerprint: number;
   readonly satoshis: string;
 }
 
-export interface Spending {
+export interface BridgeSpend {
   readonly transaction: BitcoinTransaction;
   /** The bridge's coins among its inputs. */
   readonly spent: readonly Coin[];
@@ -65,7 +66,7 @@ export const rangeOf = (min: bigint, max: bigint): Range => [String(min), String
 const isWithin = (value: bigint, [min, max]: Range): boolean => BigInt(min) <= value && value <= BigInt(max);
 
 /** Records a confirmed transaction that spends the bridge's coins. It takes the place of the payouts that spend them. */
-export function takeSpending(draft: Draft, spending: Spending): void {
+export function applySpend(draft: Draft, spending: BridgeSpend): void {
   const { transaction, spent, height, own } = spending;
   const { id, inputs, outputs, bytes } = transaction;
   const spends = spent.map(({ outpoint }) => outpoint);
@@ -88,27 +89,27 @@ export function takeSpending(draft: Draft, spending: Spending): void {
   const payments = paymentsIn(transaction, fee, own, nextIndexed(draft).number);
   for (const [index, payment] of payments.entries())
     draft.set(recordNames.unmatched(outpointOf({ txid: id, index })), encodeJson({ ...payment, payout: name }));
-  if (payments.length === 0) takeMerge(draft, name, transaction, fee);
+  if (payments.length === 0) applyConsolidation(draft, name, transaction, fee);
   matchPayments(draft);
 }
 
-/** Charges the fee of a confirmed merge to the withdrawal that it names. */
-export function takeMerge(draft: Draft, name: string, transaction: BitcoinTransaction, fee: bigint): void {
-  const marker = markerIn(transaction);
-  if (marker)
-    draft.set(recordNames.mergeFee(marker.first, name), encodeJson({ fingerprint: marker.detail, satoshis: fee }));
+/** Charges the fee of a confirmed consolidation to the withdrawal that it names. */
+export function applyConsolidation(draft: Draft, name: string, transaction: BitcoinTransaction, fee: bigint): void {
+  const tag = payoutTagIn(transaction);
+  if (tag)
+    draft.set(recordNames.consolidationFee(tag.first, name), encodeJson({ fingerprint: tag.detail, satoshis: fee }));
 }
 
-/** Forgets the merge's fee or the waiting payments of a payout that Bitcoin has undone. */
-export function forgetSpending(draft: Draft, { name, transaction: raw }: NamedPayout): void {
+/** Forgets the consolidation's fee or the waiting payments of a payout that Bitcoin has undone. */
+export function undoSpend(draft: Draft, { name, transaction: raw }: NamedPayout): void {
   const transaction = readTransaction(raw);
   for (const index of transaction.outputs.keys())
     draft.delete(recordNames.unmatched(outpointOf({ txid: transaction.id, index })));
-  const marker = markerIn(transaction);
-  if (marker) draft.delete(recordNames.mergeFee(marker.first, name));
+  const tag = payoutTagIn(transaction);
+  if (tag) draft.delete(recordNames.consolidationFee(tag.first, name));
 }
 
-/** A payout without a marker may be for any of the `count` withdrawals so far, but for no later one. */
+/** A payout without a tag may be for any of the `count` withdrawals so far, but for no later one. */
 export function paymentsIn(
   transaction: BitcoinTransaction,
   fee: bigint,
@@ -123,14 +124,14 @@ export function paymentsIn(
   // smaller change to the miners.
   const minShares = change === undefined ? fee - (DUST - 1n) : fee;
   const maxShares = change === DUST ? fee + DUST : fee;
-  const marker = markerIn(transaction);
+  const tag = payoutTagIn(transaction);
   return outputs.map(({ script, value }, index) => ({
     script: toHex(script),
     satoshis: rangeOf(value + (minShares > 0n ? (minShares + size - 1n) / size : 0n), value + maxShares / size),
-    numbers: marker
-      ? rangeOf(marker.first + BigInt(index), marker.first + BigInt(marker.detail + index + 1) - size)
+    numbers: tag
+      ? rangeOf(tag.first + BigInt(index), tag.first + BigInt(tag.detail + index + 1) - size)
       : rangeOf(0n, count - 1n),
-    ...(!marker && { isUnmarked: true }),
+    ...(!tag && { isUnmarked: true }),
   }));
 }
 
@@ -151,8 +152,11 @@ export function matchPayments(draft: Draft): void {
     const withdrawal = withdrawalFor(draft, payment, due);
     if (withdrawal || BigInt(payment.numbers[1]) < count) draft.delete(payment.name);
     if (!withdrawal) continue;
-    end(draft, withdrawal.number, { state: "paid", transaction: payment.name.slice(UNMATCHED.length).slice(0, 64) });
-    takeUp(draft, withdrawal);
+    endWithdrawal(draft, withdrawal.number, {
+      state: "paid",
+      transaction: payment.name.slice(UNMATCHED.length).slice(0, 64),
+    });
+    advanceLegacyCursor(draft, withdrawal);
     draft.totals.owed -= withdrawal.satoshis;
     paidBy.set(payment.payout, [...(paidBy.get(payment.payout) ?? []), withdrawal]);
   }
@@ -183,13 +187,13 @@ export function fits(records: Records, payment: Payment, withdrawal: IndexedWith
   const { script, satoshis, numbers, isUnmarked } = payment;
   if (!isWithin(withdrawal.number, numbers) || script !== toHex(withdrawal.script)) return false;
   if (isUnmarked && isWithin(withdrawal.satoshis, satoshis)) return true;
-  return isWithin(withdrawal.satoshis - mergeFeesOf(records, withdrawal), satoshis);
+  return isWithin(withdrawal.satoshis - consolidationFeesOf(records, withdrawal), satoshis);
 }
 
-/** What the confirmed merges for this withdrawal have cost. It is taken from its payment. */
-export function mergeFeesOf(records: Records, withdrawal: Withdrawal): bigint {
-  const fees = Array.from(records.list(recordNames.mergeFee(withdrawal.number, "")), ([, value]) =>
-    decodeJson<MergeFee>(value),
+/** What the confirmed consolidations for this withdrawal have cost. It is taken from its payment. */
+export function consolidationFeesOf(records: Records, withdrawal: Withdrawal): bigint {
+  const fees = Array.from(records.list(recordNames.consolidationFee(withdrawal.number, "")), ([, value]) =>
+    decodeJson<ConsolidationFee>(value),
   );
   return fees.reduce(
     (sum, fee) => (fee.fingerprint === fingerprintOf(withdrawal) ? sum + BigInt(fee.satoshis) : sum),
@@ -197,11 +201,11 @@ export function mergeFeesOf(records: Records, withdrawal: Withdrawal): bigint {
   );
 }
 
-/** The fees of merges for withdrawals that are still due. The bridge has paid them, and owes that much less. */
+/** The fees of consolidations for withdrawals that are still due. The bridge has paid them, and owes that much less. */
 export function advancedFees(records: Records): bigint {
   const numbers = new Set(Array.from(records.list("merge-fee/"), ([name]) => numberOf(name.split("/", 2).join("/"))));
   return [...numbers].reduce((sum, number) => {
     const due = records.get(recordNames.due(number)) && withdrawalIn(records, number);
-    return due ? sum + mergeFeesOf(records, due) : sum;
+    return due ? sum + consolidationFeesOf(records, due) : sum;
   }, 0n);
 }

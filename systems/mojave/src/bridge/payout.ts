@@ -1,14 +1,14 @@
 /** Stores and loads payouts: the Bitcoin transactions that spend the bridge's coins. */
 import { type Bytes, decodeRlp, encodeRlp, fromInteger, toInteger } from "@coracle/evm";
 import { Address, type NETWORK, OutScript } from "@scure/btc-signer";
-import { decodeTrail } from "../bitcoin/follow.ts";
+import { decodeLocator } from "../bitcoin/follow.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinAt, isUnspent, oldestOf, putCoin } from "./coins.ts";
-import type { Draft } from "./ledger.ts";
+import type { Draft } from "./draft.ts";
 
 export interface Payout {
-  /** The numbers of the withdrawals that it pays. A merge of coins has none. */
+  /** The numbers of the withdrawals that it pays. A consolidation has none. */
   readonly numbers: readonly bigint[];
   /** The height of the rollup's block that contains the first of them. */
   readonly height: bigint;
@@ -69,8 +69,8 @@ export const PENDING = recordNames.pending("");
 
 /** The height of the last block of Bitcoin that the bridge has read. */
 export function heightRead(records: Records): number {
-  const trail = records.get(recordNames.bridgeTrail);
-  return trail ? decodeTrail(trail)[0].height : 0;
+  const locator = records.get(recordNames.bridgeLocator);
+  return locator ? decodeLocator(locator)[0].height : 0;
 }
 
 export const markPending = (draft: Draft, name: string): void =>

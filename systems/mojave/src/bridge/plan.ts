@@ -1,22 +1,22 @@
 /**
  * Plans the bridge's next Bitcoin transaction, with coin selection and fee: it pays withdrawals, or consolidates UTXOs
- * (a "merge") for one that needs too many inputs. Pure.
+ * for one that needs too many inputs. Pure.
  */
 import { type Bytes, toHex } from "@coracle/evm";
 import type { BitcoinOutput } from "../bitcoin/block.ts";
 import { type Coin, type CoinOrder, sumOf } from "./coins.ts";
-import { fingerprintOf, type Marker } from "./marker.ts";
 import { DUST } from "./payout.ts";
-import type { IndexedWithdrawal, Obstacle } from "./queue.ts";
+import { fingerprintOf, type PayoutTag } from "./payout-tag.ts";
+import type { IndexedWithdrawal, Obstacle } from "./withdrawal-queue.ts";
 
-export interface Claim extends IndexedWithdrawal {
-  /** What merges for it have cost so far, in satoshis. */
-  readonly mergeFees: bigint;
+export interface PendingWithdrawal extends IndexedWithdrawal {
+  /** What consolidations for it have cost so far, in satoshis. */
+  readonly consolidationFees: bigint;
 }
 
 export interface PlanRequest extends CoinOrder {
   /** In the order of their numbers. */
-  readonly claims: readonly Claim[];
+  readonly withdrawals: readonly PendingWithdrawal[];
   /** The script that pays the bridge. */
   readonly own: Bytes;
   /** In satoshis per virtual byte. */
@@ -27,23 +27,23 @@ export interface PlanRequest extends CoinOrder {
 }
 
 /** A transaction without its signatures. */
-export interface Unsigned {
+export interface UnsignedTransaction {
   readonly coins: readonly Coin[];
   readonly outputs: readonly BitcoinOutput[];
-  readonly marker: Marker;
+  readonly tag: PayoutTag;
 }
 
-export interface Planned extends Unsigned {
-  /** The withdrawals that it pays, or the one for which it merges coins. */
-  readonly claims: readonly Claim[];
+export interface PlannedTransaction extends UnsignedTransaction {
+  /** The withdrawals that it pays, or the one for which it consolidates coins. */
+  readonly withdrawals: readonly PendingWithdrawal[];
 }
 
 /** Withdrawals that the plan does not name are left for the next one. */
-export interface Plan {
-  readonly payout: Planned | undefined;
+export interface PayoutPlan {
+  readonly payout: PlannedTransaction | undefined;
   /** For the oldest withdrawal that needs more coins than one transaction takes. */
-  readonly merge: Planned | undefined;
-  readonly obstacles: ReadonlyMap<Claim, Obstacle>;
+  readonly consolidation: PlannedTransaction | undefined;
+  readonly obstacles: ReadonlyMap<PendingWithdrawal, Obstacle>;
 }
 
 /** With all its payments, a payout then weighs a third of the 400,000 units that Bitcoin's nodes relay. */
@@ -59,66 +59,75 @@ export const KEY_INPUT_SIZE: number = SIZES.input;
 export const virtualSize = (inputs: number, outputs: readonly { readonly script: Bytes }[]): number =>
   outputs.reduce((sum, { script }) => sum + SIZES.output + script.length, SIZES.frame + SIZES.input * inputs);
 
-const worthOf = ({ satoshis, mergeFees }: Claim): bigint => satoshis - mergeFees;
+const worthOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 
 /** A payment tells its withdrawal's script, and its amount to within `DUST`. `offset` gives the neighbouring amounts. */
-const likenessOf = (claim: Claim, offset = 0n): string =>
-  `${toHex(claim.script)}/${worthOf(claim) / (DUST + 1n) + offset}`;
+const matchKeyOf = (withdrawal: PendingWithdrawal, offset = 0n): string =>
+  `${toHex(withdrawal.script)}/${worthOf(withdrawal) / (DUST + 1n) + offset}`;
 
-export function plan(request: PlanRequest): Plan {
-  const prices = new Prices(request);
-  const obstacles = new Map<Claim, Obstacle>();
-  let merge: Planned | undefined;
-  let batch: Batch | undefined;
+export function planPayout(request: PlanRequest): PayoutPlan {
+  const selector = new CoinSelector(request);
+  const obstacles = new Map<PendingWithdrawal, Obstacle>();
+  let consolidation: PlannedTransaction | undefined;
+  let batch: PayoutBatch | undefined;
   // A payment is read as that of the first withdrawal in the payout's range which it fits. So none may pass a like one.
   const passedOver = new Set<string>();
-  for (const claim of request.claims) {
-    const alone = claim.script.length > 0 ? prices.of([claim]) : undefined;
-    if (!alone) obstacles.set(claim, claim.script.length > 0 ? "coins" : "address");
+  for (const withdrawal of request.withdrawals) {
+    const alone = withdrawal.script.length > 0 ? selector.of([withdrawal]) : undefined;
+    if (!alone) obstacles.set(withdrawal, withdrawal.script.length > 0 ? "coins" : "address");
     else if (alone.inputs > request.maxInputs) {
-      const own = prices.canMerge(claim, alone) ? prices.merge(claim) : undefined;
-      if (!own) obstacles.set(claim, "fee");
-      merge ??= own;
-    } else if (alone.share > worthOf(claim) - DUST) obstacles.set(claim, "fee");
-    else if (![-1n, 0n, 1n].some((offset) => passedOver.has(likenessOf(claim, offset))))
-      batch = joined(batch, claim, alone, prices) ?? batch;
-    if (batch && batch.claims.at(-1) !== claim) passedOver.add(likenessOf(claim));
+      const own = selector.canConsolidate(withdrawal, alone) ? selector.consolidation(withdrawal) : undefined;
+      if (!own) obstacles.set(withdrawal, "fee");
+      consolidation ??= own;
+    } else if (alone.share > worthOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
+    else if (![-1n, 0n, 1n].some((offset) => passedOver.has(matchKeyOf(withdrawal, offset))))
+      batch = joined(batch, withdrawal, alone, selector) ?? batch;
+    if (batch && batch.withdrawals.at(-1) !== withdrawal) passedOver.add(matchKeyOf(withdrawal));
   }
-  return { payout: batch && prices.payout(batch), merge, obstacles };
+  return { payout: batch && selector.payout(batch), consolidation, obstacles };
 }
 
-/** A merge of all these coins, for a withdrawal that can still afford it. */
-export const planMerge = (request: Omit<PlanRequest, "claims">, claim: Claim): Planned | undefined =>
-  new Prices(request).merge(claim);
+/** A consolidation of all these coins, for a withdrawal that can still afford it. */
+export const planConsolidation = (
+  request: Omit<PlanRequest, "withdrawals">,
+  withdrawal: PendingWithdrawal,
+): PlannedTransaction | undefined => new CoinSelector(request).consolidation(withdrawal);
 
-interface Price {
+interface CoinSelection {
   readonly inputs: number;
   /** What is taken from each payment. */
   readonly share: bigint;
   readonly change: bigint;
 }
 
-interface Batch extends Price {
-  readonly claims: readonly Claim[];
+interface PayoutBatch extends CoinSelection {
+  readonly withdrawals: readonly PendingWithdrawal[];
   /** The highest share that all of them accept. */
   readonly maxShare: bigint;
 }
 
 /** Shares are equal, so a small withdrawal stays out of a payout in which it would pay for the coins of a large one. */
-function joined(batch: Batch | undefined, claim: Claim, alone: Price, prices: Prices): Batch | undefined {
-  const claims = [...(batch?.claims ?? []), claim];
-  const limits = [2n * alone.share, worthOf(claim) - DUST, ...(batch ? [batch.maxShare] : [])];
+function joined(
+  batch: PayoutBatch | undefined,
+  withdrawal: PendingWithdrawal,
+  alone: CoinSelection,
+  selector: CoinSelector,
+): PayoutBatch | undefined {
+  const withdrawals = [...(batch?.withdrawals ?? []), withdrawal];
+  const limits = [2n * alone.share, worthOf(withdrawal) - DUST, ...(batch ? [batch.maxShare] : [])];
   const maxShare = limits.reduce((a, b) => (a < b ? a : b));
-  const price = claims.length <= MAX_PAYMENTS ? prices.of(claims) : undefined;
-  return price && prices.fits(price) && price.share <= maxShare ? { ...price, claims, maxShare } : undefined;
+  const selection = withdrawals.length <= MAX_PAYMENTS ? selector.of(withdrawals) : undefined;
+  return selection && selector.fits(selection) && selection.share <= maxShare
+    ? { ...selection, withdrawals, maxShare }
+    : undefined;
 }
 
-class Prices {
-  readonly #request: Omit<PlanRequest, "claims">;
+class CoinSelector {
+  readonly #request: Omit<PlanRequest, "withdrawals">;
   /** The sum of the first n coins, at index n. */
   readonly #sums = [0n];
 
-  constructor(request: Omit<PlanRequest, "claims">) {
+  constructor(request: Omit<PlanRequest, "withdrawals">) {
     this.#request = request;
     for (const { satoshis } of request.coins) this.#sums.push((this.#sums.at(-1) as bigint) + satoshis);
   }
@@ -127,48 +136,56 @@ class Prices {
    * Undefined if the bridge has too few coins. There is always change, for the next payout to spend. If too little is
    * left for that, the payments fill it up.
    */
-  of(claims: readonly Claim[]): Price | undefined {
-    const amount = claims.reduce((sum, claim) => sum + worthOf(claim), 0n);
+  of(withdrawals: readonly PendingWithdrawal[]): CoinSelection | undefined {
+    const amount = withdrawals.reduce((sum, withdrawal) => sum + worthOf(withdrawal), 0n);
     const inputs = this.#inputsFor(amount + DUST);
     const rest = (this.#sums[inputs] as bigint) - amount;
     if (rest < 0n) return undefined;
     const change = rest < DUST ? DUST : rest;
-    const count = BigInt(claims.length);
-    return { inputs, change, share: (this.#fee(inputs, claims) + change - rest + count - 1n) / count };
+    const count = BigInt(withdrawals.length);
+    return { inputs, change, share: (this.#fee(inputs, withdrawals) + change - rest + count - 1n) / count };
   }
 
-  fits({ inputs }: Price): boolean {
+  fits({ inputs }: CoinSelection): boolean {
     return inputs <= this.#request.maxInputs;
   }
 
-  /** Merges can't be taken back, so one is made only if all fees to come leave half of the withdrawal. */
-  canMerge(claim: Claim, { inputs, share }: Price): boolean {
-    const merges = BigInt(Math.ceil(inputs / (this.#request.maxInputs - 1)));
-    return 2n * (merges * this.#fee(1, []) + share) <= worthOf(claim);
+  /** Consolidations can't be taken back, so one is made only if all fees to come leave half of the withdrawal. */
+  canConsolidate(withdrawal: PendingWithdrawal, { inputs, share }: CoinSelection): boolean {
+    const consolidations = BigInt(Math.ceil(inputs / (this.#request.maxInputs - 1)));
+    return 2n * (consolidations * this.#fee(1, []) + share) <= worthOf(withdrawal);
   }
 
-  merge(claim: Claim): Planned | undefined {
+  consolidation(withdrawal: PendingWithdrawal): PlannedTransaction | undefined {
     const coins = this.#request.coins.slice(0, this.#request.maxInputs);
     const fee = this.#fee(coins.length, []);
-    if (2n * fee > worthOf(claim) || sumOf(coins) - fee < DUST) return undefined;
+    if (2n * fee > worthOf(withdrawal) || sumOf(coins) - fee < DUST) return undefined;
     const outputs = [{ script: this.#request.own, value: sumOf(coins) - fee }];
-    return { claims: [claim], coins, outputs, marker: { first: claim.number, detail: fingerprintOf(claim) } };
-  }
-
-  payout({ claims, inputs, share, change }: Batch): Planned {
-    const [first, last] = [claims[0], claims.at(-1)] as [Claim, Claim];
-    const payments = claims.map((claim) => ({ script: claim.script, value: worthOf(claim) - share }));
     return {
-      claims,
-      coins: this.#request.coins.slice(0, inputs),
-      outputs: [...payments, { script: this.#request.own, value: change }],
-      marker: { first: first.number, detail: Number(last.number - first.number) },
+      withdrawals: [withdrawal],
+      coins,
+      outputs,
+      tag: { first: withdrawal.number, detail: fingerprintOf(withdrawal) },
     };
   }
 
-  #fee(inputs: number, claims: readonly Claim[]): bigint {
+  payout({ withdrawals, inputs, share, change }: PayoutBatch): PlannedTransaction {
+    const [first, last] = [withdrawals[0], withdrawals.at(-1)] as [PendingWithdrawal, PendingWithdrawal];
+    const payments = withdrawals.map((withdrawal) => ({
+      script: withdrawal.script,
+      value: worthOf(withdrawal) - share,
+    }));
+    return {
+      withdrawals,
+      coins: this.#request.coins.slice(0, inputs),
+      outputs: [...payments, { script: this.#request.own, value: change }],
+      tag: { first: first.number, detail: Number(last.number - first.number) },
+    };
+  }
+
+  #fee(inputs: number, withdrawals: readonly PendingWithdrawal[]): bigint {
     const { own, feeRate, inputSize = KEY_INPUT_SIZE } = this.#request;
-    return BigInt(Math.ceil((virtualSize(0, [...claims, { script: own }]) + inputs * inputSize) * feeRate));
+    return BigInt(Math.ceil((virtualSize(0, [...withdrawals, { script: own }]) + inputs * inputSize) * feeRate));
   }
 
   /** How many coins it takes to have this amount; all of them if they are too few. */

@@ -1,8 +1,8 @@
 /** What is wrong with the bridge. The leader records it, so that every sequencer's status shows it. */
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
-import type { Context } from "./context.ts";
-import { decodeJson, encodeJson } from "./ledger.ts";
+import type { BridgeContext } from "./context.ts";
+import { decodeJson, encodeJson } from "./draft.ts";
 import { heightRead } from "./payout.ts";
 
 /** There is at most one problem of each kind. The value is the word with which its text begins. */
@@ -52,7 +52,7 @@ export const problemChange = (records: Records, kind: ProblemKind, text: string)
 
 /** Records a problem, or with undefined its end, unless the records say so already. */
 export async function report(
-  { records, record, logger }: Pick<Context, "records" | "record" | "logger">,
+  { records, record, logger }: Pick<BridgeContext, "records" | "record" | "logger">,
   kind: ProblemKind,
   text: string | undefined,
 ): Promise<void> {

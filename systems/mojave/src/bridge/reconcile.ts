@@ -14,10 +14,11 @@ import { decodeCredit, GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { FINAL_AFTER } from "./coins.ts";
-import { type Context, commit } from "./context.ts";
-import type { SeenDeposit } from "./deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause, PRESENT, walk } from "./ledger.ts";
-import { fits, forgetSpending, type Payment, paymentsIn } from "./payments.ts";
+import { type BridgeContext, commit } from "./context.ts";
+import { nextIndexed } from "./cursors.ts";
+import type { UncreditedDeposit } from "./deposits.ts";
+import { Draft, decodeJson, encodeJson, type Pause, PRESENT, walk } from "./draft.ts";
+import { fits, type Payment, paymentsIn, undoSpend } from "./payments.ts";
 import {
   decodePayout,
   dropPayout,
@@ -29,12 +30,11 @@ import {
   PAYOUTS_AT_ONCE,
   payoutIn,
 } from "./payout.ts";
-import { nextIndexed } from "./progress.ts";
-import { type Ending, type IndexedWithdrawal, reopen, withdrawalIn } from "./queue.ts";
+import { type IndexedWithdrawal, reopenWithdrawal, type WithdrawalOutcome, withdrawalIn } from "./withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 /** The record of a transaction that spends the bridge's coins. */
-export interface FoundSpending {
+export interface RescannedSpend {
   readonly height: number;
   /** In satoshis. */
   readonly fee: string;
@@ -42,7 +42,7 @@ export interface FoundSpending {
   readonly raw: string;
 }
 
-interface Spending {
+interface ConfirmedSpend {
   readonly id: string;
   readonly height: number;
   /** Those that have no withdrawal yet. */
@@ -51,7 +51,7 @@ interface Spending {
   payout?: string;
 }
 
-interface Paid extends IndexedWithdrawal {
+interface PaidWithdrawal extends IndexedWithdrawal {
   /** The transaction that the records name for it. */
   readonly transaction: string | undefined;
 }
@@ -59,20 +59,20 @@ interface Paid extends IndexedWithdrawal {
 const MAX_CHANGES = 2_000;
 
 /** Safe to interrupt: only the last write, which ends the rescan, changes what is due or owed. */
-export const reconcile = (context: Context): Promise<void> => new Reconciliation(context).run();
+export const reconcile = (context: BridgeContext): Promise<void> => new Reconciliation(context).run();
 
 class Reconciliation {
-  readonly #context: Context;
+  readonly #context: BridgeContext;
   readonly #source: { readonly records: Records; readonly pause: Pause };
   /** Changes that are true by themselves, and are written in parts. */
   readonly #facts: Draft;
   readonly #draft: Draft;
   /** By `partiesOf`. */
-  readonly #spendings = new Map<string, Spending>();
+  readonly #spendings = new Map<string, ConfirmedSpend>();
   /** The withdrawals that count as paid, and have no payment so far. */
-  readonly #unproven = new Map<bigint, Paid>();
+  readonly #unproven = new Map<bigint, PaidWithdrawal>();
 
-  constructor(context: Context) {
+  constructor(context: BridgeContext) {
     const { records, record } = context;
     this.#context = context;
     this.#facts = new Draft(records);
@@ -92,14 +92,14 @@ class Reconciliation {
     for (const payout of undone) this.#undo(payout);
     for (const number of this.#unproven.keys()) {
       logger.warn("Bitcoin has no payment for a withdrawal that counted as paid", { number: Number(number) });
-      reopen(draft, number);
+      reopenWithdrawal(draft, number);
     }
-    draft.delete(recordNames.rescanTrail);
+    draft.delete(recordNames.rescanLocator);
     if (this.#facts.size > 0) await record(this.#facts.takePart());
     await commit(this.#context, draft);
   }
 
-  /** Resolves with the sum of all deposits, as `takeDeposit` and `undoDeposit` count it. */
+  /** Resolves with the sum of all deposits, as `applyDeposit` and `undoDeposit` count it. */
   async #takeDeposits(): Promise<bigint> {
     const [facts, source] = [this.#facts, this.#source];
     const isFound = (id: string) => facts.get(recordNames.rescanned("deposit", id)) !== undefined;
@@ -113,7 +113,7 @@ class Reconciliation {
     });
     await walk(source, recordNames.uncredited("unnamed", ""), (name) => isFound(idIn(name)) || facts.delete(name));
     await walk(source, recordNames.rescanned("deposit", ""), (name, value) => {
-      const { to, satoshis } = decodeJson<SeenDeposit>(value);
+      const { to, satoshis } = decodeJson<UncreditedDeposit>(value);
       if (to !== "") return;
       sum += BigInt(satoshis);
       facts.set(recordNames.uncredited("unnamed", idIn(name)), value);
@@ -125,10 +125,10 @@ class Reconciliation {
   async #readPaid(): Promise<bigint | undefined> {
     let [sum, isWhole] = [0n, true];
     await walk(this.#source, "ended/", (name, value) => {
-      const ending = decodeJson<Ending>(value);
-      if (ending.state !== "paid") return;
+      const outcome = decodeJson<WithdrawalOutcome>(value);
+      if (outcome.state !== "paid") return;
       const withdrawal = withdrawalIn(this.#draft, numberOf(name));
-      if (withdrawal) this.#unproven.set(withdrawal.number, { ...withdrawal, transaction: ending.transaction });
+      if (withdrawal) this.#unproven.set(withdrawal.number, { ...withdrawal, transaction: outcome.transaction });
       else isWhole = false;
       sum += withdrawal?.satoshis ?? 0n;
     });
@@ -138,7 +138,7 @@ class Reconciliation {
   #readSpendings(): Promise<void> {
     const { records, wallet } = this.#context;
     const read = (_: string, value: Bytes) => {
-      const { height, fee, raw } = decodeJson<FoundSpending>(value);
+      const { height, fee, raw } = decodeJson<RescannedSpend>(value);
       const transaction = readTransaction(Buffer.from(raw, "base64"));
       const payments = [...paymentsIn(transaction, BigInt(fee), wallet.script, nextIndexed(records).number)];
       this.#spendings.set(partiesOf(transaction), { id: transaction.id, height, payments });
@@ -192,17 +192,20 @@ class Reconciliation {
       }
   }
 
-  #prove({ number }: Paid, { id, payments }: Spending, payment: Payment | undefined): void {
+  #prove({ number }: PaidWithdrawal, { id, payments }: ConfirmedSpend, payment: Payment | undefined): void {
     if (payment) payments.splice(payments.indexOf(payment), 1);
     this.#unproven.delete(number);
-    this.#facts.set(recordNames.ended(number), encodeJson({ state: "paid", transaction: id } satisfies Ending));
+    this.#facts.set(
+      recordNames.ended(number),
+      encodeJson({ state: "paid", transaction: id } satisfies WithdrawalOutcome),
+    );
   }
 
   /** By its payout, a withdrawal becomes due again if Bitcoin undoes the transaction later. */
-  #addToPayout({ number, height }: Paid, spending: Spending): void {
+  #addToPayout({ number, height }: PaidWithdrawal, spending: ConfirmedSpend): void {
     const draft = this.#draft;
     spending.payout ??= recordNames.payout(lastPayout(draft) + 1n);
-    const { raw } = decodeJson<FoundSpending>(draft.get(recordNames.rescanned("spending", spending.id)) as Bytes);
+    const { raw } = decodeJson<RescannedSpend>(draft.get(recordNames.rescanned("spending", spending.id)) as Bytes);
     const transaction = Buffer.from(raw, "base64");
     const spends = readTransaction(transaction).inputs.map(outpointOf);
     const payout = payoutIn(draft, spending.payout) ?? { numbers: [], height, transaction, spends, feeRate: 0 };
@@ -227,7 +230,7 @@ class Reconciliation {
     const { name, numbers, spends, transaction } = payout;
     const draft = this.#draft;
     const isConfirmed = draft.get(recordNames.rescanned("spending", readTransaction(transaction).id)) !== undefined;
-    if (!isConfirmed) forgetSpending(draft, payout);
+    if (!isConfirmed) undoSpend(draft, payout);
     const isDue = numbers.length > 0 && numbers.every((number) => this.#unproven.has(number));
     if (isDue && !isConfirmed) markPending(draft, name);
     else dropPayout(draft, name, spends);

@@ -8,57 +8,57 @@
 import type { Bytes } from "@coracle/evm";
 import { type BitcoinBlock, outpointOf, timeOf } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
-import { decodeTrail, encodeTrail, nextBlocks, type Source } from "../bitcoin/follow.ts";
+import { type BlockSource, decodeLocator, encodeLocator, nextBlocks } from "../bitcoin/follow.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { sumOf } from "./coins.ts";
-import { type Context, commit } from "./context.ts";
-import { encodeSeen, receivedIn } from "./deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause, walk } from "./ledger.ts";
-import { visitBlock } from "./reading.ts";
-import { type FoundSpending, reconcile } from "./reconcile.ts";
+import { visitBlock } from "./connect-block.ts";
+import { type BridgeContext, commit } from "./context.ts";
+import { encodeUncredited, receivedIn } from "./deposits.ts";
+import { Draft, decodeJson, encodeJson, type Pause, walk } from "./draft.ts";
+import { type RescannedSpend, reconcile } from "./reconcile.ts";
 
 const FOUND = "rescanned-";
 const BLOCKS_AT_ONCE = 8;
 const DELETED_AT_ONCE = 2_000;
 
-export const isRescanning = (records: Records): boolean => records.get(recordNames.rescanTrail) !== undefined;
+export const isRescanning = (records: Records): boolean => records.get(recordNames.rescanLocator) !== undefined;
 
 /** Orders a rescan, unless one is under way or the bridge has never read Bitcoin. */
 export async function beginRescan(draft: Draft, pause: Pause): Promise<void> {
-  const trail = draft.get(recordNames.bridgeTrail);
-  if (!trail || isRescanning(draft)) return;
+  const locator = draft.get(recordNames.bridgeLocator);
+  if (!locator || isRescanning(draft)) return;
   await forgetAbove(draft, -1, pause);
-  draft.set(recordNames.rescanTrail, encodeTrail([decodeTrail(trail).at(-1) as BlockRef]));
+  draft.set(recordNames.rescanLocator, encodeLocator([decodeLocator(locator).at(-1) as BlockRef]));
 }
 
 /** Does the next step towards `read`, the last block that the bridge has read. Resolves with false if there is none. */
-export async function rescan(context: Context, bitcoin: Source, read: BlockRef): Promise<boolean> {
+export async function rescan(context: BridgeContext, bitcoin: BlockSource, read: BlockRef): Promise<boolean> {
   const { records, record, wallet, pause } = context;
-  const found = records.get(recordNames.rescanTrail);
+  const found = records.get(recordNames.rescanLocator);
   if (!found) {
     const left = [...records.list(FOUND, { limit: DELETED_AT_ONCE })];
     if (left.length > 0) await record(left.map(([name]) => [name, undefined]));
     return left.length > 0;
   }
-  const known = decodeTrail(found);
+  const known = decodeLocator(found);
   if (known[0].hash === read.hash) {
     await reconcile(context);
     return true;
   }
   const count = Math.min(BLOCKS_AT_ONCE, read.height - known[0].height);
-  const { undoneAbove, blocks, trail } = await nextBlocks(bitcoin, known, count);
+  const { undoneAbove, blocks, locator } = await nextBlocks(bitcoin, known, count);
   if (undoneAbove === undefined && blocks.length === 0) return false;
   const draft = new Draft(records);
   if (undoneAbove !== undefined) await forgetAbove(draft, undoneAbove, pause);
-  for (const block of blocks) await takeBlock(draft, block, wallet.script, pause);
-  draft.set(recordNames.rescanTrail, encodeTrail(trail));
+  for (const block of blocks) await connectBlock(draft, block, wallet.script, pause);
+  draft.set(recordNames.rescanLocator, encodeLocator(locator));
   await commit(context, draft);
   return true;
 }
 
 /** Spent coins are kept, so that all records of a rescan are undone by their height alone. */
-function takeBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause): Promise<void> {
+function connectBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
   return visitBlock(block, pause, (transaction) => {
     const { id, inputs, outputs, bytes } = transaction;
@@ -70,11 +70,11 @@ function takeBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause):
     for (const { outpoint, satoshis } of received)
       draft.set(recordNames.rescanned("coin", outpoint), encodeJson({ height, satoshis }));
     if (spent.length === 0 && received.length > 0) {
-      const seen = encodeSeen(transaction, sumOf(received), { height, time: timeOf(block) });
+      const seen = encodeUncredited(transaction, sumOf(received), { height, time: timeOf(block) });
       draft.set(recordNames.rescanned("deposit", id), seen);
     } else if (spent.length === inputs.length) {
       const fee = String(outputs.reduce((rest, { value }) => rest - value, sumOf(spent)));
-      const spending: FoundSpending = { height, fee, raw: Buffer.from(bytes).toString("base64") };
+      const spending: RescannedSpend = { height, fee, raw: Buffer.from(bytes).toString("base64") };
       draft.set(recordNames.rescanned("spending", id), encodeJson(spending));
     }
   });

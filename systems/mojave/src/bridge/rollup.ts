@@ -1,10 +1,10 @@
 /** What the bridge needs to know of the rollup's chain. */
 import { type Bytes, type Chain, mayContain, toHex } from "@coracle/evm";
 import { firstHeight } from "../records/first-height.ts";
-import { withdrawalCount } from "./progress.ts";
+import { withdrawalCount } from "./cursors.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
 
-export interface MadeWithdrawal extends Withdrawal {
+export interface IncludedWithdrawal extends Withdrawal {
   /** The height of its block, and that block's time in seconds since 1970. */
   readonly height: bigint;
   readonly time: number;
@@ -12,7 +12,7 @@ export interface MadeWithdrawal extends Withdrawal {
   readonly hash: string;
 }
 
-export interface Rollup {
+export interface RollupView {
   /** The height of the newest block. */
   head(): bigint;
   /** The time of the oldest block after the genesis, in seconds since 1970. Now, if there is none. */
@@ -20,12 +20,12 @@ export interface Rollup {
   /** The number of withdrawals up to the newest block. */
   count(): bigint;
   /** Empty if the block was deleted. */
-  withdrawalsAt(height: bigint): readonly MadeWithdrawal[];
+  withdrawalsAt(height: bigint): readonly IncludedWithdrawal[];
   /** The height of the block that contains this transaction. */
   heightOf(hash: Bytes): bigint | undefined;
 }
 
-export const rollupOf = (chain: Pick<Chain, "head" | "state" | "reader">): Rollup => ({
+export const rollupOf = (chain: Pick<Chain, "head" | "state" | "reader">): RollupView => ({
   head: () => chain.head.number,
   oldestTime() {
     const block = chain.reader.hashAt(firstHeight(chain));

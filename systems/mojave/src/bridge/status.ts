@@ -5,8 +5,8 @@ import { freeCredit, nextCredit } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinsIn, sumOf } from "./coins.ts";
+import { totalsIn } from "./draft.ts";
 import { bridgeHealth, countWithdrawals } from "./health.ts";
-import { totalsIn } from "./ledger.ts";
 import { lastPayout } from "./payout.ts";
 import { problemsIn } from "./problems.ts";
 import { rollupOf } from "./rollup.ts";
@@ -23,7 +23,7 @@ export interface BridgeStatus extends BridgeHealth {
   readonly creditsWaiting: number;
   /** The contract for withdrawals. */
   readonly withdrawals: string;
-  /** The number of transactions on Bitcoin that pay withdrawals, or merge coins for them. */
+  /** The number of transactions on Bitcoin that pay withdrawals, or consolidate coins for them. */
   readonly payouts: number;
   /** Withdrawals that are neither paid with enough confirmations nor returned. */
   readonly withdrawalsWaiting: number;

@@ -8,13 +8,13 @@ import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/commi
 import { onSameChain } from "../settlement/same-chain.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { Bridge } from "./bridge.ts";
-import { type Backing, requireFit } from "./fitness.ts";
 import { MAX_INPUTS } from "./plan.ts";
+import { type BackingOptions, requirePreconditions } from "./preconditions.ts";
 import { rollupOf } from "./rollup.ts";
 import type { Vaults } from "./vaults.ts";
 import { openWallet } from "./wallet.ts";
 
-export interface BridgeOptions extends Backing {
+export interface BridgeOptions extends BackingOptions {
   readonly bitcoin: Bitcoin;
   /** The number of confirmations on Bitcoin after which a payment counts, unless nodes check for more. Default: 6. */
   readonly confirmations?: number;
@@ -34,11 +34,11 @@ export interface BridgeOptions extends Backing {
   /** Whether a sequencer of the first version follows, and could take over. Default: none does. */
   readonly hasOlderStandby?: () => boolean;
   /** Called before each round, with the name of Bitcoin's chain. Resolves with the same object while nothing changes. */
-  readonly custody?: (term: Term, chain: string) => Promise<Held | undefined>;
+  readonly custody?: (term: Term, chain: string) => Promise<CustodyConfig | undefined>;
 }
 
 /** What is different if signers hold the coins, or are to. */
-export interface Held {
+export interface CustodyConfig {
   readonly vaults: Vaults;
   readonly maxInputs: number;
   readonly startHeight: number;
@@ -60,26 +60,26 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
     );
     const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();
-    await requireFit(term, chain, options);
+    await requirePreconditions(term, chain, options);
     const pause = () => setImmediate(undefined, { signal });
     const wallet = openWallet(term.key, chain, pause);
-    const open = (held: Held | undefined) =>
+    const open = (custody: CustodyConfig | undefined) =>
       new Bridge({
         ...{ records, record, logger, bitcoin, pause, confirmations, maxFeeRate, maxInputs, startHeight },
         rollup: rollupOf(term.chain),
-        wallet: { ...wallet, ...held?.vaults.list[0] },
+        wallet: { ...wallet, ...custody?.vaults.list[0] },
         settled: () => settled(records),
         hasOlderStandby: options.hasOlderStandby,
-        ...held,
+        ...custody,
       });
     try {
-      let current: { readonly held: Held | undefined; readonly bridge: Bridge } | undefined;
+      let current: { readonly custody: CustodyConfig | undefined; readonly bridge: Bridge } | undefined;
       while (!signal.aborted) {
-        const held = await options.custody?.(term, chain);
-        if (!current || current.held !== held) current = { held, bridge: open(held) };
+        const custody = await options.custody?.(term, chain);
+        if (!current || current.custody !== custody) current = { custody, bridge: open(custody) };
         if (await current.bridge.round()) continue;
         onWorking?.();
-        await term.news(everyMs);
+        await term.nextChange(everyMs);
       }
     } catch (error) {
       if (!signal.aborted) throw error;

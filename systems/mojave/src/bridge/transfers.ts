@@ -7,18 +7,18 @@ import { creditIn, nextCredit, WEI_PER_SATOSHI } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { settledHeight } from "../settlement/status.ts";
-import { creditOfDeposit, seenDeposit } from "./deposits.ts";
-import { lateDeposit } from "./late.ts";
-import { totalsIn } from "./ledger.ts";
-import { markerIn } from "./marker.ts";
+import { nextIndexed } from "./cursors.ts";
+import { creditOfDeposit, uncreditedDeposit } from "./deposits.ts";
+import { totalsIn } from "./draft.ts";
+import { lateDeposit } from "./late-deposits.ts";
 import { pendingPayouts } from "./payout.ts";
-import { nextIndexed } from "./progress.ts";
-import { dueIn, endingOf, withdrawalIn } from "./queue.ts";
-import type { MadeWithdrawal, Rollup } from "./rollup.ts";
+import { payoutTagIn } from "./payout-tag.ts";
+import type { IncludedWithdrawal, RollupView } from "./rollup.ts";
+import { dueIn, outcomeOf, withdrawalIn } from "./withdrawal-queue.ts";
 
 export interface BridgeView {
   readonly records: Records;
-  readonly rollup: Rollup;
+  readonly rollup: RollupView;
   /** The last block of the rollup whose withdrawals may be paid. Default: from the records. */
   readonly settled?: bigint;
 }
@@ -56,7 +56,7 @@ export function depositTransfer(records: Records, id: string): Transfer | undefi
     const amount = String(credit.gwei * WEI_PER_GWEI);
     return { ...names, ...creditProgress(records, id, number), amount, to: toChecksumAddress(credit.to) };
   }
-  const seen = seenDeposit(records, "unnamed", id) ?? seenDeposit(records, "confirming", id);
+  const seen = uncreditedDeposit(records, "unnamed", id) ?? uncreditedDeposit(records, "confirming", id);
   if (!seen) return lateTransfer(records, id);
   const { satoshis, to, height, time } = seen;
   const progress: Progress = to
@@ -92,7 +92,7 @@ const notKnownYet = () =>
     "The leader's bridge has not recorded this withdrawal: it is off, catches up, or has an earlier version. See: mojave-sequencer health",
   );
 
-function searchChain({ records, rollup }: BridgeView, number: bigint): MadeWithdrawal | undefined {
+function searchChain({ records, rollup }: BridgeView, number: bigint): IncludedWithdrawal | undefined {
   const next = nextIndexed(records);
   if (number < next.number || number >= rollup.count()) return undefined;
   for (let height = next.height; height <= rollup.head() && height < next.height + MAX_SEARCHED_BLOCKS; height++) {
@@ -102,7 +102,7 @@ function searchChain({ records, rollup }: BridgeView, number: bigint): MadeWithd
   throw notKnownYet();
 }
 
-function transferOf(view: BridgeView, withdrawal: MadeWithdrawal): Transfer {
+function transferOf(view: BridgeView, withdrawal: IncludedWithdrawal): Transfer {
   const { number, satoshis, to, time, hash } = withdrawal;
   const { bitcoin, ...progress } = withdrawalProgress(view, withdrawal);
   return {
@@ -116,14 +116,14 @@ function transferOf(view: BridgeView, withdrawal: MadeWithdrawal): Transfer {
   };
 }
 
-function withdrawalProgress({ records, settled }: BridgeView, { number, height }: MadeWithdrawal): Progress {
-  const ending = endingOf(records, number);
-  if (ending?.state === "paid" && ending.isUnchecked)
+function withdrawalProgress({ records, settled }: BridgeView, { number, height }: IncludedWithdrawal): Progress {
+  const outcome = outcomeOf(records, number);
+  if (outcome?.state === "paid" && outcome.isUnchecked)
     return { state: "sent", waitsFor: "the bridge to find its payment in Bitcoin's blocks, after an upgrade" };
-  if (ending?.state === "paid") return { state: "paid", bitcoin: ending.transaction };
-  if (ending && BigInt(ending.credit) < nextCredit(records))
+  if (outcome?.state === "paid") return { state: "paid", bitcoin: outcome.transaction };
+  if (outcome && BigInt(outcome.credit) < nextCredit(records))
     return { state: "returned", reason: whyReturned(records, number) };
-  if (ending) return { state: "waiting", waitsFor: `${NEXT_BLOCK}, which returns its coins` };
+  if (outcome) return { state: "waiting", waitsFor: `${NEXT_BLOCK}, which returns its coins` };
   if (height > (settled ?? settledHeight(records) ?? -1n))
     return { state: "confirming", waitsFor: `the commitment of block ${height} to be confirmed on Bitcoin` };
   if (!totalsIn(records).isCurrent) throw notKnownYet();
@@ -148,7 +148,7 @@ function dueProgress(records: Records, number: bigint): Progress {
   if (obstacle) return { state: "waiting", waitsFor: "lower fees on Bitcoin" };
   if (!pending[0]) return { state: "waiting", waitsFor: "the leader to sign its payout" };
   const transaction = readTransaction(pending[0].transaction);
-  const isOwnMerge = pending[0].numbers.length === 0 && markerIn(transaction)?.first === number;
-  const what = isOwnMerge ? "which merges small coins for it" : "an earlier payout";
+  const isOwnConsolidation = pending[0].numbers.length === 0 && payoutTagIn(transaction)?.first === number;
+  const what = isOwnConsolidation ? "which merges small coins for it" : "an earlier payout";
   return { state: "waiting", waitsFor: `confirmations of ${transaction.id}, ${what}` };
 }

@@ -9,10 +9,10 @@ import { outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { decodeCredit, origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent, putCoin, sumOf } from "./coins.ts";
-import type { Context } from "./context.ts";
-import { Draft, encodeJson, PRESENT, walk } from "./ledger.ts";
-import { markerIn } from "./marker.ts";
-import { forgetSpending, matchPayments, rangeOf, takeMerge } from "./payments.ts";
+import type { BridgeContext } from "./context.ts";
+import { legacyCursorIn } from "./cursors.ts";
+import { Draft, encodeJson, PRESENT, walk } from "./draft.ts";
+import { applyConsolidation, matchPayments, rangeOf, undoSpend } from "./payments.ts";
 import {
   decodePayout,
   dropPayout,
@@ -23,13 +23,15 @@ import {
   PENDING,
   pendingSince,
 } from "./payout.ts";
-import { nextIn } from "./progress.ts";
-import { dueIn, end, endingOf, putDue, reopen } from "./queue.ts";
+import { payoutTagIn } from "./payout-tag.ts";
 import { beginRescan } from "./rescan.ts";
+import { dueIn, endWithdrawal, outcomeOf, putDue, reopenWithdrawal } from "./withdrawal-queue.ts";
 
 const MAX_CHANGES = 2_000;
 
-export async function upgradeRecords(context: Pick<Context, "records" | "record" | "rollup" | "pause">): Promise<void> {
+export async function upgradeRecords(
+  context: Pick<BridgeContext, "records" | "record" | "rollup" | "pause">,
+): Promise<void> {
   const { records, record, rollup } = context;
   const draft = new Draft(records);
   const pause = () => (draft.size > MAX_CHANGES ? record(draft.takePart()) : context.pause());
@@ -41,7 +43,8 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
   await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
   await walk(source, "credit/", (name, value) => {
     const { origin, source: number } = decodeCredit(value);
-    if (origin === origins.returned) end(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });
+    if (origin === origins.returned)
+      endWithdrawal(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });
   });
   // From here on all is written at once, since the totals depend on it.
   const last = { records: draft, pause: context.pause };
@@ -54,7 +57,7 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
     if (coin.spentAt === undefined) held += coin.satoshis;
     else draft.set(recordNames.spent(coin.spentAt, coin.outpoint), PRESENT);
   });
-  const taken = nextIn(records).number;
+  const taken = legacyCursorIn(records).number;
   await walk(last, "due/", (name) => {
     const number = numberOf(name);
     if (number < taken) putDue(draft, number, { ...dueIn(draft, number), wasSigned: true });
@@ -62,7 +65,7 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
   });
   Object.assign(draft.totals, { held, due, owed: held + lacking });
   matchPayments(draft);
-  if (records.get(recordNames.bridgeTrail)) draft.set(recordNames.bridgeUpgraded, PRESENT);
+  if (records.get(recordNames.bridgeLocator)) draft.set(recordNames.bridgeUpgraded, PRESENT);
   await beginRescan(draft, context.pause);
   await record(draft.changes());
 }
@@ -87,8 +90,8 @@ function takePayout(draft: Draft, payout: NamedPayout): void {
   // Without its coins, Bitcoin has undone them, unless they were spent so long ago that they are forgotten.
   const wasPending = draft.delete(recordNames.undone(name)) || isRecent(draft, pendingSince(draft, name));
   if (spends.length === 0 || coins.some(isUnspent) || (wasPending && coins.length === 0)) {
-    forgetSpending(draft, payout);
-    for (const number of numbers) reopen(draft, number);
+    undoSpend(draft, payout);
+    for (const number of numbers) reopenWithdrawal(draft, number);
     // Payments that no withdrawal waits for are not sent again.
     if (spends.length === 0 || (numbers.length === 0 && outputs.length > 1))
       dropPayout(draft, name, inputs.map(outpointOf));
@@ -99,15 +102,15 @@ function takePayout(draft: Draft, payout: NamedPayout): void {
   // The record may have another version than the one that was confirmed. Its change tells.
   const change = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 }));
   // An earlier version that reads the block does not mark the change.
-  if (isUnspent(change) && markerIn(signed)) putCoin(draft, { ...change, isAnchor: true });
+  if (isUnspent(change) && payoutTagIn(signed)) putCoin(draft, { ...change, isAnchor: true });
   for (const number of numbers) endUnchecked(draft, number, change && id);
   if (change && outputs.length === 1 && coins.length === inputs.length)
-    takeMerge(draft, name, signed, sumOf(coins) - change.satoshis);
+    applyConsolidation(draft, name, signed, sumOf(coins) - change.satoshis);
   if (coins[0]?.spentAt) draft.set(recordNames.mined(coins[0].spentAt, name), PRESENT);
 }
 
 function endUnchecked(draft: Draft, number: bigint, transaction: string | undefined): void {
-  if (!endingOf(draft, number)) end(draft, number, { state: "paid", transaction, isUnchecked: true });
+  if (!outcomeOf(draft, number)) endWithdrawal(draft, number, { state: "paid", transaction, isUnchecked: true });
 }
 
 /** An advance is a payment that no payout explained. Returns its amount if it counts for no withdrawal yet. */

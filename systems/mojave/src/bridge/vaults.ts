@@ -1,14 +1,14 @@
 /**
  * A vault is an address at which the bridge keeps its coins: the sequencers' key, or a multisig of signers. At each
  * point of Bitcoin's chain exactly one vault takes deposits: the first, until a sweep transaction (a "move") names the
- * next (`marker.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
+ * next (`payout-tag.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
  */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { Coin, CoinOrder } from "./coins.ts";
-import type { Draft } from "./ledger.ts";
-import type { Unsigned } from "./plan.ts";
+import type { Draft } from "./draft.ts";
+import type { UnsignedTransaction } from "./plan.ts";
 
 export interface Vault {
   readonly address: string;
@@ -28,9 +28,9 @@ export interface Quorum {
 }
 
 /** All that signers are told of a transaction. They plan it themselves. */
-export interface Proposal {
+export interface SigningProposal {
   readonly kind: "payout" | "merge" | "move" | "forward";
-  /** The withdrawals that it pays, or the one for which it merges coins. */
+  /** The withdrawals that it pays, or the one for which it consolidates coins. */
   readonly numbers: readonly number[];
   /** The late deposit that it forwards, as `ID:INDEX`. */
   readonly coin?: string;
@@ -41,10 +41,10 @@ export interface Vaults {
   /** Oldest first. The coins belong in the last. */
   readonly list: readonly [Vault, ...Vault[]];
   /** Rejects with `refused` if too few signers sign. */
-  sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes>;
+  sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes>;
 }
 
-export interface Holdings {
+export interface VaultCoins {
   /** The unspent coins of all vaults. */
   readonly coins: readonly Coin[];
   /** The script of the vault that takes deposits. */
@@ -82,23 +82,23 @@ export function undoVaults(draft: Draft, height: number): void {
 }
 
 /** Whether spending these coins extends the bridge's chain of transactions, so that the change is the next head. */
-export const continuesLine = (head: string | undefined, spent: readonly Coin[]): boolean =>
+export const extendsPayoutChain = (head: string | undefined, spent: readonly Coin[]): boolean =>
   head === undefined || spent.some(({ outpoint }) => outpoint === head);
 
 const byName = (a: Coin, b: Coin): number => (a.outpoint < b.outpoint ? -1 : 1);
 const largestFirst = (a: Coin, b: Coin): number => Number(b.satoshis - a.satoshis) || byName(a, b);
 const isOlder = (a: Coin, b: Coin): boolean => (a.height - b.height || byName(a, b)) < 0;
 
-export interface LineOrder extends CoinOrder {
+export interface VaultCoinOrder extends CoinOrder {
   /** The coins that are still in earlier vaults, largest first. */
   readonly left: readonly Coin[];
 }
 
 /**
  * The order in which the leader and all signers take coins. The head comes first, or the oldest coin while there is none.
- * So all transactions form one line, and of two that were signed for the same place Bitcoin confirms at most one.
+ * So all transactions form one chain, and of two that were signed for the same place Bitcoin confirms at most one.
  */
-export function lineOrder({ coins, own, head }: Holdings, first: Bytes): LineOrder {
+export function vaultCoinOrder({ coins, own, head }: VaultCoins, first: Bytes): VaultCoinOrder {
   const sorted = coins.toSorted(largestFirst);
   const isOwn = (coin: Coin) => isAt(coin, own, first);
   const [current, left] = [sorted.filter(isOwn), sorted.filter((coin) => !isOwn(coin))];

@@ -7,10 +7,10 @@ import { RawOutput } from "@scure/btc-signer/script.js";
 import { tagSchnorr, taprootTweakPrivKey } from "@scure/btc-signer/utils.js";
 import { type BitcoinTransaction, parseOutpoint, REPLACEABLE, readTransaction } from "../bitcoin/block.ts";
 import { bitcoinKey, networkOf, taprootOf } from "../bitcoin/keys.ts";
-import type { Pause } from "./ledger.ts";
-import { markerFields } from "./marker.ts";
+import type { Pause } from "./draft.ts";
 import { scriptOf } from "./payout.ts";
-import type { Unsigned } from "./plan.ts";
+import { tagFields } from "./payout-tag.ts";
+import type { UnsignedTransaction } from "./plan.ts";
 
 export interface Wallet {
   /** The address for deposits, and its script. */
@@ -19,7 +19,7 @@ export interface Wallet {
   /** The script of an address of the same chain. Undefined if the text is none. */
   scriptOf(address: string): Bytes | undefined;
   /** The same input always results in the same bytes. */
-  sign(transaction: Unsigned): Promise<Bytes>;
+  sign(transaction: UnsignedTransaction): Promise<Bytes>;
 }
 
 const NO_RANDOMNESS = new Uint8Array(32);
@@ -52,15 +52,15 @@ export function keySigner(sequencersKey: Bytes): (hash: Bytes) => Bytes {
   return (hash) => schnorr.sign(hash, tweaked, NO_RANDOMNESS);
 }
 
-export const withWitnesses = (transaction: Unsigned, witnesses: Bytes[][]): Bytes =>
+export const withWitnesses = (transaction: UnsignedTransaction, witnesses: Bytes[][]): Bytes =>
   RawTx.encode({ ...fieldsOf(transaction), segwitFlag: true, witnesses });
 
 /** It has the id that it will have with them. */
-export const withoutSignatures = (transaction: Unsigned): BitcoinTransaction =>
+export const withoutSignatures = (transaction: UnsignedTransaction): BitcoinTransaction =>
   readTransaction(RawTx.encode({ ...fieldsOf(transaction), segwitFlag: false, witnesses: undefined }));
 
-export function fieldsOf({ coins, outputs, marker }: Unsigned) {
-  const { lockTime, sequence } = markerFields(marker);
+export function fieldsOf({ coins, outputs, tag }: UnsignedTransaction) {
+  const { lockTime, sequence } = tagFields(tag);
   const inputs = coins.map(({ outpoint }, position) => {
     const { txid, index } = parseOutpoint(outpoint);
     const own = position === 0 ? sequence : REPLACEABLE;
@@ -74,7 +74,10 @@ export function fieldsOf({ coins, outputs, marker }: Unsigned) {
  * `first` is the script of coins that name none. The library hashes all inputs again for each one, which takes time with
  * the square of their number.
  */
-export function signatureHashes(transaction: Unsigned, first: Bytes): (index: number, leafHash?: Bytes) => Bytes {
+export function signatureHashes(
+  transaction: UnsignedTransaction,
+  first: Bytes,
+): (index: number, leafHash?: Bytes) => Bytes {
   const { version, inputs, outputs, lockTime } = fieldsOf(transaction);
   const shared = Buffer.concat([
     Uint8Array.of(0, 0),

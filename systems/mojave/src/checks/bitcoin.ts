@@ -4,24 +4,24 @@
  */
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
-import { decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";
+import { type BlockSource, decodeLocator, encodeLocator, nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { sumOf } from "../bridge/coins.ts";
+import { visitBlock } from "../bridge/connect-block.ts";
 import { accountIn, isCover, receivedIn } from "../bridge/deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/ledger.ts";
-import { markerIn, moveIn } from "../bridge/marker.ts";
+import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
 import { paymentsIn } from "../bridge/payments.ts";
-import { visitBlock } from "../bridge/reading.ts";
+import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import { addForced, findForced, undoForced } from "../forced/queue.ts";
-import type { Checks } from "../records/checks.ts";
+import type { ChecksNotice } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import type { Records } from "../records/records.ts";
-import { addTo, doubtsAbout, kindOf, names, type Payment, type Store } from "./books.ts";
+import { addTo, type CheckerStore, kindOf, names, type Payment, rechecksAfter } from "./accounting.ts";
 
 export interface ReadOptions {
-  readonly books: Store;
-  readonly checks: Checks;
+  readonly store: CheckerStore;
+  readonly checks: ChecksNotice;
   /** Has only the confirmed blocks. */
-  readonly bitcoin: Source;
+  readonly bitcoin: BlockSource;
   readonly chainId: bigint;
   readonly pause: Pause;
 }
@@ -34,36 +34,36 @@ interface Coin {
 const MAX_SCRIPT_DIGITS = 2 + 2 * 42;
 
 /** The height of the last block that was read; -1 before the first. */
-export function heightRead(books: Records): number {
-  const trail = books.get(names.trail);
-  return trail ? decodeTrail(trail)[0].height : -1;
+export function heightRead(store: Records): number {
+  const locator = store.get(names.locator);
+  return locator ? decodeLocator(locator)[0].height : -1;
 }
 
 /** The script that deposits must pay after that block. */
-export const depositScript = (books: Records, checks: Checks): Bytes =>
-  books.get(names.script) ?? fromHex(checks.script);
+export const depositScript = (store: Records, checks: ChecksNotice): Bytes =>
+  store.get(names.script) ?? fromHex(checks.script);
 
 /** Reads the next block, or undoes blocks. Resolves with false if there is nothing new. Rejects with `BitcoinError`. */
-export async function readNext({ books, checks, bitcoin, chainId, pause }: ReadOptions): Promise<boolean> {
-  const known = books.get(names.trail);
-  // A trail that begins below `start` would count coins that the bridge does not know.
+export async function readNext({ store, checks, bitcoin, chainId, pause }: ReadOptions): Promise<boolean> {
+  const known = store.get(names.locator);
+  // A locator that begins below `start` would count coins that the bridge does not know.
   if (!known && (await bitcoin.tip()).height < checks.start - 1) return false;
-  const step = await nextBlocks(bitcoin, known ? decodeTrail(known) : await startTrail(bitcoin, checks.start), 1);
+  const step = await nextBlocks(bitcoin, known ? decodeLocator(known) : await startLocator(bitcoin, checks.start), 1);
   if (known && step.undoneAbove === undefined && step.blocks.length === 0) return false;
-  const draft = new Draft(books);
+  const draft = new Draft(store);
   if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, pause);
   for (const block of step.blocks) {
     await enterBlock(draft, block, checks, pause);
-    // Nothing may pause from here to the write: a block of the rollup could claim one of these meanwhile.
+    // Nothing may pause from here to the write: a block of the rollup could name one of these meanwhile.
     if (block.height >= checks.from) addForced(draft, block, await findForced(block, chainId, pause));
   }
   const changes = draft.takePart();
-  books.write([...changes, ...doubtsAbout(books, changes), [names.trail, encodeTrail(step.trail)]]);
+  store.write([...changes, ...rechecksAfter(store, changes), [names.locator, encodeLocator(step.locator)]]);
   return true;
 }
 
 /** Keeps what it overwrites, so that the block can be undone. */
-async function enterBlock(outer: Draft, block: BitcoinBlock, checks: Checks, pause: Pause): Promise<void> {
+async function enterBlock(outer: Draft, block: BitcoinBlock, checks: ChecksNotice, pause: Pause): Promise<void> {
   const draft = new Draft(outer);
   let own = depositScript(draft, checks);
   await visitBlock(block, pause, (transaction) => {
@@ -88,7 +88,7 @@ function enterTransaction(draft: Draft, transaction: BitcoinTransaction, before:
   });
   // Only those who hold the coins now can pay withdrawals, or name their successor.
   const isOwn = spent.some(({ script }) => script === toHex(before));
-  const own = (isOwn && moveIn(transaction)?.script) || before;
+  const own = (isOwn && vaultMoveIn(transaction)?.script) || before;
   if (!areEqual(own, before)) draft.set(names.script, Uint8Array.from(own));
   const received = receivedIn(transaction, own);
   for (const { outpoint, satoshis } of received)
@@ -106,7 +106,7 @@ function enterDeposit(draft: Draft, { outputs }: BitcoinTransaction, gwei: bigin
 }
 
 function enterPayments(draft: Draft, transaction: BitcoinTransaction, spent: readonly Coin[], own: Bytes): void {
-  if (!markerIn(transaction)) return;
+  if (!payoutTagIn(transaction)) return;
   const had = spent.reduce((sum, { satoshis }) => sum + BigInt(satoshis), 0n);
   const fee = transaction.outputs.reduce((rest, { value }) => rest - value, had);
   for (const [index, { script, satoshis, numbers }] of paymentsIn(transaction, fee, own, 0n).entries()) {

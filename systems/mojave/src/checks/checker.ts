@@ -2,9 +2,9 @@
  * Validates the rollup's blocks against Bitcoin ("the checks"), for nodes, signers and the rebuild alike. Once the
  * sequencers have enabled this by a notice in the chain (`records/checks.ts`), a block is accepted only if:
  *
- * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`books.ts`).
- * 2. It has the forced transaction that it claims as its first, unless that can't be executed; and skips none.
- * 3. No forced transaction is overdue, unless the block is from before it, or a later block that the caller has seen claims it.
+ * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`accounting.ts`).
+ * 2. It has the forced transaction that it names as its first, unless that can't be executed; and skips none.
+ * 3. No forced transaction is overdue, unless the block is from before it, or a later block that the caller has seen names it.
  *
  * The rules depend on the two chains alone, and on no clock. The height of Bitcoin that a block names only makes a node
  * wait: a sequencer gains nothing by lying about it. No verdict is final. A deposit may return after a reorganisation,
@@ -23,20 +23,20 @@ import {
   toHex,
 } from "@coracle/evm";
 import { BitcoinError } from "../bitcoin/errors.ts";
-import { confirmed, type Source } from "../bitcoin/follow.ts";
+import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
-import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/ledger.ts";
+import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
 import { scriptOf } from "../bridge/payout.ts";
-import { type Rollup, rollupOf } from "../bridge/rollup.ts";
-import { BlockHeld } from "../errors.ts";
-import { fateOf } from "../forced/inclusion.ts";
-import { afterClaim, type Forced, firstForced, isWaiting, neededHeight } from "../forced/queue.ts";
-import { markOf } from "../leader/epoch.ts";
-import { type Checks, checksIn } from "../records/checks.ts";
+import { type RollupView, rollupOf } from "../bridge/rollup.ts";
+import { BlockRejectedError } from "../errors.ts";
+import { decideInclusion } from "../forced/inclusion.ts";
+import { type ForcedTransaction, firstForced, forcedQueueChanges, isWaiting, neededHeight } from "../forced/queue.ts";
+import { bitcoinReferenceOf } from "../leader/epoch.ts";
+import { type ChecksNotice, checksIn } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import { firstHeight } from "../records/first-height.ts";
+import { amountIn, type CheckerStore, checkerStoreIn, type Deficit, deficitOf, names } from "./accounting.ts";
 import { depositScript, heightRead, readNext } from "./bitcoin.ts";
-import { amountIn, booksIn, type Deficit, deficitOf, names, type Store } from "./books.ts";
 import { type CreditRules, enterCredit, enterWithdrawal, firstWithdrawal } from "./credits.ts";
 
 export interface CheckSettings {
@@ -49,9 +49,9 @@ export interface CheckSettings {
 export interface CheckerOptions extends CheckSettings, Partial<Pick<CreditRules, "scriptOf">> {
   readonly node: ChainNode;
   /** The checker's records have a prefix of their own. */
-  readonly records: Store;
+  readonly records: CheckerStore;
   /** With all its blocks, confirmed or not. */
-  readonly bitcoin: Source;
+  readonly bitcoin: BlockSource;
   readonly pause?: Pause;
 }
 
@@ -60,8 +60,8 @@ export interface AdmitOptions {
   readonly minedAt?: number;
   /** The height of the newest block that the caller knows of. Default: this block's. */
   readonly highest?: bigint | undefined;
-  /** Whether a later block has this claim. */
-  readonly isClaimed?: (claim: Bytes) => boolean;
+  /** Whether a later block names this forced transaction. */
+  readonly isHandledLater?: (forcedId: Bytes) => boolean;
 }
 
 export interface CheckStatus {
@@ -70,7 +70,7 @@ export interface CheckStatus {
   readonly reason?: string;
   /** What was paid out without a check, because the checks were off or blocks were pruned. Not test coins. */
   readonly uncheckedSatoshis?: number;
-  /** The claims of forced transactions were taken on trust up to this block, as from a copy of the chain. */
+  /** What blocks did with forced transactions was taken on trust up to this block, as from a copy of the chain. */
   readonly claimsTrustedTo?: number;
   readonly confirmations?: number;
   /** The last confirmed block of Bitcoin that was read. */
@@ -79,8 +79,8 @@ export interface CheckStatus {
   readonly depositScript?: string;
 }
 
-interface Progress {
-  /** The last block in the books. */
+interface CheckerProgress {
+  /** The last block in the store. */
   readonly height: number;
   readonly hash: string;
   /** The highest block of Bitcoin that any of them needs. */
@@ -88,7 +88,7 @@ interface Progress {
   readonly trustedTo?: number;
 }
 
-/** Blocks that change nothing in the books are noted only now and then. */
+/** Blocks that change nothing in the store are noted only now and then. */
 const NOTED_EVERY = 256;
 /** If so many blocks have no notice, the rollup may well have none. More than a restart reads again. */
 const LONG_SEARCH = 2 * NOTED_EVERY;
@@ -96,24 +96,24 @@ const READING = "it is reading Bitcoin's blocks";
 
 export class Checker {
   readonly #options: CheckerOptions;
-  readonly #books: Store;
+  readonly #store: CheckerStore;
   readonly #rules: CreditRules;
-  readonly #rollup: Rollup;
+  readonly #rollup: RollupView;
   readonly #pause: Pause;
-  #progress: Progress = { height: 0, hash: "", needed: 0 };
-  #checks: Checks | undefined;
+  #progress: CheckerProgress = { height: 0, hash: "", needed: 0 };
+  #checks: ChecksNotice | undefined;
   #deficit: Deficit | undefined;
-  /** Why the books may lack blocks of Bitcoin. */
+  /** Why the store may lack blocks of Bitcoin. */
   #failure: string | undefined = "it has not asked its Bitcoin node yet";
-  #held: BlockHeld | undefined;
+  #held: BlockRejectedError | undefined;
   /** The overdue transaction, and the height of the rollup when it was found to be so. */
-  #found: { readonly claim: Bytes; readonly highest: bigint } | undefined;
+  #found: { readonly forcedId: Bytes; readonly highest: bigint } | undefined;
   #updating: Promise<void> | undefined;
 
   constructor(options: CheckerOptions) {
     const { isRequired = false, testCoins = 0n, node, records, pause = () => setImmediate() } = options;
     this.#options = options;
-    this.#books = booksIn(records);
+    this.#store = checkerStoreIn(records);
     this.#rollup = rollupOf(node.chain);
     this.#pause = pause;
     const scripts = options.scriptOf ?? ((address, chain) => scriptOf(address, networkOf(chain)));
@@ -126,15 +126,15 @@ export class Checker {
    */
   async resume(mayFollow?: () => void): Promise<void> {
     const { chain } = this.#options.node;
-    const found = this.#books.get(names.progress);
+    const found = this.#store.get(names.progress);
     if (found) this.#progress = decodeJson(found);
-    // The books may be ahead of the chain after a crash, or lack blocks that are pruned by now.
+    // The store may be ahead of the chain after a crash, or lack blocks that are pruned by now.
     if (found && toHex(chain.reader.hashAt(BigInt(this.#progress.height)) ?? EMPTY) !== this.#progress.hash)
       await this.forget();
-    this.#checks = checksIn(this.#books);
+    this.#checks = checksIn(this.#store);
     const first = Math.max(this.#progress.height + 1, Number(firstHeight(chain)));
     for (let height = BigInt(first); height <= chain.head.number; height++) {
-      // If pruning has overtaken this loop, the books would have a gap.
+      // If pruning has overtaken this loop, the store would have a gap.
       if (!this.#enterStored(height) && height < firstHeight(chain)) return this.resume();
       if (Number(height) === first + LONG_SEARCH && !this.#checks && !this.#rules.isRequired) mayFollow?.();
       if (height % 64n === 0n) await this.#pause();
@@ -148,7 +148,7 @@ export class Checker {
     const hash = reader.hashAt(height);
     const header = hash && reader.header(hash);
     if (!header) return false;
-    if (markOf(header).claim) this.#progress = { ...this.#progress, trustedTo: Number(height) };
+    if (bitcoinReferenceOf(header).forcedId) this.#progress = { ...this.#progress, trustedTo: Number(height) };
     const hasCredits = !areEqual(header.withdrawalsRoot ?? EMPTY_ROOT, EMPTY_ROOT);
     this.#enter(header, this.#draftOf((hasCredits && reader.block(hash)) || {}));
     return true;
@@ -156,13 +156,13 @@ export class Checker {
 
   /** Removes all of the checker's records. */
   async forget(): Promise<void> {
-    this.#books.write([[names.progress, encodeJson({ height: 0, hash: "forgetting" })]]);
+    this.#store.write([[names.progress, encodeJson({ height: 0, hash: "forgetting" })]]);
     for (; ; await this.#pause()) {
-      const rows = [...this.#books.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);
+      const rows = [...this.#store.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);
       if (rows.length === 0) break;
-      this.#books.write(rows.map(([name]) => [name, undefined]));
+      this.#store.write(rows.map(([name]) => [name, undefined]));
     }
-    this.#books.write([[names.progress, undefined]]);
+    this.#store.write([[names.progress, undefined]]);
     this.#progress = { height: 0, hash: "", needed: 0 };
   }
 
@@ -179,13 +179,13 @@ export class Checker {
     if (!checks) return;
     const { bitcoin: whole, node } = this.#options;
     const bitcoin = confirmed(whole, checks.confirmations);
-    const options = { books: this.#books, checks, bitcoin, chainId: node.chain.reader.chainId, pause: this.#pause };
+    const options = { store: this.#store, checks, bitcoin, chainId: node.chain.reader.chainId, pause: this.#pause };
     try {
       const found = `${(await whole.tip()).chain} ${await whole.hashAt(0)}`;
       if (found !== checks.chain)
         throw new BitcoinError("foreign", `its Bitcoin node has the chain ${found}, not ${checks.chain}`);
       while (await readNext(options)) this.#compare();
-      const needed = Math.max(heightRead(this.#books), checks.from - 1);
+      const needed = Math.max(heightRead(this.#store), checks.from - 1);
       this.#failure = (await bitcoin.tip()).height < needed ? lacks(needed, checks) : undefined;
     } catch (error) {
       if (!(error instanceof BitcoinError)) throw error;
@@ -194,130 +194,130 @@ export class Checker {
   }
 
   /**
-   * Throws `BlockHeld` if the block can't follow the chain's head now. Otherwise returns the function to call once the
-   * chain has it, without waiting for anything in between.
+   * Throws `BlockRejectedError` if the block can't follow the chain's head now. Otherwise returns the function to call
+   * once the chain has it, without waiting for anything in between.
    */
   admit(block: Block, options: AdmitOptions = {}): () => void {
     const draft = this.#draftOf(block);
-    this.#held = this.#objectionTo(block, draft, options);
+    this.#held = this.#rejectionOf(block, draft, options);
     if (this.#held) throw this.#held;
     return () => this.#enter(block.header, draft);
   }
 
-  #objectionTo(block: Block, draft: Draft, options: AdmitOptions): BlockHeld | undefined {
+  #rejectionOf(block: Block, draft: Draft, options: AdmitOptions): BlockRejectedError | undefined {
     const { header } = block;
     const checks = draft.size > 0 ? checksIn(draft) : this.#checks;
     const name = `Block ${header.number}`;
     const needed = checks ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
-    if (this.#checks && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#books))))
-      return new BlockHeld("missing", `${name} waits: ${this.#failure ?? lacks(needed, this.#checks)}`);
+    if (this.#checks && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#store))))
+      return new BlockRejectedError("missing", `${name} waits: ${this.#failure ?? lacks(needed, this.#checks)}`);
     const deficit = draft.size > 0 ? deficitOf(draft, this.#numbers(checks)) : this.#deficit;
-    if (deficit) return new BlockHeld("invalid", `${name} is refused: ${this.#tell(deficit)}`);
+    if (deficit) return new BlockRejectedError("invalid", `${name} is refused: ${this.#describe(deficit)}`);
     if (!this.#checks) return undefined;
     const fault = this.#faultOf(block);
-    if (fault) return new BlockHeld("invalid", `${name} is refused: it ${fault}.`);
+    if (fault) return new BlockRejectedError("invalid", `${name} is refused: it ${fault}.`);
     const overdue = this.#overdue(options.minedAt);
-    const isExcused = (forced: Forced) =>
+    const isExcused = (forced: ForcedTransaction) =>
       this.#isOlder(header, forced, options.highest) ||
-      areEqual(markOf(header).claim ?? EMPTY, forced.claim) ||
-      options.isClaimed?.(forced.claim);
+      areEqual(bitcoinReferenceOf(header).forcedId ?? EMPTY, forced.forcedId) ||
+      options.isHandledLater?.(forced.forcedId);
     if (!overdue || isExcused(overdue)) return undefined;
-    return new BlockHeld("invalid", `${name} is refused: ${leftOut(overdue)}`, overdue.claim);
+    return new BlockRejectedError("invalid", `${name} is refused: ${leftOut(overdue)}`, overdue.forcedId);
   }
 
   /**
    * Lets a node catch up on the blocks from before a forced transaction. The sequencers choose the timestamps, so this is
    * never true of a block that has appeared since the node found the transaction overdue.
    */
-  #isOlder({ number, timestamp }: Header, { claim, time }: Forced, highest = number): boolean {
-    if (!this.#found || !areEqual(this.#found.claim, claim)) this.#found = { claim, highest };
+  #isOlder({ number, timestamp }: Header, { forcedId, time }: ForcedTransaction, highest = number): boolean {
+    if (!this.#found || !areEqual(this.#found.forcedId, forcedId)) this.#found = { forcedId, highest };
     return timestamp <= time && number < this.#found.highest;
   }
 
-  /** What is wrong with the block's claim. */
+  /** How the block breaks the rules for forced transactions, if it does. */
   #faultOf({ header, transactions }: Block): string | undefined {
     const { node } = this.#options;
     // With a lower limit, forced transactions would no longer fit.
     if (header.gasLimit !== node.chain.head.gasLimit) return "changes the gas limit";
-    const { claim } = markOf(header);
-    // Any other claim is for a block that Bitcoin has undone, or repeats one.
-    if (!claim || !isWaiting(this.#books, claim)) return undefined;
-    const { claim: next, raw } = firstForced(this.#books) as Forced;
-    if (!areEqual(claim, next)) return `skips the forced transaction ${toHex(keccak256(raw))}`;
-    if (areEqual(transactions[0]?.encoded ?? EMPTY, raw) || fateOf(node, raw, header.timestamp) === "drop")
+    const { forcedId } = bitcoinReferenceOf(header);
+    // Any other id is for a block that Bitcoin has undone, or repeats one.
+    if (!forcedId || !isWaiting(this.#store, forcedId)) return undefined;
+    const { forcedId: next, raw } = firstForced(this.#store) as ForcedTransaction;
+    if (!areEqual(forcedId, next)) return `skips the forced transaction ${toHex(keccak256(raw))}`;
+    if (areEqual(transactions[0]?.encoded ?? EMPTY, raw) || decideInclusion(node, raw, header.timestamp) === "drop")
       return undefined;
     return `drops the forced transaction ${toHex(keccak256(raw))}, which it must not`;
   }
 
-  #overdue(minedAt = Number.POSITIVE_INFINITY): Forced | undefined {
-    const first = this.#checks && firstForced(this.#books);
+  #overdue(minedAt = Number.POSITIVE_INFINITY): ForcedTransaction | undefined {
+    const first = this.#checks && firstForced(this.#store);
     if (!first) return undefined;
-    const height = Math.min(heightRead(this.#books), minedAt - (this.#checks?.confirmations ?? 1));
+    const height = Math.min(heightRead(this.#store), minedAt - (this.#checks?.confirmations ?? 1));
     return first.due <= height ? first : undefined;
   }
 
   #draftOf({ withdrawals = [] }: Pick<Block, "withdrawals">): Draft {
-    const draft = new Draft(this.#books);
+    const draft = new Draft(this.#store);
     for (const credit of withdrawals) enterCredit(draft, this.#rules, credit, this.#firstKnown);
     return draft;
   }
 
   #enter(header: Header, draft: Draft): void {
     const { reader } = this.#options.node.chain;
-    for (const made of this.#rollup.withdrawalsAt(header.number)) enterWithdrawal(draft, this.#rules, made);
-    const changes = [...draft.takePart(), ...(this.#checks ? afterClaim(header) : [])];
+    for (const withdrawal of this.#rollup.withdrawalsAt(header.number)) enterWithdrawal(draft, this.#rules, withdrawal);
+    const changes = [...draft.takePart(), ...(this.#checks ? forcedQueueChanges(header) : [])];
     const height = Number(header.number);
     if (changes.length === 0 && height % NOTED_EVERY !== 0) return;
     const needed = Math.max(this.#progress.needed, this.#checks ? neededHeight(header) : 0);
     this.#progress = { ...this.#progress, height, hash: toHex(reader.hashAt(header.number) ?? EMPTY), needed };
-    this.#books.write([...changes, [names.progress, encodeJson(this.#progress)]]);
+    this.#store.write([...changes, [names.progress, encodeJson(this.#progress)]]);
     if (!this.#checks) {
-      this.#checks = checksIn(this.#books);
+      this.#checks = checksIn(this.#store);
       if (this.#checks) this.#failure = READING;
     }
-    // While old blocks are entered, the state has withdrawals that the books lack.
+    // While old blocks are entered, the state has withdrawals that the store lacks.
     if (header.number === this.#rollup.head()) this.#compare();
   }
 
   #compare(): void {
-    const draft = new Draft(this.#books);
+    const draft = new Draft(this.#store);
     this.#deficit = deficitOf(draft, this.#numbers(this.#checks));
-    if (draft.size > 0) this.#books.write(draft.takePart());
+    if (draft.size > 0) this.#store.write(draft.takePart());
   }
 
   get #firstKnown(): bigint {
-    return firstWithdrawal(this.#books) ?? this.#rollup.count();
+    return firstWithdrawal(this.#store) ?? this.#rollup.count();
   }
 
-  #numbers(checks: Checks | undefined) {
+  #numbers(checks: ChecksNotice | undefined) {
     const [known, open] = [this.#firstKnown, BigInt(checks?.withdrawal ?? 0)];
     return { first: known > open ? known : open, end: this.#rollup.count() };
   }
 
-  #tell({ gwei, example }: Deficit): string {
-    const basis = this.#checks ? `up to its block ${heightRead(this.#books)}` : "and the checks are not on";
+  #describe({ gwei, example }: Deficit): string {
+    const basis = this.#checks ? `up to its block ${heightRead(this.#store)}` : "and the checks are not on";
     return `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
   }
 
   /** What is wrong with the blocks that the chain has already, apart from deadlines. */
-  get objection(): BlockHeld | undefined {
+  get rejection(): BlockRejectedError | undefined {
     const [checks, deficit] = [this.#checks, this.#deficit];
     if (!deficit) return undefined;
-    if (checks && (this.#failure === READING || heightRead(this.#books) < this.#progress.needed))
-      return new BlockHeld(
+    if (checks && (this.#failure === READING || heightRead(this.#store) < this.#progress.needed))
+      return new BlockRejectedError(
         "missing",
         `Credits are not checked yet: ${this.#failure ?? lacks(this.#progress.needed, checks)}`,
       );
-    return new BlockHeld("invalid", `The chain is refused: ${this.#tell(deficit)}`);
+    return new BlockRejectedError("invalid", `The chain is refused: ${this.#describe(deficit)}`);
   }
 
-  /** Why the books may lack blocks of Bitcoin. Undefined if they had all at the last update, or the checks are off. */
+  /** Why the store may lack blocks of Bitcoin. Undefined if it had all at the last update, or the checks are off. */
   get failure(): string | undefined {
     return this.#checks && this.#failure;
   }
 
   /** Why the last block that was offered is not taken. */
-  get held(): BlockHeld | undefined {
+  get held(): BlockRejectedError | undefined {
     return this.#held;
   }
 
@@ -325,18 +325,18 @@ export class Checker {
     const [checks, { trustedTo }] = [this.#checks, this.#progress];
     return {
       ...this.#verdict(),
-      uncheckedSatoshis: inSatoshis(amountIn(this.#books, names.unchecked)),
+      uncheckedSatoshis: inSatoshis(amountIn(this.#store, names.unchecked)),
       ...(trustedTo !== undefined && { claimsTrustedTo: trustedTo }),
       ...(checks && {
         confirmations: checks.confirmations,
-        bitcoinHeight: heightRead(this.#books),
-        depositScript: toHex(depositScript(this.#books, checks)),
+        bitcoinHeight: heightRead(this.#store),
+        depositScript: toHex(depositScript(this.#store, checks)),
       }),
     };
   }
 
   #verdict(): Pick<CheckStatus, "state" | "reason"> {
-    const held = this.objection ?? this.#held;
+    const held = this.rejection ?? this.#held;
     if (held) return { state: held.code === "invalid" ? "refused" : "waiting", reason: held.message };
     if (!this.#checks) return { state: "off", reason: "no block that this node has seen switches the checks on" };
     if (this.#failure !== undefined) return { state: "waiting", reason: this.#failure };
@@ -347,8 +347,8 @@ export class Checker {
 
 const inSatoshis = (gwei: bigint): number => Number(gwei) / Number(GWEI_PER_SATOSHI);
 
-const lacks = (height: number, { confirmations }: Checks): string =>
+const lacks = (height: number, { confirmations }: ChecksNotice): string =>
   `this node's Bitcoin node lacks block ${height} with ${confirmations} confirmations`;
 
-const leftOut = ({ raw, height, due }: Forced): string =>
+const leftOut = ({ raw, height, due }: ForcedTransaction): string =>
   `the chain leaves out the forced transaction ${toHex(keccak256(raw))} of Bitcoin's block ${height}, which was due at block ${due}. It goes on once the sequencers have dealt with it.`;

@@ -1,15 +1,15 @@
 /**
- * Adds the rollup's credits (mints) and withdrawals to the accounts in `books.ts`. It refuses nothing: `deficitOf`
+ * Adds the rollup's credits (mints) and withdrawals to the accounts in `accounting.ts`. It refuses nothing: `deficitOf`
  * shows what is wrong.
  */
 import { areEqual, type Bytes, type Withdrawal as Credit, fromInteger, toHex, toInteger } from "@coracle/evm";
-import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/ledger.ts";
+import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/draft.ts";
 import type { Withdrawal } from "../bridge/withdrawals.ts";
-import { type Checks, checksIn, withPiece } from "../records/checks.ts";
+import { type ChecksNotice, checksIn, withPiece } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { addTo, kindOf, names } from "./books.ts";
+import { addTo, kindOf, names } from "./accounting.ts";
 
 export interface CreditRules {
   /** Whether validation against Bitcoin must be on before any mint. Otherwise sequencers could just leave it off. */
@@ -20,7 +20,7 @@ export interface CreditRules {
   readonly scriptOf: (address: string, chain: string) => Bytes | undefined;
 }
 
-interface Made {
+interface StoredWithdrawal {
   readonly from: string;
   readonly gwei: string;
   readonly to: string;
@@ -43,7 +43,7 @@ export function enterCredit(draft: Draft, rules: CreditRules, credit: Credit, fi
     else addTo(draft, rules.isRequired ? names.baseless : names.unchecked, amount);
   } else if (origin === origins.bitcoin) {
     addTo(draft, names.credited(kindOf(address, amount)), amount);
-    draft.set(names.doubtful("kind", kindOf(address, amount)), PRESENT);
+    draft.set(names.recheck("kind", kindOf(address, amount)), PRESENT);
   } else if (origin === origins.returned) enterReturn(draft, rules, credit, checks, firstKnown);
   else addTo(draft, names.baseless, amount);
 }
@@ -57,43 +57,48 @@ function enterPiece(draft: Draft, rules: CreditRules, piece: Bytes): void {
   for (const [, value] of [...draft.list("withdrawal/", after)]) addWithdrawn(draft, rules, checks, decodeJson(value));
 }
 
-function enterReturn(draft: Draft, rules: CreditRules, credit: Credit, checks: Checks, firstKnown: bigint): void {
+function enterReturn(draft: Draft, rules: CreditRules, credit: Credit, checks: ChecksNotice, firstKnown: bigint): void {
   const { address, amount } = credit;
   const label = draft.get(names.label);
   draft.delete(names.label);
   const number = label ? toInteger(label) : -1n;
   const found = number >= checks.withdrawal ? draft.get(names.withdrawal(number)) : undefined;
-  const made = found && decodeJson<Made>(found);
-  if (!made || made.isReturned || !areEqual(Buffer.from(made.from, "hex"), address) || BigInt(made.gwei) !== amount) {
+  const withdrawal = found && decodeJson<StoredWithdrawal>(found);
+  if (
+    !withdrawal ||
+    withdrawal.isReturned ||
+    !areEqual(Buffer.from(withdrawal.from, "hex"), address) ||
+    BigInt(withdrawal.gwei) !== amount
+  ) {
     const isPruned = number >= checks.withdrawal && number < firstKnown;
     addTo(draft, isPruned ? names.unchecked : names.baseless, amount);
     return;
   }
-  draft.set(names.withdrawal(number), encodeJson({ ...made, isReturned: true }));
-  const script = scriptFor(rules, checks, made);
+  draft.set(names.withdrawal(number), encodeJson({ ...withdrawal, isReturned: true }));
+  const script = scriptFor(rules, checks, withdrawal);
   if (script === undefined) return;
   addTo(draft, names.returned(script), amount);
-  draft.set(names.doubtful("script", script), PRESENT);
+  draft.set(names.recheck("script", script), PRESENT);
 }
 
 export function enterWithdrawal(draft: Draft, rules: CreditRules, { number, from, satoshis, to }: Withdrawal): void {
-  const made = { from: Buffer.from(from).toString("hex"), gwei: String(satoshis * GWEI_PER_SATOSHI), to };
-  draft.set(names.withdrawal(number), encodeJson(made));
+  const withdrawal = { from: Buffer.from(from).toString("hex"), gwei: String(satoshis * GWEI_PER_SATOSHI), to };
+  draft.set(names.withdrawal(number), encodeJson(withdrawal));
   const checks = checksIn(draft);
-  if (checks) addWithdrawn(draft, rules, checks, made);
+  if (checks) addWithdrawn(draft, rules, checks, withdrawal);
 }
 
-function addWithdrawn(draft: Draft, rules: CreditRules, checks: Checks, made: Made): void {
-  const script = scriptFor(rules, checks, made);
-  if (script !== undefined) addTo(draft, names.withdrawn(script), BigInt(made.gwei));
+function addWithdrawn(draft: Draft, rules: CreditRules, checks: ChecksNotice, withdrawal: StoredWithdrawal): void {
+  const script = scriptFor(rules, checks, withdrawal);
+  if (script !== undefined) addTo(draft, names.withdrawn(script), BigInt(withdrawal.gwei));
 }
 
-function scriptFor({ scriptOf }: CreditRules, { chain }: Checks, { to }: Made): string | undefined {
+function scriptFor({ scriptOf }: CreditRules, { chain }: ChecksNotice, { to }: StoredWithdrawal): string | undefined {
   const script = scriptOf(to, chain.split(" ")[0] ?? "");
   return script && toHex(script);
 }
 
-/** The number of the first withdrawal in the books. Undefined if there is none. */
+/** The number of the first withdrawal in the store. Undefined if there is none. */
 export function firstWithdrawal(records: Records): bigint | undefined {
   const [first] = records.list("withdrawal/", { limit: 1 });
   return first && numberOf(first[0]);

@@ -10,13 +10,13 @@ import { setTimeout as wait } from "node:timers/promises";
 import { privateFolder } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
 
-export interface Background {
+export interface BackgroundProcess {
   /** The name of the program's files: `node` for `mojave-node`. */
   readonly component: string;
   readonly dir: string;
 }
 
-export interface Started {
+export interface StartedProcess {
   readonly pid: number;
   readonly log: string;
 }
@@ -26,13 +26,14 @@ const POLL_MS = 25;
 const TIMEOUT_MS = 60_000;
 const LAST_LINES = 12;
 
-const fileOf = ({ component, dir }: Background, kind: "pid" | "log"): string => join(dir, `${component}.${kind}`);
+const fileOf = ({ component, dir }: BackgroundProcess, kind: "pid" | "log"): string =>
+  join(dir, `${component}.${kind}`);
 
 /**
  * Starts this program again in the background, with these arguments. Resolves once it has called `notifyStarted`. Rejects
  * with `exists` if one is already running, and with `refused` if it ends at once.
  */
-export async function startInBackground(where: Background, argv: readonly string[]): Promise<Started> {
+export async function startInBackground(where: BackgroundProcess, argv: readonly string[]): Promise<StartedProcess> {
   const running = await processOf(where);
   if (running) throw new MojaveError("exists", `It is already running as process ${running} in ${where.dir}.`);
   await privateFolder(where.dir);
@@ -68,7 +69,7 @@ export function notifyStarted(): void {
 }
 
 /** Resolves with whether there was a process to stop. */
-export async function stopInBackground(where: Background): Promise<boolean> {
+export async function stopInBackground(where: BackgroundProcess): Promise<boolean> {
   const pid = await processOf(where);
   if (pid === undefined) return false;
   process.kill(pid, "SIGTERM");
@@ -82,7 +83,7 @@ export async function stopInBackground(where: Background): Promise<boolean> {
  * The running process, if any. Process ids are reused, so this checks that the one in the file still belongs to this
  * program.
  */
-async function processOf(where: Background): Promise<number | undefined> {
+async function processOf(where: BackgroundProcess): Promise<number | undefined> {
   const pid = Number(await readFile(fileOf(where, "pid"), "utf8").catch(() => ""));
   const isOurs = Number.isInteger(pid) && pid > 0 && commandOf(pid).includes(`mojave-${where.component}`);
   return isOurs ? pid : undefined;

@@ -5,7 +5,7 @@ import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress } from "../bitcoi
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { rpcOf } from "../bitcoin/rpc.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import { objectionTo } from "../forced/envelope.ts";
+import { whyIgnored } from "../forced/envelope.ts";
 import { DEADLINE_BLOCKS } from "../forced/queue.ts";
 import { sendForced } from "../forced/send.ts";
 import { readNetwork } from "../network/network.ts";
@@ -49,19 +49,16 @@ async function force(text: string, settings: Settings): Promise<void> {
 }
 
 function read(text: string, chainId: bigint): { raw: Bytes; sender: Bytes; hash: Bytes } {
-  let objection: string | undefined;
+  let reason: string | undefined;
   try {
     const raw = fromHex(text);
-    objection = objectionTo(raw, chainId);
-    if (objection === undefined) {
+    reason = whyIgnored(raw, chainId);
+    if (reason === undefined) {
       const { sender, hash } = decodeTransaction(raw);
       return { raw, sender, hash };
     }
   } catch (error) {
-    objection = `can't be read: ${messageOf(error)}`;
+    reason = `can't be read: ${messageOf(error)}`;
   }
-  throw new MojaveError(
-    "usage",
-    `Nothing was sent: chain ${chainId} would ignore this transaction, which ${objection}`,
-  );
+  throw new MojaveError("usage", `Nothing was sent: chain ${chainId} would ignore this transaction, which ${reason}`);
 }

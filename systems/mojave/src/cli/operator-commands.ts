@@ -5,7 +5,7 @@ import type { BridgeStatus } from "../bridge/status.ts";
 import type { Switchover } from "../operator/calls.ts";
 import { callOperator, textOf } from "../operator/client.ts";
 import type { Payment } from "../operator/pay.ts";
-import type { Rotation } from "../operator/rotate.ts";
+import type { RotationResult } from "../operator/rotate.ts";
 import type { SequencerStatus } from "../operator/status.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
@@ -95,7 +95,7 @@ const ROWS: readonly Row[] = [
     name: "rotate-key",
     help: "replaces the sequencers' private key by the one on standard input",
     readsInput: true,
-    text: ({ account, firstHeight, rollup }: Rotation) =>
+    text: ({ account, firstHeight, rollup }: RotationResult) =>
       [
         `${account} seals from block ${firstHeight} on. Nodes and signers still name the rollup ${rollup}.`,
         `Keep the old key until block ${firstHeight} is finalized. Then take a backup: older ones lack the new key.`,

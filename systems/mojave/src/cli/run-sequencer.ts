@@ -1,7 +1,7 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
 
+import { pause } from "@coracle/base/async";
 import { existsSync } from "node:fs";
-import { pause } from "@coracle/base";
 import {
   createLogger,
   type HealthServer,
@@ -13,8 +13,8 @@ import {
 } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
-import { NO_CONTRACT } from "../bridge/fitness.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
+import { NO_CONTRACT } from "../bridge/preconditions.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { MojaveError } from "../errors.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
@@ -23,11 +23,11 @@ import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { liveness, readiness } from "../sequencer/health.ts";
-import { interfacesOf } from "../sequencer/interfaces.ts";
 import { followLeadership, type Leadership } from "../sequencer/leadership.ts";
 import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
+import { serversOf } from "../sequencer/servers.ts";
 import type { SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
@@ -64,7 +64,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   metrics.observe({ ...sequencer, blockTimer });
   report(health, sequencer, status, settings.datadir);
 
-  const interfaces = interfacesOf({ sequencer, settings, network, host, isOpen: inKubernetes, logger });
+  const servers = serversOf({ sequencer, settings, network, host, isOpen: inKubernetes, logger });
   const address = bitcoinAddress(settings);
   const bitcoin = address && connectBitcoin(address);
   const operator = await serveOperator(settings.datadir, { sequencer, status, bitcoin });
@@ -78,7 +78,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
       ...member.phases,
       { name: "tasks", stop: () => leadership.stop() },
       { name: "operator", stop: () => operator.stop() },
-      { name: "interfaces", stop: () => interfaces.stop() },
+      { name: "interfaces", stop: () => servers.stop() },
       // The log must stop before everything above it, so that another sequencer already leads while this one still
       // serves. The interfaces come last, since starting them takes longer than a block may wait.
       {
@@ -86,7 +86,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
         start: (pod) => pod.supervise("log", (signal) => failureOf(sequencer, signal)),
         stop: () => sequencer.log.stop(),
       },
-      { name: "serving", start: () => interfaces.start() },
+      { name: "serving", start: () => servers.start() },
     ],
   });
   notifyStarted();

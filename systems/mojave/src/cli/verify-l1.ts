@@ -5,7 +5,7 @@ import { Command } from "commander";
 import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { addOptions, type OptionRow } from "../options/table.ts";
-import type { Committed } from "../settlement/reader.ts";
+import type { MinedCommitment } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
 
 interface Settings extends BitcoinSettings {
@@ -102,7 +102,7 @@ function textOf({ sequencer, provers, commitments, replaced, difference, firstHe
 }
 
 /** The height from which on all commitments have data. Undefined if the last has none. */
-function dataFrom(commitments: readonly Committed[]): number | undefined {
+function dataFrom(commitments: readonly MinedCommitment[]): number | undefined {
   const first = commitments[commitments.findLastIndex(({ parts }) => parts.length === 0) + 1];
   return first?.span && Number(first.span.first);
 }
@@ -112,7 +112,7 @@ const dataText = (from: number | undefined): string =>
     ? "not on Bitcoin"
     : `on Bitcoin from block ${from} on. It was not executed here: mojave-node --from-bitcoin does that`;
 
-function rewritten(replaced: readonly Committed[]): string {
+function rewritten(replaced: readonly MinedCommitment[]): string {
   const numbers = replaced.flatMap(({ batch, span }) =>
     [span ? span.after + 1n : batch.number, batch.number].map(Number),
   );

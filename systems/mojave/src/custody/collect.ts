@@ -2,15 +2,15 @@
  * Collects a threshold of signatures for a bridge transaction. All signers are asked at once, so a slow or dishonest
  * one causes no delay.
  */
-import { pause as sleep } from "@coracle/base";
+import { pause as sleep } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
-import type { Pause } from "../bridge/ledger.ts";
+import type { Pause } from "../bridge/draft.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import type { Input } from "./inputs.ts";
+import type { VaultInput } from "./inputs.ts";
 import { printable, type RemoteSigner, type SignRequest } from "./protocol.ts";
 
-export interface Collecting {
+export interface CollectOptions {
   readonly signers: readonly RemoteSigner[];
   readonly timeoutMs: number;
   readonly pause: Pause;
@@ -25,9 +25,9 @@ const RETRY_MS = 1_000;
 
 /** Rejects with `refused`, and each signer's reason, if too few sign in time. */
 export async function collect(
-  options: Collecting,
+  options: CollectOptions,
   request: SignRequest,
-  inputs: readonly Input[],
+  inputs: readonly VaultInput[],
 ): Promise<Signatures> {
   const { signers, timeoutMs } = options;
   const signatures = new Map<string, readonly (Bytes | undefined)[]>();
@@ -65,10 +65,10 @@ export async function collect(
   throw new MojaveError("refused", `too few signers sign (${told})`);
 }
 
-async function verified(answer: unknown, inputs: readonly Input[], { pause, signal }: Collecting) {
+async function verified(answer: unknown, inputs: readonly VaultInput[], { pause, signal }: CollectOptions) {
   const { refusal, key, signatures } = (answer ?? {}) as Record<string, unknown>;
   if (typeof refusal === "string") throw new MojaveError("refused", refusal);
-  const isMember = ({ vault }: Input) => vault.quorum?.keys.includes(key as string);
+  const isMember = ({ vault }: VaultInput) => vault.quorum?.keys.includes(key as string);
   if (typeof key !== "string" || !Array.isArray(signatures) || !inputs.some(isMember))
     throw new MojaveError("invalid", "its answer has no signatures by a key of the vault");
   const valid: (Bytes | undefined)[] = [];

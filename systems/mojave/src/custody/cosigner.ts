@@ -4,20 +4,20 @@
  */
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
-import type { Source } from "../bitcoin/follow.ts";
+import type { BlockSource } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
-import type { Pause } from "../bridge/ledger.ts";
+import type { Pause } from "../bridge/draft.ts";
 import { scriptOf } from "../bridge/payout.ts";
-import { type Proposal, type Vault, vaultWith } from "../bridge/vaults.ts";
+import { type SigningProposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
-import { type Books, booksOf } from "./books.ts";
-import { type Decision, decide, orderOf, type View } from "./decide.ts";
-import { type Input, inputsOf } from "./inputs.ts";
+import { type Decision, decide, orderOf, type SignerView } from "./decide.ts";
+import { inputsOf, type VaultInput } from "./inputs.ts";
+import { type Liabilities, liabilitiesOf } from "./liabilities.ts";
 import { acceptanceOf, type SignAnswer, type SignRequest } from "./protocol.ts";
 import { VaultReader } from "./reader.ts";
+import { type Custody, MAX_VAULT_INPUTS, publicKeyOf } from "./setting.ts";
 import type { SettledTransfers } from "./transfers.ts";
-import { type Custody, MAX_VAULT_INPUTS, publicKeyOf } from "./vault.ts";
 
 export interface CosignerOptions {
   readonly key: Bytes;
@@ -26,7 +26,7 @@ export interface CosignerOptions {
   /** The name of Bitcoin's chain. */
   readonly chain: string;
   /** Only the blocks that have enough confirmations. */
-  readonly bitcoin: Source;
+  readonly bitcoin: BlockSource;
   readonly rollup: SettledTransfers;
   /** In satoshis per virtual byte. */
   readonly maxFeeRate: number;
@@ -59,7 +59,7 @@ export class Cosigner {
   readonly #options: CosignerOptions;
   readonly #reader: VaultReader;
   #publicKey: string | undefined;
-  #books: { readonly version: string; readonly books: Books } | undefined;
+  #liabilities: { readonly version: string; readonly liabilities: Liabilities } | undefined;
 
   constructor(options: CosignerOptions) {
     const { bitcoin, custody } = options;
@@ -73,7 +73,7 @@ export class Cosigner {
     await this.#options.rollup.update(this.#options.pause);
   }
 
-  decide(proposal: Proposal): Decision {
+  decide(proposal: SigningProposal): Decision {
     return decide(this.#view(), proposal);
   }
 
@@ -93,14 +93,14 @@ export class Cosigner {
 
   status(): CosignerStatus {
     const view = this.#view();
-    const { books, state, vaults } = view;
+    const { liabilities, state, vaults } = view;
     const [vault, held] = [vaultWith(vaults, state.own), sumOf(orderOf(view).coins)];
     // Signers don't follow the payouts of the sequencers' key, so until the first move they know of no debt.
-    const owed = vault?.quorum ? books.owed : 0n;
+    const owed = vault?.quorum ? liabilities.owed : 0n;
     return {
       ...{ address: vault?.address, height: this.#reader.height, held: String(held), owed: String(owed) },
       shortfall: String(owed > held ? owed - held : 0n),
-      ...{ paid: books.paid, firstWithdrawal: Number(state.firstWithdrawal) },
+      ...{ paid: liabilities.paid, firstWithdrawal: Number(state.firstWithdrawal) },
       isMember: vault !== undefined && this.#isMemberOf(vault),
     };
   }
@@ -114,7 +114,7 @@ export class Cosigner {
     return quorum?.keys.includes(this.#key) ?? false;
   }
 
-  #inputsFor(request: SignRequest): readonly Input[] | string {
+  #inputsFor(request: SignRequest): readonly VaultInput[] | string {
     const { vaults } = this.#options.custody;
     if (request.kind === "accept") {
       const vault = vaults.at(-1) as Vault;
@@ -128,7 +128,7 @@ export class Cosigner {
     return `it plans another transaction, having read Bitcoin up to block ${this.#reader.height}`;
   }
 
-  #view(): View {
+  #view(): SignerView {
     const {
       custody,
       rollup: transfers,
@@ -139,11 +139,17 @@ export class Cosigner {
     } = this.#options;
     const [{ vaults }, { state }] = [custody, this.#reader];
     const version = `${this.#reader.version} ${transfers.version}`;
-    if (this.#books?.version !== version) {
+    if (this.#liabilities?.version !== version) {
       const read = this.#options.scriptOf ?? ((address) => scriptOf(address, networkOf(chain)));
-      const books = booksOf({ state, transfers, allowsUnbacked, scriptOf: read, beganWithKey: !vaults[0].quorum });
-      this.#books = { version, books };
+      const liabilities = liabilitiesOf({
+        state,
+        transfers,
+        allowsUnbacked,
+        scriptOf: read,
+        beganWithKey: !vaults[0].quorum,
+      });
+      this.#liabilities = { version, liabilities };
     }
-    return { vaults, maxFeeRate, maxInputs, state, books: this.#books.books };
+    return { vaults, maxFeeRate, maxInputs, state, liabilities: this.#liabilities.liabilities };
   }
 }

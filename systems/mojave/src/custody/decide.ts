@@ -10,40 +10,40 @@
 import { btc } from "@coracle/bridge";
 import { toChecksumAddress } from "@coracle/evm";
 import { sumOf } from "../bridge/coins.ts";
-import { planForward, planMove } from "../bridge/moves.ts";
 import { paymentsIn } from "../bridge/payments.ts";
-import { type Claim, plan, type Unsigned } from "../bridge/plan.ts";
-import { type LineOrder, lineOrder, type Proposal, type Vault, vaultWith } from "../bridge/vaults.ts";
+import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "../bridge/plan.ts";
+import { planForward, planVaultMove } from "../bridge/vault-moves.ts";
+import { type SigningProposal, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
 import { WEI_PER_SATOSHI } from "../records/credits.ts";
-import { type Books, claimsPaidBy } from "./books.ts";
+import { type Liabilities, withdrawalsPaidBy } from "./liabilities.ts";
 import type { VaultState } from "./reader.ts";
-import type { Custody } from "./vault.ts";
+import type { Custody } from "./setting.ts";
 
-export interface View {
+export interface SignerView {
   /** From the signer's own setting, like the two limits. */
   readonly vaults: Custody["vaults"];
   readonly maxFeeRate: number;
   readonly maxInputs: number;
   readonly state: VaultState;
-  readonly books: Books;
+  readonly liabilities: Liabilities;
 }
 
 /** The transaction to sign, or why there is none. */
-export type Decision = Unsigned | string;
+export type Decision = UnsignedTransaction | string;
 
-interface Situation extends View, LineOrder {
+interface DecisionInput extends SignerView, VaultCoinOrder {
   readonly vault: Vault;
 }
 
-const DECISIONS: Record<Proposal["kind"], (situation: Situation, proposal: Proposal) => Decision> = {
+const DECISIONS: Record<SigningProposal["kind"], (input: DecisionInput, proposal: SigningProposal) => Decision> = {
   payout: forWithdrawals,
   merge: forWithdrawals,
   move: forMove,
   forward: forLateDeposit,
 };
 
-export function decide(view: View, proposal: Proposal): Decision {
+export function decide(view: SignerView, proposal: SigningProposal): Decision {
   const { vaults, state, maxFeeRate } = view;
   if (proposal.feeRate > maxFeeRate) return `the fee rate ${proposal.feeRate} is above its limit of ${maxFeeRate}`;
   if (!state.scripts.every((script) => vaultWith(vaults, script)))
@@ -53,45 +53,50 @@ export function decide(view: View, proposal: Proposal): Decision {
   return DECISIONS[proposal.kind]({ ...view, ...orderOf(view), vault }, proposal);
 }
 
-export const orderOf = ({ state, vaults }: Pick<View, "state" | "vaults">): LineOrder =>
-  lineOrder({ coins: [...state.coins.values()], own: state.own, head: state.head }, vaults[0].script);
+export const orderOf = ({ state, vaults }: Pick<SignerView, "state" | "vaults">): VaultCoinOrder =>
+  vaultCoinOrder({ coins: [...state.coins.values()], own: state.own, head: state.head }, vaults[0].script);
 
-function forWithdrawals(situation: Situation, { kind, numbers, feeRate }: Proposal): Decision {
-  const { books, coins, required, vault, maxInputs } = situation;
+function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: SigningProposal): Decision {
+  const { liabilities, coins, required, vault, maxInputs } = input;
   // Coins in earlier vaults don't count: their keys were replaced for a reason.
-  if (books.owed > sumOf(coins)) return shortfall(books, sumOf(coins));
-  const other = numbers.find((number) => !books.due.has(BigInt(number)));
+  if (liabilities.owed > sumOf(coins)) return shortfall(liabilities, sumOf(coins));
+  const other = numbers.find((number) => !liabilities.due.has(BigInt(number)));
   if (other !== undefined) return `withdrawal ${other} has ended, can't be paid, or is in no confirmed commitment`;
-  const claims = numbers.map((number) => books.due.get(BigInt(number)) as Claim);
-  const request = { coins, required, claims, own: vault.script, inputSize: vault.inputSize, feeRate, maxInputs };
-  const planned = plan(request)[kind === "merge" ? "merge" : "payout"];
-  if (planned?.claims.length !== claims.length) return `it would make no such ${kind} from the coins that it knows`;
-  return kind === "merge" || readsAs(planned, claims, situation) ? planned : "the payout could be read as another";
+  const withdrawals = numbers.map((number) => liabilities.due.get(BigInt(number)) as PendingWithdrawal);
+  const request = { coins, required, withdrawals, own: vault.script, inputSize: vault.inputSize, feeRate, maxInputs };
+  const planned = planPayout(request)[kind === "merge" ? "consolidation" : "payout"];
+  if (planned?.withdrawals.length !== withdrawals.length)
+    return `it would make no such ${kind} from the coins that it knows`;
+  return kind === "merge" || readsAs(planned, withdrawals, input) ? planned : "the payout could be read as another";
 }
 
 /** Otherwise a withdrawal that was left out could count as paid, and the one that was paid could be paid again. */
-function readsAs(payout: Unsigned, claims: readonly Claim[], { books, vault }: Situation): boolean {
+function readsAs(
+  payout: UnsignedTransaction,
+  withdrawals: readonly PendingWithdrawal[],
+  { liabilities, vault }: DecisionInput,
+): boolean {
   const fee = payout.outputs.reduce((rest, { value }) => rest - value, sumOf(payout.coins));
   const payments = paymentsIn(withoutSignatures(payout), fee, vault.script, 0n);
-  const read = claimsPaidBy(books.due, payments, (claims.at(-1) as Claim).number + 1n);
-  return claims.every((claim, index) => read[index] === claim);
+  const read = withdrawalsPaidBy(liabilities.due, payments, (withdrawals.at(-1) as PendingWithdrawal).number + 1n);
+  return withdrawals.every((withdrawal, index) => read[index] === withdrawal);
 }
 
-function forMove(situation: Situation, { feeRate }: Proposal): Decision {
-  const { books, coins, left, vault } = situation;
-  const move = planMove({ ...situation, own: vault.script, feeRate });
+function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {
+  const { liabilities, coins, left, vault } = input;
+  const move = planVaultMove({ ...input, own: vault.script, feeRate });
   if (!move) return "the coins are in the last vault of its CUSTODY";
   const rest = sumOf(coins) + sumOf(left) - move.fee;
-  return books.owed > rest ? `after the move, ${shortfall(books, rest)}` : move;
+  return liabilities.owed > rest ? `after the move, ${shortfall(liabilities, rest)}` : move;
 }
 
-function forLateDeposit({ state, vaults, vault }: Situation, { coin = "", feeRate }: Proposal): Decision {
+function forLateDeposit({ state, vaults, vault }: DecisionInput, { coin = "", feeRate }: SigningProposal): Decision {
   const late = state.late.get(coin);
   if (!late) return `it knows no late deposit ${coin}`;
   return planForward({ vaults, own: vault.script, feeRate }, late) ?? "the fee would take most of the deposit";
 }
 
-function shortfall({ owed, unexplained }: Books, held: bigint): string {
+function shortfall({ owed, unexplained }: Liabilities, held: bigint): string {
   const cause = unexplained
     ? `: credit ${unexplained.number} for ${toChecksumAddress(unexplained.to)} has no deposit or withdrawal behind it`
     : "";

@@ -1,20 +1,20 @@
 /** The signature hashes and witnesses for spending the bridge's Taproot multisig outputs (vaults). */
 import { type Bytes, EMPTY } from "@coracle/evm";
 import { tapLeafHash } from "@scure/btc-signer/payment.js";
-import type { Unsigned } from "../bridge/plan.ts";
+import type { UnsignedTransaction } from "../bridge/plan.ts";
 import { type Quorum, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { signatureHashes } from "../bridge/wallet.ts";
 import { MojaveError } from "../errors.ts";
-import type { Custody } from "./vault.ts";
+import type { Custody } from "./setting.ts";
 
-export interface Input {
+export interface VaultInput {
   readonly vault: Vault;
   /** What its signers sign. */
   readonly hash: Bytes;
 }
 
 /** Throws `refused` if a coin is in none of the vaults. */
-export function inputsOf(transaction: Unsigned, vaults: Custody["vaults"]): readonly Input[] {
+export function inputsOf(transaction: UnsignedTransaction, vaults: Custody["vaults"]): readonly VaultInput[] {
   const hashFor = signatureHashes(transaction, vaults[0].script);
   return transaction.coins.map(({ outpoint, script = vaults[0].script }, index) => {
     const vault = vaultWith(vaults, script);

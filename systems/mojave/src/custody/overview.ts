@@ -4,7 +4,7 @@ import { MojaveError, messageOf } from "../errors.ts";
 import { readToken } from "../options/token.ts";
 import { connectSigner, type SignerStatus } from "./client.ts";
 import { printable } from "./protocol.ts";
-import { parseCustody } from "./vault.ts";
+import { parseCustody } from "./setting.ts";
 
 /** What the sequencers have recorded. */
 export interface CustodyRecords {
@@ -19,40 +19,40 @@ export interface CustodyRecords {
 }
 
 /** Has no key if the signer did not answer. */
-export type SignerLine = Partial<Pick<SignerStatus, "key" | "custody" | "problem">> & { readonly url: string };
+export type SignerReport = Partial<Pick<SignerStatus, "key" | "custody" | "problem">> & { readonly url: string };
 
-export interface Overview extends CustodyRecords {
+export interface CustodyOverview extends CustodyRecords {
   /** Of the vault that has the coins now. */
   readonly quorum?: { readonly threshold: number; readonly keys: readonly string[] };
   /** The address of the last vault, while the coins are not yet there. */
   readonly next?: string;
-  readonly signers: readonly SignerLine[];
+  readonly signers: readonly SignerReport[];
   /** How many of the vault's keys can sign now. */
   readonly available: number;
   /** Set if they are too few. */
   readonly problem?: string;
 }
 
-export function querySigners(urls: readonly string[]): Promise<readonly SignerLine[]> {
+export function querySigners(urls: readonly string[]): Promise<readonly SignerReport[]> {
   const token = readToken("SIGNER_TOKEN");
   const query = (url: string) =>
     connectSigner(url, token)
       .status()
       .then(
-        (status) => lineOf(url, status),
+        (status) => reportOf(url, status),
         (error: unknown) => ({ url, problem: printable(`no answer: ${messageOf(error)}`) }),
       );
   return Promise.all(urls.map(query));
 }
 
 /** A signer may lie. With a comma in its key, it would get several places in a vault. */
-export function lineOf(url: string, status: SignerStatus | null): SignerLine {
+export function reportOf(url: string, status: SignerStatus | null): SignerReport {
   const { key, custody, problem } = status ?? {};
   if (typeof key !== "string" || !/^[0-9a-f]{64}$/.test(key)) return { url, problem: "no answer with a key" };
   return { url, key, ...(typeof custody === "string" && { custody }), ...(problem && { problem: printable(problem) }) };
 }
 
-export function overviewOf(records: CustodyRecords, answers: readonly SignerLine[]): Overview {
+export function overviewOf(records: CustodyRecords, answers: readonly SignerReport[]): CustodyOverview {
   const { address, chain, custody } = records;
   if (custody === undefined) return { ...records, signers: answers, available: 0 };
   const { vaults } = parseCustody(custody, chain);
@@ -74,16 +74,16 @@ export function overviewOf(records: CustodyRecords, answers: readonly SignerLine
 }
 
 /** A signer may have a further vault before the sequencers get it. While the coins move, it must agree on where to. */
-function mismatchOf({ custody = "" }: SignerLine, records: CustodyRecords, isMoving: boolean): string | undefined {
+function mismatchOf({ custody = "" }: SignerReport, records: CustodyRecords, isMoving: boolean): string | undefined {
   const agrees = custody === records.custody || (!isMoving && custody.startsWith(`${records.custody};`));
   return agrees ? undefined : "its CUSTODY is not the sequencers'";
 }
 
-export function overviewText({ address, custody, quorum, next, signers, available, problem }: Overview): string {
+export function overviewText({ address, custody, quorum, next, signers, available, problem }: CustodyOverview): string {
   const holders = quorum
     ? `${quorum.threshold} of ${quorum.keys.length} signers; ${available} can sign now`
     : "the sequencers' key, which is in every backup";
-  const stateOf = ({ key = "", problem }: SignerLine) =>
+  const stateOf = ({ key = "", problem }: SignerReport) =>
     problem ?? (quorum?.keys.includes(key) ? "can sign" : "not in this vault");
   return [
     `deposits   ${address}`,
@@ -101,7 +101,7 @@ export function overviewText({ address, custody, quorum, next, signers, availabl
  */
 export function planCustody(
   { address, chain, fromHeight, custody = `${fromHeight};${address}` }: CustodyRecords,
-  signers: readonly SignerLine[],
+  signers: readonly SignerReport[],
   { threshold, keys: named }: { readonly threshold: number; readonly keys: readonly string[] },
 ): string {
   if (signers.length === 0) throw new MojaveError("refused", "There are no signers to ask. Set SIGNER_URLS.");

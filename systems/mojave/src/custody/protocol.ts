@@ -2,7 +2,7 @@
 import type { Bytes } from "@coracle/evm";
 import { tagSchnorr } from "@scure/btc-signer/utils.js";
 import { MAX_PAYMENTS } from "../bridge/plan.ts";
-import type { Proposal, Vault } from "../bridge/vaults.ts";
+import type { SigningProposal, Vault } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
 
 /** Its parameters are `[SignRequest]`, and its result is a `SignAnswer`. */
@@ -11,7 +11,7 @@ export const MAX_ANSWER_BYTES = 64 * 1024;
 
 export type SignRequest =
   /** `txid` is what the leader has planned. It only spares a signer that plans something else the work of signing. */
-  | (Proposal & { readonly txid: string })
+  | (SigningProposal & { readonly txid: string })
   /** Asks for the signature of `acceptanceOf` the vault, before coins move there. */
   | { readonly kind: "accept"; readonly address: string };
 
@@ -36,7 +36,7 @@ export const printable = (text: unknown, maxLength = 500): string =>
 /** The tag keeps it from being the hash of any transaction. */
 export const acceptanceOf = ({ script }: Vault): Bytes => tagSchnorr("mojave/vault", script);
 
-const KINDS: readonly unknown[] = ["payout", "merge", "move", "forward"] satisfies Proposal["kind"][];
+const KINDS: readonly unknown[] = ["payout", "merge", "move", "forward"] satisfies SigningProposal["kind"][];
 
 const matches = (value: unknown, pattern: RegExp): value is string => typeof value === "string" && pattern.test(value);
 
@@ -56,5 +56,5 @@ export function parseRequest(value: unknown): SignRequest {
       "invalid",
       `A request to sign needs a kind, at most ${MAX_PAYMENTS} ascending numbers, a feeRate and a txid.`,
     );
-  return { kind: kind as Proposal["kind"], numbers, feeRate, txid, ...(coin !== undefined && { coin }) };
+  return { kind: kind as SigningProposal["kind"], numbers, feeRate, txid, ...(coin !== undefined && { coin }) };
 }

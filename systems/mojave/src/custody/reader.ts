@@ -1,14 +1,14 @@
 /** Reads the bridge's coins, deposits and payouts from Bitcoin alone, and keeps them in memory. */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf } from "../bitcoin/block.ts";
-import { nextBlocks, type Source, startTrail, type Trail } from "../bitcoin/follow.ts";
+import { type BlockLocator, type BlockSource, nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { type Coin, sumOf } from "../bridge/coins.ts";
 import { accountIn, receivedIn } from "../bridge/deposits.ts";
-import { lateDepositsIn } from "../bridge/late.ts";
-import { type Marker, markerIn, moveIn } from "../bridge/marker.ts";
-import type { LateDeposit } from "../bridge/moves.ts";
+import { lateDepositsIn } from "../bridge/late-deposits.ts";
 import { type Payment, paymentsIn } from "../bridge/payments.ts";
-import { continuesLine, isAt } from "../bridge/vaults.ts";
+import { type PayoutTag, payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
+import type { LateDeposit } from "../bridge/vault-moves.ts";
+import { extendsPayoutChain, isAt } from "../bridge/vaults.ts";
 
 export interface Deposit {
   readonly id: string;
@@ -19,12 +19,12 @@ export interface Deposit {
 }
 
 /** A transaction that spends the bridge's coins, and is no move. */
-export interface Spending {
+export interface VaultSpend {
   /** The position of the vault that took deposits at the time, in `scripts`. */
   readonly vault: number;
-  readonly marker: Marker | undefined;
+  readonly tag: PayoutTag | undefined;
   readonly fee: bigint;
-  /** A merge has none. */
+  /** A consolidation has none. */
   readonly payments: readonly Payment[];
 }
 
@@ -33,7 +33,7 @@ export class VaultState {
   /** Of all vaults that have taken deposits. The last one does now. */
   readonly scripts: Bytes[];
   readonly deposits: Deposit[] = [];
-  readonly spendings: Spending[] = [];
+  readonly spendings: VaultSpend[] = [];
   /** By `ID:INDEX`. Only the unspent ones. */
   readonly coins = new Map<string, Coin>();
   readonly late = new Map<string, LateDeposit>();
@@ -70,19 +70,20 @@ export class VaultState {
 
   #spend(transaction: BitcoinTransaction, spent: readonly Coin[]): void {
     const { id, inputs, outputs } = transaction;
-    const [move, vault] = [moveIn(transaction), this.scripts.length - 1];
+    const [move, vault] = [vaultMoveIn(transaction), this.scripts.length - 1];
     const isHandover = move !== undefined && !areEqual(move.script, this.own);
     for (const { outpoint } of spent) this.coins.delete(outpoint);
     // Who has the keys of an earlier vault can take what is left there, but has no say.
     if (!spent.some((coin) => isAt(coin, this.own, this.own))) return;
-    if (isHandover || continuesLine(this.head, spent)) this.head = outpointOf({ txid: id, index: outputs.length - 1 });
+    if (isHandover || extendsPayoutChain(this.head, spent))
+      this.head = outpointOf({ txid: id, index: outputs.length - 1 });
     if (isHandover && vault === 0) this.firstWithdrawal = move.firstWithdrawal;
     if (isHandover) this.scripts.push(move.script);
     if (move || spent.length < inputs.length) return;
     const fee = outputs.reduce((rest, { value }) => rest - value, sumOf(spent));
     this.spendings.push({
       vault,
-      marker: markerIn(transaction),
+      tag: payoutTagIn(transaction),
       fee,
       payments: paymentsIn(transaction, fee, this.own, 0n),
     });
@@ -94,14 +95,14 @@ export class VaultReader {
   state: VaultState;
   /** Counts the changes of the state. */
   version = 0;
-  readonly #bitcoin: Source;
+  readonly #bitcoin: BlockSource;
   readonly #fromHeight: number;
-  #trail: Trail | undefined;
+  #locator: BlockLocator | undefined;
   /** The transactions that have changed the state. It is made again from them when Bitcoin undoes blocks. */
   #taken: { readonly transaction: BitcoinTransaction; readonly height: number }[] = [];
 
   /** `first` is the script with which the bridge began. */
-  constructor(bitcoin: Source, first: Bytes, fromHeight: number) {
+  constructor(bitcoin: BlockSource, first: Bytes, fromHeight: number) {
     this.state = new VaultState(first);
     this.#bitcoin = bitcoin;
     this.#fromHeight = fromHeight;
@@ -109,18 +110,18 @@ export class VaultReader {
 
   /** Of the last block that was read. */
   get height(): number | undefined {
-    return this.#trail?.[0].height;
+    return this.#locator?.[0].height;
   }
 
   /** Reads up to the tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
-    this.#trail ??= await startTrail(this.#bitcoin, this.#fromHeight);
+    this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
     for (;;) {
-      const { undoneAbove, blocks, trail } = await nextBlocks(this.#bitcoin, this.#trail, 1);
+      const { undoneAbove, blocks, locator } = await nextBlocks(this.#bitcoin, this.#locator, 1);
       if (blocks.length === 0 && undoneAbove === undefined) return;
       if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
       for (const block of blocks) if (block.height >= this.#fromHeight) this.#take(block);
-      this.#trail = trail;
+      this.#locator = locator;
     }
   }
 

@@ -9,7 +9,7 @@ import { MojaveError } from "../errors.ts";
 import { checksIn } from "../records/checks.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
-import { checkCustody, parseCustody, scriptsOf } from "./vault.ts";
+import { checkCustody, parseCustody, scriptsOf } from "./setting.ts";
 
 const textIn = (records: Records, name: string): string | undefined => {
   const found = records.get(name);
@@ -31,7 +31,7 @@ export interface RecordedVaults {
 export function recordedVaults(records: Records): RecordedVaults {
   const [key, custody] = [records.get(recordNames.key), custodyIn(records)];
   const keyScript = key && toHex(taprootOf(bitcoinKey(key, "deposits"), "main").script);
-  const begunWith = records.get(recordNames.bridgeTrail) && (scriptsOf(custody)[0] ?? keyScript);
+  const begunWith = records.get(recordNames.bridgeLocator) && (scriptsOf(custody)[0] ?? keyScript);
   return { custody, firstScript: checksIn(records)?.script ?? begunWith, keyScript };
 }
 
@@ -53,7 +53,7 @@ function requireSamePast(records: Records, text: string, chain: string): void {
   const { vaults } = parseCustody(text, chain);
   const [key, known] = [records.get(recordNames.key), custodyIn(records)];
   const own = key && taprootOf(bitcoinKey(key, "deposits"), chain).address;
-  const hasBegun = records.get(recordNames.bridgeTrail) !== undefined;
+  const hasBegun = records.get(recordNames.bridgeLocator) !== undefined;
   const first = known ? parseCustody(known, chain).vaults[0].address : own;
   if (hasBegun && vaults[0].address !== first)
     throw new MojaveError(

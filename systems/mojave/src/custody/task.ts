@@ -1,12 +1,12 @@
 /** Creates the leader's bridge task with the stored multisig addresses (vaults), or else with the sequencers' key. */
 import { setImmediate } from "node:timers/promises";
-import { type BridgeOptions, createBridge, type Held } from "../bridge/task.ts";
+import { type BridgeOptions, type CustodyConfig, createBridge } from "../bridge/task.ts";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { policyIn, postsDataAfter } from "../records/policy.ts";
 import type { RemoteSigner } from "./protocol.ts";
 import { custodyChange, custodyIn } from "./record.ts";
-import { MAX_VAULT_INPUTS, parseCustody } from "./vault.ts";
+import { MAX_VAULT_INPUTS, parseCustody } from "./setting.ts";
 import { openVaults } from "./vaults.ts";
 
 export interface CustodyBridgeOptions extends Omit<BridgeOptions, "custody"> {
@@ -26,9 +26,9 @@ const NO_DATA =
 
 export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
   const { signers, wanted, hasOlderStandby, timeoutMs = 30_000, maxInputs = MAX_VAULT_INPUTS } = options;
-  const opened = new WeakMap<Term, Held & { readonly text: string }>();
+  const opened = new WeakMap<Term, CustodyConfig & { readonly text: string }>();
 
-  async function custody(term: Term, chain: string): Promise<Held | undefined> {
+  async function custody(term: Term, chain: string): Promise<CustodyConfig | undefined> {
     const { records, record, key, signal, logger } = term;
     const next = await wanted?.(term);
     if ((next ?? custodyIn(records)) !== undefined && !postsDataAfter(policyIn(records), term.chain.head.number))

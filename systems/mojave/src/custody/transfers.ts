@@ -1,11 +1,11 @@
 /** The mints and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
 import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
-import type { Pause } from "../bridge/ledger.ts";
-import type { MadeWithdrawal } from "../bridge/rollup.ts";
+import type { Pause } from "../bridge/draft.ts";
+import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
 
-export interface Minted {
+export interface MintedCredit {
   readonly number: bigint;
   readonly origin: bigint;
   readonly to: Address;
@@ -14,9 +14,9 @@ export interface Minted {
 
 /** Both lists are those of the same first blocks of the rollup, at every moment. */
 export interface SettledTransfers {
-  readonly credits: readonly Minted[];
+  readonly credits: readonly MintedCredit[];
   /** At the index of their number. */
-  readonly withdrawals: readonly MadeWithdrawal[];
+  readonly withdrawals: readonly IncludedWithdrawal[];
   /** Counts the changes of the lists. */
   readonly version: number;
   update(pause: Pause): Promise<void>;
@@ -29,8 +29,8 @@ export const settledTransfers = (chain: Pick<Chain, "reader">, verified: () => b
   new ChainTransfers(chain, verified);
 
 class ChainTransfers implements SettledTransfers {
-  credits: Minted[] = [];
-  withdrawals: MadeWithdrawal[] = [];
+  credits: MintedCredit[] = [];
+  withdrawals: IncludedWithdrawal[] = [];
   version = 0;
   readonly #chain: Pick<Chain, "reader">;
   readonly #verified: () => bigint;

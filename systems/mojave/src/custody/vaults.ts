@@ -1,13 +1,13 @@
 /** The leader's side of the bridge's multisig addresses (vaults): gathers signatures and assembles the transaction. */
 import { areEqual, type Bytes } from "@coracle/evm";
-import type { Unsigned } from "../bridge/plan.ts";
-import type { Proposal, Vault, Vaults } from "../bridge/vaults.ts";
+import type { UnsignedTransaction } from "../bridge/plan.ts";
+import type { SigningProposal, Vault, Vaults } from "../bridge/vaults.ts";
 import { keySigner, withoutSignatures, withWitnesses } from "../bridge/wallet.ts";
-import { type Collecting, collect } from "./collect.ts";
+import { type CollectOptions, collect } from "./collect.ts";
 import { inputsOf, witnessOf } from "./inputs.ts";
 import { acceptanceOf, type RemoteSigner } from "./protocol.ts";
 
-export interface VaultsOptions extends Omit<Collecting, "signers"> {
+export interface VaultsOptions extends Omit<CollectOptions, "signers"> {
   readonly list: Vaults["list"];
   readonly signers: () => readonly RemoteSigner[];
   /** It spends the coins of a first vault that has no signers. */
@@ -18,16 +18,16 @@ export function openVaults(options: VaultsOptions): Vaults {
   const { list, pause } = options;
   const signByKey = keySigner(options.sequencersKey);
 
-  async function sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes> {
-    const collecting = { ...options, signers: options.signers() };
+  async function sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes> {
+    const collectOptions = { ...options, signers: options.signers() };
     const inputs = inputsOf(transaction, list);
     const target = list.at(-1) as Vault;
     // Coins that went to keys which nobody has would be lost.
     if (proposal.kind === "move" && !inputs.some(({ vault }) => areEqual(vault.script, target.script)))
-      await collect(collecting, { kind: "accept", address: target.address }, [
+      await collect(collectOptions, { kind: "accept", address: target.address }, [
         { vault: target, hash: acceptanceOf(target) },
       ]);
-    const signatures = await collect(collecting, { ...proposal, txid: withoutSignatures(transaction).id }, inputs);
+    const signatures = await collect(collectOptions, { ...proposal, txid: withoutSignatures(transaction).id }, inputs);
     const witnesses: Bytes[][] = [];
     for (const [index, { vault, hash }] of inputs.entries()) {
       await pause();

@@ -8,7 +8,7 @@ import type { Observation } from "./observation.ts";
 const FURTHER = 2;
 
 /** How many pods of each kind there were before the drill. */
-export interface Size {
+export interface PodCounts {
   readonly sequencers: number;
   readonly nodes: number;
 }
@@ -17,7 +17,7 @@ export interface Size {
  * Waits until every pod is ready and has a block that was made from now on, and all sequencers are in sync. Resolves
  * with how long that took.
  */
-export function recovered(context: ScenarioContext, watch: Observation, size: Size): Promise<number> {
+export function recovered(context: ScenarioContext, watch: Observation, size: PodCounts): Promise<number> {
   const goal = watch.history.height + FURTHER;
   return recovery(context, "the rollup to go on", async () => {
     await watch.members.refresh();
@@ -25,7 +25,7 @@ export function recovered(context: ScenarioContext, watch: Observation, size: Si
   });
 }
 
-function lacking({ members }: Observation, size: Size): string | undefined {
+function lacking({ members }: Observation, size: PodCounts): string | undefined {
   const unready = members.all.find(({ pod }) => !isPodReady(pod));
   if (unready) return `${unready.name} is not ready`;
   const now = { sequencers: members.sequencers.length, nodes: members.nodes.length };
@@ -38,7 +38,11 @@ interface Status {
   readonly inSync: readonly string[];
 }
 
-async function outOfSync(context: ScenarioContext, { members }: Observation, size: Size): Promise<string | undefined> {
+async function outOfSync(
+  context: ScenarioContext,
+  { members }: Observation,
+  size: PodCounts,
+): Promise<string | undefined> {
   const leader = await members.leader();
   if (!leader) return "nobody leads";
   const command = ["mojave-sequencer", "status", "--json"];

@@ -20,7 +20,7 @@ const MAX_FEE_SHARE = 0.1;
 const WEI = 1e18;
 const FEES = { gasLimit: 200_000n, maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 9n };
 
-interface Trip {
+interface RoundTrip {
   /** The deposit's recipient on the rollup. */
   readonly account: string;
   /** The withdrawal's recipient on Bitcoin. */
@@ -32,7 +32,7 @@ export class Transfers {
   readonly #members: Members;
   readonly #chainId: bigint;
   readonly #sender = randomAccounts(1)[0] as DevelopmentAccount;
-  readonly #trips: Trip[] = [];
+  readonly #trips: RoundTrip[] = [];
   /** Undefined if the rollup is not on the test Bitcoin. */
   #bitcoin: TestBitcoin | undefined;
   #depositAddress = "";

@@ -6,25 +6,25 @@ import { MojaveError, messageOf } from "../errors.ts";
 import type { Finality } from "../settlement/finality.ts";
 import { CopyDeadline } from "./copy-deadline.ts";
 import {
+  BLOCKS_POLL_MS,
+  type BlocksResponse,
   type CopyHead,
+  decodeBlocksResponse,
   decodeCopyHead,
   decodeFinality,
-  decodeNews,
   decodeSeals,
   decodeSubmitted,
   decodeWaiting,
   encodeTransactions,
   type FeedNetwork,
   methods,
-  NEWS_MS,
-  type News,
   networkName,
   PROTOCOL,
   SOURCE,
   WAITING_MS,
 } from "./protocol.ts";
-import type { Submitted } from "./source.ts";
-import type { Waiting } from "./waiting.ts";
+import type { SubmitResult } from "./source.ts";
+import type { PendingResponse } from "./waiting.ts";
 
 export interface FeedAddress {
   /** Resolved again for every connection. */
@@ -34,14 +34,14 @@ export interface FeedAddress {
 
 export interface FeedClient {
   /** The source's blocks from this height on. Answers at once, or within a second if there is nothing new. */
-  blocks(from: bigint): Promise<News>;
+  blocks(from: bigint): Promise<BlocksResponse>;
   /**
    * Resolves once the transactions can no longer be lost, with a result for each. If it rejects, they may still be
    * mined; send the same ones again.
    */
-  submit(raw: readonly Bytes[]): Promise<readonly Submitted[]>;
+  submit(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
   /** Waiting transactions from this number on. Pass 0, or the `end` of the last answer. Answers within 15 seconds. */
-  waiting(from: bigint): Promise<Waiting>;
+  waiting(from: bigint): Promise<PendingResponse>;
   /** The seals of the blocks from this height on, as many as fit in one answer. */
   seals(from: bigint): Promise<readonly Bytes[]>;
   finality(): Promise<Finality>;
@@ -55,7 +55,7 @@ export interface FeedClient {
 export type TakeCopy = (head: CopyHead, chunks: AsyncIterable<Bytes>) => Promise<void>;
 
 /** The time limit for answers about blocks. A working source is always faster. */
-const TIMEOUT_MS = 3 * NEWS_MS;
+const TIMEOUT_MS = 3 * BLOCKS_POLL_MS;
 const PACE_MS = 100;
 const SUBMIT_MS = 5000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -114,8 +114,8 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     finality: async () => decodeFinality(await call(methods.finality, new Uint8Array(), TIMEOUT_MS)),
     blocks: (from) =>
       paced(async () => {
-        const news = decodeNews(await call(methods.blocks, fromInteger(from), TIMEOUT_MS));
-        return [news, news.blocks.length];
+        const response = decodeBlocksResponse(await call(methods.blocks, fromInteger(from), TIMEOUT_MS));
+        return [response, response.blocks.length];
       }),
     submit: async (raw) => {
       const answers = decodeSubmitted(await call(methods.submit, encodeTransactions(raw), SUBMIT_MS));

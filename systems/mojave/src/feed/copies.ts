@@ -21,7 +21,7 @@ const MAX_SEALS = 512n;
 
 export type SendCopy = (head: Bytes, chunks: AsyncIterable<Bytes>, signal: AbortSignal) => Promise<void>;
 
-export class Copies {
+export class CopySender {
   readonly #source: FeedSource;
   #count = 0;
 

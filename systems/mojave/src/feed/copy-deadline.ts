@@ -10,16 +10,16 @@ export const COPY_MS = 3_600_000;
 export const MIN_BYTES_PER_SECOND = 128 << 10;
 
 /** Calls back after `ms`, unless the returned function is called first. */
-type After = (ms: number, callback: () => void) => () => void;
+type SetTimer = (ms: number, callback: () => void) => () => void;
 
-const afterTimeout: After = (ms, callback) => {
+const afterTimeout: SetTimer = (ms, callback) => {
   const timer = setTimeout(callback, ms);
   return () => clearTimeout(timer);
 };
 
 export class CopyDeadline {
   readonly #end = new AbortController();
-  readonly #after: After;
+  readonly #after: SetTimer;
   #cancel: () => void;
   #earnedMs = 0;
 

@@ -2,8 +2,8 @@
 import { type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toHex, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { Finality } from "../settlement/finality.ts";
-import type { Submitted } from "./source.ts";
-import type { Waiting } from "./waiting.ts";
+import type { SubmitResult } from "./source.ts";
+import type { PendingResponse } from "./waiting.ts";
 
 export const PROTOCOL = "mojave-feed/1";
 /** Every source uses this name. Blocks are trusted because of their seals, not because of who sends them. */
@@ -40,7 +40,7 @@ export const methods = {
 } as const;
 
 /** A source answers within this time, even if it has nothing new. After a longer silence it counts as gone. */
-export const NEWS_MS = 1000;
+export const BLOCKS_POLL_MS = 1000;
 /** Longer than for blocks, since most blocks are empty. */
 export const WAITING_MS = 15_000;
 /** The most transactions in one request. */
@@ -53,7 +53,7 @@ export interface SealedBlock {
   readonly seal: Bytes;
 }
 
-export interface News {
+export interface BlocksResponse {
   /** The height of the source's newest block. */
   readonly height: bigint;
   readonly epoch: number;
@@ -61,11 +61,11 @@ export interface News {
   readonly blocks: readonly SealedBlock[];
 }
 
-export const encodeNews = ({ height, epoch, blocks }: News): Bytes =>
+export const encodeBlocksResponse = ({ height, epoch, blocks }: BlocksResponse): Bytes =>
   encodeRlp([height, BigInt(epoch), blocks.map(({ block, seal }) => [block, seal])]);
 
 /** Throws `invalid`, like all decoders here. */
-export function decodeNews(payload: Bytes): News {
+export function decodeBlocksResponse(payload: Bytes): BlocksResponse {
   const [height, epoch, blocks] = listOf(decoded(payload), 3);
   return {
     height: toInteger(bytesOf(height)),
@@ -100,9 +100,9 @@ export function decodeCopyHead(payload: Bytes): CopyHead {
 
 export const decodeSeals = (payload: Bytes): readonly Bytes[] => listOf(decoded(payload)).map(keptBytes);
 
-export const encodeWaiting = ({ end, raw }: Waiting): Bytes => encodeRlp([end, raw]);
+export const encodeWaiting = ({ end, raw }: PendingResponse): Bytes => encodeRlp([end, raw]);
 
-export function decodeWaiting(payload: Bytes): Waiting {
+export function decodeWaiting(payload: Bytes): PendingResponse {
   const [end, raw] = listOf(decoded(payload), 2);
   return { end: toInteger(bytesOf(end)), raw: listOf(raw).map(keptBytes) };
 }
@@ -111,14 +111,14 @@ export const encodeTransactions = (raw: readonly Bytes[]): Bytes => encodeRlp(ra
 export const decodeTransactions = (payload: Bytes): readonly Bytes[] => listOf(decoded(payload)).map(keptBytes);
 
 /** Encodes the answers. RLP has no negative numbers, but the codes of errors may be negative. */
-export const encodeSubmitted = (answers: readonly Submitted[]): Bytes =>
+export const encodeSubmitted = (answers: readonly SubmitResult[]): Bytes =>
   encodeRlp(
     answers.map((answer) =>
       "hash" in answer ? [answer.hash] : [Buffer.from(`${answer.error.code}`), Buffer.from(answer.error.message)],
     ),
   );
 
-export const decodeSubmitted = (payload: Bytes): readonly Submitted[] =>
+export const decodeSubmitted = (payload: Bytes): readonly SubmitResult[] =>
   listOf(decoded(payload)).map((item) => {
     const [first, message] = listOf(item).map(keptBytes);
     if (!first) throw senseless();

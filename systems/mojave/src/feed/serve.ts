@@ -9,17 +9,17 @@ import { MojaveError } from "../errors.ts";
 import { waitForEvent } from "../leader/wait-for-event.ts";
 import { recordNames } from "../records/names.ts";
 import { finalityOf } from "../settlement/finality.ts";
-import { Copies, sealsFrom } from "./copies.ts";
+import { CopySender, sealsFrom } from "./copies.ts";
 import {
+  BLOCKS_POLL_MS,
   decodeTransactions,
+  encodeBlocksResponse,
   encodeFinality,
-  encodeNews,
   encodeSubmitted,
   encodeWaiting,
   MAX_REQUEST_BYTES,
   MAX_SUBMITTED,
   methods,
-  NEWS_MS,
   networkName,
   PROTOCOL,
   type SealedBlock,
@@ -58,7 +58,7 @@ const MAX_UNREAD_BYTES = 32 << 20;
 export async function serveFeed(source: FeedSource, options: FeedOptions): Promise<FeedServer> {
   const feed = new Feed(source);
   const { host, port, followers = 256, logger = silentLogger } = options;
-  const copies = new Copies(source);
+  const copies = new CopySender(source);
   const connected = new Set<string>();
   const endpoint: WireEndpoint = createEndpoint({
     protocol: PROTOCOL,
@@ -99,11 +99,11 @@ class Feed {
   readonly #source: FeedSource;
   readonly #waiting: WaitingTransactions;
   /** The last answer. Most followers request the same block at the same time. */
-  #last: { readonly name: string; readonly news: Bytes } | undefined;
+  #last: { readonly name: string; readonly response: Bytes } | undefined;
   readonly #table: Readonly<Record<string, (payload: Bytes, signal: AbortSignal) => Promise<Bytes>>> = {
     [methods.blocks]: async (payload, signal) => {
       const from = numberIn(payload);
-      if (!this.#blockAt(from)) await waitForEvent(NEWS_MS, signal, (wake) => this.#source.subscribe(wake));
+      if (!this.#blockAt(from)) await waitForEvent(BLOCKS_POLL_MS, signal, (wake) => this.#source.subscribe(wake));
       return this.#newsFrom(from);
     },
     [methods.waiting]: async (payload, signal) => {
@@ -144,12 +144,12 @@ class Feed {
     const { chain, epoch } = this.#source;
     const status = { height: chain.head.number, epoch: epoch() };
     const name = [from, ...Object.values(status)].join();
-    if (this.#last?.name === name) return this.#last.news;
+    if (this.#last?.name === name) return this.#last.response;
     const blocks = this.#blocksFrom(from);
-    const news = encodeNews({ ...status, blocks });
+    const response = encodeBlocksResponse({ ...status, blocks });
     // Don't keep an empty answer: after a copy, the seals of blocks arrive later.
-    if (blocks.length > 0) this.#last = { name, news };
-    return news;
+    if (blocks.length > 0) this.#last = { name, response };
+    return response;
   }
 
   #blocksFrom(from: bigint): readonly SealedBlock[] {

@@ -19,12 +19,12 @@ export interface FeedSource {
    * Accepts transactions. Resolves once they can no longer be lost, with a result for each. Rejects with `unreachable`
    * while there is no leader.
    */
-  submit(raw: readonly Bytes[]): Promise<readonly Submitted[]>;
+  submit(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
   /** Calls the listener when the chain has grown. */
   subscribe(listener: () => void): () => void;
 }
 
 /** The error is in JSON-RPC's form, with geth's message. Sending a known transaction again is not an error. */
-export type Submitted =
+export type SubmitResult =
   | { readonly hash: Hash }
   | { readonly error: { readonly code: number; readonly message: string } };

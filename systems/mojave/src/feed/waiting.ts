@@ -6,7 +6,7 @@
 import { randomInt } from "node:crypto";
 import type { Bytes, ChainNode } from "@coracle/evm";
 
-export interface Waiting {
+export interface PendingResponse {
   /** Pass this in the next request. */
   readonly end: bigint;
   readonly raw: readonly Bytes[];
@@ -51,7 +51,7 @@ export class WaitingTransactions {
   }
 
   /** The transactions from this number on. If the number is unknown here, all that are kept. */
-  since(number: bigint): Waiting {
+  since(number: bigint): PendingResponse {
     const isKnown = number >= this.#first && number <= this.end;
     const start = isKnown ? Number(number) - this.#first : 0;
     const raw = this.#kept.slice(start, start + MAX_ANNOUNCED);

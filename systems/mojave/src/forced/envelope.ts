@@ -10,7 +10,7 @@
 import { type Bytes, decodeTransaction, EvmError, type Transaction } from "@coracle/evm";
 import { Script } from "@scure/btc-signer";
 
-export const FORCED_MARKER: Bytes = Buffer.from("mojave forced");
+export const FORCED_PROTOCOL_ID: Bytes = Buffer.from("mojave forced");
 export const MAX_FORCED_BYTES = 16_384;
 /** A forced transaction needs no tip, so its gas is nearly free. This bounds what it takes from one block. */
 export const MAX_FORCED_GAS = 5_000_000n;
@@ -27,16 +27,17 @@ export function forcedScript(raw: Bytes, key: Bytes): Bytes {
   const pieces = Array.from({ length: Math.ceil(raw.length / PIECE_BYTES) }, (_, index) =>
     raw.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES),
   );
-  return Script.encode([key, "CHECKSIG", 0, "IF", FORCED_MARKER, ...pieces, "ENDIF"]);
+  return Script.encode([key, "CHECKSIG", 0, "IF", FORCED_PROTOCOL_ID, ...pieces, "ENDIF"]);
 }
 
 /** The bytes that an input reveals in such a script. Undefined if it reveals none, whatever it contains. */
 export function forcedIn(witness: readonly Bytes[]): Bytes | undefined {
   const script = witness.length === 3 ? witness[1] : undefined;
-  if (!script || script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(FORCED_MARKER) < 0) return undefined;
-  const [, check, zero, branch, marker, ...pieces] = decoded(script);
+  if (!script || script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(FORCED_PROTOCOL_ID) < 0)
+    return undefined;
+  const [, check, zero, branch, protocolId, ...pieces] = decoded(script);
   const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && pieces.pop() === "ENDIF";
-  if (!isOurs || !isBytes(marker) || !Buffer.from(marker).equals(FORCED_MARKER)) return undefined;
+  if (!isOurs || !isBytes(protocolId) || !Buffer.from(protocolId).equals(FORCED_PROTOCOL_ID)) return undefined;
   return pieces.every(isBytes) ? Uint8Array.from(Buffer.concat(pieces)) : undefined;
 }
 
@@ -50,16 +51,15 @@ function decoded(script: Bytes): readonly unknown[] {
   }
 }
 
-const RULES: readonly (readonly [objection: string, holds: (transaction: Transaction, chainId: bigint) => boolean])[] =
-  [
-    ["is not signed for this rollup's chain id", (transaction, chainId) => transaction.chainId === chainId],
-    ["has blobs", ({ type }) => type !== 3],
-    [`has a gas limit above ${MAX_FORCED_GAS}`, ({ gasLimit }) => gasLimit <= MAX_FORCED_GAS],
-    [`has a maxFeePerGas below ${MIN_FORCED_FEE_CAP} wei`, ({ maxFeePerGas }) => maxFeePerGas >= MIN_FORCED_FEE_CAP],
-  ];
+const RULES: readonly (readonly [reason: string, holds: (transaction: Transaction, chainId: bigint) => boolean])[] = [
+  ["is not signed for this rollup's chain id", (transaction, chainId) => transaction.chainId === chainId],
+  ["has blobs", ({ type }) => type !== 3],
+  [`has a gas limit above ${MAX_FORCED_GAS}`, ({ gasLimit }) => gasLimit <= MAX_FORCED_GAS],
+  [`has a maxFeePerGas below ${MIN_FORCED_FEE_CAP} wei`, ({ maxFeePerGas }) => maxFeePerGas >= MIN_FORCED_FEE_CAP],
+];
 
 /** Why these bytes don't count as a forced transaction, whatever the rollup's state is. Undefined if they do. */
-export function objectionTo(raw: Bytes, chainId: bigint): string | undefined {
+export function whyIgnored(raw: Bytes, chainId: bigint): string | undefined {
   if (raw.length > MAX_FORCED_BYTES) return `has more than ${MAX_FORCED_BYTES} bytes`;
   try {
     const transaction = decodeTransaction(raw);

@@ -7,8 +7,8 @@ import {
   EvmError,
   type Transaction,
 } from "@coracle/evm";
-import { decodeTrail } from "../bitcoin/follow.ts";
-import { type BitcoinMark, epochData } from "../leader/epoch.ts";
+import { decodeLocator } from "../bitcoin/follow.ts";
+import { type BitcoinReference, epochData } from "../leader/epoch.ts";
 import { checksIn } from "../records/checks.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -19,7 +19,7 @@ import { firstForced } from "./queue.ts";
  * transaction comes before it that could fill the block, and it needs no tip. A sequencer can raise the base fee, so
  * that only postpones it.
  */
-export function fateOf(node: ChainNode, raw: Bytes, timestamp?: bigint): "include" | "drop" | "postpone" {
+export function decideInclusion(node: ChainNode, raw: Bytes, timestamp?: bigint): "include" | "drop" | "postpone" {
   const transaction = decodeTransaction(raw);
   if (transaction.maxFeePerGas < node.poolHead.baseFee) return "postpone";
   try {
@@ -31,7 +31,7 @@ export function fateOf(node: ChainNode, raw: Bytes, timestamp?: bigint): "includ
   }
 }
 
-type Plan = Pick<BlockTemplate, "extraData" | "first" | "maxBytes">;
+type ForcedTemplate = Pick<BlockTemplate, "extraData" | "first" | "maxBytes">;
 
 /** The part of the leader's next block that Bitcoin decides. It overrides the same fields of the template. */
 export function planBlock(
@@ -39,15 +39,15 @@ export function planBlock(
   records: Records,
   epoch: number,
   { timestamp, withdrawals = [] }: Partial<BlockTemplate>,
-): Plan {
+): ForcedTemplate {
   const read =
-    withdrawals.some(({ amount }) => amount > 0n) && checksIn(records) && records.get(recordNames.bridgeTrail);
-  const mark: BitcoinMark | undefined = read ? { height: decodeTrail(read)[0].height } : undefined;
+    withdrawals.some(({ amount }) => amount > 0n) && checksIn(records) && records.get(recordNames.bridgeLocator);
+  const reference: BitcoinReference | undefined = read ? { height: decodeLocator(read)[0].height } : undefined;
   const forced = firstForced(records);
-  if (!forced) return { extraData: epochData(epoch, mark) };
-  const fate = fateOf(node, forced.raw, timestamp);
+  if (!forced) return { extraData: epochData(epoch, reference) };
+  const decision = decideInclusion(node, forced.raw, timestamp);
   // Each empty block lowers the base fee by an eighth.
-  if (fate === "postpone") return { extraData: epochData(epoch, mark), maxBytes: 0 };
-  const first: readonly Transaction[] = fate === "include" ? [decodeTransaction(forced.raw)] : [];
-  return { extraData: epochData(epoch, { height: mark?.height ?? 0, claim: forced.claim }), first };
+  if (decision === "postpone") return { extraData: epochData(epoch, reference), maxBytes: 0 };
+  const first: readonly Transaction[] = decision === "include" ? [decodeTransaction(forced.raw)] : [];
+  return { extraData: epochData(epoch, { height: reference?.height ?? 0, forcedId: forced.forcedId }), first };
 }

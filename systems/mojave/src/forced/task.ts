@@ -1,10 +1,17 @@
 /** The leader's task that reads forced transactions from Bitcoin and queues them for inclusion in the next blocks. */
 
+import { pause as sleep } from "@coracle/base/async";
 import { setImmediate } from "node:timers/promises";
-import { pause as sleep } from "@coracle/base";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { confirmed, decodeTrail, encodeTrail, nextBlocks, type Source, startTrail } from "../bitcoin/follow.ts";
-import { Draft, type Pause } from "../bridge/ledger.ts";
+import {
+  type BlockSource,
+  confirmed,
+  decodeLocator,
+  encodeLocator,
+  nextBlocks,
+  startLocator,
+} from "../bitcoin/follow.ts";
+import { Draft, type Pause } from "../bridge/draft.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { checksIn } from "../records/checks.ts";
 import { freeCredit, nextCredit } from "../records/credits.ts";
@@ -13,7 +20,7 @@ import { onSameChain } from "../settlement/same-chain.ts";
 import { addForced, findForced, undoForced } from "./queue.ts";
 
 export interface ReadContext extends Pick<Term, "records" | "record"> {
-  readonly bitcoin: Source;
+  readonly bitcoin: BlockSource;
   readonly chainId: bigint;
   readonly pause: Pause;
 }
@@ -21,17 +28,17 @@ export interface ReadContext extends Pick<Term, "records" | "record"> {
 /** Reads the next confirmed block, or undoes blocks. Resolves with false if there is nothing to do. */
 export async function readForced({ records, record, bitcoin, chainId, pause }: ReadContext): Promise<boolean> {
   const checks = checksIn(records);
-  const known = records.get(recordNames.forcedTrail);
-  // No block may claim a transaction before the notice is in the chain.
+  const known = records.get(recordNames.forcedLocator);
+  // No block may name a transaction before the notice is in the chain.
   if (!checks || (!known && nextCredit(records) < freeCredit(records))) return false;
   const source = confirmed(bitcoin, checks.confirmations);
-  const step = await nextBlocks(source, known ? decodeTrail(known) : await startTrail(source, checks.from), 1);
+  const step = await nextBlocks(source, known ? decodeLocator(known) : await startLocator(source, checks.from), 1);
   if (step.undoneAbove === undefined && step.blocks.length === 0) return false;
   const draft = new Draft(records);
   if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, pause);
   for (const block of step.blocks)
     if (block.height >= checks.from) addForced(draft, block, await findForced(block, chainId, pause));
-  await record([...draft.takePart(), [recordNames.forcedTrail, encodeTrail(step.trail)]]);
+  await record([...draft.takePart(), [recordNames.forcedLocator, encodeLocator(step.locator)]]);
   return true;
 }
 

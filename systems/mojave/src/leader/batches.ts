@@ -3,7 +3,7 @@ import { type Block, type Chain, EMPTY, type Hash, toInteger } from "@coracle/ev
 import { type Batch, encodeBatch, lastBatch } from "../batch/batch.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { isEmpty } from "./pace.ts";
+import { isEmpty } from "./idle.ts";
 import type { LeaderTask } from "./task.ts";
 
 export interface BatchLimits {
@@ -40,12 +40,12 @@ export const batchLimits = (batchMs: number, blockMs: number): BatchLimits => ({
 export const createBatchProducer = ({ batchMs, limits }: BatchOptions): LeaderTask => ({
   name: "batches",
   isVital: false,
-  async run({ signal, chain, records, record, news, logger, epoch }) {
+  async run({ signal, chain, records, record, nextChange, logger, epoch }) {
     const openBatch = new OpenBatch(chain, limits, lastBatch(records));
     while (!signal.aborted) {
       const batch = openBatch.next(batchMs, toInteger(records.get(recordNames.batchWanted) ?? EMPTY));
       if (!batch) {
-        await news(batchMs);
+        await nextChange(batchMs);
         continue;
       }
       await record([[recordNames.batch(batch.number), encodeBatch(batch)]]);

@@ -4,7 +4,7 @@
  *
  *     epoch                                                     up to 6 bytes
  *     epoch (6 bytes) | Bitcoin's height (4)                    in a block that pays out coins
- *     epoch (6 bytes) | Bitcoin's height (4) | claim (22)       in a block that deals with a forced transaction
+ *     epoch (6 bytes) | Bitcoin's height (4) | forced id (22)   in a block that deals with a forced transaction
  *
  * In a valid chain the epoch never decreases, so a former leader can't continue it.
  */
@@ -12,35 +12,39 @@ import { type Bytes, concat, EMPTY, fromInteger, type Header, toInteger, toWord 
 
 const EPOCH_BYTES = 6;
 const WITH_HEIGHT = EPOCH_BYTES + 4;
-const WITH_CLAIM = WITH_HEIGHT + 22;
+const WITH_FORCED_ID = WITH_HEIGHT + 22;
 
-export interface BitcoinMark {
+export interface BitcoinReference {
   /** A node needs Bitcoin's confirmed blocks up to this one to check the block. 0 if the block names none. */
   readonly height: number;
   /** Names the forced transaction that the block has, or drops (`forced/queue.ts`). */
-  readonly claim?: Bytes | undefined;
+  readonly forcedId?: Bytes | undefined;
 }
 
-type Extra = Pick<Header, "number" | "extraData">;
+type HeaderFields = Pick<Header, "number" | "extraData">;
 
 /** The `extraData` for a new block. */
-export const epochData = (epoch: number, mark?: BitcoinMark): Bytes =>
-  mark
-    ? concat(toWord(BigInt(epoch)).slice(-EPOCH_BYTES), toWord(BigInt(mark.height)).slice(-4), mark.claim ?? EMPTY)
+export const epochData = (epoch: number, reference?: BitcoinReference): Bytes =>
+  reference
+    ? concat(
+        toWord(BigInt(epoch)).slice(-EPOCH_BYTES),
+        toWord(BigInt(reference.height)).slice(-4),
+        reference.forcedId ?? EMPTY,
+      )
     : fromInteger(BigInt(epoch));
 
-const hasMark = ({ number, extraData: { length } }: Extra): boolean =>
-  number > 0n && (length === WITH_HEIGHT || length === WITH_CLAIM);
+const hasReference = ({ number, extraData: { length } }: HeaderFields): boolean =>
+  number > 0n && (length === WITH_HEIGHT || length === WITH_FORCED_ID);
 
 /** 0 for blocks that name no epoch, such as genesis, whose `extraData` may be anything. */
-export const epochOf = (header: Extra): number =>
-  hasMark(header) || (header.number > 0n && header.extraData.length <= EPOCH_BYTES)
+export const epochOf = (header: HeaderFields): number =>
+  hasReference(header) || (header.number > 0n && header.extraData.length <= EPOCH_BYTES)
     ? Number(toInteger(header.extraData.subarray(0, EPOCH_BYTES)))
     : 0;
 
-export function markOf(header: Extra): BitcoinMark {
-  if (!hasMark(header)) return { height: 0 };
+export function bitcoinReferenceOf(header: HeaderFields): BitcoinReference {
+  if (!hasReference(header)) return { height: 0 };
   const { extraData } = header;
   const height = Number(toInteger(extraData.subarray(EPOCH_BYTES, WITH_HEIGHT)));
-  return { height, claim: extraData.length === WITH_CLAIM ? extraData.subarray(WITH_HEIGHT) : undefined };
+  return { height, forcedId: extraData.length === WITH_FORCED_ID ? extraData.subarray(WITH_HEIGHT) : undefined };
 }

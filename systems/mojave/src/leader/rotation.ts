@@ -2,45 +2,52 @@
 import { type Address, addressOfKey, areEqual, type Bytes, fromInteger, toChecksumAddress } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
-import { accountAt, decodeLineage, generationOf, type Lineage, MAX_SUCCESSIONS, withSuccession } from "./lineage.ts";
+import {
+  accountAt,
+  decodeKeyHistory,
+  generationOf,
+  type KeyHistory,
+  MAX_ROTATIONS,
+  withRotation,
+} from "./key-history.ts";
 import type { Term } from "./task.ts";
 
 /** Undefined if the key has never been rotated. */
-export function lineageIn(records: Records): Lineage | undefined {
-  const found = records.get(recordNames.lineage);
-  return found && decodeLineage(found);
+export function keyHistoryIn(records: Records): KeyHistory | undefined {
+  const found = records.get(recordNames.keyHistory);
+  return found && decodeKeyHistory(found);
 }
 
 /** The key after this many rotations. A rollup that was rebuilt from Bitcoin may have only the newest. */
 export function keyAt(records: Records, generation: number): Bytes | undefined {
   if (generation > 0) return records.get(recordNames.laterKey(BigInt(generation)));
-  const [key, lineage] = [records.get(recordNames.key), lineageIn(records)];
-  return key && (!lineage || areEqual(addressOfKey(key), lineage.first)) ? key : undefined;
+  const [key, keyHistory] = [records.get(recordNames.key), keyHistoryIn(records)];
+  return key && (!keyHistory || areEqual(addressOfKey(key), keyHistory.first)) ? key : undefined;
 }
 
 /** Undefined until a sequencer has led. */
-export const newestKey = (records: Records): Bytes | undefined => keyAt(records, generationOf(lineageIn(records)));
+export const newestKey = (records: Records): Bytes | undefined => keyAt(records, generationOf(keyHistoryIn(records)));
 
 /** What the leader seals with now. It may change within a term. */
 export function sealingOf({ records, key }: Pick<Term, "records" | "key">) {
-  const lineage = lineageIn(records);
-  return { lineage, key: lineage ? (keyAt(records, generationOf(lineage)) as Bytes) : key };
+  const keyHistory = keyHistoryIn(records);
+  return { keyHistory, key: keyHistory ? (keyAt(records, generationOf(keyHistory)) as Bytes) : key };
 }
 
-/** `key` is that of the lineage's newest account. */
-export const lineageChanges = (lineage: Lineage, key: Bytes): readonly RecordChange[] => [
-  [recordNames.lineage, lineage.encoded],
-  [recordNames.laterKey(BigInt(generationOf(lineage))), key],
+/** `key` is that of the key history's newest account. */
+export const keyHistoryChanges = (keyHistory: KeyHistory, key: Bytes): readonly RecordChange[] => [
+  [recordNames.keyHistory, keyHistory.encoded],
+  [recordNames.laterKey(BigInt(generationOf(keyHistory))), key],
 ];
 
 /** Why this account can't be the next. Undefined if it can. */
 export function whyNotNext(records: Records, account: Address): string | undefined {
-  const [key, lineage] = [records.get(recordNames.key), lineageIn(records)];
-  const used = lineage
-    ? [lineage.first, ...lineage.successions.map((each) => each.account)]
+  const [key, keyHistory] = [records.get(recordNames.key), keyHistoryIn(records)];
+  const used = keyHistory
+    ? [keyHistory.first, ...keyHistory.rotations.map((each) => each.account)]
     : [key && addressOfKey(key)];
   if (used.some((each) => each && areEqual(each, account))) return "This rollup has had that key. Make a new one.";
-  return generationOf(lineage) < MAX_SUCCESSIONS ? undefined : `The key can be rotated only ${MAX_SUCCESSIONS} times.`;
+  return generationOf(keyHistory) < MAX_ROTATIONS ? undefined : `The key can be rotated only ${MAX_ROTATIONS} times.`;
 }
 
 /**
@@ -54,11 +61,11 @@ export async function adoptNextKey(term: Term): Promise<void> {
   const [account, done] = [addressOfKey(next), [recordNames.nextKey, undefined] as const];
   if (whyNotNext(records, account)) return record([done]);
   const before = sealingOf(term);
-  // A chain that was rebuilt from Bitcoin may end below the last succession's height.
-  const [height, lowest] = [chain.head.number + 1n, before.lineage?.successions.at(-1)?.firstHeight ?? 0n];
+  // A chain that was rebuilt from Bitcoin may end below the last rotation's height.
+  const [height, lowest] = [chain.head.number + 1n, before.keyHistory?.rotations.at(-1)?.firstHeight ?? 0n];
   const firstHeight = height > lowest ? height : lowest;
-  const lineage = withSuccession(before.lineage, { account, firstHeight }, chain.reader.chainId, before.key);
-  // The succession gets to Bitcoin with the next commitment, which is not to wait for its time.
-  await record([...lineageChanges(lineage, next), [recordNames.batchWanted, fromInteger(height)], done]);
-  logger.info("the key is rotated", { account: toChecksumAddress(accountAt(lineage)), height: String(firstHeight) });
+  const keyHistory = withRotation(before.keyHistory, { account, firstHeight }, chain.reader.chainId, before.key);
+  // The rotation gets to Bitcoin with the next commitment, which is not to wait for its time.
+  await record([...keyHistoryChanges(keyHistory, next), [recordNames.batchWanted, fromInteger(height)], done]);
+  logger.info("the key is rotated", { account: toChecksumAddress(accountAt(keyHistory)), height: String(firstHeight) });
 }

@@ -1,11 +1,11 @@
 /** The sequencers' signature of a block, by which nodes recognise it as theirs. It is sent beside the block. */
 import type { Address, Bytes, Hash } from "@coracle/evm";
-import { type Lineage, makeSeal, openSeal, type Sealer } from "./lineage.ts";
+import { type KeyHistory, makeSeal, openSeal, type Sealer } from "./key-history.ts";
 
 const sealed = (hash: Hash, chainId: bigint) => [Buffer.from("mojave block"), chainId, hash];
 
-export const sealBlock = (hash: Hash, chainId: bigint, privateKey: Bytes, lineage?: Lineage): Bytes =>
-  makeSeal(sealed(hash, chainId), privateKey, lineage);
+export const sealBlock = (hash: Hash, chainId: bigint, privateKey: Bytes, keyHistory?: KeyHistory): Bytes =>
+  makeSeal(sealed(hash, chainId), privateKey, keyHistory);
 
 /** Undefined if the seal is invalid. */
 export const openBlockSeal = (hash: Hash, chainId: bigint, seal: Bytes): Sealer | undefined =>

@@ -2,7 +2,7 @@
  * Runs the leader's tasks for one term. A task that fails is started again after a pause, which grows while it keeps
  * failing.
  */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { LeaderTask, Term } from "./task.ts";
 import { waitForEvent } from "./wait-for-event.ts";

@@ -39,5 +39,5 @@ export interface Term {
    */
   record(changes: readonly RecordChange[]): Promise<void>;
   /** Resolves when the chain or the records have changed, after this many milliseconds, or when the term ends. */
-  news(maxMs: number): Promise<void>;
+  nextChange(maxMs: number): Promise<void>;
 }

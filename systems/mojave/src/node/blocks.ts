@@ -16,16 +16,16 @@ import {
   toHex,
 } from "@coracle/evm";
 import type { Checker } from "../checks/checker.ts";
-import { type BlockHeld, MojaveError, OtherBranch } from "../errors.ts";
+import { type BlockRejectedError, ConflictingChainError, MojaveError } from "../errors.ts";
 import type { SealedBlock } from "../feed/protocol.ts";
-import { epochOf, markOf } from "../leader/epoch.ts";
-import type { Sealer } from "../leader/lineage.ts";
+import { bitcoinReferenceOf, epochOf } from "../leader/epoch.ts";
+import type { Sealer } from "../leader/key-history.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
 import { Lookahead } from "./lookahead.ts";
-import { type BlockOptions, rememberLineage, requireSealer, SEALER } from "./sealers.ts";
+import { type BlockOptions, rememberKeyHistory, requireSealer, SEALER } from "./sealers.ts";
 
 export class SealedChain {
   readonly #chain: Chain;
@@ -77,8 +77,8 @@ export class SealedChain {
   }
 
   /**
-   * Throws `invalid`, with the reason, if the block can't be at this height of this chain; `BlockHeld` if not for now.
-   * `highest` is the height of its source.
+   * Throws `invalid`, with the reason, if the block can't be at this height of this chain; `BlockRejectedError` if not
+   * for now. `highest` is the height of its source.
    */
   add(number: bigint, { block: encoded, seal }: SealedBlock, highest = number): void {
     try {
@@ -90,9 +90,12 @@ export class SealedChain {
   }
 
   /** Looks for what a block that is held lacks: on Bitcoin, or in the later blocks that `fetch` returns. */
-  async investigate({ claim }: BlockHeld, fetch: (from: bigint) => Promise<readonly SealedBlock[]>): Promise<void> {
-    if (!claim) return this.checker?.update();
-    await this.#lookahead.find(claim, fetch).catch((error) => Promise.reject(asFault(error, "A later block")));
+  async investigate(
+    { forcedId }: BlockRejectedError,
+    fetch: (from: bigint) => Promise<readonly SealedBlock[]>,
+  ): Promise<void> {
+    if (!forcedId) return this.checker?.update();
+    await this.#lookahead.find(forcedId, fetch).catch((error) => Promise.reject(asFault(error, "A later block")));
   }
 
   #add(number: bigint, encoded: Bytes, seal: Bytes, highest: bigint): void {
@@ -100,7 +103,7 @@ export class SealedChain {
     const sealer = this.#requireSealer(number, hash, seal);
     const present = this.#chain.reader.hashAt(number);
     if (present && !areEqual(present, hash))
-      throw new OtherBranch(
+      throw new ConflictingChainError(
         `The sequencers have signed two blocks ${number}: ${toHex(present)}, which is here, and ${toHex(hash)}.`,
       );
     const name = recordNames.seal(number);
@@ -108,7 +111,7 @@ export class SealedChain {
     if (!present) this.#execute(number, encoded, highest);
     if (!this.#records.get(name)) this.#records.write([...oldSeals(this.#records, this.#chain), [name, seal]]);
     if (!this.sealer) this.#records.write([[SEALER, sealer.first]]);
-    rememberLineage(this.#records, sealer);
+    rememberKeyHistory(this.#records, sealer);
   }
 
   #requireSealer(number: bigint, hash: Hash, seal: Bytes): Sealer {
@@ -121,7 +124,7 @@ export class SealedChain {
     if (block.header.number !== number)
       throw new MojaveError("invalid", `Expected block ${number}, but received block ${block.header.number}.`);
     if (number === this.#chain.head.number + 1n && !areEqual(block.header.parentHash, this.#chain.headHash))
-      throw new OtherBranch(`The sequencers' block ${number} has another parent than the newest block here.`);
+      throw new ConflictingChainError(`The sequencers' block ${number} has another parent than the newest block here.`);
     if (epoch < last)
       throw new MojaveError(
         "invalid",
@@ -129,10 +132,12 @@ export class SealedChain {
       );
     // Only the next block can be imported, and the checker must see no other.
     const isNext = number === this.#chain.head.number + 1n;
-    const admitted = isNext ? this.checker?.admit(block, { highest, isClaimed: this.#lookahead.isClaimed }) : undefined;
+    const admitted = isNext
+      ? this.checker?.admit(block, { highest, isHandledLater: this.#lookahead.isHandledLater })
+      : undefined;
     this.#chain.import(block);
     admitted?.();
-    this.#lookahead.pass(number, markOf(block.header).claim);
+    this.#lookahead.pass(number, bitcoinReferenceOf(block.header).forcedId);
   }
 }
 

@@ -1,4 +1,4 @@
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import type { Chain } from "@coracle/evm";
 import { markFinality } from "../settlement/finality.ts";
 import type { Source } from "./sources.ts";

@@ -3,10 +3,10 @@
  * answer is used. So a source that is silent, behind or wrong causes no delay, and the node never has to switch between
  * sources. Only blocks that a node has missed are fetched from one source at a time.
  */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import type { Logger } from "@coracle/pod";
-import { BlockHeld, codeOf, MojaveError, messageOf } from "../errors.ts";
-import type { News, SealedBlock } from "../feed/protocol.ts";
+import { BlockRejectedError, codeOf, MojaveError, messageOf } from "../errors.ts";
+import type { BlocksResponse, SealedBlock } from "../feed/protocol.ts";
 import type { SealedChain } from "./blocks.ts";
 import type { Source } from "./sources.ts";
 
@@ -57,22 +57,22 @@ export class Follower {
       this.#heardAt = performance.now();
     } catch (error) {
       if (source.signal.aborted) return;
-      if (error instanceof BlockHeld) return this.#hold(source, error);
+      if (error instanceof BlockRejectedError) return this.#hold(source, error);
       this.#note(source, error);
       await pause(codeOf(error) === "invalid" ? penaltyMs : RETRY_MS, source.signal);
     }
   }
 
-  async #fetch(source: Source, from: bigint): Promise<News> {
+  async #fetch(source: Source, from: bigint): Promise<BlocksResponse> {
     if (source.height !== undefined && source.height > from + FEW) this.#fetching = source;
     try {
-      const news = await source.client.blocks(from);
-      await this.#take(source, news, from);
-      const isIdle = news.blocks.length === 0;
+      const response = await source.client.blocks(from);
+      await this.#take(source, response, from);
+      const isIdle = response.blocks.length === 0;
       // One empty answer at the same height is usual between two blocks.
-      if (isIdle && (source.wasIdle || news.height !== source.height)) await this.#compare(source, news.height);
+      if (isIdle && (source.wasIdle || response.height !== source.height)) await this.#compare(source, response.height);
       source.wasIdle = isIdle;
-      return news;
+      return response;
     } finally {
       if (this.#fetching === source) this.#fetching = undefined;
     }
@@ -85,7 +85,7 @@ export class Follower {
     if (newest && blocks.has(height)) blocks.add(height, newest);
   }
 
-  async #take(source: Source, { height, blocks }: News, from: bigint): Promise<void> {
+  async #take(source: Source, { height, blocks }: BlocksResponse, from: bigint): Promise<void> {
     // Treat this as an error. Otherwise the source's height would make this node seem behind.
     if (blocks.length === 0 && from <= height)
       throw new MojaveError(
@@ -108,7 +108,7 @@ export class Follower {
       try {
         return blocks.add(number, block, height);
       } catch (error) {
-        if (!(error instanceof BlockHeld)) throw error;
+        if (!(error instanceof BlockRejectedError)) throw error;
         // The source is not at fault, and still takes transactions.
         source.height = height;
         source.failure = undefined;
@@ -121,7 +121,7 @@ export class Follower {
     }
   }
 
-  async #hold(source: Source, { code, message: reason }: BlockHeld): Promise<void> {
+  async #hold(source: Source, { code, message: reason }: BlockRejectedError): Promise<void> {
     const { logger } = this.#options;
     if (reason !== this.#lastHeld && code === "invalid") logger.error("the chain breaks a rule", { reason });
     else if (reason !== this.#lastHeld) logger.warn("waiting for Bitcoin", { reason });

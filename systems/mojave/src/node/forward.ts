@@ -6,7 +6,7 @@ import { type Bytes, keccak256, toHex } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { FeedClient } from "../feed/connect.ts";
 import { MAX_REQUEST_BYTES, MAX_SUBMITTED } from "../feed/protocol.ts";
-import type { Submitted } from "../feed/source.ts";
+import type { SubmitResult } from "../feed/source.ts";
 import { firstAnswer } from "./first-answer.ts";
 
 export interface ForwardOptions {
@@ -28,10 +28,10 @@ const MAX_WAITING = 10_000;
 const MAX_TRAVELLING = 8;
 const MAX_BYTES = MAX_REQUEST_BYTES / 2;
 
-interface Bundle {
+interface ForwardBatch {
   readonly raw: Bytes[];
   bytes: number;
-  readonly answers: Promise<readonly Submitted[]>;
+  readonly answers: Promise<readonly SubmitResult[]>;
 }
 
 export class Forwarder {
@@ -40,8 +40,8 @@ export class Forwarder {
    * Transactions on their way, by hash. If the same one comes again, its sender gets the same answer. This also ends
    * loops between nodes that forward to each other.
    */
-  readonly #coming = new Map<string, Promise<Submitted>>();
-  #bundle: Bundle | undefined;
+  readonly #coming = new Map<string, Promise<SubmitResult>>();
+  #bundle: ForwardBatch | undefined;
   #travelling = 0;
   readonly #queue: (() => void)[] = [];
 
@@ -53,7 +53,7 @@ export class Forwarder {
    * Resolves once the transaction can no longer be lost, or was refused. Rejects with `unreachable` if there is no
    * leader for too long; the transaction may then still be mined.
    */
-  submit(raw: Bytes): Promise<Submitted> {
+  submit(raw: Bytes): Promise<SubmitResult> {
     const name = toHex(keccak256(raw));
     const known = this.#coming.get(name);
     if (known) return known;
@@ -67,16 +67,16 @@ export class Forwarder {
   }
 
   /** Adds the transaction to the bundle that leaves next. */
-  async #join(raw: Bytes): Promise<Submitted> {
+  async #join(raw: Bytes): Promise<SubmitResult> {
     const open = this.#bundle;
     const hasRoom = open && open.raw.length < MAX_SUBMITTED && open.bytes + raw.length <= MAX_BYTES;
     const bundle = hasRoom ? open : this.#begin();
     const index = bundle.raw.push(raw) - 1;
     bundle.bytes += raw.length;
-    return (await bundle.answers)[index] as Submitted;
+    return (await bundle.answers)[index] as SubmitResult;
   }
 
-  #begin(): Bundle {
+  #begin(): ForwardBatch {
     const raw: Bytes[] = [];
     const leave = async () => {
       await new Promise((resolve) => setImmediate(resolve));
@@ -89,12 +89,12 @@ export class Forwarder {
         else this.#travelling--;
       });
     };
-    const bundle: Bundle = { raw, bytes: 0, answers: leave() };
+    const bundle: ForwardBatch = { raw, bytes: 0, answers: leave() };
     this.#bundle = bundle;
     return bundle;
   }
 
-  async #send(raw: readonly Bytes[]): Promise<readonly Submitted[]> {
+  async #send(raw: readonly Bytes[]): Promise<readonly SubmitResult[]> {
     const { clients, timeoutMs = TIMEOUT_MS } = this.#options;
     for (const end = performance.now() + timeoutMs; ; ) {
       try {

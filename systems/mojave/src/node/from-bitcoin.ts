@@ -1,17 +1,17 @@
 /** Follows the rollup from Bitcoin alone. Such a node asks no sequencer, and has only the blocks that are settled. */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import { type Address, areEqual, type Chain, type ChainNode, EMPTY, toChecksumAddress } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
-import { confirmed, type Source } from "../bitcoin/follow.ts";
+import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
 import type { Checker, CheckSettings } from "../checks/checker.ts";
 import { resumeChecker } from "../checks/resume.ts";
-import { BlockHeld, MojaveError, messageOf, OtherBranch } from "../errors.ts";
+import { BlockRejectedError, ConflictingChainError, MojaveError, messageOf } from "../errors.ts";
 import { derive } from "../rebuild/derive.ts";
 import type { RecordStore } from "../records/records.ts";
 import { finalityOf, markFinality } from "../settlement/finality.ts";
-import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
+import { CommitmentReader, type MinedCommitment, withoutReplaced } from "../settlement/reader.ts";
 import { SEALER } from "./sealers.ts";
 
 export interface BitcoinFollowerOptions {
@@ -75,7 +75,7 @@ export class BitcoinFollower {
     const round = async (): Promise<string | undefined> => {
       if (!sequencer && (await bitcoin.tip()).chain === "main") return UNNAMED;
       await this.#read(reader);
-      const hash = reader.place?.hash;
+      const hash = reader.lastBlock?.hash;
       if (!this.#done || this.#done.hash !== hash)
         this.#done = { hash, lag: await this.#take(reader, bitcoin, checker, signal).catch(ifUnusable) };
       return this.#done.lag;
@@ -108,7 +108,7 @@ export class BitcoinFollower {
     }
   }
 
-  async #take(reader: CommitmentReader, bitcoin: Source, checker: Checker, signal: AbortSignal) {
+  async #take(reader: CommitmentReader, bitcoin: BlockSource, checker: Checker, signal: AbortSignal) {
     const { node, records, logger } = this.#options;
     const { commitments } = withoutReplaced(reader.commitments());
     const verified = (height: bigint) => this.#mark(height);
@@ -127,16 +127,16 @@ export class BitcoinFollower {
 }
 
 /** The height of the last block whose hash is in one of these commitments; 0 if there is none. */
-const verifiedHeight = ({ reader }: Chain, commitments: readonly Committed[]): bigint =>
+const verifiedHeight = ({ reader }: Chain, commitments: readonly MinedCommitment[]): bigint =>
   commitments.findLast(({ batch }) => areEqual(reader.hashAt(batch.last) ?? EMPTY, batch.hash))?.batch.last ?? 0n;
 
 /** Whether to try again without a new block of Bitcoin. */
 const isPassing = (error: unknown): boolean =>
-  error instanceof BitcoinError || (error instanceof BlockHeld && error.code === "missing");
+  error instanceof BitcoinError || (error instanceof BlockRejectedError && error.code === "missing");
 
 /** A later commitment may replace one that is of no use. */
 function ifUnusable(error: unknown): string {
-  if (error instanceof OtherBranch) return `${error.message} Empty this node's folder`;
+  if (error instanceof ConflictingChainError) return `${error.message} Empty this node's folder`;
   if (error instanceof MojaveError && !isPassing(error)) return error.message;
   throw error;
 }

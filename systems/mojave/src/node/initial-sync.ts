@@ -2,17 +2,17 @@
  * Starts a node with an empty disk. If there are few blocks, the node executes them all. Otherwise it begins with a
  * copy of a source's chain. A copy has only one state, so an archive takes one only if no source has the first block.
  */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import { areEqual, EMPTY } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { CopyHead } from "../feed/protocol.ts";
-import type { Sealer } from "../leader/lineage.ts";
+import type { Sealer } from "../leader/key-history.ts";
 import { openBlockSeal } from "../leader/seal.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
-import { type BlockOptions, rememberLineage, requireSealer, SEALER } from "./sealers.ts";
+import { type BlockOptions, rememberKeyHistory, requireSealer, SEALER } from "./sealers.ts";
 
 export interface InitialSyncOptions extends BlockOptions {
   readonly bootnodes: readonly FeedAddress[];
@@ -22,7 +22,7 @@ export interface InitialSyncOptions extends BlockOptions {
   readonly logger: Logger;
 }
 
-export interface Begun {
+export interface InitialSync {
   /** Resolves once the seals of the copied blocks are here. The node can already follow the chain meanwhile. */
   readonly seals: Promise<void>;
 }
@@ -37,7 +37,7 @@ const PAUSE_MS = 1000;
  * the state. So the node trusts that the sequencers executed the earlier blocks correctly, just as it trusts them for
  * the order of blocks.
  */
-export async function begin(options: InitialSyncOptions, signal: AbortSignal): Promise<Begun> {
+export async function initialSync(options: InitialSyncOptions, signal: AbortSignal): Promise<InitialSync> {
   const { chain, bootnodes, manyBlocks = MANY_BLOCKS, logger } = options;
   if (chain.head.number > 0n) return { seals: Promise.resolve() };
   const network = { chainId: chain.reader.chainId, genesisHash: chain.genesisHash };
@@ -109,7 +109,7 @@ async function restore(
     [SEALER, sealer.first],
     [recordNames.seal(number), seal],
   ]);
-  rememberLineage(records, sealer);
+  rememberKeyHistory(records, sealer);
 }
 
 /**

@@ -1,16 +1,16 @@
 /**
- * Searches the blocks that a node has not executed yet for the one that includes ("claims") an overdue forced
- * transaction. A node that catches up meets many blocks that were made before the claim, and must tell them from those
+ * Searches the blocks that a node has not executed yet for the one that deals with an overdue forced
+ * transaction. A node that catches up meets many blocks that were made before that one, and must tell them from those
  * of sequencers that censor.
  *
  * The blocks that were searched are pinned by their hashes. So sequencers can't show one branch and continue another.
  */
 import { areEqual, type Bytes, decodeHeader, EMPTY, type Hash, keccak256, splitRlpList, toHex } from "@coracle/evm";
-import { MojaveError, OtherBranch } from "../errors.ts";
+import { ConflictingChainError, MojaveError } from "../errors.ts";
 import type { SealedBlock } from "../feed/protocol.ts";
-import { markOf } from "../leader/epoch.ts";
+import { bitcoinReferenceOf } from "../leader/epoch.ts";
 
-/** Blocks of 48 days, and claims of more forced transactions than become due in a week. */
+/** Blocks of 48 days, and ids of more forced transactions than become due in a week. */
 const MAX_BLOCKS = 1n << 22n;
 const MAX_CLAIMS = 1 << 17;
 const PINNED_EVERY = 16n;
@@ -30,39 +30,42 @@ export class Lookahead {
   readonly #options: LookaheadOptions;
   readonly #pins = new Map<bigint, Hash>();
   /** The heights of the blocks that have them. */
-  readonly #claims = new Map<string, bigint>();
+  readonly #forcedIds = new Map<string, bigint>();
   #last: Position | undefined;
 
   constructor(options: LookaheadOptions) {
     this.#options = options;
   }
 
-  readonly isClaimed = (claim: Bytes): boolean => (this.#claims.get(toHex(claim)) ?? 0n) > this.#options.head().height;
+  readonly isHandledLater = (forcedId: Bytes): boolean =>
+    (this.#forcedIds.get(toHex(forcedId)) ?? 0n) > this.#options.head().height;
 
-  /** Resolves with whether a later block has the claim. `fetch` returns blocks from a height on, if there are any. */
-  async find(claim: Bytes, fetch: (from: bigint) => Promise<readonly SealedBlock[]>): Promise<boolean> {
-    while (!this.isClaimed(claim)) {
+  /** Resolves with whether a later block names this id. `fetch` returns blocks from a height on, if there are any. */
+  async find(forcedId: Bytes, fetch: (from: bigint) => Promise<readonly SealedBlock[]>): Promise<boolean> {
+    while (!this.isHandledLater(forcedId)) {
       const end = this.#end();
-      if (end.height - this.#options.head().height >= MAX_BLOCKS || this.#claims.size >= MAX_CLAIMS) return false;
+      if (end.height - this.#options.head().height >= MAX_BLOCKS || this.#forcedIds.size >= MAX_CLAIMS) return false;
       const blocks = await fetch(end.height + 1n);
-      if (blocks.length === 0) return this.isClaimed(claim);
+      if (blocks.length === 0) return this.isHandledLater(forcedId);
       // Another source may have been quicker.
       if (this.#end().height === end.height) this.#take(end, blocks);
     }
     return true;
   }
 
-  /** Throws `OtherBranch` if another block was searched at this height. */
+  /** Throws `ConflictingChainError` if another block was searched at this height. */
   require(height: bigint, hash: Hash): void {
     const pinned = this.#pins.get(height);
     if (pinned && !areEqual(pinned, hash))
-      throw new OtherBranch(`The sequencers have signed two blocks ${height}: ${toHex(pinned)} and ${toHex(hash)}.`);
+      throw new ConflictingChainError(
+        `The sequencers have signed two blocks ${height}: ${toHex(pinned)} and ${toHex(hash)}.`,
+      );
   }
 
   /** Call this once the chain has the block. */
-  pass(height: bigint, claim: Bytes | undefined): void {
+  pass(height: bigint, forcedId: Bytes | undefined): void {
     this.#pins.delete(height);
-    if (claim) this.#claims.delete(toHex(claim));
+    if (forcedId) this.#forcedIds.delete(toHex(forcedId));
   }
 
   #end(): Position {
@@ -78,12 +81,12 @@ export class Lookahead {
       if (!areEqual(header.parentHash, last.hash))
         throw new MojaveError("invalid", `Block ${last.height + 1n} has another parent than the block before it.`);
       last = { height: last.height + 1n, hash: keccak256(encoded) };
-      return { ...last, claim: markOf(header).claim };
+      return { ...last, forcedId: bitcoinReferenceOf(header).forcedId };
     });
     this.#options.requireSeal(last.height, last.hash, blocks.at(-1)?.seal ?? EMPTY);
-    for (const { height, hash, claim } of found) {
-      if (claim || height % PINNED_EVERY === 0n) this.#pins.set(height, hash);
-      if (claim) this.#claims.set(toHex(claim), height);
+    for (const { height, hash, forcedId } of found) {
+      if (forcedId || height % PINNED_EVERY === 0n) this.#pins.set(height, hash);
+      if (forcedId) this.#forcedIds.set(toHex(forcedId), height);
     }
     this.#last = last;
   }

@@ -1,7 +1,7 @@
 /** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
 
+import { pause } from "@coracle/base/async";
 import { join } from "node:path";
-import { pause } from "@coracle/base";
 import {
   type Address,
   type Bytes,
@@ -18,9 +18,9 @@ import {
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import type { Checker, CheckStatus } from "../checks/checker.ts";
-import { MojaveError, OtherBranch } from "../errors.ts";
+import { ConflictingChainError, MojaveError } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
-import type { FeedSource, Submitted } from "../feed/source.ts";
+import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { epochOf } from "../leader/epoch.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
@@ -30,10 +30,10 @@ import { followFinality } from "./finality.ts";
 import { Follower, type FollowOptions } from "./follow.ts";
 import { Forwarder, type ForwardOptions } from "./forward.ts";
 import type { BitcoinFollower } from "./from-bitcoin.ts";
-import { begin, type InitialSyncOptions } from "./initial-sync.ts";
+import { type InitialSyncOptions, initialSync } from "./initial-sync.ts";
 import { lagOf } from "./lag.ts";
+import { MinimumTip } from "./minimum-tip.ts";
 import { type Source, Sources } from "./sources.ts";
-import { MinimumTip } from "./tip.ts";
 import { followWaiting } from "./waiting.ts";
 
 export interface NodeOptions
@@ -147,7 +147,7 @@ export class MojaveNode {
   get lag(): string | undefined {
     if (this.#fromBitcoin) return this.#fromBitcoin.lag;
     const { checker } = this.#blocks;
-    const held = checker?.objection ?? checker?.held;
+    const held = checker?.rejection ?? checker?.held;
     if (held?.code === "invalid") return held.message;
     // A block may wait for a moment, while this node asks Bitcoin.
     const lag = this.#lagBehindSources;
@@ -166,7 +166,7 @@ export class MojaveNode {
   get #lagBehindSources(): string | undefined {
     const { number: height, timestamp } = this.node.chain.head;
     const { highest } = this;
-    const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof OtherBranch);
+    const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof ConflictingChainError);
     const status = { height, time: Number(timestamp) * 1000, highest, hasOtherBranch };
     const { silentMs } = this.#follower;
     return lagOf({ ...status, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
@@ -221,7 +221,7 @@ export class MojaveNode {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const { seals } = await begin({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
+    const { seals } = await initialSync({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
     this.#blocks.resume();
     let checking: Promise<void> | undefined;
     await new Promise<void>((mayFollow, reject) => {
@@ -261,7 +261,7 @@ export class MojaveNode {
     return { startingBlock: currentBlock, currentBlock, highestBlock: currentBlock + this.behind };
   }
 
-  async #submit(raw: Bytes, sender?: Address): Promise<Submitted> {
+  async #submit(raw: Bytes, sender?: Address): Promise<SubmitResult> {
     if (this.#fromBitcoin) return { error: { code: -32000, message: READ_ONLY } };
     const submitted = await this.#forwarder.submit(raw);
     if ("hash" in submitted) this.#keep(raw, sender);

@@ -1,8 +1,8 @@
 /** Whose seals a node accepts: those of the rollup's first account, and of the accounts that have succeeded it. */
 import { type Address, areEqual, type Bytes, type Chain, type Hash, toHex } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
-import { accountAt, generationOf, maySeal, type Sealer } from "../leader/lineage.ts";
-import { lineageIn } from "../leader/rotation.ts";
+import { accountAt, generationOf, maySeal, type Sealer } from "../leader/key-history.ts";
+import { keyHistoryIn } from "../leader/rotation.ts";
 import { openBlockSeal } from "../leader/seal.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
@@ -21,10 +21,10 @@ export interface BlockOptions {
 export function requireSealer(options: BlockOptions, number: bigint, hash: Hash, seal: Bytes): Sealer {
   const { chain, records } = options;
   const found = openBlockSeal(hash, chain.reader.chainId, seal);
-  const [first, known] = [options.sealer ?? records.get(SEALER), lineageIn(records)];
-  if (found && areEqual(found.first, first ?? found.first) && maySeal(found.lineage, number, known)) return found;
+  const [first, known] = [options.sealer ?? records.get(SEALER), keyHistoryIn(records)];
+  if (found && areEqual(found.first, first ?? found.first) && maySeal(found.keyHistory, number, known)) return found;
   const signer = found ? `signed by ${toHex(found.signer)}` : "not signed";
-  const origin = found?.lineage ? `, whose rollup began with ${toHex(found.first)}` : "";
+  const origin = found?.keyHistory ? `, whose rollup began with ${toHex(found.first)}` : "";
   const expected = known ? accountAt(known, number) : first;
   throw new MojaveError(
     "invalid",
@@ -32,8 +32,8 @@ export function requireSealer(options: BlockOptions, number: bigint, hash: Hash,
   );
 }
 
-/** Keeps the successions of a seal that `requireSealer` has accepted. */
-export function rememberLineage(records: RecordStore, { lineage }: Sealer): void {
-  if (lineage && generationOf(lineage) > generationOf(lineageIn(records)))
-    records.write([[recordNames.lineage, lineage.encoded]]);
+/** Keeps the rotations of a seal that `requireSealer` has accepted. */
+export function rememberKeyHistory(records: RecordStore, { keyHistory }: Sealer): void {
+  if (keyHistory && generationOf(keyHistory) > generationOf(keyHistoryIn(records)))
+    records.write([[recordNames.keyHistory, keyHistory.encoded]]);
 }

@@ -1,5 +1,5 @@
 /** Keeps a node's mempool in sync with that of the sequencers. */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import type { Source } from "./sources.ts";
 

@@ -2,14 +2,14 @@
 
 import { fromInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { decodeTrail } from "../bitcoin/follow.ts";
+import { decodeLocator } from "../bitcoin/follow.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { findTransfers } from "../bridge/transfers.ts";
 import type { CustodyRecords } from "../custody/overview.ts";
 import { custodyIn } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
-import { successorsOf } from "../leader/yielding.ts";
+import { successorsOf } from "../leader/step-down.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import type { Sequencer } from "../sequencer/open.ts";
@@ -82,13 +82,13 @@ export const calls: Readonly<Record<string, Call>> = {
 };
 
 function custodyRecords(records: Records): CustodyRecords {
-  const [address, trail] = [records.get(recordNames.bridgeAddress), records.get(recordNames.bridgeTrail)];
+  const [address, locator] = [records.get(recordNames.bridgeAddress), records.get(recordNames.bridgeLocator)];
   const [chain] = Buffer.from(records.get(recordNames.bitcoinChain) ?? [])
     .toString()
     .split(" ");
-  if (!address || !trail || !chain)
+  if (!address || !locator || !chain)
     throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
-  const fromHeight = (decodeTrail(trail).at(-1)?.height ?? 0) + 1;
+  const fromHeight = (decodeLocator(locator).at(-1)?.height ?? 0) + 1;
   return { address: Buffer.from(address).toString(), chain, fromHeight, custody: custodyIn(records) };
 }
 

@@ -6,10 +6,10 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import { unspentCoins } from "../bridge/coins.ts";
 import { laterScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
-import { parseCustody } from "../custody/vault.ts";
+import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
-import { generationOf } from "../leader/lineage.ts";
-import { lineageIn, whyNotNext } from "../leader/rotation.ts";
+import { generationOf } from "../leader/key-history.ts";
+import { keyHistoryIn, whyNotNext } from "../leader/rotation.ts";
 import { waitForEvent } from "../leader/wait-for-event.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { recordNames } from "../records/names.ts";
@@ -20,7 +20,7 @@ import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
 import { newestTransactions, recordedLedger, settledHeight } from "../settlement/status.ts";
 
-export interface Rotation {
+export interface RotationResult {
   readonly account: string;
   readonly firstHeight: number;
   /** The rollup's first account. */
@@ -34,8 +34,8 @@ interface Sources extends Pick<Sequencer, "log" | "records" | "state"> {
 const TIMEOUT_MS = 20_000;
 const ATTEMPTS = 3;
 
-/** Resolves once all sequencers that are in sync have the succession. It may be repeated with the same key. */
-export async function rotateKey(sources: Sources, text = ""): Promise<Rotation> {
+/** Resolves once all sequencers that are in sync have the rotation. It may be repeated with the same key. */
+export async function rotateKey(sources: Sources, text = ""): Promise<RotationResult> {
   const { log, records, state } = sources;
   const key = configuredKey(text, {});
   if (!key) throw new MojaveError("usage", "Give the new private key on standard input, as 32 bytes in hex.");
@@ -52,18 +52,18 @@ export async function rotateKey(sources: Sources, text = ""): Promise<Rotation> 
   throw new MojaveError("unreachable", "No leader has taken the key yet, but one may. Keep it, and run this again.");
 }
 
-function rotationTo(records: Records, key: Bytes): Rotation | undefined {
-  const lineage = lineageIn(records);
-  const last = lineage?.successions.at(-1);
-  if (!lineage || !last || !areEqual(last.account, addressOfKey(key))) return undefined;
-  const [account, rollup] = [toChecksumAddress(last.account), toChecksumAddress(lineage.first)];
+function rotationTo(records: Records, key: Bytes): RotationResult | undefined {
+  const keyHistory = keyHistoryIn(records);
+  const last = keyHistory?.rotations.at(-1);
+  if (!keyHistory || !last || !areEqual(last.account, addressOfKey(key))) return undefined;
+  const [account, rollup] = [toChecksumAddress(last.account), toChecksumAddress(keyHistory.first)];
   return { account, firstHeight: Number(last.firstHeight), rollup };
 }
 
 async function whyNotNow({ log, records, bitcoin }: Sources): Promise<string | undefined> {
   if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
-  // A second succession from the same key would count here, but for no reader of Bitcoin.
-  if ((recordedLedger(records)?.links.at(-1)?.generation ?? 0) > generationOf(lineageIn(records)))
+  // A second rotation from the same key would count here, but for no reader of Bitcoin.
+  if ((recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0) > generationOf(keyHistoryIn(records)))
     return "Bitcoin has a rotation that this rollup lacks. Restore what `rebuild --backup` makes with the new key.";
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
   if (!settledHeight(records))

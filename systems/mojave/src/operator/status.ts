@@ -43,7 +43,7 @@ export interface SequencerStatus {
 }
 
 export interface StatusSources {
-  readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records" | "pace">;
+  readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records" | "idleTracker">;
   readonly failures: () => readonly Failure[];
   /** The time since the last block came, or else since the start. */
   readonly sinceBlockMs: () => number;
@@ -62,7 +62,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const failed = failures().flatMap(({ task, reason }) => (task === "bridge" ? [reason] : []));
   const { head, headHash } = node.chain;
   const ageMs = sinceBlockMs();
-  const idleMs = sequencer.pace.idleMs(epoch);
+  const idleMs = sequencer.idleTracker.idleMs(epoch);
   const isLate = !pause && ageMs - idleMs > BLOCKS_MISSED * blockMs;
   return {
     id,
@@ -73,7 +73,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     hash: toHex(headHash),
     blockEpoch: epochOf(head),
     blockAge: secondsOf(ageMs),
-    isIdle: sequencer.pace.isIdle(epoch),
+    isIdle: sequencer.idleTracker.isIdle(epoch),
     pool: node.pool.size.all,
     batches: lastNumber(records, "batch"),
     proven: lastNumber(records, "proof"),

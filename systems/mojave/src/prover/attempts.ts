@@ -1,6 +1,5 @@
 /** Gets the proof of a batch: chooses a prover and checks its answer. */
-import { pause } from "@coracle/base";
-import { withTimeout } from "@coracle/base/async";
+import { withTimeout, pause } from "@coracle/base/async";
 import { type Address, areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type Batch, encodeBatch } from "../batch/batch.ts";
 import { type Proof, proverOf } from "../batch/proof.ts";
@@ -8,10 +7,10 @@ import { codeOf, MojaveError } from "../errors.ts";
 import type { WitnessStore } from "../witness/store.ts";
 import { askForProof, greet, type ProverClientOptions } from "./client.ts";
 import type { ProofAnswer } from "./protocol.ts";
-import type { Provers } from "./provers.ts";
+import type { ProverPool } from "./provers.ts";
 
-export interface Attempts {
-  readonly provers: Provers;
+export interface AttemptContext {
+  readonly provers: ProverPool;
   readonly witnesses: WitnessStore;
   readonly client: ProverClientOptions;
   /** The accounts of accepted provers. Undefined: every prover that answers is accepted. */
@@ -27,7 +26,7 @@ const PROOF_LIMIT_MS = 15 * 60_000;
 
 /** Asks one prover. Rejects with what went wrong. The next attempt may use another prover. */
 export async function attemptProof(
-  { provers, witnesses, client, accounts }: Attempts,
+  { provers, witnesses, client, accounts }: AttemptContext,
   batch: Batch,
   chainId: bigint,
   signal: AbortSignal,
@@ -55,7 +54,7 @@ export async function attemptProof(
   }
 }
 
-async function someProver(provers: Provers, signal: AbortSignal): Promise<string> {
+async function someProver(provers: ProverPool, signal: AbortSignal): Promise<string> {
   for (;;) {
     signal.throwIfAborted();
     const address = await provers.next(performance.now());

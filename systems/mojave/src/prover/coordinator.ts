@@ -7,8 +7,8 @@ import { codeOf, messageOf } from "../errors.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { type WitnessMaker, WitnessStore } from "../witness/store.ts";
-import { type Attempts, attemptProof } from "./attempts.ts";
-import { Provers, proverAddresses, type Resolve } from "./provers.ts";
+import { type AttemptContext, attemptProof } from "./attempts.ts";
+import { ProverPool, proverAddresses, type Resolve } from "./provers.ts";
 
 export interface ProofCoordinatorOptions {
   /** URLs separated by commas. A host name stands for all its addresses. */
@@ -35,18 +35,18 @@ const BATCHES_IN_TURN = 1000;
 /** Throws `config` if an address is invalid. */
 export function createProofCoordinator(options: ProofCoordinatorOptions): LeaderTask {
   const { provers, resolve, dir, makeWitness, token, accounts, pollMs = 500 } = options;
-  const attempts: Attempts = {
-    provers: new Provers(proverAddresses(provers), resolve),
+  const attempts: AttemptContext = {
+    provers: new ProverPool(proverAddresses(provers), resolve),
     witnesses: new WitnessStore({ dir, make: makeWitness }),
     client: { token, pollMs },
     accounts,
   };
-  return { name: "proofs", isVital: false, run: (term) => new Coordination(attempts, term).run() };
+  return { name: "proofs", isVital: false, run: (term) => new ProofCoordinator(attempts, term).run() };
 }
 
 /** The work of one term. Proofs are recorded in the order of their batches, so the last one shows where to continue. */
-class Coordination {
-  readonly #attempts: Attempts;
+class ProofCoordinator {
+  readonly #attempts: AttemptContext;
   readonly #term: Term;
   /** The proofs that are not recorded yet, by the number of their batch. Undefined while a prover is working on it. */
   readonly #proofs = new Map<bigint, Proof | undefined>();
@@ -55,14 +55,14 @@ class Coordination {
   readonly #ending = new AbortController();
   readonly #signal: AbortSignal;
 
-  constructor(attempts: Attempts, term: Term) {
+  constructor(attempts: AttemptContext, term: Term) {
     this.#attempts = attempts;
     this.#term = term;
     this.#signal = AbortSignal.any([term.signal, this.#ending.signal]);
   }
 
   async run(): Promise<void> {
-    const { records, news } = this.#term;
+    const { records, nextChange } = this.#term;
     const signal = this.#signal;
     const preparing = this.#prepare();
     try {
@@ -77,7 +77,7 @@ class Coordination {
           const woken = new Promise<void>((resolve) => {
             this.#wake = resolve;
           });
-          await Promise.race([woken, news(IDLE_MS)]);
+          await Promise.race([woken, nextChange(IDLE_MS)]);
         }
       }
     } finally {
@@ -110,7 +110,7 @@ class Coordination {
 
   /** Creates the witness of each batch early, even if there are no provers. */
   async #prepare(): Promise<void> {
-    const { records, news, logger, chain } = this.#term;
+    const { records, nextChange, logger, chain } = this.#term;
     const { witnesses } = this.#attempts;
     const signal = this.#signal;
     const open: Batch[] = [];
@@ -124,7 +124,7 @@ class Coordination {
     while (!signal.aborted) {
       const batch = batchOf(records, number);
       if (!batch) {
-        await news(IDLE_MS);
+        await nextChange(IDLE_MS);
         continue;
       }
       number++;

@@ -29,10 +29,10 @@ interface ProverRecord {
   restsUntil: number;
 }
 
-export class Provers {
+export class ProverPool {
   readonly #urls: readonly URL[];
   readonly #resolve: Resolve;
-  readonly #standings = new Map<string, ProverRecord>();
+  readonly #records = new Map<string, ProverRecord>();
 
   constructor(urls: readonly URL[], resolve: Resolve = resolveHost) {
     this.#urls = urls;
@@ -72,8 +72,8 @@ export class Provers {
   }
 
   #recordOf(address: string): ProverRecord {
-    const known = this.#standings.get(address) ?? { jobs: 0, failures: 0, restsUntil: 0 };
-    this.#standings.set(address, known);
+    const known = this.#records.get(address) ?? { jobs: 0, failures: 0, restsUntil: 0 };
+    this.#records.set(address, known);
     return known;
   }
 

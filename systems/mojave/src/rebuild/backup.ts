@@ -6,15 +6,15 @@ import { addressOfKey, type Bytes, ChainNode, openChain, toChecksumAddress } fro
 import { readHead, writeBackup } from "../backup/copy.ts";
 import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
-import { totalsIn } from "../bridge/ledger.ts";
-import { adoptCredits } from "../bridge/rebuilt.ts";
+import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
+import { totalsIn } from "../bridge/draft.ts";
+import { adoptCredits } from "../bridge/rebuilt-credits.ts";
 import { Checker } from "../checks/checker.ts";
 import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
-import { afterClaim } from "../forced/queue.ts";
+import { forcedQueueChanges } from "../forced/queue.ts";
 import { epochOf } from "../leader/epoch.ts";
-import { lineageIn, sealingOf } from "../leader/rotation.ts";
+import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { Term } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
@@ -27,12 +27,12 @@ import { encodePosition, ownRows, positionIn } from "../sequencer/log-position.t
 import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
-import { decodeLedger, encodeLedger, follow, type Ledger } from "../settlement/ledger.ts";
-import { type CommitmentReader, type Committed, openReader, withoutReplaced } from "../settlement/reader.ts";
+import { type CommitterLedger, decodeLedger, encodeLedger, follow } from "../settlement/ledger.ts";
+import { type CommitmentReader, type MinedCommitment, openReader, withoutReplaced } from "../settlement/reader.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
-import { adoptLineage } from "./keys.ts";
+import { adoptKeyHistory } from "./keys.ts";
 
 /** How often to read Bitcoin. Lost sequencers have left only a few commitments to be mined. */
 const MAX_ROUNDS = 3;
@@ -118,24 +118,24 @@ async function catchUp(
   options: Omit<RebuildOptions, "dir" | "backup"> & { readonly checker: Checker },
   node: ChainNode,
   records: RecordStore,
-): Promise<Ledger> {
+): Promise<CommitterLedger> {
   const { bitcoin, network, fromHeight = 0, firstReveal, log, checker } = options;
   const { chain } = node;
   const keys = { records, key: records.get(recordNames.key) as Bytes };
-  const sequencer = lineageIn(records)?.first ?? addressOfKey(keys.key);
+  const sequencer = keyHistoryIn(records)?.first ?? addressOfKey(keys.key);
   const reader = await openReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
   const read = async () => {
     await reader.update();
-    adoptLineage(records, reader.lineage, options.key);
+    adoptKeyHistory(records, reader.keyHistory, options.key);
     return withoutReplaced(reader.commitments()).commitments;
   };
   const before = chain.head.number;
   const added = ({ credits }: BlockData) => {
-    const { key, lineage } = sealingOf(keys);
-    const seal = sealBlock(chain.headHash, network.chainId, key, lineage);
+    const { key, keyHistory } = sealingOf(keys);
+    const seal = sealBlock(chain.headHash, network.chainId, key, keyHistory);
     records.write([
       ...(credits.length > 0 ? adoptCredits(records, credits) : []),
-      ...afterClaim(chain.head),
+      ...forcedQueueChanges(chain.head),
       [recordNames.seal(chain.head.number), seal],
     ]);
   };
@@ -174,7 +174,7 @@ function requireKey({ key: given }: Pick<RebuildOptions, "key">, records: Record
       "usage",
       "The sequencers' key is not on Bitcoin. Set PRIVATE_KEY_FILE, or name any --backup.",
     );
-  if (records.get(recordNames.bridgeTrail) && !totalsIn(records).isCurrent)
+  if (records.get(recordNames.bridgeLocator) && !totalsIn(records).isCurrent)
     throw new MojaveError(
       "refused",
       "The first version has led the bridge of this backup. Use one from after the upgrade.",
@@ -183,7 +183,7 @@ function requireKey({ key: given }: Pick<RebuildOptions, "key">, records: Record
 }
 
 /** Bitcoin has only the last batch of each span. The sequencers need no others. */
-function batchChanges(records: RecordStore, commitments: readonly Committed[]): readonly RecordChange[] {
+function batchChanges(records: RecordStore, commitments: readonly MinedCommitment[]): readonly RecordChange[] {
   const last = commitments.at(-1)?.batch.number ?? 0n;
   const later = (["batch", "proof", "commitment"] as const).flatMap((kind) =>
     Array.from(records.list(`${kind}/`, { after: recordNames[kind](last) }), ([name]) => [name, undefined] as const),
@@ -195,7 +195,10 @@ function batchChanges(records: RecordStore, commitments: readonly Committed[]): 
   return [...later, ...found];
 }
 
-/** A committer that did not find the end of its line would commit all batches again, or begin a line that nobody reads. */
+/**
+ * A committer that did not find the end of its commitment chain would commit all batches again, or begin one that
+ * nobody reads.
+ */
 async function ledgerOf(
   bitcoin: Bitcoin,
   keys: Pick<Term, "key" | "records">,
@@ -206,21 +209,21 @@ async function ledgerOf(
   const { records } = keys;
   const { chain } = await bitcoin.tip();
   const known = records.get(recordNames.settlement);
-  const trail = await startTrail(bitcoin, fromHeight);
-  let ledger: Ledger = known
+  const locator = await startLocator(bitcoin, fromHeight);
+  let ledger: CommitterLedger = known
     ? decodeLedger(known)
-    : { chain, confirmations: DEFAULT_CONFIRMATIONS, trail, coins: [], links: [] };
-  // The line begins in the wallet of the first key, which the operator may no longer have.
+    : { chain, confirmations: DEFAULT_CONFIRMATIONS, locator, coins: [], minedTransactions: [] };
+  // The commitment chain begins in the wallet of the first key, which the operator may no longer have.
   const wallet = walletOf(keys, chain);
   const wallets = [...(wallet.former ?? []), wallet].map((each, index) => each?.script ?? reader.wallets[index]);
   const own = { wallets, hasBatch: (batch: Batch) => hasBatch(records, batch) };
   for (;;) {
-    const step = await nextBlocks(bitcoin, ledger.trail);
+    const step = await nextBlocks(bitcoin, ledger.locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
     ledger = follow(ledger, step, own);
   }
   const coins = ledger.coins.filter(({ generation }) => findWallet(wallet, generation));
-  if (ledger.links.at(-1)?.batch === last) return { ...ledger, coins };
+  if (ledger.minedTransactions.at(-1)?.batch === last) return { ...ledger, coins };
   throw new MojaveError(
     "missing",
     `The committer's coins don't lead to batch ${last}. Run this again, with a --from-height before the committer got its first coins.`,

@@ -12,18 +12,18 @@ import {
   hashHeader,
   toHex,
 } from "@coracle/evm";
-import type { Source } from "../bitcoin/follow.ts";
+import type { BlockSource } from "../bitcoin/follow.ts";
 import type { Checker } from "../checks/checker.ts";
 import { blockOf } from "../data/blocks.ts";
 import { type BlockData, decodePayload } from "../data/payload.ts";
-import { BlockHeld, MojaveError, OtherBranch } from "../errors.ts";
-import { markOf } from "../leader/epoch.ts";
-import { accountAt } from "../leader/lineage.ts";
+import { BlockRejectedError, ConflictingChainError, MojaveError } from "../errors.ts";
+import { bitcoinReferenceOf } from "../leader/epoch.ts";
+import { accountAt } from "../leader/key-history.ts";
 import { spanOf } from "../settlement/commitment.ts";
-import { type Committed, readPayload } from "../settlement/reader.ts";
+import { type MinedCommitment, readPayload } from "../settlement/reader.ts";
 
 export interface DeriveOptions {
-  readonly bitcoin: Source;
+  readonly bitcoin: BlockSource;
   readonly node: ChainNode;
   /** Checks the blocks against Bitcoin. It must have resumed. */
   readonly checker?: Checker;
@@ -42,19 +42,19 @@ const FLUSH_AFTER = 2_000;
 /**
  * Adds the blocks of these commitments that the chain lacks. Resolves only if the chain then has the hashes on Bitcoin.
  *
- * Rejects with `OtherBranch` if the chain has other blocks, with `missing` if Bitcoin has only the hashes of some, and
- * with `invalid` if the data does not lead to the hash beside it. Rejects with `BlockHeld` if
- * the checker does not take a block, or no longer backs one. The blocks before the fault stay.
+ * Rejects with `ConflictingChainError` if the chain has other blocks, with `missing` if Bitcoin has only the hashes of
+ * some, and with `invalid` if the data does not lead to the hash beside it. Rejects with `BlockRejectedError` if the
+ * checker does not take a block, or no longer backs one. The blocks before the fault stay.
  */
-export async function derive(options: DeriveOptions, commitments: readonly Committed[]): Promise<void> {
+export async function derive(options: DeriveOptions, commitments: readonly MinedCommitment[]): Promise<void> {
   const { chain } = options.node;
   const known = commitments.findLastIndex(({ batch }) => batch.last <= chain.head.number);
   const last = commitments[known]?.batch;
   if (last) requireOwn(options.node, last.last, last.hash);
   await options.checker?.update();
-  const claims = new Claims(options.bitcoin, commitments.slice(known + 1));
+  const forcedIds = new ForcedIdIndex(options.bitcoin, commitments.slice(known + 1));
   for (const commitment of commitments.slice(known + 1)) {
-    await deriveSpan(options, commitment, claims);
+    await deriveSpan(options, commitment, forcedIds);
     options.verified?.(commitment.batch.last);
   }
   if (options.checker) await requireChecked(options.checker);
@@ -62,44 +62,49 @@ export async function derive(options: DeriveOptions, commitments: readonly Commi
 
 async function requireChecked(checker: Checker): Promise<void> {
   await checker.update();
-  const { objection, failure } = checker;
-  if (objection) throw objection;
-  if (failure !== undefined) throw new BlockHeld("missing", `The blocks are not checked yet: ${failure}`);
+  const { rejection, failure } = checker;
+  if (rejection) throw rejection;
+  if (failure !== undefined) throw new BlockRejectedError("missing", `The blocks are not checked yet: ${failure}`);
 }
 
-/** The claims of forced transactions in commitments that are still to be executed. They are read only when needed. */
-class Claims {
-  readonly #bitcoin: Source;
-  readonly #unread: Committed[];
+/** The ids of forced transactions in commitments that are still to be executed. They are read only when needed. */
+class ForcedIdIndex {
+  readonly #bitcoin: BlockSource;
+  readonly #unread: MinedCommitment[];
   readonly #found = new Set<string>();
 
-  constructor(bitcoin: Source, commitments: readonly Committed[]) {
+  constructor(bitcoin: BlockSource, commitments: readonly MinedCommitment[]) {
     this.#bitcoin = bitcoin;
     this.#unread = commitments.filter(({ parts }) => parts.length > 0).reverse();
   }
 
-  readonly has = (claim: Bytes): boolean => this.#found.has(toHex(claim));
+  readonly has = (forcedId: Bytes): boolean => this.#found.has(toHex(forcedId));
 
-  async search(claim: Bytes, from: Committed): Promise<void> {
-    while (!this.has(claim) && this.#unread.length > 0) {
-      const next = this.#unread.pop() as Committed;
+  async search(forcedId: Bytes, from: MinedCommitment): Promise<void> {
+    while (!this.has(forcedId) && this.#unread.length > 0) {
+      const next = this.#unread.pop() as MinedCommitment;
       if (next.batch.last < from.batch.last) continue;
       for (const { extraData } of await decodePayload(await readPayload(this.#bitcoin, next)))
-        this.#found.add(toHex(markOf({ number: 1n, extraData }).claim ?? EMPTY));
+        this.#found.add(toHex(bitcoinReferenceOf({ number: 1n, extraData }).forcedId ?? EMPTY));
     }
   }
 }
 
 /** A block that was committed in time stays valid, whatever the sequencers have left out since. */
-async function admit({ checker, allowsOverdue }: DeriveOptions, block: Block, commitment: Committed, claims: Claims) {
-  const options = { minedAt: commitment.height, isClaimed: allowsOverdue ? () => true : claims.has };
+async function admit(
+  { checker, allowsOverdue }: DeriveOptions,
+  block: Block,
+  commitment: MinedCommitment,
+  forcedIds: ForcedIdIndex,
+) {
+  const options = { minedAt: commitment.height, isHandledLater: allowsOverdue ? () => true : forcedIds.has };
   // It may have to read Bitcoin first, and find a transaction overdue only then.
   for (let attempt = 1; ; attempt++) {
     try {
       return checker?.admit(block, options);
     } catch (error) {
-      if (!(error instanceof BlockHeld) || attempt === 3) throw error;
-      await (error.claim ? claims.search(error.claim, commitment) : checker?.update());
+      if (!(error instanceof BlockRejectedError) || attempt === 3) throw error;
+      await (error.forcedId ? forcedIds.search(error.forcedId, commitment) : checker?.update());
     }
   }
 }
@@ -109,13 +114,17 @@ function requireOwn({ chain }: ChainNode, height: bigint, hash: Hash): void {
   const own = chain.reader.hashAt(height);
   if (!own || areEqual(own, hash)) return;
   if (height === 0n) throw new MojaveError("config", "The rollup on Bitcoin has another genesis. Correct --network.");
-  throw new OtherBranch(`Block ${height} is ${toHex(hash)} on Bitcoin, but ${toHex(own)} here.`);
+  throw new ConflictingChainError(`Block ${height} is ${toHex(hash)} on Bitcoin, but ${toHex(own)} here.`);
 }
 
-async function deriveSpan(options: DeriveOptions, commitment: Committed, claims: Claims): Promise<void> {
+async function deriveSpan(
+  options: DeriveOptions,
+  commitment: MinedCommitment,
+  forcedIds: ForcedIdIndex,
+): Promise<void> {
   const { bitcoin, node, added, signal } = options;
   const { chain } = node;
-  const { batch, parts, txid, sequencer, lineage } = commitment;
+  const { batch, parts, txid, sequencer, keyHistory } = commitment;
   const { first, parentHash } = spanOf(commitment);
   const lacking = parts.length === 0 ? batch.last : first - 1n;
   if (lacking > chain.head.number)
@@ -135,10 +144,10 @@ async function deriveSpan(options: DeriveOptions, commitment: Committed, claims:
       requireSame(node, height, data);
       continue;
     }
-    const candidate = executed(data, node, lineage ? accountAt(lineage, height) : sequencer, invalid);
+    const candidate = executed(data, node, keyHistory ? accountAt(keyHistory, height) : sequencer, invalid);
     if (height === batch.last && !areEqual(hashHeader(candidate.block.header), batch.hash))
       throw invalid(`its data does not lead to the hash that it names for block ${height}.`);
-    const admitted = await admit(options, candidate.block, commitment, claims);
+    const admitted = await admit(options, candidate.block, commitment, forcedIds);
     chain.add(candidate);
     admitted?.();
     added?.(data);
@@ -169,5 +178,5 @@ function requireSame({ chain: { reader } }: ChainNode, height: bigint, data: Blo
     areEqual(header.extraData, data.extraData) &&
     withdrawals.length === data.credits.length &&
     Buffer.concat(transactions.map(({ encoded }) => encoded)).equals(Buffer.concat(data.transactions));
-  if (!isSame) throw new OtherBranch(`Block ${height} on Bitcoin is another than the one here.`);
+  if (!isSame) throw new ConflictingChainError(`Block ${height} on Bitcoin is another than the one here.`);
 }

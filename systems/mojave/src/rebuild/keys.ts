@@ -1,14 +1,18 @@
 /** Finds out which key a rebuilt rollup goes on with: the newest that its backup or Bitcoin knows of. */
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
-import { accountAt, continues, type Lineage } from "../leader/lineage.ts";
-import { lineageChanges, lineageIn, newestKey } from "../leader/rotation.ts";
+import { accountAt, continues, type KeyHistory } from "../leader/key-history.ts";
+import { keyHistoryChanges, keyHistoryIn, newestKey } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
 
 /** Records the rotations that Bitcoin has and the records lack. `given` is the operator's key. */
-export function adoptLineage(records: RecordStore, onBitcoin: Lineage | undefined, given: Bytes | undefined): void {
-  const known = lineageIn(records);
+export function adoptKeyHistory(
+  records: RecordStore,
+  onBitcoin: KeyHistory | undefined,
+  given: Bytes | undefined,
+): void {
+  const known = keyHistoryIn(records);
   if (!onBitcoin || continues(known, onBitcoin)) {
     const own = [newestKey(records), records.get(recordNames.key)];
     if (given && !own.some((key) => key && areEqual(key, given)))
@@ -23,5 +27,5 @@ export function adoptLineage(records: RecordStore, onBitcoin: Lineage | undefine
       "usage",
       `The sequencers' key has been rotated. Set PRIVATE_KEY_FILE to that of ${account}, or name a newer --backup.`,
     );
-  records.write(lineageChanges(onBitcoin, given));
+  records.write(keyHistoryChanges(onBitcoin, given));
 }

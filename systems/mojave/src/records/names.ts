@@ -1,4 +1,4 @@
-/** The names of all records, and which part of the program writes each. */
+/** The names of all records, and which part of the program writes each. The strings are on disks, and never change. */
 import type { Records } from "./records.ts";
 
 const DIGITS = 15;
@@ -16,35 +16,35 @@ export const recordNames = {
   nextKey: "next-key",
   /** The key after this many rotations. The newest one seals in place of `key`. */
   laterKey: numbered("later-key"),
-  /** The successions of the sequencers' accounts (`leader/lineage.ts`). Nodes keep it too. */
-  lineage: "lineage",
+  /** The rotations of the sequencers' accounts (`leader/key-history.ts`). Nodes keep it too. */
+  keyHistory: "lineage",
   /** The cap on a transaction's gas, recorded with the key. Rollups that began before there was one lack it. */
   maxTransactionGas: "max-transaction-gas",
   /** The settings of the whole rollup (`records/policy.ts`). */
   policy: "policy",
   /** Why an operator has paused the sequencer, in UTF-8. Exists only while it is paused. */
   pause: "pause",
-  /** The leaders that could not do their work (`leader/fitness.ts`). */
-  givenUp: "given-up",
+  /** The leaders that could not do their work (`leader/health.ts`). */
+  stepDowns: "given-up",
   /** A block's signature, by its height (`leader/seal.ts`). Written together with the block. */
   seal: numbered("seal"),
   /** Coins that an account receives from Bitcoin or from the network's beginning (`credits.ts`). */
   credit: numbered("credit"),
   /** The notice that switches the checks on, once it has its credits (`records/checks.ts`). */
   checks: "checks",
-  /** A forced transaction that waits for a block, and one that has had it, by its claim (`forced/queue.ts`). */
-  forced: (claim: string) => `forced/${claim}`,
-  claimed: (claim: string) => `claimed/${claim}`,
+  /** A forced transaction that waits for a block, and one that has had it, by its id (`forced/queue.ts`). */
+  forced: (forcedId: string) => `forced/${forcedId}`,
+  handledForced: (forcedId: string) => `claimed/${forcedId}`,
   /** The place in the queue after the forced transactions of Bitcoin's block at this height. */
   forcedSlot: numbered("forced-slot"),
   /** How far Bitcoin was searched for forced transactions. */
-  forcedTrail: "forced-trail",
+  forcedLocator: "forced-trail",
   /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`settlement/same-chain.ts`). */
   bitcoinChain: "bitcoin-chain",
   /** The address for deposits on Bitcoin, in UTF-8. The records up to `nextWithdrawal` belong to the bridge. */
   bridgeAddress: "bridge-address",
   /** How far the bridge has read Bitcoin's blocks (`bitcoin/follow.ts`). */
-  bridgeTrail: "bridge-trail",
+  bridgeLocator: "bridge-trail",
   /** One of the bridge's coins on Bitcoin, by `ID:INDEX`. */
   coin: (outpoint: string) => `coin/${outpoint}`,
   /** The number of the credit for a deposit, by the id of its transaction on Bitcoin. */
@@ -53,7 +53,7 @@ export const recordNames = {
   spent: (height: number, outpoint: string) => `${numbered("spent")(BigInt(height))}/${outpoint}`,
   /** A deposit that is not credited as usual, by why and by its transaction (`bridge/deposits.ts`). */
   uncredited: (why: "confirming" | "unnamed" | "undone", id: string) => `${why}-deposit/${id}`,
-  /** Who is to hold the bridge's coins, in UTF-8 (`custody/vault.ts`). Without it, the sequencers' key does. */
+  /** Who is to hold the bridge's coins, in UTF-8 (`custody/setting.ts`). Without it, the sequencers' key does. */
   custody: "custody",
   /** The script of a vault, by the height of Bitcoin at which it began to take deposits (`bridge/vaults.ts`). */
   vault: numbered("vault"),
@@ -61,11 +61,11 @@ export const recordNames = {
   firstForSigners: "first-for-signers",
   /** The coin that the next payout of a vault spends, by the height of its block. */
   head: numbered("head"),
-  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/late.ts`). */
+  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/late-deposits.ts`). */
   late: (outpoint: string) => `late/${outpoint}`,
-  /** What the bridge holds and owes (`bridge/ledger.ts`). */
+  /** What the bridge holds and owes (`bridge/draft.ts`). */
   bridgeTotals: "bridge-totals",
-  /** A withdrawal, by its number (`bridge/queue.ts`). */
+  /** A withdrawal, by its number (`bridge/withdrawal-queue.ts`). */
   withdrawal: numbered("withdrawal"),
   /** The number of the next withdrawal to get such a record, and the height from which to search for it. */
   nextIndexed: "next-indexed-withdrawal",
@@ -79,8 +79,8 @@ export const recordNames = {
   pending: (payout: string) => `pending/${payout}`,
   /** A payout, by the height of Bitcoin's block that contains it and by its record's name. */
   mined: (height: number, payout: string) => `${numbered("mined")(BigInt(height))}/${payout}`,
-  /** The fee of a merge, by the withdrawal that pays it and by its payout's name (`bridge/payments.ts`). */
-  mergeFee: (number: bigint, payout: string) => `${numbered("merge-fee")(number)}/${payout}`,
+  /** The fee of a consolidation, by the withdrawal that pays it and by its payout's name (`bridge/payments.ts`). */
+  consolidationFee: (number: bigint, payout: string) => `${numbered("merge-fee")(number)}/${payout}`,
   /** A payment on Bitcoin whose withdrawal the rollup may still get, by `ID:INDEX` of its output. */
   unmatched: (outpoint: string) => `unmatched/${outpoint}`,
   /** What is wrong with the bridge, by its kind (`bridge/problems.ts`). Exists only while there is such a problem. */
@@ -88,7 +88,7 @@ export const recordNames = {
   /** Exists if an earlier version has ever run the bridge. */
   bridgeUpgraded: "bridge-upgraded",
   /** How far a rescan of Bitcoin has come, and what it has found (`bridge/rescan.ts`). Exist only meanwhile. */
-  rescanTrail: "rescan-trail",
+  rescanLocator: "rescan-trail",
   rescanned: (kind: "coin" | "deposit" | "spending", id: string) => `rescanned-${kind}/${id}`,
   /** Only earlier versions write these two (`bridge/upgrade.ts`). */
   advance: (outpoint: string) => `advance/${outpoint}`,
@@ -108,7 +108,7 @@ export const recordNames = {
   /** A batch's transactions on Bitcoin, by the number of the batch. Written by the committer. */
   commitment: numbered("commitment"),
   /** The transactions of a commitment to a span, or of a piece of its data, by their position among those. */
-  post: numbered("post"),
+  spanReveal: numbered("post"),
   /** Why the blocks are small, in UTF-8. Exists only while Bitcoin can't keep up (`settlement/backlog.ts`). */
   throttled: "throttled",
   /** The lowest tip that the leader accepts, in wei (`settlement/fees.ts`). Exists only if there is one. */

@@ -7,7 +7,7 @@ import { recordNames } from "./names.ts";
 import type { RecordChange, Records } from "./records.ts";
 
 export interface Policy {
-  /** The time between two blocks while the rollup is idle (`leader/pace.ts`). 0: as at any other time. */
+  /** The time between two blocks while the rollup is idle (`leader/idle.ts`). 0: as at any other time. */
   readonly idleBlockMs: number;
   /** The time between two commitments while it is idle. 0: as at any other time. */
   readonly idleCommitMs: number;

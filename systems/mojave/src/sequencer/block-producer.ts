@@ -1,5 +1,5 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
@@ -8,8 +8,8 @@ import { firstForced } from "../forced/queue.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
 import type { ChainClock } from "../leader/clock.ts";
 import { epochData } from "../leader/epoch.ts";
-import { accountAt } from "../leader/lineage.ts";
-import type { Pace } from "../leader/pace.ts";
+import type { IdleTracker } from "../leader/idle.ts";
+import { accountAt } from "../leader/key-history.ts";
 import { adoptNextKey, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
@@ -32,12 +32,12 @@ export interface BlockOptions {
   /** Default: this machine's clock. */
   readonly clock?: Pick<ChainClock, "next"> | undefined;
   /** Default: never idle. */
-  readonly pace?: Pick<Pace, "idleMs"> | undefined;
+  readonly idleTracker?: Pick<IdleTracker, "idleMs"> | undefined;
 }
 
-export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOptions): LeaderTask {
+export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: BlockOptions): LeaderTask {
   const blockTimer = new BlockTimer(sequencer.node.chain);
-  const idleLeftMs = (term: Term) => (pace?.idleMs(term.epoch) ?? 0) - blockTimer.sinceMs;
+  const idleLeftMs = (term: Term) => (idleTracker?.idleMs(term.epoch) ?? 0) - blockTimer.sinceMs;
   return {
     name: "blocks",
     isVital: true,
@@ -48,8 +48,9 @@ export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOp
         const now = performance.now();
         if (now < due) await pause(due - now, term.signal);
         else if (term.records.get(recordNames.nextKey)) await adoptNextKey(term);
-        else if (term.records.get(recordNames.pause)) await term.news(blockMs);
-        else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer)) await term.news(Math.max(1, idleLeftMs(term)));
+        else if (term.records.get(recordNames.pause)) await term.nextChange(blockMs);
+        else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer))
+          await term.nextChange(Math.max(1, idleLeftMs(term)));
         else {
           due = dueAfter(due, now, blockMs);
           const timestamp = await clock?.next();
@@ -75,7 +76,7 @@ const hasWork = ({ records, chain }: Term, { node }: BlockOptions["sequencer"]):
 export const dueAfter = (due: number, begunAt: number, blockMs: number): number =>
   (begunAt - due > blockMs / 10 ? begunAt : due) + blockMs;
 
-interface Bounds {
+interface BlockLimits {
   readonly buildMs: number;
   readonly maxBytes: number;
   readonly timestamp: bigint | undefined;
@@ -84,11 +85,11 @@ interface Bounds {
 async function produce(
   term: Term,
   { node, addBlock }: BlockOptions["sequencer"],
-  { buildMs, maxBytes, timestamp }: Bounds,
+  { buildMs, maxBytes, timestamp }: BlockLimits,
 ): Promise<Block> {
   const { chain, records, logger } = term;
-  const { key, lineage } = sealingOf(term);
-  const miner = lineage ? accountAt(lineage, chain.head.number + 1n) : addressOfKey(key);
+  const { key, keyHistory } = sealingOf(term);
+  const miner = keyHistory ? accountAt(keyHistory, chain.head.number + 1n) : addressOfKey(key);
   const end = performance.now() + buildMs;
   const template = {
     ...(timestamp !== undefined && { timestamp }),
@@ -106,7 +107,7 @@ async function produce(
     candidate = node.build({ ...template, maxBytes: 0 });
   }
   const { block } = candidate;
-  const seal = sealBlock(hashHeader(block.header), chain.forks.chainId, key, lineage);
+  const seal = sealBlock(hashHeader(block.header), chain.forks.chainId, key, keyHistory);
   await addBlock(candidate, encodeBlock(block), seal);
   logger.info("block", {
     height: String(block.header.number),

@@ -15,8 +15,8 @@ export type Command =
  */
 export const COMMANDS_VERSION = 1;
 /**
- * What a sequencer tells its leader. From 2 on, it can take over payouts that have markers, merges and raised fees. From
- * 3 on, it follows the rollup's policy, and knows commitments to several batches.
+ * What a sequencer tells its leader. From 2 on, it can take over payouts that have tags, consolidations and raised
+ * fees. From 3 on, it follows the rollup's policy, and knows commitments to several batches.
  */
 export const SEQUENCER_VERSION = 3;
 

@@ -1,5 +1,5 @@
 /** Starts a term with its tasks when this sequencer becomes the leader, and ends it when it no longer is. */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
@@ -92,6 +92,6 @@ async function beginTerm(options: LeadershipOptions, epoch: number, signal: Abor
   };
   const key = await sequencersKey({ ...options, records, record });
   logger.info("leads", { epoch, height: heightOf(sequencer), reason: "holds the Lease" });
-  const news = (maxMs: number) => waitForEvent(maxMs, signal, (wake) => state.subscribe(wake));
-  return { epoch, signal, key, chain: node.chain, records, logger, record, news };
+  const nextChange = (maxMs: number) => waitForEvent(maxMs, signal, (wake) => state.subscribe(wake));
+  return { epoch, signal, key, chain: node.chain, records, logger, record, nextChange };
 }

@@ -9,7 +9,7 @@ import { type ClusterEnvironment, detectEnvironment } from "./environment.ts";
 import { forwardTo, timesOf } from "./methods.ts";
 import { rememberPeers } from "./node-files.ts";
 import { openSequencer, type Sequencer } from "./open.ts";
-import { logProtection } from "./protection.ts";
+import { logProtection } from "./replication-warning.ts";
 import type { SequencerSettings } from "./settings.ts";
 
 export interface MemberOptions {

@@ -5,7 +5,7 @@
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { type Bytes, fromHex, invalidParameters, type NodeService, RpcError, toHex } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
-import type { Submitted } from "../feed/source.ts";
+import type { SubmitResult } from "../feed/source.ts";
 import type { Submission } from "./submission.ts";
 
 const TAKE = "moj_takeTransactions";
@@ -31,15 +31,15 @@ export const submissionMethods = (submission: Pick<Submission, "take">): NonNull
   },
 });
 
-type Taken = { readonly hash: string } | Extract<Submitted, { error: unknown }>;
+type TakeResult = { readonly hash: string } | Extract<SubmitResult, { error: unknown }>;
 
 /** `addressOf` returns the address of a sequencer's JSON-RPC, such as `http://host:18545`. */
 export const forwardTo =
   (addressOf: (id: string) => string | undefined) =>
-  async (leader: string, raw: readonly Bytes[]): Promise<readonly Submitted[]> => {
-    const submitted: Submitted[] = [];
+  async (leader: string, raw: readonly Bytes[]): Promise<readonly SubmitResult[]> => {
+    const submitted: SubmitResult[] = [];
     for (let at = 0; at < raw.length; at += MAX_TRANSACTIONS) {
-      const taken = await call<readonly Taken[]>(addressOf(leader), TAKE, [
+      const taken = await call<readonly TakeResult[]>(addressOf(leader), TAKE, [
         raw.slice(at, at + MAX_TRANSACTIONS).map(toHex),
       ]);
       submitted.push(...taken.map((each) => ("hash" in each ? { hash: fromHex(each.hash) } : each)));

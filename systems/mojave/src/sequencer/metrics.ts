@@ -8,12 +8,12 @@ import { lastNumber, recordNames } from "../records/names.ts";
 import { lastCommitted } from "../settlement/status.ts";
 import type { Sequencer } from "./open.ts";
 
-interface Observed extends Pick<Sequencer, "log" | "node" | "records" | "pace"> {
+interface MetricSources extends Pick<Sequencer, "log" | "node" | "records" | "idleTracker"> {
   readonly blockTimer: Pick<BlockTimer, "sinceMs">;
 }
 
 /** One row per gauge: name, help, value. */
-const GAUGES: readonly (readonly [string, string, (observed: Observed) => number])[] = [
+const GAUGES: readonly (readonly [string, string, (observed: MetricSources) => number])[] = [
   ["is_leader", "1 on the sequencer that leads", ({ log }) => (log.status().role === "primary" ? 1 : 0)],
   ["epoch", "Epoch of the Lease as this sequencer knows it", ({ log }) => log.status().epoch],
   ["in_sync_members", "Sequencers that have every block", ({ log }) => log.status().inSync.length],
@@ -32,7 +32,7 @@ const GAUGES: readonly (readonly [string, string, (observed: Observed) => number
   [
     "is_idle",
     "1 while the last blocks were all empty, so that blocks and commitments come less often",
-    ({ pace, log }) => (pace.isIdle(log.status().epoch) ? 1 : 0),
+    ({ idleTracker, log }) => (idleTracker.isIdle(log.status().epoch) ? 1 : 0),
   ],
   [
     "unbatched_blocks",
@@ -47,7 +47,7 @@ export interface SequencerMetrics {
   /** Functions that the log calls. */
   readonly log: LogMetrics;
   /** Starts to report on this sequencer. */
-  observe(observed: Observed): void;
+  observe(observed: MetricSources): void;
 }
 
 export function registerMetrics(registry: HealthServer["metrics"]): SequencerMetrics {

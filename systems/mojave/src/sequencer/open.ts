@@ -23,9 +23,9 @@ import { type Logger, privateFolder } from "@coracle/pod";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { MojaveError } from "../errors.ts";
-import type { FeedSource, Submitted } from "../feed/source.ts";
+import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { MAX_BUSY_BLOCKS } from "../leader/batches.ts";
-import { Pace } from "../leader/pace.ts";
+import { IdleTracker } from "../leader/idle.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
@@ -68,7 +68,7 @@ export interface Sequencer {
   readonly records: RecordStore;
   readonly log: OpenReplicatedLog;
   readonly state: SequencerState;
-  readonly pace: Pace;
+  readonly idleTracker: IdleTracker;
   /** The functions behind JSON-RPC. */
   readonly service: NodeService;
   /** What this sequencer offers to nodes. */
@@ -76,7 +76,7 @@ export interface Sequencer {
   /** Resolves once every in-sync sequencer has the block. Rejects in the same way as `propose`. */
   addBlock(candidate: Candidate, encoded: Bytes, seal: Bytes): Promise<void>;
   /** Accepts transactions from another sequencer. Rejects with `not-leader` unless this one leads. */
-  take(raw: readonly Bytes[]): Promise<readonly Submitted[]>;
+  take(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
   /** Closes the stores. Stop the log first, and everything that uses them. */
   close(): Promise<void>;
 }
@@ -155,7 +155,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
       records,
       log,
       state,
-      pace: new Pace(chain, records),
+      idleTracker: new IdleTracker(chain, records),
       service: serviceOf(node, submission, records),
       feed: {
         chain,

@@ -25,7 +25,7 @@ import {
 } from "@coracle/evm";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
-import { afterClaim } from "../forced/queue.ts";
+import { forcedQueueChanges } from "../forced/queue.ts";
 import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
 import { afterCredits, creditsDue } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
@@ -166,7 +166,7 @@ export class SequencerState implements StateMachine {
       this.#record(
         [
           ...afterCredits(block, records),
-          ...afterClaim(block.header),
+          ...forcedQueueChanges(block.header),
           ...oldSeals(records, chain),
           [recordNames.seal(number), seal],
         ],

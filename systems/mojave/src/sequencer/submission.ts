@@ -13,10 +13,10 @@ import {
   toInteger,
 } from "@coracle/evm";
 import type { ReplicatedLog } from "@coracle/lease-log";
-import { hasContract } from "../bridge/fitness.ts";
+import { hasContract } from "../bridge/preconditions.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
-import type { Submitted } from "../feed/source.ts";
+import type { SubmitResult } from "../feed/source.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { requireTip } from "../settlement/fees.ts";
@@ -35,7 +35,7 @@ export interface SubmissionOptions {
    * Passes transactions to another sequencer, which accepts them only if it leads. Rejects with `not-leader` or
    * `unreachable`.
    */
-  readonly forward: (leader: string, raw: readonly Bytes[]) => Promise<readonly Submitted[]>;
+  readonly forward: (leader: string, raw: readonly Bytes[]) => Promise<readonly SubmitResult[]>;
   /** How long a transaction may wait for a leader. Default: 20 s, which is longer than a Lease lasts. */
   readonly timeoutMs?: number | undefined;
 }
@@ -61,7 +61,7 @@ export class Submission {
    * again: a known transaction is not an error, and it gets into only one block. Rejects with `unreachable` if there is
    * no leader for too long.
    */
-  async submit(raw: readonly Bytes[], senders: Senders = []): Promise<readonly Submitted[]> {
+  async submit(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#waiting + raw.length > MAX_WAITING)
       throw new MojaveError("unreachable", "Too many transactions are waiting for a leader. Try again later.");
     this.#waiting += raw.length;
@@ -82,7 +82,7 @@ export class Submission {
   }
 
   /** Accepts transactions if this sequencer leads. Rejects with `not-leader` otherwise. */
-  async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly Submitted[]> {
+  async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#options.log.status().role !== "primary")
       throw new MojaveError("not-leader", "This sequencer does not lead.");
     return Promise.all(raw.map((each, index) => this.#takeOne(each, senders[index])));
@@ -102,7 +102,7 @@ export class Submission {
     requireTip(records, transaction, node.poolHead.baseFee);
   };
 
-  async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly Submitted[]> {
+  async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly SubmitResult[]> {
     const { log, forward } = this.#options;
     const { role, primary } = log.status();
     if (role === "primary") return this.take(raw, senders);
@@ -112,7 +112,7 @@ export class Submission {
     return submitted;
   }
 
-  async #takeOne(raw: Bytes, sender: Address | undefined): Promise<Submitted> {
+  async #takeOne(raw: Bytes, sender: Address | undefined): Promise<SubmitResult> {
     const { node, log } = this.#options;
     const hash = keccak256(raw);
     const name = toHex(hash);

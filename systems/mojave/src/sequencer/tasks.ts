@@ -3,15 +3,15 @@ import type { Logger } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { connectSigner } from "../custody/client.ts";
+import { checkCustody } from "../custody/setting.ts";
 import { createCustodyBridge } from "../custody/task.ts";
-import { checkCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
 import { createForcedTask } from "../forced/task.ts";
 import { batchLimits, createBatchProducer } from "../leader/batches.ts";
 import { ChainClock } from "../leader/clock.ts";
 import { createPolicyTask } from "../leader/policy.ts";
+import { createStepDownTask, type StepDownOptions } from "../leader/step-down.ts";
 import type { LeaderTask } from "../leader/task.ts";
-import { createYielding, type YieldingOptions } from "../leader/yielding.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { readToken } from "../options/token.ts";
 import { proofTask } from "../prover/task.ts";
@@ -24,7 +24,7 @@ import { SEQUENCER_VERSION } from "./command.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
-export interface TaskSources extends Pick<YieldingOptions, "election" | "failures"> {
+export interface TaskSources extends Pick<StepDownOptions, "election" | "failures"> {
   readonly sequencer: Sequencer;
   readonly settings: SequencerSettings;
   readonly network: Network;
@@ -39,9 +39,9 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
   const { block_time: blockMs, batch_time: batchMs, datadir: dir, "prover.address": provers } = settings;
   const clock = new ChainClock({ chain: sequencer.node.chain, others: times, logger });
   return [
-    createBlockProducer({ sequencer, blockMs, clock, pace: sequencer.pace }),
+    createBlockProducer({ sequencer, blockMs, clock, idleTracker: sequencer.idleTracker }),
     createBatchProducer({ batchMs, limits: batchLimits(batchMs, blockMs) }),
-    createYielding({ ...sequencer, election, failures, blockMs }),
+    createStepDownTask({ ...sequencer, election, failures, blockMs }),
     proofTask({
       provers,
       dir,

@@ -15,7 +15,7 @@ import { type Address, type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, to
 import { Script } from "@scure/btc-signer";
 import { type Batch, decodeBatch, encodeBatch } from "../batch/batch.ts";
 import { MojaveError } from "../errors.ts";
-import { type Lineage, makeSeal, openSeal } from "../leader/lineage.ts";
+import { type KeyHistory, makeSeal, openSeal } from "../leader/key-history.ts";
 
 export interface Commitment {
   readonly chainId: bigint;
@@ -26,7 +26,7 @@ export interface Commitment {
   /** Undefined in the form for one batch. */
   readonly span?: Span;
   /** Undefined if the sequencers' key has never been rotated. It is part of the seal. */
-  readonly lineage?: Lineage;
+  readonly keyHistory?: KeyHistory;
 }
 
 export interface Span {
@@ -36,11 +36,11 @@ export interface Span {
   readonly first: bigint;
   readonly parentHash: Hash;
   /** Undefined if the blocks' data is not published. */
-  readonly part?: Part;
+  readonly part?: PayloadPart;
 }
 
 /** The blocks' data may need several reveals. Each has the whole commitment, which counts once the last is there. */
-export interface Part {
+export interface PayloadPart {
   /** The hash of the data of all parts (`data/payload.ts`). */
   readonly id: Hash;
   /** Counted from 0. */
@@ -53,11 +53,11 @@ export const spanOf = ({ span, batch }: Commitment): Span =>
   span ?? { after: batch.number - 1n, first: batch.first, parentHash: batch.parentHash };
 
 export interface FoundCommitment extends Commitment {
-  /** The account that sealed it, or the first one of its lineage. */
+  /** The account that sealed it, or the first one of its key history. */
   readonly sequencer: Address;
 }
 
-export const MARKER: Bytes = Buffer.from("mojave");
+export const PROTOCOL_ID: Bytes = Buffer.from("mojave");
 const SIGNATURE_BYTES = 64;
 /** The control block of a script that is alone in its tree. */
 const CONTROL_BYTES = 33;
@@ -78,13 +78,13 @@ const sealed = (content: Bytes, key: Bytes) => [Buffer.from("mojave commitment")
 export function commitmentScript(commitment: Commitment, key: Bytes, sequencersKey: Bytes): Bytes {
   const { batch } = commitment;
   const content = contentOf(commitment);
-  const data = encodeRlp([content, makeSeal(sealed(content, key), sequencersKey, commitment.lineage)]);
+  const data = encodeRlp([content, makeSeal(sealed(content, key), sequencersKey, commitment.keyHistory)]);
   if (data.length > MAX_BYTES)
     throw new MojaveError("invalid", `The proof of batch ${batch.number} is too large for one Bitcoin transaction.`);
   const pieces = Array.from({ length: Math.ceil(data.length / PIECE_BYTES) }, (_, index) =>
     data.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES),
   );
-  return Script.encode([key, "CHECKSIG", 0, "IF", MARKER, ...pieces, "ENDIF"]);
+  return Script.encode([key, "CHECKSIG", 0, "IF", PROTOCOL_ID, ...pieces, "ENDIF"]);
 }
 
 function contentOf({ chainId, batch, proof, span }: Commitment): Bytes {
@@ -110,7 +110,7 @@ export function commitmentIn(witness: readonly Bytes[]): FoundCommitment | undef
 }
 
 export function commitmentOf(script: Bytes): FoundCommitment | undefined {
-  if (script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(MARKER) < 0) return undefined;
+  if (script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(PROTOCOL_ID) < 0) return undefined;
   try {
     return read(script);
   } catch {
@@ -119,15 +119,17 @@ export function commitmentOf(script: Bytes): FoundCommitment | undefined {
 }
 
 function read(script: Bytes): FoundCommitment | undefined {
-  const [key, check, zero, branch, marker, ...pieces] = Script.decode(script);
+  const [key, check, zero, branch, protocolId, ...pieces] = Script.decode(script);
   const end = pieces.pop();
   const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && end === "ENDIF";
-  if (!isOurs || !isBytes(key) || !isBytes(marker) || !Buffer.from(marker).equals(MARKER)) return undefined;
+  if (!isOurs || !isBytes(key) || !isBytes(protocolId) || !Buffer.from(protocolId).equals(PROTOCOL_ID)) return undefined;
   const [content, seal] = listOf(decodeRlp(Buffer.concat(pieces.map(bytesOf)), RLP_LIMITS)).map(bytesOf);
   if (!content || !seal) return undefined;
   const commitment = readContent(new Uint8Array(content));
   const sealer = openSeal(sealed(content, key), commitment.chainId, seal);
-  return sealer && { ...commitment, sequencer: sealer.first, ...(sealer.lineage && { lineage: sealer.lineage }) };
+  return (
+    sealer && { ...commitment, sequencer: sealer.first, ...(sealer.keyHistory && { keyHistory: sealer.keyHistory }) }
+  );
 }
 
 function readContent(content: Bytes): Commitment {
@@ -141,7 +143,7 @@ function readContent(content: Bytes): Commitment {
   return { ...single, span: listOf(part).length === 0 ? span : { ...span, part: readPart(listOf(part)) } };
 }
 
-function readPart([id, position, length, data]: readonly Rlp[]): Part {
+function readPart([id, position, length, data]: readonly Rlp[]): PayloadPart {
   const [index, count] = [Number(integerOf(position)), Number(integerOf(length))];
   if (index >= count || count > MAX_PARTS) throw malformed();
   return { id: hashOf(id), index, count, data: bytesOf(data) };

@@ -1,7 +1,7 @@
 /**
  * Writes each proven batch to Bitcoin exactly once.
  *
- * What counts is the line of transactions in Bitcoin's blocks (see `ledger.ts`). Every version of a commitment spends
+ * What counts is the chain of transactions in Bitcoin's blocks (see `ledger.ts`). Every version of a commitment spends
  * the same output, so two versions for the same position can't both be confirmed. It is therefore always safe to sign
  * again. That is how the committer handles low fees, reorganisations, and leaders that died in the middle.
  */
@@ -10,13 +10,13 @@ import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
-import { generationOf } from "../leader/lineage.ts";
+import { generationOf } from "../leader/key-history.ts";
 import { keyAt, sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { onSameChain } from "./same-chain.ts";
-import { Settling } from "./settle.ts";
 import type { Wallet } from "./sign.ts";
+import { CommitmentSubmitter } from "./submitter.ts";
 
 export interface CommitterOptions {
   readonly bitcoin: Bitcoin;
@@ -48,9 +48,9 @@ export function committerWallet(sequencersKey: Uint8Array, chain: string): Walle
 
 /** The wallet of the sequencers' newest key, with those of the earlier ones. */
 export function walletOf(term: Pick<Term, "key" | "records">, chain: string): Wallet {
-  const { key, lineage } = sealingOf(term);
+  const { key, keyHistory } = sealingOf(term);
   const former: (Wallet | undefined)[] = [];
-  for (let generation = 0; generation < generationOf(lineage); generation++) {
+  for (let generation = 0; generation < generationOf(keyHistory); generation++) {
     const earlier = keyAt(term.records, generation);
     former.push(earlier && { ...committerWallet(earlier, chain), former: [...former] });
   }
@@ -65,13 +65,17 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
     isVital: false,
     async run(term) {
       const bitcoin = onSameChain(options.bitcoin, term);
-      let settling: Settling | undefined;
+      let submitter: CommitmentSubmitter | undefined;
       const round = async (): Promise<string | undefined> => {
-        if (!settling?.isCurrent) {
+        if (!submitter?.isCurrent) {
           const { chain } = await bitcoin.tip();
-          settling = new Settling(term, bitcoin, walletOf(term, chain), { confirmations, maxFeeRate, fromHeight });
+          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), {
+            confirmations,
+            maxFeeRate,
+            fromHeight,
+          });
         }
-        return settling.round();
+        return submitter.round();
       };
       try {
         while (!term.signal.aborted) {
@@ -106,7 +110,7 @@ async function pause(term: Term, maxMs: number): Promise<void> {
   const next = recordNames.proof(lastProven(term.records) + 1n);
   const end = performance.now() + maxMs;
   for (let left = maxMs; left > 0 && !term.signal.aborted; left = end - performance.now()) {
-    await term.news(left);
+    await term.nextChange(left);
     if (term.records.get(next)) return;
   }
 }

@@ -1,23 +1,32 @@
-/** Decides what the committer signs next. Pure: `settle.ts` records the decision first, and then sends it. */
+/** Decides what the committer signs next. Pure: `submitter.ts` records the decision first, and then sends it. */
 import { areEqual } from "@coracle/evm";
-import { generationOf } from "../leader/lineage.ts";
-import { isSame, type Ledger, usableCoins } from "./ledger.ts";
-import { type End, type Entry, hasRoom, type Line, newFunds, type Post, type Recorded, sizeOf } from "./line.ts";
-import type { Pair } from "./pair.ts";
+import { generationOf } from "../leader/key-history.ts";
+import type { CommitRevealPair } from "./commit-reveal.ts";
+import { type CommitterLedger, isSame, usableCoins } from "./ledger.ts";
+import {
+  type ChainEnd,
+  hasRoom,
+  type Inscription,
+  newFunds,
+  type PendingChain,
+  type PendingInscription,
+  type SignedInscription,
+  sizeOf,
+} from "./pending-chain.ts";
 import {
   commitOutput,
-  type Fee,
-  type Funds,
-  type Signed,
+  type FeeForSize,
+  type SignedTransaction,
+  type SpendableOutput,
   signCommit,
   signReveal,
   type Wallet,
   walletAt,
 } from "./sign.ts";
 
-export interface Situation {
-  readonly ledger: Ledger;
-  readonly line: Line;
+export interface DecisionInput {
+  readonly ledger: CommitterLedger;
+  readonly pending: PendingChain;
   readonly wallet: Wallet;
   /** In satoshis per virtual byte: the rate that Bitcoin requires now, and the highest one allowed. */
   readonly feeRate: number;
@@ -26,31 +35,33 @@ export interface Situation {
   readonly isStuck: boolean;
   /** The transaction that Bitcoin refuses. */
   readonly refused?: Refusal | undefined;
-  /** What to publish after the line's end. Undefined while nothing is due. */
-  readonly next: Post | undefined;
-  /** The pair that is recorded for that position, but does not continue the line. */
-  readonly earlier: Pair | undefined;
+  /** What to publish after the commitment chain's end. Undefined while nothing is due. */
+  readonly next: Inscription | undefined;
+  /** The pair that is recorded for that position, but does not continue the commitment chain. */
+  readonly earlier: CommitRevealPair | undefined;
   /** The coins that should pay for the first commitment have been missing from the chain for a long time. */
   readonly isFundingLost: boolean;
 }
 
 export interface Refusal {
-  readonly entry: Entry;
-  readonly transaction: Signed;
+  readonly entry: PendingInscription;
+  readonly transaction: SignedTransaction;
   readonly reason: string;
 }
 
 /** Undefined if there is nothing to do. */
-export type Decision = Signing | { readonly problem: string; readonly isFundingUnavailable?: true } | undefined;
+export type Decision = SignDecision | { readonly problem: string; readonly isFundingUnavailable?: true } | undefined;
 
-export interface Signing extends Recorded {
+export interface SignDecision extends SignedInscription {
   /** The output that the pair continues from. */
-  readonly from: End | undefined;
+  readonly from: ChainEnd | undefined;
 }
 
-/** A position on the line, with what is to be published there, and the pair that was signed for it before. */
-interface Slot extends Pick<Signing, "post" | "from"> {
-  readonly pair: Pair | undefined;
+/**
+ * A position on the commitment chain, with what is to be published there, and the pair that was signed for it before.
+ */
+interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
+  readonly pair: CommitRevealPair | undefined;
 }
 
 /**
@@ -63,77 +74,77 @@ const MAX_OWN_RATE = 9_000;
 /** The virtual bytes of a pair besides its script, if its commit spends the most coins that it may. */
 const MAX_PAIR_OVERHEAD = 1_500;
 
-export function decide(situation: Situation): Decision {
-  if (situation.refused) return afterRefusal(situation, situation.refused);
-  return (situation.isStuck ? raised(situation) : undefined) ?? nextPost(situation);
+export function decide(state: DecisionInput): Decision {
+  if (state.refused) return afterRefusal(state, state.refused);
+  return (state.isStuck ? raised(state) : undefined) ?? nextInscription(state);
 }
 
-/** Whether the line ends with the commit of this post. */
-export const isCommitted = (post: Post, end: End | undefined, wallet: Wallet): boolean =>
-  end?.commits !== undefined && areEqual(commitOutput(post, wallet), end.commits);
+/** Whether the commitment chain ends with the commit of this inscription. */
+export const isCommitted = (inscription: Inscription, end: ChainEnd | undefined, wallet: Wallet): boolean =>
+  end?.commits !== undefined && areEqual(commitOutput(inscription, wallet), end.commits);
 
 const atRate =
-  (rate: number): Fee =>
+  (rate: number): FeeForSize =>
   (size) =>
     BigInt(Math.ceil(size * rate));
 
-const batchOf = ({ post }: Pick<Slot, "post">): bigint => post.commitment.batch.number;
+const batchOf = ({ inscription }: Pick<ChainPosition, "inscription">): bigint => inscription.commitment.batch.number;
 
-function afterRefusal(situation: Situation, { entry, transaction, reason }: Refusal): Decision {
+function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refusal): Decision {
   const [batch, { pair }] = [batchOf(entry), entry];
   if (!/fee not met|insufficient fee/.test(reason))
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
   const paid = Number(transaction.fee) / transaction.size;
-  const rate = Math.min(situation.maxFeeRate, Math.max(situation.feeRate, paid * RAISE));
+  const rate = Math.min(state.maxFeeRate, Math.max(state.feeRate, paid * RAISE));
   if (rate <= paid)
     return {
-      problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${situation.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
+      problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${state.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
   // A commit may have to outbid a conflicting transaction with all that follows it. Its reveal, which is far larger, need not.
-  if (transaction === pair.commit) return wholePair(situation, entry, rate);
-  return withReveal(situation, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? anew(situation, entry);
+  if (transaction === pair.commit) return wholePair(state, entry, rate);
+  return withReveal(state, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? anew(state, entry);
 }
 
 /**
  * Raises the fee of the last reveal so that it pays for all unconfirmed transactions before it. Miners then take them
  * together.
  */
-function raised(situation: Situation): Decision {
-  const { line, feeRate, maxFeeRate } = situation;
-  const last = line.entries.at(-1);
+function raised(state: DecisionInput): Decision {
+  const { pending, feeRate, maxFeeRate } = state;
+  const last = pending.entries.at(-1);
   if (!last) return undefined;
   const { reveal, commit } = last.pair;
-  const waiting = line.entries.flatMap((entry) => entry.waiting);
+  const waiting = pending.entries.flatMap((entry) => entry.waiting);
   const size = sizeOf(waiting);
   const paid = waiting.reduce((sum, each) => sum + each.fee, 0n);
   const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paid) / size) * RAISE));
   const [wanted, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
   const fee = wanted < highest ? wanted : highest;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
-  return withReveal(situation, last, commit, commitOf(reveal), () => fee);
+  return withReveal(state, last, commit, commitOf(reveal), () => fee);
 }
 
-function nextPost(situation: Situation): Decision {
-  const { line, next: post, earlier, wallet, feeRate } = situation;
-  const { end } = line;
-  if (!post || !hasRoom(line, post.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
-  const slot = { post, from: end, pair: earlier };
-  if (end && isCommitted(post, end, wallet))
-    return withReveal(situation, slot, earlier?.commit, end, atRate(feeRate)) ?? anew(situation, slot);
-  if (!end?.commits || end.leaf) return wholePair(situation, slot, feeRate);
+function nextInscription(state: DecisionInput): Decision {
+  const { pending, next: inscription, earlier, wallet, feeRate } = state;
+  const { end } = pending;
+  if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
+  const position = { inscription, from: end, pair: earlier };
+  if (end && isCommitted(inscription, end, wallet))
+    return withReveal(state, position, earlier?.commit, end, atRate(feeRate)) ?? anew(state, position);
+  if (!end?.commits || end.leaf) return wholePair(state, position, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
   };
 }
 
 /** The commit has too few coins for its reveal. Once it is in a block, another commit can spend it, and add coins. */
-const anew = (situation: Situation, slot: Slot): Decision =>
-  slot.from?.leaf ? wholePair(situation, slot, situation.feeRate) : withoutCoins(situation, slot);
+const anew = (state: DecisionInput, position: ChainPosition): Decision =>
+  position.from?.leaf ? wholePair(state, position, state.feeRate) : withoutCoins(state, position);
 
 /** `rate` is that of the commit. */
-function wholePair(situation: Situation, slot: Slot, rate: number): Decision {
-  const { ledger, line, wallet, feeRate, isFundingLost } = situation;
-  const { from, post, pair } = slot;
+function wholePair(state: DecisionInput, position: ChainPosition, rate: number): Decision {
+  const { ledger, pending, wallet, feeRate, isFundingLost } = state;
+  const { from, inscription, pair } = position;
   const before = pair?.commit?.inputs ?? [];
   // Spend the same coins as the earlier version, so that only one of the two can be confirmed.
   const same = usableCoins(ledger, from).filter((coin) => !coin.spentAt && before.some((input) => isSame(input, coin)));
@@ -142,38 +153,43 @@ function wholePair(situation: Situation, slot: Slot, rate: number): Decision {
       isFundingUnavailable: true,
       problem: `A reorganisation took back the payment ${before[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
     };
-  const others = newFunds(ledger, line, from).filter((coin) => !same.some((each) => isSame(each, coin)));
+  const others = newFunds(ledger, pending, from).filter((coin) => !same.some((each) => isSame(each, coin)));
   const funds = [...(from ? [from] : []), ...same, ...others];
-  const commit = funds.length > 0 ? signCommit(funds, post, wallet, atRate(rate)) : undefined;
+  const commit = funds.length > 0 ? signCommit(funds, inscription, wallet, atRate(rate)) : undefined;
   const committed = commit && { txid: commit.id, index: 0, value: commit.value };
-  const signing = committed && withReveal(situation, slot, commit, committed, atRate(feeRate));
-  return signing ?? withoutCoins(situation, slot);
+  const signing = committed && withReveal(state, position, commit, committed, atRate(feeRate));
+  return signing ?? withoutCoins(state, position);
 }
 
 /** Undefined if the commit has too few coins. */
 function withReveal(
-  { wallet }: Situation,
-  { post, from }: Slot,
-  commit: Signed | undefined,
-  committed: Funds,
-  fee: Fee,
-): Signing | undefined {
-  const reveal = signReveal(committed, post, walletAt(wallet, generationOf(post.commitment.lineage)), fee);
-  return reveal && { post, from, pair: { commit, reveal } };
+  { wallet }: DecisionInput,
+  { inscription, from }: ChainPosition,
+  commit: SignedTransaction | undefined,
+  committed: SpendableOutput,
+  fee: FeeForSize,
+): SignDecision | undefined {
+  const reveal = signReveal(
+    committed,
+    inscription,
+    walletAt(wallet, generationOf(inscription.commitment.keyHistory)),
+    fee,
+  );
+  return reveal && { inscription, from, pair: { commit, reveal } };
 }
 
 /** The output that the reveal spends. */
-const commitOf = ({ inputs: [input], value, fee }: Signed): Funds => ({
+const commitOf = ({ inputs: [input], value, fee }: SignedTransaction): SpendableOutput => ({
   txid: input?.txid ?? "",
   index: input?.index ?? 0,
   value: value + fee,
 });
 
-function withoutCoins({ wallet, ledger }: Situation, slot: Slot): Decision {
-  const hint = usableCoins(ledger, slot.from).some(({ spentAt }) => !spentAt)
+function withoutCoins({ wallet, ledger }: DecisionInput, position: ChainPosition): Decision {
+  const hint = usableCoins(ledger, position.from).some(({ spentAt }) => !spentAt)
     ? ` Those that came lately count after ${ledger.confirmations} blocks, or after 100 if they were mined.`
     : "";
   return {
-    problem: `Batch ${batchOf(slot)} waits: the committer has no coins. Send some to ${wallet.address}.${hint}`,
+    problem: `Batch ${batchOf(position)} waits: the committer has no coins. Send some to ${wallet.address}.${hint}`,
   };
 }

@@ -4,7 +4,7 @@
  * blocks changes.
  */
 
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
@@ -14,7 +14,7 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { isPublishing } from "./backlog.ts";
 import { onSameChain } from "./same-chain.ts";
-import { SOON_BLOCKS } from "./settle.ts";
+import { SOON_BLOCKS } from "./submitter.ts";
 
 export interface DataFeeOptions {
   /** Undefined if no node is configured. Bytes then cost nothing. */

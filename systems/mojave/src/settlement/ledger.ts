@@ -1,8 +1,8 @@
 /**
- * What the committer knows from Bitcoin's blocks alone: its coins and the line of its transactions.
+ * What the committer knows from Bitcoin's blocks alone: its coins and the chain of its transactions.
  *
- * Each transaction of the line spends the first output of the previous one. So there is only one line, whoever signed
- * its transactions and however often. Commits and reveals alternate on it.
+ * Each transaction spends the first output of the previous one. So there is only one such "commitment chain", whoever
+ * signed its transactions and however often. Commits and reveals alternate on it.
  */
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
@@ -14,9 +14,9 @@ import {
   type Outpoint,
   transactionsOf,
 } from "../bitcoin/block.ts";
-import { decodeTrail, encodeTrail, type Step, type Trail } from "../bitcoin/follow.ts";
+import { type BlockLocator, type ChainUpdate, decodeLocator, encodeLocator } from "../bitcoin/follow.ts";
 import { commitmentIn } from "./commitment.ts";
-import { advance, NO_PROGRESS, type Progress, progressOf } from "./progress.ts";
+import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
 import { leafIn } from "./sign.ts";
 
 export interface Coin extends Outpoint {
@@ -29,7 +29,7 @@ export interface Coin extends Outpoint {
   readonly generation?: number | undefined;
 }
 
-export interface Link extends Progress {
+export interface MinedTransaction extends CommitmentProgress {
   readonly txid: string;
   readonly height: number;
   /** The value of the first output, which the next transaction spends. */
@@ -41,16 +41,16 @@ export interface Link extends Progress {
   readonly fees: bigint;
 }
 
-export interface Ledger {
+export interface CommitterLedger {
   /** Bitcoin's name for the chain, as its nodes report it. */
   readonly chain: string;
   /** The number of confirmations that a commitment needs to count as settled. */
   readonly confirmations: number;
-  readonly trail: Trail;
-  /** The coins that were paid to the committer and are not part of the line. */
+  readonly locator: BlockLocator;
+  /** The coins that were paid to the committer and are not part of the commitment chain. */
   readonly coins: readonly Coin[];
-  /** The last transactions of the line, oldest first. */
-  readonly links: readonly Link[];
+  /** The last transactions of the commitment chain, oldest first. */
+  readonly minedTransactions: readonly MinedTransaction[];
 }
 
 /** How many blocks of history to keep. After a deeper reorganisation, everything is read again from the beginning. */
@@ -59,16 +59,16 @@ const KEPT_BLOCKS = 200;
 const MAX_COINS = 100;
 const MIN_SATOSHIS = 1000n;
 
-export const heightOf = ({ trail }: Ledger): number => trail[0].height;
+export const heightOf = ({ locator }: CommitterLedger): number => locator[0].height;
 
 /**
- * The coins that may be added to the line after this point. Once it has left a wallet, that wallet's coins are ignored:
- * a thief of the old key could hold up commitments by spending them.
+ * The coins that may be added to the commitment chain after this point. Once it has left a wallet, that wallet's coins
+ * are ignored: a thief of the old key could hold up commitments by spending them.
  */
-export const usableCoins = ({ coins }: Ledger, after: Progress | undefined): readonly Coin[] =>
+export const usableCoins = ({ coins }: CommitterLedger, after: CommitmentProgress | undefined): readonly Coin[] =>
   coins.filter(({ generation = 0 }) => generation >= (after?.generation ?? 0));
 
-export interface Own {
+export interface LedgerContext {
   /** The scripts that pay the committer, by generation. Undefined if one is not known. */
   readonly wallets: readonly (Bytes | undefined)[];
   /**
@@ -78,24 +78,31 @@ export interface Own {
   readonly hasBatch: (batch: Batch) => boolean;
 }
 
-export function follow(ledger: Ledger, { undoneAbove, blocks, trail }: Step, own: Own): Ledger {
+export function follow(
+  ledger: CommitterLedger,
+  { undoneAbove, blocks, locator }: ChainUpdate,
+  own: LedgerContext,
+): CommitterLedger {
   if (undoneAbove !== undefined && undoneAbove >= 0 && undoneAbove < heightOf(ledger) - KEPT_BLOCKS)
-    return { ...ledger, trail: [trail[trail.length - 1] ?? trail[0]], coins: [], links: [] };
+    return { ...ledger, locator: [locator[locator.length - 1] ?? locator[0]], coins: [], minedTransactions: [] };
   const kept = undoneAbove === undefined ? ledger : withoutBlocksAbove(ledger, undoneAbove);
   const taken = blocks.reduce((known, block) => withBlock(known, block, own), kept);
-  return withoutTheOld({ ...taken, trail });
+  return pruned({ ...taken, locator });
 }
 
-const withoutBlocksAbove = ({ coins, links, ...ledger }: Ledger, height: number): Ledger => ({
+const withoutBlocksAbove = (
+  { coins, minedTransactions, ...ledger }: CommitterLedger,
+  height: number,
+): CommitterLedger => ({
   ...ledger,
   coins: coins
     .filter((coin) => coin.height <= height)
     .map((coin) => (coin.spentAt > height ? { ...coin, spentAt: 0 } : coin)),
-  links: links.filter((link) => link.height <= height),
+  minedTransactions: minedTransactions.filter((mined) => mined.height <= height),
 });
 
-function withBlock(ledger: Ledger, block: BitcoinBlock, own: Own): Ledger {
-  const spendable = [...ledger.coins, ...ledger.links.slice(-1)];
+function withBlock(ledger: CommitterLedger, block: BitcoinBlock, own: LedgerContext): CommitterLedger {
+  const spendable = [...ledger.coins, ...ledger.minedTransactions.slice(-1)];
   const isOfInterest =
     own.wallets.some((script) => script && mentions(block, script)) ||
     spendable.some(({ txid }) => mentions(block, mentionOf(txid)));
@@ -107,42 +114,42 @@ function withBlock(ledger: Ledger, block: BitcoinBlock, own: Own): Ledger {
 }
 
 function withTransaction(
-  ledger: Ledger,
+  ledger: CommitterLedger,
   transaction: BitcoinTransaction,
   { height, position }: { readonly height: number; readonly position: number },
-  own: Own,
-): Ledger {
+  own: LedgerContext,
+): CommitterLedger {
   const { id, inputs, outputs } = transaction;
   const spends = (coin: Coin) => !coin.spentAt && inputs.some((input) => isSame(input, coin));
   const spent = ledger.coins.filter(spends);
-  const link = nextLink(ledger, transaction, spent, height, own);
+  const mined = nextMined(ledger, transaction, spent, height, own);
   const paid = outputs.flatMap(({ value, script }, index) => {
     const generation = own.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
     const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
-    return (index > 0 || !link) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
+    return (index > 0 || !mined) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
   });
-  if (!link && spent.length === 0 && paid.length === 0) return ledger;
+  if (!mined && spent.length === 0 && paid.length === 0) return ledger;
   return {
     ...ledger,
     coins: [...ledger.coins.map((coin) => (spent.includes(coin) ? { ...coin, spentAt: height } : coin)), ...paid],
-    links: link ? [...ledger.links, link] : ledger.links,
+    minedTransactions: mined ? [...ledger.minedTransactions, mined] : ledger.minedTransactions,
   };
 }
 
 /**
- * The transaction as part of the line. Undefined if it does not belong to it. The first one must spend the committer's
- * coins.
+ * The transaction as part of the commitment chain. Undefined if it does not belong to it. The first one must spend the
+ * committer's coins.
  */
-function nextLink(
-  { links }: Ledger,
+function nextMined(
+  { minedTransactions }: CommitterLedger,
   { id, inputs, outputs }: BitcoinTransaction,
   spent: readonly Coin[],
   height: number,
-  { hasBatch }: Own,
-): Link | undefined {
+  { hasBatch }: LedgerContext,
+): MinedTransaction | undefined {
   const [input] = inputs;
   const [output] = outputs;
-  const last = links.at(-1);
+  const last = minedTransactions.at(-1);
   const isNext =
     input && (last ? isSame(input, { txid: last.txid, index: 0 }) : spent.some((coin) => isSame(input, coin)));
   if (!isNext || !output) return undefined;
@@ -163,30 +170,30 @@ function nextLink(
 
 export const isSame = (one: Outpoint, other: Outpoint): boolean => one.txid === other.txid && one.index === other.index;
 
-function withoutTheOld({ coins, links, ...ledger }: Ledger): Ledger {
-  const since = ledger.trail[0].height - KEPT_BLOCKS;
+function pruned({ coins, minedTransactions, ...ledger }: CommitterLedger): CommitterLedger {
+  const since = ledger.locator[0].height - KEPT_BLOCKS;
   const unspent = coins
     .filter(({ spentAt }) => !spentAt)
     .sort((one, other) => (other.generation ?? 0) - (one.generation ?? 0) || Number(other.value - one.value));
   // Keep the last of the old transactions, because it has the totals of all before it.
   const firstKept = Math.max(
     0,
-    links.findLastIndex(({ height }) => height < since),
+    minedTransactions.findLastIndex(({ height }) => height < since),
   );
   return {
     ...ledger,
     coins: [...coins.filter(({ spentAt }) => spentAt >= Math.max(1, since)), ...unspent.slice(0, MAX_COINS)],
-    links: links.slice(firstKept),
+    minedTransactions: minedTransactions.slice(firstKept),
   };
 }
 
 const fromId = (id: string): Bytes => Buffer.from(id, "hex");
 
-export const encodeLedger = ({ chain, confirmations, trail, coins, links }: Ledger): Bytes =>
+export const encodeLedger = ({ chain, confirmations, locator, coins, minedTransactions }: CommitterLedger): Bytes =>
   encodeRlp([
     Buffer.from(chain),
     confirmations,
-    encodeTrail(trail),
+    encodeLocator(locator),
     coins.map((coin) => [
       fromId(coin.txid),
       coin.index,
@@ -196,12 +203,24 @@ export const encodeLedger = ({ chain, confirmations, trail, coins, links }: Ledg
       coin.spentAt,
       ...(coin.generation ? [coin.generation] : []),
     ]),
-    links.map(linkFields),
+    minedTransactions.map(minedFields),
   ]);
 
 /** The first version reads only the first six. */
-const linkFields = ({ txid, height, value, script, batch, fees, leaf, posts, hasData, upload, generation }: Link) => [
-  ...[fromId(txid), height, value, script, batch, fees, leaf ?? EMPTY, posts ?? 0, hasData ? 1 : 0],
+const minedFields = ({
+  txid,
+  height,
+  value,
+  script,
+  batch,
+  fees,
+  leaf,
+  spanReveals,
+  hasData,
+  upload,
+  generation,
+}: MinedTransaction) => [
+  ...[fromId(txid), height, value, script, batch, fees, leaf ?? EMPTY, spanReveals ?? 0, hasData ? 1 : 0],
   ...(upload ? [upload.id, upload.last, upload.count, upload.done] : []),
   ...(generation ? [generation] : []),
 ];
@@ -209,11 +228,11 @@ const linkFields = ({ txid, height, value, script, batch, fees, leaf, posts, has
 const number = (value: Bytes) => Number(toInteger(value));
 
 /** After the first three come four fields of an upload, if there is one, and the generation, unless it is 0. */
-function spanFields([leaf = EMPTY, posts = EMPTY, hasData = EMPTY, ...rest]: readonly Bytes[]) {
+function spanFields([leaf = EMPTY, spanReveals = EMPTY, hasData = EMPTY, ...rest]: readonly Bytes[]) {
   const [id, last, count, done] = rest;
   return {
     leaf: leaf.length > 0 ? leaf : undefined,
-    posts: number(posts),
+    spanReveals: number(spanReveals),
     hasData: hasData.length > 0,
     upload: id && last && count && done && { id, last: toInteger(last), count: number(count), done: number(done) },
     generation: number(rest[done ? 4 : 0] ?? EMPTY),
@@ -222,15 +241,21 @@ function spanFields([leaf = EMPTY, posts = EMPTY, hasData = EMPTY, ...rest]: rea
 
 type Row = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, ...Bytes[]];
 
-type Fields = readonly [chain: Bytes, confirmations: Bytes, trail: Bytes, coins: readonly Row[], links: readonly Row[]];
+type Fields = readonly [
+  chain: Bytes,
+  confirmations: Bytes,
+  locator: Bytes,
+  coins: readonly Row[],
+  minedTransactions: readonly Row[],
+];
 
-export function decodeLedger(bytes: Bytes): Ledger {
-  const [chain, confirmations, trail, coins, links] = decodeRlp(bytes) as unknown as Fields;
+export function decodeLedger(bytes: Bytes): CommitterLedger {
+  const [chain, confirmations, locator, coins, minedTransactions] = decodeRlp(bytes) as unknown as Fields;
   const id = (value: Bytes) => Buffer.from(value).toString("hex");
   return {
     chain: Buffer.from(chain).toString(),
     confirmations: number(confirmations),
-    trail: decodeTrail(trail),
+    locator: decodeLocator(locator),
     coins: coins.map(([txid, index, value, height, isCoinbase, spentAt, generation = EMPTY]) => ({
       txid: id(txid),
       index: number(index),
@@ -240,7 +265,7 @@ export function decodeLedger(bytes: Bytes): Ledger {
       spentAt: number(spentAt),
       generation: number(generation),
     })),
-    links: links.map(([txid, height, value, script, batch, fees, ...rest]) => ({
+    minedTransactions: minedTransactions.map(([txid, height, value, script, batch, fees, ...rest]) => ({
       ...spanFields(rest),
       txid: id(txid),
       height: number(height),

@@ -5,8 +5,8 @@
  *   Bitcoin at most. An idle rollup waits for `idleCommitMs`.
  * - While one is on its way, another follows it only if it has much data.
  *
- * Nothing of this is recorded. The line on Bitcoin shows which part is next, and a new leader compresses the same blocks
- * again. If its result differs, it begins again with the first part.
+ * Nothing of this is recorded. The commitment chain on Bitcoin shows which part is next, and a new leader compresses
+ * the same blocks again. If its result differs, it begins again with the first part.
  */
 import { setImmediate } from "node:timers/promises";
 import { areEqual, type Block, type Bytes, EMPTY, type Hash, type Header, keccak256, toInteger } from "@coracle/evm";
@@ -15,16 +15,16 @@ import { lastProven } from "../batch/proof.ts";
 import { dataOf } from "../data/blocks.ts";
 import { PayloadWriter } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
-import { generationOf } from "../leader/lineage.ts";
-import { IDLE_AFTER_BLOCKS, isEmpty } from "../leader/pace.ts";
-import { lineageIn, sealingOf } from "../leader/rotation.ts";
+import { IDLE_AFTER_BLOCKS, isEmpty } from "../leader/idle.ts";
+import { generationOf } from "../leader/key-history.ts";
+import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
-import { type Commitment, commitmentScript, type Part } from "./commitment.ts";
-import type { Post } from "./line.ts";
-import type { Progress, Upload } from "./progress.ts";
+import { type Commitment, commitmentScript, type PayloadPart } from "./commitment.ts";
+import type { Inscription } from "./pending-chain.ts";
+import type { CommitmentProgress, PartialCommitment } from "./progress.ts";
 import { type Wallet, walletAt } from "./sign.ts";
 
 /** Four such parts, with their commits, fit into the chain of unconfirmed transactions that Bitcoin Core accepts. */
@@ -34,7 +34,7 @@ const SPAN = { bytes: 1 << 20, blocks: 20_000n };
 const BLOCKS_AT_ONCE = 64n;
 
 /** The batches up to `batch`, and their blocks' data if it is published. */
-interface Gathered {
+interface SpanData {
   readonly after: bigint;
   readonly first: bigint;
   readonly parentHash: Hash;
@@ -42,14 +42,14 @@ interface Gathered {
   readonly payload: Bytes | undefined;
 }
 
-export class Planner {
+export class CommitmentPlanner {
   readonly #term: Term;
   readonly #wallet: Wallet;
   readonly #maxPartBytes: number;
   /** The last answer, with all that it depends on. */
-  #known: { readonly situation: string; readonly post: Post | undefined } | undefined;
-  /** The span of the last post. */
-  #current: Gathered | undefined;
+  #known: { readonly cacheKey: string; readonly inscription: Inscription | undefined } | undefined;
+  /** The span of the last inscription. */
+  #current: SpanData | undefined;
 
   constructor(term: Term, wallet: Wallet, maxPartBytes = MAX_PART_BYTES) {
     this.#term = term;
@@ -57,27 +57,27 @@ export class Planner {
     this.#maxPartBytes = maxPartBytes;
   }
 
-  /** Undefined while nothing is due. `isWaiting` says whether earlier posts are in no block yet. */
-  async next(end: Progress, isWaiting: boolean): Promise<Post | undefined> {
+  /** Undefined while nothing is due. `isWaiting` says whether earlier inscriptions are in no block yet. */
+  async next(end: CommitmentProgress, isWaiting: boolean): Promise<Inscription | undefined> {
     const { records } = this.#term;
     const policy = policyIn(records);
-    if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.posts) return this.single(end);
+    if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.spanReveals) return this.single(end);
     const wanted = records.get(recordNames.batchWanted);
     const facts = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), wanted];
-    const generations = [end.generation ?? 0, generationOf(lineageIn(records))];
-    const situation = [...facts, ...generations, ...Object.values(policy)].join(" ");
-    if (this.#known?.situation !== situation) this.#known = { situation, post: await this.#plan(end, isWaiting) };
-    return this.#known.post;
+    const generations = [end.generation ?? 0, generationOf(keyHistoryIn(records))];
+    const cacheKey = [...facts, ...generations, ...Object.values(policy)].join(" ");
+    if (this.#known?.cacheKey !== cacheKey) this.#known = { cacheKey, inscription: await this.#plan(end, isWaiting) };
+    return this.#known.inscription;
   }
 
   /** The commitment to the next batch alone, as the first version makes it. Undefined while there is no proof. */
-  single(end: Progress): Post | undefined {
+  single(end: CommitmentProgress): Inscription | undefined {
     const [{ records }, before] = [this.#term, end.batch];
     const batch = records.get(recordNames.proof(before + 1n)) && batchOf(records, before + 1n);
-    return batch && this.#postOf(end, batch);
+    return batch && this.#inscriptionOf(end, batch);
   }
 
-  async #plan(end: Progress, isWaiting: boolean): Promise<Post | undefined> {
+  async #plan(end: CommitmentProgress, isWaiting: boolean): Promise<Inscription | undefined> {
     const rest = end.upload && (await this.#resume(end, end.upload));
     if (rest) return rest;
     const span = await this.#gather(end.batch);
@@ -88,7 +88,10 @@ export class Planner {
   }
 
   /** The next part. Undefined unless this rollup has exactly the data of the earlier ones. */
-  async #resume(end: Progress, { id, last, count, done }: Upload): Promise<Post | undefined> {
+  async #resume(
+    end: CommitmentProgress,
+    { id, last, count, done }: PartialCommitment,
+  ): Promise<Inscription | undefined> {
     const [after, known] = [end.batch, this.#current];
     const span = known?.after === after && known.batch.number === last ? known : await this.#gather(after, last);
     if (span?.batch.number !== last || !span.payload || !areEqual(keccak256(span.payload), id)) return undefined;
@@ -96,7 +99,7 @@ export class Planner {
   }
 
   /** The span after this batch, up to `last` at most. Undefined if no further batch has a proof. */
-  async #gather(after: bigint, last?: bigint): Promise<Gathered | undefined> {
+  async #gather(after: bigint, last?: bigint): Promise<SpanData | undefined> {
     const { records, chain } = this.#term;
     let batch = this.#provenAfter(after, last);
     if (!batch) return undefined;
@@ -140,7 +143,7 @@ export class Planner {
     }
   }
 
-  async #isDue({ first, batch }: Gathered): Promise<boolean> {
+  async #isDue({ first, batch }: SpanData): Promise<boolean> {
     const { records, signal } = this.#term;
     const wanted = toInteger(records.get(recordNames.batchWanted) ?? EMPTY);
     const isCutShort = batch.number < lastProven(records);
@@ -166,25 +169,25 @@ export class Planner {
   }
 
   /** The parts have the same size, so that none is small. */
-  #partOf(end: Progress, gathered: Gathered, index: number): Post {
+  #partOf(end: CommitmentProgress, gathered: SpanData, index: number): Inscription {
     const { batch, payload, ...span } = gathered;
     this.#current = gathered;
-    if (!payload) return this.#postOf(end, batch, span);
+    if (!payload) return this.#inscriptionOf(end, batch, span);
     const count = this.#countOf(payload);
     const size = Math.ceil(payload.length / count);
-    const part: Part = {
+    const part: PayloadPart = {
       id: keccak256(payload),
       index,
       count,
       data: payload.subarray(index * size, (index + 1) * size),
     };
-    return this.#postOf(end, batch, { ...span, part });
+    return this.#inscriptionOf(end, batch, { ...span, part });
   }
 
-  /** The newest key seals it, but the wallet that has the line's end publishes it. */
-  #postOf(end: Progress, batch: Batch, span?: Commitment["span"]): Post {
+  /** The newest key seals it, but the wallet that has the commitment chain's end publishes it. */
+  #inscriptionOf(end: CommitmentProgress, batch: Batch, span?: Commitment["span"]): Inscription {
     const { records, chain } = this.#term;
-    const { key, lineage } = sealingOf(this.#term);
+    const { key, keyHistory } = sealingOf(this.#term);
     const { publicKey } = walletAt(this.#wallet, end.generation);
     const proof = records.get(recordNames.proof(batch.number)) as Bytes;
     const commitment = {
@@ -192,7 +195,7 @@ export class Planner {
       batch,
       proof,
       ...(span && { span }),
-      ...(lineage && { lineage }),
+      ...(keyHistory && { keyHistory }),
     };
     return { commitment, script: commitmentScript(commitment, publicKey, key), isSpan: span !== undefined };
   }

@@ -1,58 +1,61 @@
 /**
  * Reads a rollup's commitments from Bitcoin alone.
  *
- * The line begins with the earliest reveal that the sequencers have sealed for the rollup's first batch. After that, each
- * transaction must spend the first output of the previous one. Anything else that looks like a commitment is ignored.
- * So is one by a key that an earlier reveal has replaced.
+ * The commitment chain begins with the earliest reveal that the sequencers have sealed for the rollup's first batch.
+ * After that, each transaction must spend the first output of the previous one. Anything else that looks like a
+ * commitment is ignored. So is one by a key that an earlier reveal has replaced.
  */
 import { type Address, areEqual, type Bytes, EMPTY, type Hash, keccak256 } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, mentionOf, mentions } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
-import { nextBlocks, type Source, startTrail, type Trail } from "../bitcoin/follow.ts";
+import { type BlockLocator, type BlockSource, nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
-import { accountAt, continues, generationOf, type Lineage } from "../leader/lineage.ts";
-import { commitmentIn, type FoundCommitment, MARKER, spanOf } from "./commitment.ts";
+import { accountAt, continues, generationOf, type KeyHistory } from "../leader/key-history.ts";
+import { commitmentIn, type FoundCommitment, PROTOCOL_ID, spanOf } from "./commitment.ts";
 import { isSame } from "./ledger.ts";
-import { type Upload, withReveal } from "./progress.ts";
+import { type PartialCommitment, withReveal } from "./progress.ts";
 
 /** Where a transaction is. */
-export interface Mined extends BlockRef {
+export interface TransactionLocation extends BlockRef {
   readonly txid: string;
 }
 
 /** A complete commitment, and where its last reveal is. */
-export interface Committed extends FoundCommitment, Mined {
+export interface MinedCommitment extends FoundCommitment, TransactionLocation {
   /** The reveals with its blocks' data, for `readPayload`. Empty if it has only hashes. */
-  readonly parts: readonly Mined[];
+  readonly parts: readonly TransactionLocation[];
 }
 
-export interface Rollup {
+export interface RollupIdentity {
   readonly chainId: bigint;
   /** The sequencers' first account. Undefined: the first one that has published a span after `genesisHash`. */
   readonly sequencer: Address | undefined;
   readonly genesisHash?: Hash;
-  /** The id of the transaction with which the line begins. Needed only if a miner has put a copy of it before it. */
+  /**
+   * The id of the transaction with which the commitment chain begins. Needed only if a miner has put a copy of it
+   * before it.
+   */
   readonly firstReveal?: string | undefined;
 }
 
-interface Link extends Mined {
+interface ChainedTransaction extends TransactionLocation {
   readonly commitment: FoundCommitment | undefined;
   /** That of the last commitment so far. */
-  readonly lineage: Lineage | undefined;
+  readonly keyHistory: KeyHistory | undefined;
 }
 
 /** Keeps a few hundred bytes for each commitment, and none of the data. */
 export class CommitmentReader {
-  readonly #bitcoin: Source;
-  readonly #rollup: Rollup;
+  readonly #bitcoin: BlockSource;
+  readonly #rollup: RollupIdentity;
   readonly #fromHeight: number;
-  #trail: Trail | undefined;
-  #line: Link[] = [];
+  #locator: BlockLocator | undefined;
+  #transactions: ChainedTransaction[] = [];
   /** The scripts that reveals have paid to, by the number of rotations before them. */
   readonly wallets: (Bytes | undefined)[] = [];
 
-  constructor(bitcoin: Source, rollup: Rollup, fromHeight = 0) {
+  constructor(bitcoin: BlockSource, rollup: RollupIdentity, fromHeight = 0) {
     this.#bitcoin = bitcoin;
     this.#rollup = rollup;
     this.#fromHeight = fromHeight;
@@ -60,32 +63,33 @@ export class CommitmentReader {
 
   /** Reads up to Bitcoin's tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
-    this.#trail ??= await startTrail(this.#bitcoin, this.#fromHeight);
+    this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
     for (;;) {
-      const { undoneAbove, blocks, trail } = await nextBlocks(this.#bitcoin, this.#trail);
+      const { undoneAbove, blocks, locator } = await nextBlocks(this.#bitcoin, this.#locator);
       if (blocks.length === 0 && undoneAbove === undefined) return;
-      if (undoneAbove !== undefined) this.#line = this.#line.filter(({ height }) => height <= undoneAbove);
+      if (undoneAbove !== undefined)
+        this.#transactions = this.#transactions.filter(({ height }) => height <= undoneAbove);
       for (const block of blocks) this.#take(block);
-      this.#trail = trail;
+      this.#locator = locator;
     }
   }
 
   /** The last block that was read. */
-  get place(): BlockRef | undefined {
-    return this.#trail?.[0];
+  get lastBlock(): BlockRef | undefined {
+    return this.#locator?.[0];
   }
 
-  /** The rotations of the sequencers' key that any reveal on the line has published. */
-  get lineage(): Lineage | undefined {
-    return this.#line.at(-1)?.lineage;
+  /** The rotations of the sequencers' key that any reveal on the commitment chain has published. */
+  get keyHistory(): KeyHistory | undefined {
+    return this.#transactions.at(-1)?.keyHistory;
   }
 
   /** All complete commitments, in Bitcoin's order. */
-  commitments(): readonly Committed[] {
-    const complete: Committed[] = [];
-    const reveals: Mined[] = [];
-    let upload: Upload | undefined;
-    for (const { commitment, txid, height, hash } of this.#line) {
+  commitments(): readonly MinedCommitment[] {
+    const complete: MinedCommitment[] = [];
+    const reveals: TransactionLocation[] = [];
+    let upload: PartialCommitment | undefined;
+    for (const { commitment, txid, height, hash } of this.#transactions) {
       if (!commitment) continue;
       const mined = { txid, height, hash };
       const next = withReveal(upload, commitment);
@@ -98,25 +102,25 @@ export class CommitmentReader {
   }
 
   #take(block: BitcoinBlock): void {
-    const last = this.#line.at(-1);
-    if (mentions(block, last ? mentionOf(last.txid) : MARKER))
+    const last = this.#transactions.at(-1);
+    if (mentions(block, last ? mentionOf(last.txid) : PROTOCOL_ID))
       for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
   }
 
   #extend({ id: txid, inputs: [input], outputs: [output] }: BitcoinTransaction, { height, hash }: BlockRef): void {
-    const last = this.#line.at(-1);
+    const last = this.#transactions.at(-1);
     if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return;
     if (!last && txid !== (this.#rollup.firstReveal ?? txid)) return;
     const found = commitmentIn(input.witness);
     const commitment = found && this.#isOurs(found) ? withoutData(found) : undefined;
     if (!last && !(commitment && spanOf(commitment).after === 0n)) return;
-    this.#line.push({ txid, height, hash, commitment, lineage: commitment?.lineage ?? last?.lineage });
-    if (commitment && output) this.wallets[generationOf(commitment.lineage)] = Uint8Array.from(output.script);
+    this.#transactions.push({ txid, height, hash, commitment, keyHistory: commitment?.keyHistory ?? last?.keyHistory });
+    if (commitment && output) this.wallets[generationOf(commitment.keyHistory)] = Uint8Array.from(output.script);
   }
 
-  #isOurs({ chainId, sequencer, span, lineage }: FoundCommitment): boolean {
-    const known = this.#rollup.sequencer ?? this.#line[0]?.commitment?.sequencer;
-    if (chainId !== this.#rollup.chainId || !continues(lineage, this.lineage)) return false;
+  #isOurs({ chainId, sequencer, span, keyHistory }: FoundCommitment): boolean {
+    const known = this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
+    if (chainId !== this.#rollup.chainId || !continues(keyHistory, this.keyHistory)) return false;
     if (known) return areEqual(sequencer, known);
     return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
   }
@@ -127,7 +131,11 @@ function withoutData(commitment: FoundCommitment): FoundCommitment {
   return span?.part ? { ...commitment, span: { ...span, part: { ...span.part, data: EMPTY } } } : commitment;
 }
 
-export async function readCommitments(bitcoin: Source, rollup: Rollup, fromHeight = 0): Promise<readonly Committed[]> {
+export async function readCommitments(
+  bitcoin: BlockSource,
+  rollup: RollupIdentity,
+  fromHeight = 0,
+): Promise<readonly MinedCommitment[]> {
   const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
   await reader.update();
   return reader.commitments();
@@ -137,22 +145,26 @@ export async function readCommitments(bitcoin: Source, rollup: Rollup, fromHeigh
  * The first account of the rollup in which this one has succeeded another; undefined if there is none. Only the account's
  * own seal counts, since anybody can name it as his successor.
  */
-async function firstAccountOf(bitcoin: Source, chainId: bigint, account: Address, fromHeight = 0) {
-  for (let trail = await startTrail(bitcoin, fromHeight); ; ) {
-    const step = await nextBlocks(bitcoin, trail);
+async function firstAccountOf(bitcoin: BlockSource, chainId: bigint, account: Address, fromHeight = 0) {
+  for (let locator = await startLocator(bitcoin, fromHeight); ; ) {
+    const step = await nextBlocks(bitcoin, locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) return undefined;
-    for (const block of step.blocks.filter((each) => mentions(each, MARKER)))
+    for (const block of step.blocks.filter((each) => mentions(each, PROTOCOL_ID)))
       for (const { inputs } of eachTransaction(block)) {
         const found = commitmentIn(inputs[0]?.witness ?? []);
-        if (found?.chainId === chainId && found.lineage && areEqual(accountAt(found.lineage), account))
+        if (found?.chainId === chainId && found.keyHistory && areEqual(accountAt(found.keyHistory), account))
           return found.sequencer;
       }
-    trail = step.trail;
+    locator = step.locator;
   }
 }
 
 /** A reader that has read up to Bitcoin's tip. `rollup.sequencer` may also be a later account of the rollup. */
-export async function openReader(bitcoin: Source, rollup: Rollup & { readonly sequencer: Address }, fromHeight = 0) {
+export async function openReader(
+  bitcoin: BlockSource,
+  rollup: RollupIdentity & { readonly sequencer: Address },
+  fromHeight = 0,
+) {
   const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
   await reader.update();
   if (reader.commitments().length > 0) return reader;
@@ -164,9 +176,9 @@ export async function openReader(bitcoin: Source, rollup: Rollup & { readonly se
 }
 
 /** A new commitment to a batch replaces the earlier one, and everything after that. */
-export function withoutReplaced(all: readonly Committed[]) {
-  const commitments: Committed[] = [];
-  const replaced: Committed[] = [];
+export function withoutReplaced(all: readonly MinedCommitment[]) {
+  const commitments: MinedCommitment[] = [];
+  const replaced: MinedCommitment[] = [];
   for (const each of all) {
     const { after } = spanOf(each);
     replaced.push(...commitments.splice(commitments.findLastIndex(({ batch }) => batch.number <= after) + 1));
@@ -176,7 +188,7 @@ export function withoutReplaced(all: readonly Committed[]) {
 }
 
 /** Puts a commitment's data together. Rejects with `invalid` if it is not what the commitment names. */
-export async function readPayload(bitcoin: Source, { parts, span, txid }: Committed): Promise<Bytes> {
+export async function readPayload(bitcoin: BlockSource, { parts, span, txid }: MinedCommitment): Promise<Bytes> {
   const data: Bytes[] = [];
   let size = 0;
   let block: BitcoinBlock | undefined;

@@ -5,7 +5,7 @@
 
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
-import { decodeTrail } from "../bitcoin/follow.ts";
+import { decodeLocator } from "../bitcoin/follow.ts";
 import type { Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { decodeLedger } from "./ledger.ts";
@@ -48,11 +48,11 @@ async function requireChain({ records, record }: Pick<Term, "records" | "record"
       "foreign",
       `The Bitcoin node has the chain ${found}, but this rollup is on ${wanted}. Nothing of it was believed. Correct BITCOIN_URL.`,
     );
-  const read = records.get(recordNames.bridgeTrail);
-  const trail = read && decodeTrail(read);
-  const first = trail?.at(-1) as BlockRef;
+  const read = records.get(recordNames.bridgeLocator);
+  const locator = read && decodeLocator(read);
+  const first = locator?.at(-1) as BlockRef;
   // Other coins have split from the main network, and share its name and its genesis. A regtest chain may begin anew.
-  if (trail && (recorded ? name === "main" && trail[0].height - first.height >= FINAL_DEPTH : name !== "regtest"))
+  if (locator && (recorded ? name === "main" && locator[0].height - first.height >= FINAL_DEPTH : name !== "regtest"))
     await requireBlock(bitcoin, first);
   if (!recorded) await record([[recordNames.bitcoinChain, Buffer.from(found)]]);
 }

@@ -3,15 +3,15 @@
  * output.
  *
  * Only its script can spend the commit of a single batch. That script follows from the batch, so it is never lost. The
- * script of a span is lost with the sequencers' disks, and would end the line for good. So the committer's key can spend
- * such a commit too. For that it needs the script's hash, which a second output has.
+ * script of a span is lost with the sequencers' disks, and would end the commitment chain for good. So the committer's
+ * key can spend such a commit too. For that it needs the script's hash, which a second output has.
  */
 import { areEqual, type Bytes, concat } from "@coracle/evm";
 import { p2tr, Transaction } from "@scure/btc-signer";
 import { type BitcoinOutput, type Outpoint, REPLACEABLE } from "../bitcoin/block.ts";
 import { MojaveError } from "../errors.ts";
 
-export interface Funds extends Outpoint {
+export interface SpendableOutput extends Outpoint {
   readonly value: bigint;
   /** For the output of a span's commit: its script, and the hash that the commit names. */
   readonly commits?: Bytes | undefined;
@@ -26,7 +26,7 @@ export interface Envelope {
   readonly isSpan: boolean;
 }
 
-export interface Signed {
+export interface SignedTransaction {
   readonly raw: Bytes;
   readonly id: string;
   readonly inputs: readonly Outpoint[];
@@ -58,7 +58,7 @@ export function walletAt(wallet: Wallet, generation = 0): Wallet {
 }
 
 /** Returns the fee in satoshis for a transaction of this many virtual bytes. */
-export type Fee = (size: number) => bigint;
+export type FeeForSize = (size: number) => bigint;
 
 type Input = NonNullable<Parameters<Transaction["addInput"]>[0]>;
 
@@ -84,14 +84,19 @@ const committedTo = (envelope: Envelope, wallet: Wallet) =>
 
 export const commitOutput = (envelope: Envelope, wallet: Wallet): Bytes => committedTo(envelope, wallet).script;
 
-/** The hash of the script that a span's commit is for. Undefined for all other transactions of the line. */
+/** The hash of the script that a span's commit is for. Undefined for all other transactions of the commitment chain. */
 export function leafIn([, second]: readonly BitcoinOutput[]): Bytes | undefined {
   const isLeaf = second?.script.length === 34 && areEqual(second.script.subarray(0, 2), LEAF_PREFIX);
   return isLeaf ? Uint8Array.from(second.script.subarray(2)) : undefined;
 }
 
 /** Undefined if the coins are not sufficient. */
-export function signCommit(funds: readonly Funds[], envelope: Envelope, wallet: Wallet, fee: Fee): Signed | undefined {
+export function signCommit(
+  funds: readonly SpendableOutput[],
+  envelope: Envelope,
+  wallet: Wallet,
+  fee: FeeForSize,
+): SignedTransaction | undefined {
   const { script, tapMerkleRoot } = committedTo(envelope, wallet);
   const spent = funds.map(({ commits, leaf, ...coin }) => {
     const { script, publicKey, key } = walletAt(wallet, coin.generation);
@@ -102,14 +107,19 @@ export function signCommit(funds: readonly Funds[], envelope: Envelope, wallet: 
   return signed(spent, [SIGNATURE], scripts, fee);
 }
 
-export function signReveal(commit: Funds, envelope: Envelope, wallet: Wallet, fee: Fee): Signed | undefined {
+export function signReveal(
+  commit: SpendableOutput,
+  envelope: Envelope,
+  wallet: Wallet,
+  fee: FeeForSize,
+): SignedTransaction | undefined {
   const { script, tapLeafScript } = committedTo(envelope, wallet);
   const witness = [SIGNATURE, envelope.script, CONTROL_BLOCK];
   const { key } = holderOf(envelope, wallet);
   return signed([{ ...commit, script, how: { tapLeafScript }, key }], witness, [wallet.script], fee);
 }
 
-interface Spent extends Funds {
+interface SignableInput extends SpendableOutput {
   readonly script: Bytes;
   /** How it is locked. */
   readonly how: Input;
@@ -121,11 +131,11 @@ interface Spent extends Funds {
  * coins.
  */
 function signed(
-  funds: readonly Spent[],
+  funds: readonly SignableInput[],
   witness: readonly Bytes[],
   scripts: readonly Bytes[],
-  feeFor: Fee,
-): Signed | undefined {
+  feeFor: FeeForSize,
+): SignedTransaction | undefined {
   const total = funds.reduce((sum, { value }) => sum + value, 0n);
   const build = (amount: bigint, unlocked?: Input) => {
     // Disable the library's check of `how` against the spent script, which takes longer than signing.

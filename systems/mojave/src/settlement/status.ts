@@ -5,10 +5,10 @@ import { lastProven } from "../batch/proof.ts";
 import { newestKey } from "../leader/rotation.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { decodePair } from "./commit-reveal.ts";
 import { committerWallet } from "./committer.ts";
 import type { Finality } from "./finality.ts";
-import { decodeLedger, heightOf, type Ledger, usableCoins } from "./ledger.ts";
-import { decodePair } from "./pair.ts";
+import { type CommitterLedger, decodeLedger, heightOf, usableCoins } from "./ledger.ts";
 
 export interface SettlementStatus {
   /** Bitcoin's height when the committer last checked; 0 if it never has. */
@@ -30,13 +30,13 @@ export interface SettlementStatus {
 
 const SATOSHIS = 1e8;
 
-export function recordedLedger(records: Records): Ledger | undefined {
+export function recordedLedger(records: Records): CommitterLedger | undefined {
   const recorded = records.get(recordNames.settlement);
   return recorded && decodeLedger(recorded);
 }
 
-const lastDeep = (ledger: Ledger): bigint =>
-  ledger.links.findLast(({ height }) => heightOf(ledger) - height + 1 >= ledger.confirmations)?.batch ?? 0n;
+const lastDeep = (ledger: CommitterLedger): bigint =>
+  ledger.minedTransactions.findLast(({ height }) => heightOf(ledger) - height + 1 >= ledger.confirmations)?.batch ?? 0n;
 
 /**
  * The height of the last block of the rollup whose commitment has enough confirmations on Bitcoin. Undefined if there
@@ -50,13 +50,16 @@ export function settledHeight(records: Records): bigint | undefined {
 export function recordedFinality(records: Records): Finality {
   const ledger = recordedLedger(records);
   const heightAfter = (batch = 0n): bigint => batchOf(records, batch)?.last ?? 0n;
-  return { safe: heightAfter(ledger?.links.at(-1)?.batch), finalized: heightAfter(ledger && lastDeep(ledger)) };
+  return {
+    safe: heightAfter(ledger?.minedTransactions.at(-1)?.batch),
+    finalized: heightAfter(ledger && lastDeep(ledger)),
+  };
 }
 
 export function settlementStatus(records: Records): SettlementStatus {
   const ledger = recordedLedger(records);
   const problem = records.get(recordNames.settlementProblem);
-  const end = ledger?.links.at(-1);
+  const end = ledger?.minedTransactions.at(-1);
   const coins = ledger ? usableCoins(ledger, end).filter(({ spentAt }) => !spentAt) : [];
   return {
     bitcoinHeight: ledger ? heightOf(ledger) : 0,
@@ -78,15 +81,15 @@ export function committerAddress(records: Records): string | undefined {
 
 /** The last batch that is in a block of Bitcoin, or that has a commitment of its own on the way there. */
 export const lastCommitted = (records: Records): number =>
-  Math.max(lastNumber(records, "commitment"), Number(recordedLedger(records)?.links.at(-1)?.batch ?? 0n));
+  Math.max(lastNumber(records, "commitment"), Number(recordedLedger(records)?.minedTransactions.at(-1)?.batch ?? 0n));
 
 /** The ids of the committer's last mined transaction, and of those that it has signed since. */
 export function newestTransactions(records: Records): readonly string[] {
-  const last = recordedLedger(records)?.links.at(-1);
+  const last = recordedLedger(records)?.minedTransactions.at(-1);
   if (!last) return [];
   const signed = [
     ...records.list("commitment/", { after: recordNames.commitment(last.batch) }),
-    ...records.list("post/", { after: recordNames.post(BigInt(last.posts ?? 0)) }),
+    ...records.list("post/", { after: recordNames.spanReveal(BigInt(last.spanReveals ?? 0)) }),
   ].map(([, value]) => decodePair(value));
   return [last.txid, ...signed.flatMap(({ commit, reveal }) => (commit ? [commit.id, reveal.id] : [reveal.id]))];
 }

@@ -2,7 +2,7 @@
  * Gets the committer's coins on a test chain from the Bitcoin node's own wallet. They are worth nothing there.
  */
 
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { type BitcoinAddress, type Call, rpcOf } from "../bitcoin/rpc.ts";

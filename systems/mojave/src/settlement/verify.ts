@@ -3,7 +3,7 @@ import { type Address, fromHex, toHex } from "@coracle/evm";
 import { decodeProof, proverOf } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { spanOf } from "./commitment.ts";
-import { type Committed, openReader, withoutReplaced } from "./reader.ts";
+import { type MinedCommitment, openReader, withoutReplaced } from "./reader.ts";
 
 /** A block in the form that Ethereum's JSON-RPC returns. */
 export interface NodeBlock {
@@ -36,12 +36,12 @@ export interface Verification {
   /** The accounts that signed the proofs, without duplicates. */
   readonly provers: readonly Address[];
   /** The valid commitments. Each covers the batches since the one before. */
-  readonly commitments: readonly Committed[];
+  readonly commitments: readonly MinedCommitment[];
   /**
    * Commitments that were replaced because the sequencers committed to the same batches again, after an old backup was
    * restored or blocks were rewritten.
    */
-  readonly replaced: readonly Committed[];
+  readonly replaced: readonly MinedCommitment[];
   /** Batches that begin below this height were checked only against each other, because the node has pruned them. */
   readonly firstHeight: bigint;
   /** The first difference, if there is any. */
@@ -80,7 +80,7 @@ export async function verifyCommitments(options: VerifyOptions): Promise<Verific
 }
 
 /** The difference if the node calls a block finalized that no commitment covers. */
-function missing(commitments: readonly Committed[], finalized: bigint): Difference | undefined {
+function missing(commitments: readonly MinedCommitment[], finalized: bigint): Difference | undefined {
   const { number = 0n, last = 0n } = commitments.at(-1)?.batch ?? {};
   if (finalized <= last) return undefined;
   const expected = `${finalized} or later, since the node calls that block finalized`;
@@ -89,7 +89,7 @@ function missing(commitments: readonly Committed[], finalized: bigint): Differen
 
 const NOBODY: Address = new Uint8Array(20);
 
-function proverIn({ proof, batch, chainId }: Committed): Address {
+function proverIn({ proof, batch, chainId }: MinedCommitment): Address {
   try {
     return proverOf(decodeProof(proof), batch, chainId) ?? NOBODY;
   } catch {
@@ -98,33 +98,33 @@ function proverIn({ proof, batch, chainId }: Committed): Address {
 }
 
 async function firstDifference(
-  commitments: readonly Committed[],
+  commitments: readonly MinedCommitment[],
   node: RollupNode,
   firstHeight: bigint,
 ): Promise<Difference | undefined> {
-  let before: Committed | undefined;
+  let before: MinedCommitment | undefined;
   for (const commitment of commitments) {
     const { number: batch } = commitment.batch;
     // The last one is always compared. Its hashes lead to all blocks before it.
     const isPruned = spanOf(commitment).first < firstHeight && commitment !== commitments.at(-1);
-    for (const [what, onBitcoin, expected] of await claims(commitment, before, isPruned ? undefined : node))
+    for (const [what, onBitcoin, expected] of await comparisons(commitment, before, isPruned ? undefined : node))
       if (onBitcoin !== expected) return { batch, what, onBitcoin, expected };
     before = commitment;
   }
   return undefined;
 }
 
-type Claim = readonly [what: string, onBitcoin: string, expected: string];
+type Comparison = readonly [what: string, onBitcoin: string, expected: string];
 
 /** The values in a commitment, each with the value expected from the previous commitment and the node. */
-async function claims(
-  commitment: Committed,
-  before: Committed | undefined,
+async function comparisons(
+  commitment: MinedCommitment,
+  before: MinedCommitment | undefined,
   node: RollupNode | undefined,
-): Promise<readonly Claim[]> {
+): Promise<readonly Comparison[]> {
   const { after, first, parentHash } = spanOf(commitment);
   const { last, hash, stateRoot } = commitment.batch;
-  const order: Claim[] = [
+  const order: Comparison[] = [
     ["number of the batch", String(after + 1n), String((before?.batch.number ?? 0n) + 1n)],
     ["height of its first block", String(first), String((before?.batch.last ?? 0n) + 1n)],
   ];

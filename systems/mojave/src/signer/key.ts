@@ -55,14 +55,14 @@ export async function readOrCreateKey(file: string): Promise<SignerKey> {
   return key;
 }
 
-export interface Imported {
+export interface ImportResult {
   readonly publicKey: string;
   /** Where the file's former content is now. It is never deleted, because it may hold coins. */
   readonly formerFile?: string;
 }
 
 /** Rejects with `usage` unless the text is a private key. */
-export async function importKey(file: string, text: string): Promise<Imported> {
+export async function importKey(file: string, text: string): Promise<ImportResult> {
   const key = parseKey(text);
   if (!key) throw new MojaveError("usage", "This is no private key: expected the 64 digits that export-key prints.");
   const { publicKey } = key;

@@ -14,7 +14,7 @@ import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import type { SignerStatus } from "../custody/client.ts";
 import type { SignRequest } from "../custody/protocol.ts";
-import { checkCustody } from "../custody/vault.ts";
+import { checkCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { readNetwork } from "../network/network.ts";
 import { sequencerAccount } from "../options/account.ts";

@@ -5,7 +5,7 @@ import { parseRequest, SIGN_METHOD, type SignAnswer, type SignRequest } from "..
 import { codeOf, messageOf } from "../errors.ts";
 import { tokenGuard } from "../options/token.ts";
 
-export interface Signing {
+export interface SignerService {
   status(): SignerStatus;
   sign(request: SignRequest): Promise<SignAnswer>;
 }
@@ -27,7 +27,7 @@ const LIMITS = {
 const METHOD_NOT_FOUND = -32601;
 
 /** Rejects with Node's error if the port is in use. */
-export function serveSigner(signing: Signing, { host, port, token }: ServerOptions): Promise<Listener> {
+export function serveSigner(signing: SignerService, { host, port, token }: ServerOptions): Promise<Listener> {
   const answer = (method: string, params: unknown) => {
     if (method === STATUS_METHOD) return signing.status();
     if (method === SIGN_METHOD) return signing.sign(requestIn(params));

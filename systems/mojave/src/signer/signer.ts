@@ -1,7 +1,7 @@
 /** A signer of the bridge's multisig: it follows Bitcoin, and answers signing requests from what it finds there. */
 
+import { pause } from "@coracle/base/async";
 import { setImmediate } from "node:timers/promises";
-import { pause } from "@coracle/base";
 import type { Address } from "@coracle/evm";
 import { createSerialQueue, type Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -9,8 +9,8 @@ import { confirmed } from "../bitcoin/follow.ts";
 import type { SignerStatus, VaultStatus } from "../custody/client.ts";
 import { Cosigner } from "../custody/cosigner.ts";
 import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
+import { parseCustody } from "../custody/setting.ts";
 import { settledTransfers } from "../custody/transfers.ts";
-import { parseCustody } from "../custody/vault.ts";
 import { MojaveError } from "../errors.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";

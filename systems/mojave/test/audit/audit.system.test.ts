@@ -8,9 +8,9 @@ import { expect, it, onTestFinished } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { BitcoinError } from "../../src/bitcoin/errors.ts";
-import { encodeTrail, startTrail } from "../../src/bitcoin/follow.ts";
+import { encodeLocator, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { markerFields } from "../../src/bridge/marker.ts";
+import { tagFields } from "../../src/bridge/payout-tag.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
 import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
@@ -45,7 +45,7 @@ async function bridge(balance = 0n) {
   const [node, bitcoin, records] = [new ChainNode(chain), new FakeBitcoin(), memoryRecords()];
   records.write([
     [recordNames.key, sequencers.privateKey],
-    [recordNames.bridgeTrail, encodeTrail(await startTrail(bitcoin, 1))],
+    [recordNames.bridgeLocator, encodeLocator(await startLocator(bitcoin, 1))],
   ]);
   const named = { satoshis: 0n, script: Buffer.concat([Buffer.of(0x6a, 20), user.address]) };
   const deposit = bitcoin.pay([{ satoshis: DEPOSIT, script: own }, named]);
@@ -61,12 +61,12 @@ async function bridge(balance = 0n) {
       records.write(afterCredits(node.mine({ withdrawals: creditsDue(records) }).block, records));
     },
     withdraw: (satoshis = AMOUNT) => withdraw(node, user, satoshis, home.address),
-    async pay(satoshis = AMOUNT, script = home.script, marker = { lockTime: 0, sequence: 0 }) {
+    async pay(satoshis = AMOUNT, script = home.script, tag = { lockTime: 0, sequence: 0 }) {
       const input = {
         txid: Buffer.from(coin.txid, "hex"),
         index: coin.index,
         finalScriptSig: Buffer.of(),
-        sequence: marker.sequence,
+        sequence: tag.sequence,
       };
       const change = { amount: coin.satoshis - satoshis, script: own };
       const outputs = [{ amount: satoshis - FEE, script }, change];
@@ -75,7 +75,7 @@ async function bridge(balance = 0n) {
         segwitFlag: false,
         inputs: [input],
         outputs,
-        lockTime: marker.lockTime,
+        lockTime: tag.lockTime,
       } as never);
       expect(await bitcoin.send(raw)).toBeUndefined();
       coin = { txid: readTransaction(raw).id, index: 1, satoshis: change.amount, height: 1 };
@@ -122,7 +122,7 @@ it.each([
   ["a theft", (world) => world.pay(AMOUNT, taprootOf(other.privateKey, "regtest").script), "withdrawal", NEVER_BEGUN],
   [
     "a payout that names another withdrawal",
-    (world) => world.withdraw() && world.pay(AMOUNT, home.script, markerFields({ first: 7n, detail: 0 })),
+    (world) => world.withdraw() && world.pay(AMOUNT, home.script, tagFields({ first: 7n, detail: 0 })),
     "withdrawal",
     NEVER_BEGUN,
   ],
@@ -151,7 +151,7 @@ it("the bridge audit reports a deposit that a Bitcoin reorg has removed", async 
 it("the bridge audit finds coins received before the bridge's start height", async () => {
   const world = await bridge(10n ** 18n);
   world.bitcoin.mine();
-  world.records.write([[recordNames.bridgeTrail, encodeTrail([await world.bitcoin.tip()])]]);
+  world.records.write([[recordNames.bridgeLocator, encodeLocator([await world.bitcoin.tip()])]]);
   const problem = "paid 0.009 BTC in block 1, but the bridge reads only blocks above 1";
   expect((await world.audit()).differences).toContainEqual(expect.objectContaining({ problem }));
 });

@@ -16,7 +16,7 @@ import {
 } from "../../src/backup/context.ts";
 import { restore } from "../../src/backup/restore.ts";
 import { taprootOf } from "../../src/bitcoin/keys.ts";
-import { publicKeyOf, scriptsOf } from "../../src/custody/vault.ts";
+import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "mojave-restore-"));
 writeFileSync(join(folder, FILE), "");

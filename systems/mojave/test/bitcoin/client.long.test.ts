@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import { afterAll, describe, expect, it } from "vitest";
 import { mentions, transactionsOf } from "../../src/bitcoin/block.ts";
 import { connectBitcoin } from "../../src/bitcoin/client.ts";
-import { decodeTrail, encodeTrail, nextBlocks, startTrail } from "../../src/bitcoin/follow.ts";
+import { decodeLocator, encodeLocator, nextBlocks, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
 
@@ -16,8 +16,8 @@ describe("the Bitcoin RPC client, against a real node,", { timeout: 120_000 }, (
     const { address, script } = taprootOf(key, "regtest");
     await node.mine(3);
     const [, paid] = await node.mine(2, address);
-    let trail = await startTrail(node.bitcoin, 2);
-    const first = await nextBlocks(node.bitcoin, trail);
+    let locator = await startLocator(node.bitcoin, 2);
+    const first = await nextBlocks(node.bitcoin, locator);
     expect(first.blocks.map(({ height }) => height)).toEqual([2, 3, 4, 5]);
     expect(first.undoneAbove).toBeUndefined();
     expect(first.blocks.map((block) => mentions(block, script))).toEqual([false, false, true, true]);
@@ -26,24 +26,25 @@ describe("the Bitcoin RPC client, against a real node,", { timeout: 120_000 }, (
     expect([last.hash, coinbase.outputs[0].value]).toEqual([paid, 50_0000_0000n]);
     expect(coinbase.id).toBe((await node.ask("getblock", paid, 1)).tx[0]);
 
-    trail = decodeTrail(encodeTrail(first.trail));
-    expect(trail).toEqual(first.trail);
-    expect(await nextBlocks(node.bitcoin, trail)).toEqual({ blocks: [], trail });
+    locator = decodeLocator(encodeLocator(first.locator));
+    expect(locator).toEqual(first.locator);
+    expect(await nextBlocks(node.bitcoin, locator)).toEqual({ blocks: [], locator });
     await node.reorganise(3);
-    const second = await nextBlocks(node.bitcoin, trail, 2);
+    const second = await nextBlocks(node.bitcoin, locator, 2);
     expect([second.undoneAbove, second.blocks.map(({ height }) => height)]).toEqual([2, [3, 4]]);
-    const third = await nextBlocks(node.bitcoin, second.trail);
+    const third = await nextBlocks(node.bitcoin, second.locator);
     expect([third.undoneAbove, third.blocks.map(({ height }) => height)]).toEqual([undefined, [5, 6]]);
   });
 
   it("finds a common ancestor by its block locator after a deep reorg", async () => {
     await node.mine(60);
-    let trail = await startTrail(node.bitcoin, 1);
-    while (trail[0].height < (await node.ask("getblockcount"))) trail = (await nextBlocks(node.bitcoin, trail)).trail;
-    const height = trail[0].height;
-    expect(trail.length).toBeLessThan(50);
+    let locator = await startLocator(node.bitcoin, 1);
+    while (locator[0].height < (await node.ask("getblockcount")))
+      locator = (await nextBlocks(node.bitcoin, locator)).locator;
+    const height = locator[0].height;
+    expect(locator.length).toBeLessThan(50);
     await node.reorganise(36);
-    const { undoneAbove, blocks } = await nextBlocks(node.bitcoin, trail);
+    const { undoneAbove, blocks } = await nextBlocks(node.bitcoin, locator);
     expect(undoneAbove).toBeLessThanOrEqual(height - 36);
     expect(undoneAbove).toBeGreaterThan(height - 44);
     expect(blocks[0].height).toBe(undoneAbove + 1);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { nextBlocks, type Trail } from "../../src/bitcoin/follow.ts";
+import { type BlockLocator, nextBlocks } from "../../src/bitcoin/follow.ts";
 
-const trail: Trail = [
+const locator: BlockLocator = [
   { height: 101, hash: "b" },
   { height: 100, hash: "a" },
 ];
@@ -12,6 +12,6 @@ const wiped = (chain: string) => ({
 });
 
 it("a Bitcoin node that lost its blocks counts as a reorg on regtest, but not on signet", async () => {
-  expect(await nextBlocks(wiped("signet") as never, trail)).toEqual({ blocks: [], trail });
-  expect(await nextBlocks(wiped("regtest") as never, trail)).toMatchObject({ undoneAbove: -1 });
+  expect(await nextBlocks(wiped("signet") as never, locator)).toEqual({ blocks: [], locator });
+  expect(await nextBlocks(wiped("regtest") as never, locator)).toMatchObject({ undoneAbove: -1 });
 });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { encodeTrail } from "../../src/bitcoin/follow.ts";
+import { encodeLocator } from "../../src/bitcoin/follow.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { onSameChain } from "../../src/settlement/same-chain.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
@@ -20,7 +20,7 @@ it.each([
   bitcoin.mine(110);
   if (isRecorded) await onSameChain(bitcoin, term).tip();
   const first = { height: 5, hash: await bitcoin.hashAt(5) };
-  records.write([[recordNames.bridgeTrail, encodeTrail([await bitcoin.tip(), first])]]);
+  records.write([[recordNames.bridgeLocator, encodeLocator([await bitcoin.tip(), first])]]);
   await onSameChain(bitcoin, { ...term, record: async () => undefined }).tip();
   bitcoin.reorganise(108);
   await expect(onSameChain(bitcoin, term).tip()).rejects.toMatchObject({ kind: "foreign" });

@@ -4,10 +4,10 @@ import { expect, it } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { bitcoinKey } from "../../src/bitcoin/keys.ts";
 import { coinAt, forgetSpent, putCoin } from "../../src/bridge/coins.ts";
-import { Draft } from "../../src/bridge/ledger.ts";
-import { markerIn } from "../../src/bridge/marker.ts";
-import { MAX_INPUTS, MAX_PAYMENTS, plan, virtualSize } from "../../src/bridge/plan.ts";
-import { takeBlock } from "../../src/bridge/reading.ts";
+import { connectBlock } from "../../src/bridge/connect-block.ts";
+import { Draft } from "../../src/bridge/draft.ts";
+import { payoutTagIn } from "../../src/bridge/payout-tag.ts";
+import { MAX_INPUTS, MAX_PAYMENTS, planPayout, virtualSize } from "../../src/bridge/plan.ts";
 import { fieldsOf, openWallet } from "../../src/bridge/wallet.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
@@ -17,9 +17,15 @@ const pause = async () => undefined;
 const { script: own } = openWallet(KEY, "regtest", pause);
 const coinsOf = (count, satoshis) =>
   Array.from({ length: count }, (_, n) => ({ outpoint: `${String(n).padStart(64, "a")}:${n}`, satoshis, height: 1 }));
-const claimOf = (satoshis, number) => ({ number: BigInt(number), satoshis, script: own, to: "", mergeFees: 0n });
+const claimOf = (satoshis, number) => ({
+  number: BigInt(number),
+  satoshis,
+  script: own,
+  to: "",
+  consolidationFees: 0n,
+});
 const planFor = (amounts, coins, feeRate = 2) =>
-  plan({ claims: amounts.map(claimOf), coins, required: 1, own, feeRate, maxInputs: MAX_INPUTS });
+  planPayout({ withdrawals: amounts.map(claimOf), coins, required: 1, own, feeRate, maxInputs: MAX_INPUTS });
 
 function recordsWith(coins) {
   const records = memoryRecords();
@@ -39,7 +45,7 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
     const read = [];
     const get = (name) => read.push(name) && records.get(name);
     const list = (...given) => [...records.list(...given)].filter(([name]) => read.push(name));
-    await takeBlock(new Draft({ get, list }), { ...block, height: 900_000 }, own, pause);
+    await connectBlock(new Draft({ get, list }), { ...block, height: 900_000 }, own, pause);
     return read.length;
   };
   expect(await reads(500)).toBe(await reads(1));
@@ -47,9 +53,9 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
 
 it("a withdrawal does not pass a left-out one whose payment would look the same", () => {
   const paidWith = (last) => {
-    const claims = [claimOf(60_000n, 0), claimOf(40_100n, 1), last];
-    const request = { claims, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
-    return plan(request).payout.claims.map(({ number }) => number);
+    const withdrawals = [claimOf(60_000n, 0), claimOf(40_100n, 1), last];
+    const request = { withdrawals, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
+    return planPayout(request).payout.withdrawals.map(({ number }) => number);
   };
   const script = Buffer.from([0, 20, ...Buffer.alloc(20, 1)]);
   expect(paidWith(claimOf(39_900n, 2))).toEqual([0n]);
@@ -79,17 +85,17 @@ it("a payout is signed as by btc-signer, yields before each input, and encodes i
   expected.sign(key, undefined, new Uint8Array(32));
   expected.finalize();
   expect(Buffer.from(signed).toString("hex")).toBe(expected.hex);
-  expect([pauses, markerIn(readTransaction(signed))]).toEqual([3, { first: 0n, detail: 1 }]);
+  expect([pauses, payoutTagIn(readTransaction(signed))]).toEqual([3, { first: 0n, detail: 1 }]);
 });
 
 it("the largest payout has a standard weight", () => {
   const { payout } = planFor(Array(2 * MAX_PAYMENTS).fill(499_000n), coinsOf(2_000, 100_000n));
-  expect([payout.coins.length, payout.claims.length]).toEqual([MAX_INPUTS, MAX_PAYMENTS]);
+  expect([payout.coins.length, payout.withdrawals.length]).toEqual([MAX_INPUTS, MAX_PAYMENTS]);
   expect(4 * virtualSize(payout.coins.length, payout.outputs)).toBeLessThan(400_000);
 });
 
 it("a small withdrawal does not pay the fee for the inputs of a large one", () => {
-  expect(planFor([20_000n, 30_000_000n, 30_000n], coinsOf(400, 100_000n)).payout.claims).toMatchObject([
+  expect(planFor([20_000n, 30_000_000n, 30_000n], coinsOf(400, 100_000n)).payout.withdrawals).toMatchObject([
     { number: 0n },
     { number: 2n },
   ]);
@@ -97,7 +103,7 @@ it("a small withdrawal does not pay the fee for the inputs of a large one", () =
 
 it("no UTXO consolidation starts if its fees would take half of the withdrawal", () => {
   const dust = coinsOf(1_000, 600n);
-  expect(planFor([590_000n], dust).merge.coins).toHaveLength(MAX_INPUTS);
-  const { merge, obstacles } = planFor([590_000n], dust, 6);
-  expect([merge, ...obstacles.values()]).toEqual([undefined, "fee"]);
+  expect(planFor([590_000n], dust).consolidation.coins).toHaveLength(MAX_INPUTS);
+  const { consolidation, obstacles } = planFor([590_000n], dust, 6);
+  expect([consolidation, ...obstacles.values()]).toEqual([undefined, "fee"]);
 });

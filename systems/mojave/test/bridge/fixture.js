@@ -48,11 +48,11 @@ class BridgeFixture {
       maxInputs: MAX_INPUTS,
       ...given,
     };
-    const news = (ms) => {
+    const nextChange = (ms) => {
       this.rounds++;
-      return term.news(ms);
+      return term.nextChange(ms);
     };
-    this.running = createBridge(options).run({ ...term, news });
+    this.running = createBridge(options).run({ ...term, nextChange });
     await this.nextRound();
   }
 

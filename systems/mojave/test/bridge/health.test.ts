@@ -1,6 +1,6 @@
 import { expect } from "vitest";
+import { firstNeededHeight, legacyCursorChange } from "../../src/bridge/cursors.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
-import { firstNeededHeight, nextChange } from "../../src/bridge/progress.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { withdrawalTransfer } from "../../src/bridge/transfers.ts";
@@ -21,7 +21,7 @@ it("the status reports a withdrawal that is stuck behind one that waits for lowe
   withdraw(fixture.node, payer, 10_000n, someone.address);
   withdraw(fixture.node, payer, 900_000n, someone.address);
   // An earlier version has signed for both.
-  fixture.term.records.write([nextChange({ number: 2n, height: 1n })]);
+  fixture.term.records.write([legacyCursorChange({ number: 2n, height: 1n })]);
   fixture.bitcoin.fee = 100;
   await fixture.succeed({ maxFeeRate: 200 });
   const { chain } = fixture.node;
@@ -75,7 +75,7 @@ it("no block is pruned before its withdrawals are indexed, and the status report
   await fixture.stop();
   withdraw(fixture.node, payer, 100_000n, someone.address);
   const { chain } = fixture.node;
-  fixture.term.records.write([nextChange({ number: 1n, height: 1n })]);
+  fixture.term.records.write([legacyCursorChange({ number: 1n, height: 1n })]);
   expect(firstNeededHeight(fixture.term.records, chain.state)).toBe(1n);
   const term = fixture.term.next();
   await fixture.lead({ ...term, chain: { head: chain.head, state: chain.state, reader: { hashAt: () => undefined } } });

@@ -55,7 +55,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "anchors.concat(others).sort(largestFirst)",
       90,
     ],
-    ["returns what it has signed for", "bridge/payer", "due?.wasSigned || mergeFees > 0n", "false", 420],
+    ["returns what it has signed for", "bridge/payer", "due?.wasSigned || consolidationFees > 0n", "false", 420],
     ["never gives a payout up", "bridge/payer", "(isLate && !hasCoins)", "false"],
     ["takes any number of coins", "bridge/plan", "alone.inputs > request.maxInputs", "false"],
     ["begins at Bitcoin's tip", "bridge/bridge", "return startHeight ??", "return 1e9 ??", 20],
@@ -68,14 +68,14 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "",
       25,
     ],
-    ["misses what an earlier version has undone", "bridge/reading", "draft.totals.held += uncounted;", "", 70],
-    ["pays for merges itself", "bridge/payments", "sum + BigInt(fee.satoshis)", "sum"],
-    ["forgets an undone payout", "bridge/reading", "reopen(draft, number);", ";", 30],
+    ["misses what an earlier version has undone", "bridge/connect-block", "draft.totals.held += uncounted;", "", 70],
+    ["pays for consolidations itself", "bridge/payments", "sum + BigInt(fee.satoshis)", "sum"],
+    ["forgets an undone payout", "bridge/connect-block", "reopenWithdrawal(draft, number);", ";", 30],
     [
       "counts a later withdrawal as paid",
       "bridge/payments",
-      "numbers: marker\n",
-      "numbers: marker ? rangeOf(0n, 99n) : marker\n",
+      "numbers: tag\n",
+      "numbers: tag ? rangeOf(0n, 99n) : tag\n",
       85,
     ],
     ["hides a shortfall", "bridge/health", "owed > held ?", "false ?"],
@@ -92,12 +92,12 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ["credits a deposit again", "draft.set(recordNames.deposit(source), fromInteger(number));", 3],
     [
       "pays a withdrawal that was returned",
-      'end(draft, BigInt(source), { state: "returned", credit: String(number) });',
+      'endWithdrawal(draft, BigInt(source), { state: "returned", credit: String(number) });',
       11,
     ],
     ["forgets what it owes", "draft.totals.owed += gwei / GWEI_PER_SATOSHI;", 47],
   ])("that %s after a rebuild", { timeout: 600_000 }, async (_, from, first) => {
-    const changes = [{ file: "src/bridge/rebuilt.ts", from, to: ";" }];
+    const changes = [{ file: "src/bridge/rebuilt-credits.ts", from, to: ";" }];
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ runWithRebuilds: typeof runWithRebuilds }>(world, changes);
     let seed = first;

@@ -74,7 +74,7 @@ it("a Bitcoin node that is far behind is not mistaken for a reorg", async ({ fix
   fixture.bitcoin.mine(80);
   await fixture.nextRound();
   const { bitcoin } = fixture;
-  // The trail has thinned out, and lacks the deposit's block.
+  // The locator has thinned out, and lacks the deposit's block.
   bitcoin.tip = async () => ({ chain: "regtest", height: 15, hash: await bitcoin.hashAt(15) });
   await fixture.nextRound();
   expect([fixture.status.satoshis, ...statesOf(fixture, id)]).toEqual(["500000", "waiting"]);

@@ -2,10 +2,10 @@ import { encodeRlp } from "@coracle/evm";
 import { describe, expect } from "vitest";
 import { parseOutpoint, readTransaction } from "../../src/bitcoin/block.ts";
 import { BitcoinError } from "../../src/bitcoin/errors.ts";
-import { decodeTrail, encodeTrail } from "../../src/bitcoin/follow.ts";
+import { decodeLocator, encodeLocator } from "../../src/bitcoin/follow.ts";
 import { coinsIn } from "../../src/bridge/coins.ts";
+import { legacyCursorChange } from "../../src/bridge/cursors.ts";
 import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
-import { nextChange } from "../../src/bridge/progress.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { withdraw } from "../support/withdraw.ts";
 import { CONFIRMATIONS, it, payer, someone } from "./fixture.js";
@@ -21,7 +21,7 @@ const paidIn = (fixture) => fixture.paid.map((satoshis) => Math.round(satoshis /
 /** Goes on with only the records that the released version writes. */
 const upgrade = (fixture) => fixture.restore([...fixture.term.records.copy()].filter(([name]) => RELEASED.test(name)));
 
-/** A payout as the released version makes it: without a marker. */
+/** A payout as the released version makes it: without a tag. */
 const payoutOf = (fixture, spends, satoshis, change) =>
   encode({
     inputs: spends
@@ -40,8 +40,10 @@ async function undoFrom(fixture, height, lost, { writesTrail = true } = {}) {
   const { bitcoin, term } = fixture;
   bitcoin.reorganise((await bitcoin.tip()).height - height + 1, lost, 0);
   term.records.write(coinsAfterUndoing(term.records, height - 1));
-  const trail = decodeTrail(term.records.get(recordNames.bridgeTrail)).filter((blockRef) => blockRef.height < height);
-  if (writesTrail) term.records.write([[recordNames.bridgeTrail, encodeTrail(trail)]]);
+  const locator = decodeLocator(term.records.get(recordNames.bridgeLocator)).filter(
+    (blockRef) => blockRef.height < height,
+  );
+  if (writesTrail) term.records.write([[recordNames.bridgeLocator, encodeLocator(locator)]]);
 }
 
 const nextHeight = async (fixture) => (await fixture.bitcoin.tip()).height + 1;
@@ -57,7 +59,7 @@ async function payFrom(fixture, deposit, recordsOf, number = 0n) {
   withdraw(fixture.node, payer, 200_000n, someone.address);
   const payout = { numbers: [number], height: 1n, transaction, spends, feeRate: 2 };
   const { id } = readTransaction(transaction);
-  fixture.term.records.write([nextChange({ number: number + 1n, height: 1n }), ...recordsOf(payout, id)]);
+  fixture.term.records.write([legacyCursorChange({ number: number + 1n, height: 1n }), ...recordsOf(payout, id)]);
   return id;
 }
 
@@ -299,7 +301,7 @@ describe("withdrawals recorded by the previous release", () => {
     ["go on", undefined],
     ["go on if their payout is too large for Bitcoin", "tx-size"],
   ])("%s", async ([, refusal], { fixture }) => {
-    // One withdrawal is paid, one returned, and the payout of the third has no marker and was never sent.
+    // One withdrawal is paid, one returned, and the payout of the third has no tag and was never sent.
     await fixture.credited(900_000n);
     withdraw(fixture.node, payer, 100_000n, someone.address);
     withdraw(fixture.node, payer, 50_000n, "no address");

@@ -3,10 +3,10 @@ import { addressOfKey, EMPTY, fromHex, keccak256, signTransaction, toHex } from 
 import { Random } from "@coracle/sim";
 import { expect, it, onTestFinished } from "vitest";
 import { parseOutpoint } from "../../src/bitcoin/block.ts";
-import { MOVE, markerFields } from "../../src/bridge/marker.ts";
-import { adoptCredits } from "../../src/bridge/rebuilt.ts";
+import { tagFields, VAULT_MOVE } from "../../src/bridge/payout-tag.ts";
+import { adoptCredits } from "../../src/bridge/rebuilt-credits.ts";
 import { Checker } from "../../src/checks/checker.ts";
-import { OtherBranch } from "../../src/errors.ts";
+import { ConflictingChainError } from "../../src/errors.ts";
 import { firstForced } from "../../src/forced/queue.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { checksIn } from "../../src/records/checks.ts";
@@ -83,7 +83,7 @@ it("after the bridge's coins move to a new script, nodes accept only deposits to
   const next = fromHex(`0x5120${"cc".repeat(32)}`);
   const { txid, index } = parseOutpoint(`${deposit(50_000n).id}:0`);
   await step();
-  const { lockTime, sequence } = markerFields({ first: MOVE, detail: 0 });
+  const { lockTime, sequence } = tagFields({ first: VAULT_MOVE, detail: 0 });
   const inputs = [{ txid: Buffer.from(txid, "hex"), index, sequence }];
   expect(network.send(encode({ inputs, outputs: [{ amount: 49_000n, script: next }], lockTime }))).toBeUndefined();
   deposit(11_000n);
@@ -101,12 +101,12 @@ it("the keys of an earlier vault can't make a payment that counts", async () => 
   const [moved, left, home] = [deposit(50_000n), deposit(40_000n), fromHex(`0x0014${"11".repeat(20)}`)];
   await step();
   const spend = ({ id }, first: bigint, script: Uint8Array) => {
-    const { lockTime, sequence } = markerFields({ first, detail: 0 });
+    const { lockTime, sequence } = tagFields({ first, detail: 0 });
     const inputs = [{ txid: Buffer.from(id, "hex"), index: 0, sequence }];
     expect(network.send(encode({ inputs, outputs: [{ amount: 39_000n, script }], lockTime }))).toBeUndefined();
     confirm();
   };
-  spend(moved, MOVE, fromHex(`0x5120${"cc".repeat(32)}`));
+  spend(moved, VAULT_MOVE, fromHex(`0x5120${"cc".repeat(32)}`));
   spend(left, 0n, home);
   const node = await reader();
   expect(await node.follow(sequencer.blocks)).toBeUndefined();
@@ -178,7 +178,9 @@ it("a high base fee postpones a forced transaction, but does not allow dropping 
   const { node, chain, records } = sequencer.rollup;
   expect(node.poolHead.baseFee).toBeGreaterThan(10n ** 8n);
   const follower = await reader();
-  const dropping = sequencer.build({ extraData: epochData(1, { height: 0, claim: firstForced(records)?.claim }) });
+  const dropping = sequencer.build({
+    extraData: epochData(1, { height: 0, forcedId: firstForced(records)?.forcedId }),
+  });
   expect((await follower.follow([...sequencer.blocks, dropping.block]))?.message).toContain("drops the forced");
   // The same nonce, from the pool. It must not get in first.
   sequencer.rollup.send();
@@ -213,5 +215,5 @@ it("a node that was shown a branch with a forced transaction refuses another bra
   const held = await node.follow(sequencer.blocks.slice(0, 2));
   await node.blocks.investigate(held, async (from) => sequencer.blocks.slice(Number(from) - 1).map(sealed));
   node.blocks.add(2n, sealed(sequencer.blocks[1]));
-  expect(() => node.blocks.add(3n, sealed(censoring))).toThrow(OtherBranch);
+  expect(() => node.blocks.add(3n, sealed(censoring))).toThrow(ConflictingChainError);
 });

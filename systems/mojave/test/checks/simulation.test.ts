@@ -25,7 +25,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
     ],
     ["lets any gift cover a credit", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
     ["returns what was paid", "checks/credits", "addTo(draft, names.returned(script), amount);", ""],
-    ["returns twice", "checks/credits", "made.isReturned ||", ""],
+    ["returns twice", "checks/credits", "withdrawal.isReturned ||", ""],
     [
       "keeps deposits that Bitcoin has undone",
       "checks/bitcoin",
@@ -36,13 +36,23 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
     [
       "calls a lagging node's deposit a mint",
       "checks/checker",
-      "needed > 0 && needed > heightRead(this.#books)",
+      "needed > 0 && needed > heightRead(this.#store)",
       "false",
     ],
-    ["believes a dropped transaction", "checks/checker", 'fateOf(node, raw, header.timestamp) === "drop"', "true"],
+    [
+      "believes a dropped transaction",
+      "checks/checker",
+      'decideInclusion(node, raw, header.timestamp) === "drop"',
+      "true",
+    ],
     ["believes the timestamps", "checks/checker", " && number < this.#found.highest", ""],
     ["has a later deadline", "checks/checker", "first.due <= height", "first.due < height"],
-    ["stops sequencers that were down", "node/lookahead", "if (claim) this.#claims.set(toHex(claim), height);", ""],
+    [
+      "stops sequencers that were down",
+      "node/lookahead",
+      "if (forcedId) this.#forcedIds.set(toHex(forcedId), height);",
+      "",
+    ],
     ["derives without checks", "rebuild/derive", "return checker?.admit(block, options);", "return undefined;"],
   ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);

@@ -16,9 +16,9 @@ import { findTransfers } from "../../src/bridge/transfers.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { Cosigner } from "../../src/custody/cosigner.ts";
 import { parseRequest, type RemoteSigner } from "../../src/custody/protocol.ts";
+import { parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { createCustodyBridge } from "../../src/custody/task.ts";
 import { settledTransfers } from "../../src/custody/transfers.ts";
-import { parseCustody, publicKeyOf } from "../../src/custody/vault.ts";
 import { afterCredits, creditsDue, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { FIRST_VERSION_POLICY, policyChange } from "../../src/records/policy.ts";
@@ -74,9 +74,9 @@ const transfer = (id: string) =>
   findTransfers({ records: term.records, rollup: rollupOf(chain), settled: chain.head.number }, id)[0];
 
 const rounds = new EventEmitter();
-const news = (maxMs: number) => {
+const nextChange = (maxMs: number) => {
   rounds.emit("end");
-  return term.news(maxMs);
+  return term.nextChange(maxMs);
 };
 
 /** Makes blocks on both chains until the value is as expected. The bridge does a whole round after each. */
@@ -130,7 +130,7 @@ it("threshold signers take custody, pay withdrawals, are replaced, and refuse a 
   running = createCustodyBridge({
     ...{ bitcoin, confirmations: CONFIRMATIONS, everyMs: 10, maxInputs: MAX_INPUTS, startHeight: 100 },
     ...{ settled: () => chain.head.number, signers: () => signers, wanted: async () => custody },
-  }).run({ ...term, news });
+  }).run({ ...term, nextChange });
 
   for (let count = 0; count < 5; count++) await deposit(own.address, 0.1);
   await isPaid(1_000_000n);

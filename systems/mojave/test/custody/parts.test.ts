@@ -3,7 +3,7 @@ import { Random } from "@coracle/sim";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import { describe, expect, it } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { MOVE } from "../../src/bridge/marker.ts";
+import { VAULT_MOVE } from "../../src/bridge/payout-tag.ts";
 import { MAX_PAYMENTS } from "../../src/bridge/plan.ts";
 import { withoutSignatures, withWitnesses } from "../../src/bridge/wallet.ts";
 import { collect } from "../../src/custody/collect.ts";
@@ -11,7 +11,7 @@ import { witnessOf } from "../../src/custody/inputs.ts";
 import { parseRequest, type RemoteSigner } from "../../src/custody/protocol.ts";
 import { VaultState } from "../../src/custody/reader.ts";
 import { custodyChange } from "../../src/custody/record.ts";
-import { checkCustody, MAX_SIGNERS, MAX_VAULT_INPUTS, parseCustody, publicKeyOf } from "../../src/custody/vault.ts";
+import { checkCustody, MAX_SIGNERS, MAX_VAULT_INPUTS, parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { codeOf } from "../../src/errors.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { memoryRecords } from "../support/records.ts";
@@ -50,7 +50,7 @@ describe("the CUSTODY setting", () => {
     const change = (text: string) => custodyChange(records, text, "regtest");
     records.write([
       [recordNames.key, keys[0]],
-      [recordNames.bridgeTrail, Uint8Array.of(1)],
+      [recordNames.bridgeLocator, Uint8Array.of(1)],
     ]);
     expect(() => change(`0;2:${a},${b},${c}`)).toThrow(`HEIGHT;${own.address};`);
     records.write([change(`0;${own.address};2:${a},${b},${c}`), [recordNames.vault(5n), vault.script]]);
@@ -66,7 +66,7 @@ it.each([
   const { quorum, script, inputSize } = vaultOf(`${threshold}:${publicKeys.slice(0, count)}`);
   const coins = Array.from({ length: MAX_VAULT_INPUTS }, () => coin());
   const outputs = Array.from({ length: MAX_PAYMENTS + 1 }, () => ({ script, value: 1_000n }));
-  const payout = { coins, outputs, marker: { first: 0n, detail: 99 } };
+  const payout = { coins, outputs, tag: { first: 0n, detail: 99 } };
   const raw = withWitnesses(payout, Array(coins.length).fill(witnessOf(quorum, () => new Uint8Array(64))));
   const size = (3 * withoutSignatures(payout).bytes.length + raw.length) / 4;
   expect(refusalsOf([raw])).toEqual([]);
@@ -129,14 +129,14 @@ it("spending a UTXO left with the sequencers' key neither changes the vault nor 
   const state = new VaultState(own.script);
   const take = (from: string | undefined, scripts: Uint8Array[], first = 0n) => {
     const outputs = scripts.map((script) => ({ script, value: 50_000n }));
-    const transaction = withoutSignatures({ coins: [coin(from)], outputs, marker: { first, detail: 0 } });
+    const transaction = withoutSignatures({ coins: [coin(from)], outputs, tag: { first, detail: 0 } });
     state.take(transaction, 1);
     return transaction.id;
   };
   const id = take(undefined, [own.script, own.script, own.script]);
-  const head = `${take(`${id}:0`, [vault.script], MOVE)}:0`;
+  const head = `${take(`${id}:0`, [vault.script], VAULT_MOVE)}:0`;
   const other = vaultOf(`1:${d}`).script;
-  take(`${id}:1`, [other], MOVE);
+  take(`${id}:1`, [other], VAULT_MOVE);
   take(`${id}:2`, [other]);
   expect(state).toMatchObject({ scripts: [own.script, vault.script], head, spendings: [] });
   expect([...state.coins.keys()]).toEqual([head]);

@@ -3,7 +3,7 @@ import { signTransaction } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { recordNames } from "../../src/records/names.ts";
 import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle, waitingSizes } from "../../src/settlement/backlog.ts";
-import { Settling } from "../../src/settlement/settle.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
 import { KEY, openRollup, SEQUENCER, USER_KEY, WALLET } from "../support/rollup.ts";
@@ -16,7 +16,7 @@ it("blocks are throttled while too much data waits to be published on Bitcoin, a
   bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
   bitcoin.mine(3);
   const term = testTerm(chain, { key: KEY, records });
-  const settling = new Settling(term, bitcoin, WALLET, { confirmations: 1, maxFeeRate: 100, fromHeight: 0 });
+  const settling = new CommitmentSubmitter(term, bitcoin, WALLET, { confirmations: 1, maxFeeRate: 100, fromHeight: 0 });
   const reason = () => Buffer.from(records.get(recordNames.throttled) ?? []).toString();
   rollup.send(randomBytes(3_000));
   rollup.mine();

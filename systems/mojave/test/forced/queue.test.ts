@@ -1,10 +1,10 @@
 import { EMPTY, signTransaction } from "@coracle/evm";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Draft } from "../../src/bridge/ledger.ts";
-import { forcedIn, forcedScript, objectionTo } from "../../src/forced/envelope.ts";
-import { addForced, afterClaim, firstForced } from "../../src/forced/queue.ts";
-import { epochData, epochOf, markOf } from "../../src/leader/epoch.ts";
+import { Draft } from "../../src/bridge/draft.ts";
+import { forcedIn, forcedScript, whyIgnored } from "../../src/forced/envelope.ts";
+import { addForced, firstForced, forcedQueueChanges } from "../../src/forced/queue.ts";
+import { bitcoinReferenceOf, epochData, epochOf } from "../../src/leader/epoch.ts";
 import { checksIn, noticePieces, withPiece } from "../../src/records/checks.ts";
 import { memoryRecords } from "../support/records.ts";
 
@@ -35,7 +35,7 @@ it("spam delays the deadlines of later forced transactions, and evicts none", ()
   const dues: number[] = [];
   for (let next = firstForced(records); next; next = firstForced(records)) {
     dues.push(next.due);
-    records.write(afterClaim({ number: 1n, extraData: epochData(1, { height: 0, claim: next.claim }) }));
+    records.write(forcedQueueChanges({ number: 1n, extraData: epochData(1, { height: 0, forcedId: next.forcedId }) }));
   }
   expect(dues).toEqual([...Array(128).fill(136), ...Array(128).fill(137), ...Array(45).fill(138), 146]);
 });
@@ -47,7 +47,7 @@ it.each([
   [{ maxFeePerGas: 10n ** 8n - 1n }, "maxFeePerGas"],
   [{ data: new Uint8Array(16_384) }, "16384 bytes"],
 ])("a forced transaction's chain id, gas limit, fee cap and size are validated: %#", (fields, objection) => {
-  expect(objectionTo(signed(fields), 7n)).toEqual(objection && expect.stringContaining(objection));
+  expect(whyIgnored(signed(fields), 7n)).toEqual(objection && expect.stringContaining(objection));
 });
 
 it("a forced transaction survives a round trip through its Bitcoin script", () => {
@@ -61,16 +61,16 @@ it("parsing forced transactions from arbitrary Bitcoin data never throws", () =>
   fc.assert(
     fc.property(fc.array(change, { maxLength: 3 }), (changes) => {
       const raw = forcedIn(witnessOf(changes.reduce((bytes, [at, byte]) => bytes.with(at, byte), script)));
-      expect(["string", "undefined"]).toContain(typeof objectionTo(raw ?? EMPTY, 7n));
+      expect(["string", "undefined"]).toContain(typeof whyIgnored(raw ?? EMPTY, 7n));
     }),
     { numRuns: 1_000 },
   );
 });
 
 it("a block's extraData round-trips the epoch with the Bitcoin height and the forced transaction's id", () => {
-  for (const mark of [{ height: 900_000 }, { height: 0, claim: new Uint8Array(22).fill(1) }]) {
+  for (const mark of [{ height: 900_000 }, { height: 0, forcedId: new Uint8Array(22).fill(1) }]) {
     const header = { number: 1n, extraData: epochData(300, mark) };
-    expect([epochOf(header), markOf(header)]).toEqual([300, mark]);
+    expect([epochOf(header), bitcoinReferenceOf(header)]).toEqual([300, mark]);
   }
 });
 

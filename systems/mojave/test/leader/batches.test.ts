@@ -35,7 +35,7 @@ it("batches are contiguous across leader changes, and have no more blocks than a
   const mine = (timestamp) => node.mine({ timestamp: BigInt(timestamp) });
   // At first there is no news, and then it is too early for a batch.
   mine(1);
-  await term.news(5);
+  await term.nextChange(5);
   expect(batches(term)).toEqual([]);
   mine(11);
   await expect.poll(() => batches(term)).toEqual([[1, 1, 2]]);
@@ -59,7 +59,7 @@ it("batches are contiguous across leader changes, and have no more blocks than a
   mine(31);
   await expect.poll(() => batches(term)[3]).toEqual([4, 9, 9]);
   mine(32);
-  await term.news(5);
+  await term.nextChange(5);
   mine(50);
   await expect.poll(() => batches(term)[4]).toEqual([5, 10, 11]);
   term.end();

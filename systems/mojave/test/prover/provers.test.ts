@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { Provers, proverAddresses } from "../../src/prover/provers.ts";
+import { ProverPool, proverAddresses } from "../../src/prover/provers.ts";
 
 const hosts = { several: ["10.0.0.1", "fd00::2"], "127.0.0.1": ["127.0.0.1"] };
 const resolve = async (host) => {
   if (hosts[host]) return hosts[host];
   throw new Error(`${host} is not known`);
 };
-const of = (list) => new Provers(proverAddresses(list), resolve);
+const of = (list) => new ProverPool(proverAddresses(list), resolve);
 
 it("the prover pool resolves every address of a host name, and picks the least loaded prover", async () => {
   const provers = of("http://several:3900, http://127.0.0.1:3901,http://nobody:1");

@@ -15,8 +15,8 @@ import { recordNames } from "../../src/records/names.ts";
 import { policyIn } from "../../src/records/policy.ts";
 import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { Settling } from "../../src/settlement/settle.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, WALLET } from "../support/rollup.ts";
 import { testTerm } from "../support/term.ts";
@@ -36,7 +36,7 @@ async function send(rollup: TestRollup, bitcoin: FakeBitcoin, blocks = { count: 
   rollup.mine(blocks);
   rollup.prove();
   const term = testTerm(rollup.chain, { key: KEY, records: rollup.records });
-  expect(await new Settling(term, bitcoin, WALLET, OPTIONS).round()).toBeUndefined();
+  expect(await new CommitmentSubmitter(term, bitcoin, WALLET, OPTIONS).round()).toBeUndefined();
 }
 
 async function commit(...args: Parameters<typeof send>): Promise<void> {

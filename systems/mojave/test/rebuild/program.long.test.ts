@@ -13,7 +13,7 @@ import { afterAll, expect, it, onTestFinished } from "vitest";
 import { auditFolder } from "../../src/audit/folder.ts";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { lastBatch } from "../../src/batch/batch.ts";
-import { decodeTrail } from "../../src/bitcoin/follow.ts";
+import { decodeLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
@@ -51,10 +51,10 @@ const env = {
 const proofs: LeaderTask = {
   name: "proofs",
   isVital: false,
-  async run({ signal, records, record, news }) {
+  async run({ signal, records, record, nextChange }) {
     for (let next = lastBatch(records)?.number ?? 1n; !signal.aborted; )
       if (records.get(recordNames.batch(next))) await record([[recordNames.proof(next++), Buffer.from("proof")]]);
-      else await news(1_000);
+      else await nextChange(1_000);
   },
 };
 
@@ -73,8 +73,8 @@ let leading: TestSequencer;
 
 /** A bridge pays nothing while it has blocks to read, and on a busy machine it reads them no faster than they are mined. */
 async function mineUnlessBehind(): Promise<void> {
-  const trail = leading.records.get(recordNames.bridgeTrail);
-  if (trail && decodeTrail(trail)[0].height >= (await node.ask("getblockcount")) - 1) await node.mine();
+  const locator = leading.records.get(recordNames.bridgeLocator);
+  if (locator && decodeLocator(locator)[0].height >= (await node.ask("getblockcount")) - 1) await node.mine();
 }
 
 /** Mines until the value is as expected. */
@@ -114,7 +114,7 @@ it("a rollup rebuilt from Bitcoin has the same hashes, and pays each withdrawal 
     await using group = await TestSequencers.create({ key: KEY, network, tasks, blockMs: 200 });
     const leader = await group.start("a");
     leading = leader;
-    await expect.poll(() => leader.records.get(recordNames.bridgeTrail), SOON).toBeDefined();
+    await expect.poll(() => leader.records.get(recordNames.bridgeLocator), SOON).toBeDefined();
     writeFileSync(oldBackup, Buffer.concat(await Readable.from(writeBackup(leader)).toArray()));
     await node.ask("send", [{ [WALLET.address]: 1 }, { [bridge]: 0.5 }, { data: toHex(user.address).slice(2) }]);
     await mining(() => satoshisAt(leader)).toBe(50_000_000n);

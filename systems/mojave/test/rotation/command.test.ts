@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { putCoin } from "../../src/bridge/coins.ts";
-import { Draft } from "../../src/bridge/ledger.ts";
-import { custodyText, publicKeyOf } from "../../src/custody/vault.ts";
+import { Draft } from "../../src/bridge/draft.ts";
+import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
 import { adoptNextKey } from "../../src/leader/rotation.ts";
 import { rotateKey } from "../../src/operator/rotate.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { SEQUENCER_VERSION } from "../../src/sequencer/command.ts";
 import { walletOf } from "../../src/settlement/committer.ts";
-import { Settling } from "../../src/settlement/settle.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
 import { KEY, openRollup, type TestRollup, WALLET } from "../support/rollup.ts";
@@ -24,7 +24,7 @@ async function begin(rollup: TestRollup) {
   const bitcoin = new FakeBitcoin();
   const settle = (records = rollup.records) => {
     const term = testTerm(rollup.chain, { key: KEY, records });
-    return new Settling(term, bitcoin, walletOf(term, "regtest"), OPTIONS).round();
+    return new CommitmentSubmitter(term, bitcoin, walletOf(term, "regtest"), OPTIONS).round();
   };
   const commit = async () => {
     rollup.send();

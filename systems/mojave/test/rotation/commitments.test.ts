@@ -1,14 +1,14 @@
 import { addressOfKey } from "@coracle/evm";
 import { expect, it } from "vitest";
-import { withSuccession } from "../../src/leader/lineage.ts";
+import { withRotation } from "../../src/leader/key-history.ts";
 import { adoptNextKey } from "../../src/leader/rotation.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { commitmentScript } from "../../src/settlement/commitment.ts";
 import { committerWallet, walletOf } from "../../src/settlement/committer.ts";
 import { decodeLedger } from "../../src/settlement/ledger.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { Settling } from "../../src/settlement/settle.ts";
 import { signCommit, signReveal } from "../../src/settlement/sign.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY, openRollup, ROLLUP, WALLET } from "../support/rollup.ts";
 import { testTerm } from "../support/term.ts";
@@ -17,11 +17,11 @@ const [NEW_KEY, THIEF] = [21, 22].map((byte) => new Uint8Array(32).fill(byte));
 const NEW_WALLET = committerWallet(NEW_KEY, "regtest");
 const OPTIONS = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
 
-it("the line takes its coins to the new key, and no longer counts the old one", async () => {
+it("the commitment chain takes its coins to the new key, and no longer counts the old one", async () => {
   await using rollup = await openRollup();
   const { chain, records } = rollup;
   const [bitcoin, term] = [new FakeBitcoin(), testTerm(chain, { key: KEY, records })];
-  const settle = (by = term) => new Settling(by, bitcoin, walletOf(by, "regtest"), OPTIONS).round();
+  const settle = (by = term) => new CommitmentSubmitter(by, bitcoin, walletOf(by, "regtest"), OPTIONS).round();
   const commit = async () => {
     bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
     bitcoin.mine();
@@ -30,7 +30,7 @@ it("the line takes its coins to the new key, and no longer counts the old one", 
     expect(await settle()).toBeUndefined();
     bitcoin.mine();
     await settle();
-    return decodeLedger(records.get(recordNames.settlement)).links.at(-1);
+    return decodeLedger(records.get(recordNames.settlement)).minedTransactions.at(-1);
   };
   await commit();
   await using restored = await openRollup();
@@ -46,18 +46,18 @@ it("the line takes its coins to the new key, and no longer counts the old one", 
     "a key that this rollup lacks",
   );
 
-  // Not even on the line itself, for which a thief would need the new key.
+  // Not even on the commitment chain itself, for which a thief would need the new key.
   const before = await readCommitments(bitcoin, ROLLUP);
   expect(before.map(({ batch }) => batch.number)).toEqual([1n, 2n, 3n]);
-  const { chainId, batch, proof, lineage: own } = before[2];
-  const rival = withSuccession(undefined, { account: addressOfKey(THIEF), firstHeight: 2n }, chainId, KEY);
+  const { chainId, batch, proof, keyHistory: own } = before[2];
+  const rival = withRotation(undefined, { account: addressOfKey(THIEF), firstHeight: 2n }, chainId, KEY);
   let from = { txid: end.txid, index: 0, value: end.value };
   const counts = [];
-  for (const [key, lineage] of [[KEY], [THIEF, rival], [NEW_KEY, own]] as const) {
-    const script = commitmentScript({ chainId, batch, proof, lineage }, NEW_WALLET.publicKey, key);
-    const [post, fee] = [{ script, isSpan: false }, () => 5_000n];
-    const first = signCommit([from], post, NEW_WALLET, fee);
-    const second = signReveal({ txid: first.id, index: 0, value: first.value }, post, NEW_WALLET, fee);
+  for (const [key, keyHistory] of [[KEY], [THIEF, rival], [NEW_KEY, own]] as const) {
+    const script = commitmentScript({ chainId, batch, proof, keyHistory }, NEW_WALLET.publicKey, key);
+    const [inscription, fee] = [{ script, isSpan: false }, () => 5_000n];
+    const first = signCommit([from], inscription, NEW_WALLET, fee);
+    const second = signReveal({ txid: first.id, index: 0, value: first.value }, inscription, NEW_WALLET, fee);
     for (const { raw } of [first, second]) expect(await bitcoin.send(raw)).toBeUndefined();
     bitcoin.mine();
     from = { txid: second.id, index: 0, value: second.value };

@@ -8,7 +8,7 @@ import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { lastProven } from "../../src/batch/proof.ts";
-import { custodyText, publicKeyOf } from "../../src/custody/vault.ts";
+import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
 import { serveFeed } from "../../src/feed/serve.ts";
 import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { newestKey } from "../../src/leader/rotation.ts";
@@ -45,10 +45,10 @@ afterAll(() => node.stop());
 const proofs: LeaderTask = {
   name: "proofs",
   isVital: false,
-  async run({ signal, records, record, news }) {
+  async run({ signal, records, record, nextChange }) {
     for (let next = lastProven(records) + 1n; !signal.aborted; )
       if (records.get(recordNames.batch(next))) await record([[recordNames.proof(next++), Buffer.from("proof")]]);
-      else await news(1_000);
+      else await nextChange(1_000);
   },
 };
 const tasks = () => [
@@ -134,8 +134,8 @@ it("a rollup goes on with its new key, after a failover and after a rebuild", { 
     expect([first - 1n, first].map((height) => toHex(blockAt(height).header.coinbase))).toEqual(
       [SEQUENCER, ACCOUNT].map((account) => toHex(account)),
     );
-    const { links } = decodeLedger(standby.records.get(recordNames.settlement));
-    expect(toHex(links.at(-1).script)).toBe(toHex(committerWallet(NEW_KEY, "regtest").script));
+    const { minedTransactions } = decodeLedger(standby.records.get(recordNames.settlement));
+    expect(toHex(minedTransactions.at(-1).script)).toBe(toHex(committerWallet(NEW_KEY, "regtest").script));
     expect(settlementStatus(standby.records).balanceBtc).toBeGreaterThan(0.99);
 
     const copied = await follow(ends, group.dirOf("copied"), { bootnodes, manyBlocks: 1 });

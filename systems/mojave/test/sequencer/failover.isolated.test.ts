@@ -1,6 +1,6 @@
 import { toHex } from "@coracle/evm";
 import { afterEach, expect, it, vi } from "vitest";
-import { decodeGivenUp } from "../../src/leader/fitness.ts";
+import { decodeStepDowns } from "../../src/leader/health.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { payee, payer, payment } from "../support/payments.ts";
 import { TestSequencers } from "../support/sequencers.ts";
@@ -59,11 +59,11 @@ it("a leader whose block production stalls hands over to the standby, and record
   await expect.poll(() => leadership.failures.length, SOON).toBeGreaterThan(0);
   leap = 3_600_000;
   const other = group.members.find((member) => member.id !== id);
-  const givenUp = () => {
-    const note = other.records.get(recordNames.givenUp);
-    return note && decodeGivenUp(note).members;
+  const stepDowns = () => {
+    const note = other.records.get(recordNames.stepDowns);
+    return note && decodeStepDowns(note).members;
   };
-  await expect.poll(givenUp, SOON).toEqual([id]);
+  await expect.poll(stepDowns, SOON).toEqual([id]);
   const { number } = other.node.chain.head;
   await expect.poll(() => other.node.chain.head.number, SOON).toBeGreaterThan(number + 2n);
 });

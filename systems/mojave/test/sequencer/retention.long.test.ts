@@ -12,7 +12,7 @@ import {
 import { expect, it } from "vitest";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { encodeBatch } from "../../src/batch/batch.ts";
-import { nextChange } from "../../src/bridge/progress.ts";
+import { legacyCursorChange } from "../../src/bridge/cursors.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { firstHeight } from "../../src/records/first-height.ts";
@@ -67,7 +67,7 @@ it("blocks are pruned once proven and their withdrawals paid; a restored sequenc
   await grown(first, 5n);
   expect(firstHeight(node.chain)).toBe(1n);
 
-  await propose(log, { kind: "records", changes: [nextChange({ number: 1n, height: proven })] });
+  await propose(log, { kind: "records", changes: [legacyCursorChange({ number: 1n, height: proven })] });
   await grown(first, 5n);
   expect(firstHeight(node.chain)).toBe(base);
   expect([base - 1n, base].map((height) => records.get(recordNames.seal(height)) !== undefined)).toEqual([false, true]);

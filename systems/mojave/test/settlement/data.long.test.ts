@@ -4,7 +4,7 @@ import { afterAll, expect, it } from "vitest";
 import { rebuild } from "../../src/rebuild/backup.ts";
 import { derive } from "../../src/rebuild/derive.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { Settling } from "../../src/settlement/settle.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { NOBODY, startBitcoin } from "../support/bitcoin-node.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, type TestRollup, WALLET } from "../support/rollup.ts";
 import { refusalsOf } from "../support/standard.ts";
@@ -17,7 +17,9 @@ afterAll(() => node.stop());
 /** One round of a new leader. Resolves with the transactions that then wait. */
 async function settle({ chain, records }: TestRollup): Promise<readonly string[]> {
   const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
-  expect(await new Settling(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, options).round()).toBeUndefined();
+  expect(
+    await new CommitmentSubmitter(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, options).round(),
+  ).toBeUndefined();
   const ids = await node.ask("getrawmempool");
   const raw = await Promise.all(ids.map(async (id) => Buffer.from(await node.ask("getrawtransaction", id), "hex")));
   expect(refusalsOf(raw)).toEqual([]);
@@ -44,7 +46,12 @@ it("large commitments fill the mempool's limit with standard transactions, and s
   const sent: Uint8Array[] = [];
   const unheard = { ...bitcoin, send: async (raw) => void sent.push(raw) };
   const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
-  await new Settling(testTerm(lost.chain, { key: KEY, records: lost.records }), unheard, WALLET, options).round();
+  await new CommitmentSubmitter(
+    testTerm(lost.chain, { key: KEY, records: lost.records }),
+    unheard,
+    WALLET,
+    options,
+  ).round();
   await node.ask("generateblock", `addr(${NOBODY})`, [Buffer.from(sent[0]).toString("hex")]);
 
   await using rebuilt = await openRollup(false);

@@ -26,13 +26,13 @@ it("safe and finalized follow the commitments on Bitcoin, on sequencers and on n
       encodeBatch({ number, first: 1n, last, parentHash: zero, hash: zero, stateRoot: zero }),
     ] as const;
   const link = (batch: bigint, height: number) => ({ txid, script: zero, value: 1n, fees: 0n, batch, height });
-  const links = [link(1n, 95), link(2n, 96)];
+  const minedTransactions = [link(1n, 95), link(2n, 96)];
   const ledger = encodeLedger({
     chain: "regtest",
     confirmations: 6,
-    trail: [{ height: 100, hash: txid }],
+    locator: [{ height: 100, hash: txid }],
     coins: [],
-    links,
+    minedTransactions,
   });
   await propose(log, { kind: "records", changes: [batch(1n, 2n), batch(2n, 5n), [recordNames.settlement, ledger]] });
   expect(finalityOf(own.chain)).toEqual({ safe: 5n, finalized: 2n });

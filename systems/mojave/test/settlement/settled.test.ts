@@ -15,15 +15,18 @@ it("blocks count as settled up to the last batch whose commitment has enough con
     const batch = { number, first: number * 10n - 9n, last: number * 10n, parentHash: hash, hash, stateRoot: hash };
     return [recordNames.batch(number), encodeBatch(batch)];
   });
-  const links = [
+  const minedTransactions = [
     { ...link, height: 100, batch: 1n },
     { ...link, height: 103, batch: 2n },
   ];
   const at = (height) => {
-    const trail = [{ height, hash: "00".repeat(32) }];
+    const locator = [{ height, hash: "00".repeat(32) }];
     records.write([
       ...batches,
-      [recordNames.settlement, encodeLedger({ chain: "regtest", confirmations: 6, trail, coins: [], links })],
+      [
+        recordNames.settlement,
+        encodeLedger({ chain: "regtest", confirmations: 6, locator, coins: [], minedTransactions }),
+      ],
     ]);
     return settledHeight(records);
   };

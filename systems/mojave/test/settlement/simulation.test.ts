@@ -14,8 +14,8 @@ import { afterAll, describe, expect, it } from "vitest";
 import { recordNames } from "../../src/records/names.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { Settling } from "../../src/settlement/settle.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { proven } from "../support/batches.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { faulty } from "../support/faulty.ts";
@@ -51,7 +51,7 @@ const happenings = [
 
 async function settle(term, bitcoin) {
   try {
-    return await new Settling(term, bitcoin, wallet, OPTIONS).round();
+    return await new CommitmentSubmitter(term, bitcoin, wallet, OPTIONS).round();
   } catch (error) {
     if (!term.signal.aborted) throw error;
     return undefined;

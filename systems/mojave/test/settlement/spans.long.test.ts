@@ -1,14 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { fromInteger } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
-import { IDLE_AFTER_BLOCKS } from "../../src/leader/pace.ts";
+import { IDLE_AFTER_BLOCKS } from "../../src/leader/idle.ts";
 import { derive } from "../../src/rebuild/derive.ts";
 import { origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { spanOf } from "../../src/settlement/commitment.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { Settling } from "../../src/settlement/settle.ts";
+import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY, openRollup, ROLLUP, type TestRollup, WALLET } from "../support/rollup.ts";
 import { testTerm } from "../support/term.ts";
@@ -22,7 +22,7 @@ function funded(): FakeBitcoin {
 
 /** One round of a new leader. */
 const settle = ({ chain, records }: TestRollup, bitcoin: FakeBitcoin) =>
-  new Settling(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, {
+  new CommitmentSubmitter(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, {
     confirmations: 1,
     maxFeeRate: 100,
     fromHeight: 0,

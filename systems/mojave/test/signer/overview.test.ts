@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { lineOf, overviewOf, planCustody } from "../../src/custody/overview.ts";
-import { parseCustody, publicKeyOf } from "../../src/custody/vault.ts";
+import { overviewOf, planCustody, reportOf } from "../../src/custody/overview.ts";
+import { parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 
 const [a, b, c, d] = [1, 2, 3, 4].map((byte) => publicKeyOf(new Uint8Array(32).fill(byte)));
 const custody = `0;2:${a},${b},${c}`;
@@ -46,6 +46,6 @@ it.each([
 it.each([null, {}, { key: `${a},${d}` }, { key: [a] }])(
   "the custody overview takes no key from a signer's malformed answer %j",
   (status) => {
-    expect(lineOf("http://signer", status)).toEqual({ url: "http://signer", problem: "no answer with a key" });
+    expect(reportOf("http://signer", status)).toEqual({ url: "http://signer", problem: "no answer with a key" });
   },
 );

@@ -3,7 +3,7 @@ import { toHex } from "@coracle/evm";
 import { it } from "vitest";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { connectSigner } from "../../src/custody/client.ts";
-import { custodyText, parseCustody } from "../../src/custody/vault.ts";
+import { custodyText, parseCustody } from "../../src/custody/setting.ts";
 import { START_HEIGHT, startPrograms } from "./programs.ts";
 
 const LONG = { timeout: 400_000 };

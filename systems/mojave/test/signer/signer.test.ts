@@ -1,6 +1,6 @@
 import { silentLogger } from "@coracle/pod";
 import { expect, it } from "vitest";
-import { custodyText, publicKeyOf } from "../../src/custody/vault.ts";
+import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { Signer } from "../../src/signer/signer.ts";
 

@@ -7,8 +7,8 @@ import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
 import { templateOf } from "../../src/data/blocks.ts";
 import { epochData } from "../../src/leader/epoch.ts";
-import { accountAt } from "../../src/leader/lineage.ts";
-import { lineageIn } from "../../src/leader/rotation.ts";
+import { accountAt } from "../../src/leader/key-history.ts";
+import { keyHistoryIn } from "../../src/leader/rotation.ts";
 import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { firstRecords } from "../../src/sequencer/bootstrap.ts";
@@ -54,8 +54,8 @@ export async function openRollup(isNew = true) {
     mine({ count = 1, seconds = 1, epoch = 1 } = {}): void {
       for (let left = count; left > 0; left--) {
         const timestamp = chain.head.timestamp + BigInt(seconds);
-        const lineage = lineageIn(records);
-        const miner = lineage ? accountAt(lineage, chain.head.number + 1n) : SEQUENCER;
+        const keyHistory = keyHistoryIn(records);
+        const miner = keyHistory ? accountAt(keyHistory, chain.head.number + 1n) : SEQUENCER;
         const template = templateOf(chain.headHash, miner, epochData(epoch));
         records.write(
           afterCredits(node.mine({ ...template, timestamp, withdrawals: creditsDue(records) }).block, records),

@@ -9,8 +9,8 @@ import type { Bytes } from "@coracle/evm";
 import type { PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
 import { createElection, type Election, type LeaseAccess, type Logger, memoryLease, silentLogger } from "@coracle/pod";
 import { MojaveError } from "../../src/errors.ts";
+import { createStepDownTask } from "../../src/leader/step-down.ts";
 import type { LeaderTask } from "../../src/leader/task.ts";
-import { createYielding } from "../../src/leader/yielding.ts";
 import { type Network, readNetwork } from "../../src/network/network.ts";
 import { createBlockProducer } from "../../src/sequencer/block-producer.ts";
 import { followLeadership, type Leadership } from "../../src/sequencer/leadership.ts";
@@ -119,7 +119,7 @@ export class TestSequencers implements AsyncDisposable {
       sequencer: opened,
       tasks: [
         createBlockProducer({ sequencer: opened, blockMs }),
-        createYielding({
+        createStepDownTask({
           ...opened,
           election,
           failures: () => leadership.failures,

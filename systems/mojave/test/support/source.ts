@@ -10,7 +10,7 @@ import {
   signTransaction,
 } from "@coracle/evm";
 import { messageOf } from "../../src/errors.ts";
-import type { FeedSource, Submitted } from "../../src/feed/source.ts";
+import type { FeedSource, SubmitResult } from "../../src/feed/source.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { sealBlock } from "../../src/leader/seal.ts";
 import { recordNames } from "../../src/records/names.ts";
@@ -82,7 +82,7 @@ export async function testSource({ dir, key, now = Date.now }: TestSourceOptions
   };
 }
 
-function taken(node: ChainNode, raw: Uint8Array): Submitted {
+function taken(node: ChainNode, raw: Uint8Array): SubmitResult {
   const hash = keccak256(raw);
   if (node.pool.get(hash) || node.chain.reader.position(hash)) return { hash };
   try {

@@ -53,7 +53,7 @@ export function testTerm(
       records.write(changes);
       wake();
     },
-    news: (maxMs) =>
+    nextChange: (maxMs) =>
       new Promise((resolve) => {
         if (signal.aborted) return resolve();
         const timer = setTimeout(resolve, maxMs);

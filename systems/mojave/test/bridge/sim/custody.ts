@@ -4,10 +4,10 @@ import type { BridgeFault, BridgeWorld } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes } from "@coracle/evm";
 import type { Random } from "@coracle/sim";
 import { accountScript } from "../../../src/bridge/deposits.ts";
-import { totalsIn } from "../../../src/bridge/ledger.ts";
-import { moveIn } from "../../../src/bridge/marker.ts";
-import { dueFrom } from "../../../src/bridge/queue.ts";
+import { totalsIn } from "../../../src/bridge/draft.ts";
+import { vaultMoveIn } from "../../../src/bridge/payout-tag.ts";
 import { laterScripts, ownScript } from "../../../src/bridge/vaults.ts";
+import { dueFrom } from "../../../src/bridge/withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../../../src/records/credits.ts";
 import { ACCOUNT } from "./rollup.ts";
@@ -25,13 +25,13 @@ export class CustodyModel {
   }
 
   get moves(): number {
-    return this.#world.network.chain.flatMap(({ transactions }) => transactions).filter(moveIn).length;
+    return this.#world.network.chain.flatMap(({ transactions }) => transactions).filter(vaultMoveIn).length;
   }
 
   /** No fork undoes a confirmed move. Deposits to the new vault could come before it, and would be nobody's. */
   get floor(): number {
     const { network, confirmations } = this.#world;
-    const isMove = (sent) => sent.spends.length > 0 && moveIn(sent);
+    const isMove = (sent) => sent.spends.length > 0 && vaultMoveIn(sent);
     const height = network.chain
       .slice(0, 1 - confirmations)
       .findLastIndex(({ transactions }) => transactions.some(isMove));

@@ -3,7 +3,7 @@ import { encodeRlp } from "@coracle/evm";
 import { COINS, decodeCoin } from "../../../src/bridge/coins.ts";
 import type { RecordChange, Records } from "../../../src/records/records.ts";
 
-/** Its first write after Bitcoin has undone the blocks above this height. The trail follows in a second one. */
+/** Its first write after Bitcoin has undone the blocks above this height. The locator follows in a second one. */
 export const coinsAfterUndoing = (records: Records, height: number): readonly RecordChange[] =>
   [...records.list(COINS)].flatMap(([name, value]): readonly RecordChange[] => {
     const coin = decodeCoin(name, value);

@@ -1,21 +1,21 @@
 /** A model of the rollup: one user's balance, the contract's withdrawals, and blocks that pay out the records' credits. */
 import { areEqual, fromInteger, toHex } from "@coracle/evm";
-import { adoptCredits } from "../../../src/bridge/rebuilt.ts";
-import type { MadeWithdrawal, Rollup } from "../../../src/bridge/rollup.ts";
+import { adoptCredits } from "../../../src/bridge/rebuilt-credits.ts";
+import type { IncludedWithdrawal, RollupView } from "../../../src/bridge/rollup.ts";
 import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/records/credits.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import { memoryRecords } from "../../support/records.ts";
 
 export const ACCOUNT = new Uint8Array(20).fill(9);
 
-export class RollupModel implements Rollup {
+export class RollupModel implements RollupView {
   readonly records = memoryRecords();
   height = 0n;
   /** The last block whose commitment is confirmed. */
   settled = 0n;
   /** In satoshis. */
   balance = 0n;
-  withdrawals: readonly MadeWithdrawal[] = [];
+  withdrawals: readonly IncludedWithdrawal[] = [];
   credits: readonly Credit[] = [];
 
   /** The chain after each block. */

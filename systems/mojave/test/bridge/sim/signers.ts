@@ -6,8 +6,8 @@ import type { BridgeFault } from "@coracle/bridge/simulation";
 import { type Bytes, fromHex } from "@coracle/evm";
 import type { Random } from "@coracle/sim";
 import { confirmed } from "../../../src/bitcoin/follow.ts";
-import { KEY_INPUT_SIZE, type Unsigned } from "../../../src/bridge/plan.ts";
-import type { Proposal, Vault, Vaults } from "../../../src/bridge/vaults.ts";
+import { KEY_INPUT_SIZE, type UnsignedTransaction } from "../../../src/bridge/plan.ts";
+import type { SigningProposal, Vault, Vaults } from "../../../src/bridge/vaults.ts";
 import { withoutSignatures } from "../../../src/bridge/wallet.ts";
 import { Cosigner } from "../../../src/custody/cosigner.ts";
 import type { SettledTransfers } from "../../../src/custody/transfers.ts";
@@ -21,7 +21,7 @@ export interface Surroundings {
   readonly confirmations: number;
   readonly maxFeeRate: number;
   /** Notes for which withdrawals it is, and returns its bytes. */
-  readonly encode: (transaction: Unsigned) => Promise<Bytes>;
+  readonly encode: (transaction: UnsignedTransaction) => Promise<Bytes>;
 }
 
 const NOTHING = new Uint8Array();
@@ -94,13 +94,13 @@ export class Signers {
   }
 
   /** What one honest signer would sign. */
-  async decide(index: number, proposal: Proposal) {
+  async decide(index: number, proposal: SigningProposal) {
     this.#honest[index] ??= this.#open(index);
     await this.#honest[index].update();
     return this.#honest[index].decide(proposal);
   }
 
-  async #sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes> {
+  async #sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes> {
     const needsSigners = this.list[0].quorum || transaction.coins.some(({ script }) => script && script[2] !== 0xbb);
     for (const index of needsSigners ? [0, 1] : []) {
       const decision = this.#isAway ? "away" : await this.decide(index, proposal);

@@ -47,7 +47,7 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
       losses.push({ direction: "deposit", id, amount });
 
   const payouts: Payout[] = [];
-  const mergeFees = new Map<string, bigint>();
+  const consolidationFees = new Map<string, bigint>();
   for (const sent of mined) {
     const { withdrawals = [], isForgotten = false } = purposes.get(sent.id) ?? {};
     for (const [index, signedFor] of withdrawals.entries()) {
@@ -57,10 +57,10 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
       const withdrawal =
         isEmptying && made?.to === signedFor.to && isFair(sent, index, made.satoshis) ? made : signedFor;
       const id = idOf(withdrawal);
-      const merged = mergeFees.get(id) ?? 0n;
+      const merged = consolidationFees.get(id) ?? 0n;
       const isMerge = sent.outputs.length === 1;
       const worth = withdrawal.satoshis - merged;
-      if (isMerge) mergeFees.set(id, merged + sent.fee);
+      if (isMerge) consolidationFees.set(id, merged + sent.fee);
       else payouts.push(payoutOf(sent, index, id, worth));
       if (isForgotten && (id.startsWith("lost") || returns.some((entry) => entry.id === id)))
         losses.push({ direction: "withdrawal", id, amount: (isMerge ? sent.fee : worth) * WEI });
@@ -69,7 +69,7 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
   const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => ({
     id: String(number),
     to,
-    amount: (satoshis - (mergeFees.get(String(number)) ?? 0n)) * WEI,
+    amount: (satoshis - (consolidationFees.get(String(number)) ?? 0n)) * WEI,
   }));
   const circulating = rollup.balance * WEI;
   // A gift is owed to nobody, even before its credit, so a move may spend it.

@@ -7,11 +7,11 @@ import { Random } from "@coracle/sim";
 import { readTransaction } from "../../../src/bitcoin/block.ts";
 import type { Bitcoin } from "../../../src/bitcoin/client.ts";
 import { BitcoinError } from "../../../src/bitcoin/errors.ts";
-import { decodeTrail, encodeTrail, type Trail } from "../../../src/bitcoin/follow.ts";
+import { type BlockLocator, decodeLocator, encodeLocator } from "../../../src/bitcoin/follow.ts";
 import { Bridge } from "../../../src/bridge/bridge.ts";
+import { decodeJson, encodeJson } from "../../../src/bridge/draft.ts";
 import { bridgeHealth } from "../../../src/bridge/health.ts";
-import { decodeJson, encodeJson } from "../../../src/bridge/ledger.ts";
-import type { Planned } from "../../../src/bridge/plan.ts";
+import type { PlannedTransaction } from "../../../src/bridge/plan.ts";
 import { findTransfers } from "../../../src/bridge/transfers.ts";
 import { ownScript } from "../../../src/bridge/vaults.ts";
 import { fieldsOf, type Wallet } from "../../../src/bridge/wallet.ts";
@@ -120,12 +120,12 @@ class World implements BridgeWorld {
     "deeply forked under an earlier version": (random) => {
       const { records } = this.#rollup;
       this.#fork(whole(random, CONFIRMATIONS, 5 * CONFIRMATIONS));
-      const trail = records.get(recordNames.bridgeTrail);
-      if (!trail) return undefined;
-      const isActive = ({ height, hash }: Trail[number]) => this.#network.chain[height]?.hash === hash;
-      const kept = decodeTrail(trail).filter(isActive) as unknown as Trail;
+      const locator = records.get(recordNames.bridgeLocator);
+      if (!locator) return undefined;
+      const isActive = ({ height, hash }: BlockLocator[number]) => this.#network.chain[height]?.hash === hash;
+      const kept = decodeLocator(locator).filter(isActive) as unknown as BlockLocator;
       records.write(coinsAfterUndoing(records, kept[0].height));
-      if (random.chance(0.7)) records.write([[recordNames.bridgeTrail, encodeTrail(kept)]]);
+      if (random.chance(0.7)) records.write([[recordNames.bridgeLocator, encodeLocator(kept)]]);
       return void this.#elect();
     },
   };
@@ -314,7 +314,7 @@ class World implements BridgeWorld {
       const raw = encode(fieldsOf(planned));
       const { id } = readTransaction(raw);
       if (!this.#purposes.has(id))
-        this.#purposes.set(id, { withdrawals: (planned as Planned).claims ?? [], isForgotten: false });
+        this.#purposes.set(id, { withdrawals: (planned as PlannedTransaction).withdrawals ?? [], isForgotten: false });
       return raw;
     },
   };

@@ -1,7 +1,7 @@
 /** The two kinds of readers that must reach the same verdict: a node that follows blocks, and one that derives them. */
 import type { Block } from "@coracle/evm";
 import { Checker, type CheckSettings } from "../../../src/checks/checker.ts";
-import { BlockHeld } from "../../../src/errors.ts";
+import { BlockRejectedError } from "../../../src/errors.ts";
 import { SealedChain } from "../../../src/node/blocks.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
 import type { Network } from "../../bridge/sim/bitcoin.ts";
@@ -10,8 +10,8 @@ import { bitcoinNode, pause, type Sequencer, scriptOf, sealed } from "./sequence
 
 export type Commitment = Awaited<ReturnType<Sequencer["commitment"]>>;
 
-function heldIn(error: unknown): BlockHeld {
-  if (error instanceof BlockHeld) return error;
+function heldIn(error: unknown): BlockRejectedError {
+  if (error instanceof BlockRejectedError) return error;
   throw error;
 }
 
@@ -40,7 +40,7 @@ export class Reader {
   }
 
   /** Takes the blocks after its head. Resolves with why it has stopped, if it has. */
-  async follow(all: readonly Block[]): Promise<BlockHeld | undefined> {
+  async follow(all: readonly Block[]): Promise<BlockRejectedError | undefined> {
     await this.checker.update();
     const fetch = async (from: bigint) => all.slice(Number(from) - 1, Number(from) + 4).map(sealed);
     for (let attempt = 1; this.height < all.length; attempt++) {
@@ -52,10 +52,10 @@ export class Reader {
         await this.blocks.investigate(heldIn(error), fetch);
       }
     }
-    return this.checker.objection;
+    return this.checker.rejection;
   }
 
-  derive(commitments: readonly Commitment[], allowsOverdue = false): Promise<BlockHeld | undefined> {
+  derive(commitments: readonly Commitment[], allowsOverdue = false): Promise<BlockRejectedError | undefined> {
     const block = async ({ hash }) => commitments.find((each) => each.hash === hash).block;
     const options = { bitcoin: { ...this.node.bitcoin, block }, node: this.rollup.node, checker: this.checker };
     return derive({ ...options, allowsOverdue }, commitments).then(() => undefined, heldIn);

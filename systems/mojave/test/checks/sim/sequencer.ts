@@ -12,7 +12,7 @@ import { dataOf, templateOf } from "../../../src/data/blocks.ts";
 import { PayloadWriter } from "../../../src/data/payload.ts";
 import { forcedScript } from "../../../src/forced/envelope.ts";
 import { planBlock } from "../../../src/forced/inclusion.ts";
-import { afterClaim } from "../../../src/forced/queue.ts";
+import { forcedQueueChanges } from "../../../src/forced/queue.ts";
 import { readForced } from "../../../src/forced/task.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
 import { sealBlock } from "../../../src/leader/seal.ts";
@@ -107,7 +107,7 @@ export class Sequencer {
     const { chain, records } = this.rollup;
     const candidate = this.build(changes);
     chain.add(candidate);
-    records.write([...afterCredits(candidate.block, records), ...afterClaim(candidate.block.header)]);
+    records.write([...afterCredits(candidate.block, records), ...forcedQueueChanges(candidate.block.header)]);
     this.blocks.push(candidate.block);
     return candidate.block;
   }

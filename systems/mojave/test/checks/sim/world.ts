@@ -15,9 +15,9 @@ import {
 } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { parseOutpoint } from "../../../src/bitcoin/block.ts";
-import { endingOf } from "../../../src/bridge/queue.ts";
 import { rollupOf } from "../../../src/bridge/rollup.ts";
 import { withdrawalData } from "../../../src/bridge/withdrawal-data.ts";
+import { outcomeOf } from "../../../src/bridge/withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
 import { firstForced } from "../../../src/forced/queue.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
@@ -157,7 +157,7 @@ class World {
     const { chain, records } = this.#sequencer.rollup;
     const made = this.#sequencer.blocks.flatMap(({ header }) => rollupOf(chain).withdrawalsAt(header.number));
     const returning = (state: string): readonly Credit[] => {
-      const { number, satoshis } = made.findLast(({ number }) => endingOf(records, number)?.state === state);
+      const { number, satoshis } = made.findLast(({ number }) => outcomeOf(records, number)?.state === state);
       return [
         [origins.label, labelOf(number), 0n],
         [origins.returned, USER, satoshis],
@@ -202,8 +202,8 @@ class World {
     for (const each of raw) force(this.#network, each);
     this.#mine(CONFIRMATIONS + DEADLINE - 1);
     await sequencer.work();
-    const { claim } = firstForced(sequencer.rollup.records);
-    const claiming = (position: number) => epochData(1, { height: 0, claim: claim.with(5, position) });
+    const { forcedId } = firstForced(sequencer.rollup.records);
+    const claiming = (position: number) => epochData(1, { height: 0, forcedId: forcedId.with(5, position) });
     await this.#refuse("dropping a valid transaction", { extraData: claiming(0) });
     await this.#refuse("skipping one", { extraData: claiming(1), first: [decodeTransaction(raw[0])] });
     const lower = sequencer.build({ gasLimit: sequencer.rollup.chain.head.gasLimit - 1n }).block;
@@ -220,7 +220,7 @@ class World {
     await this.#refuse("a clock that stands still", backdated());
     await this.#refuse("naming an old height", { extraData: epochData(1, { height: 1 }) });
     await this.#refuse("a claim for another block", {
-      extraData: epochData(1, { height: 0, claim: claim.with(9, claim[9] ^ 1) }),
+      extraData: epochData(1, { height: 0, forcedId: forcedId.with(9, forcedId[9] ^ 1) }),
     });
     ensure(this.#node.checker.status.state === "refused", "the status hides the refusal");
 

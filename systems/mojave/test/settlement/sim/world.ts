@@ -6,8 +6,8 @@
 import { areEqual } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { lastBatch } from "../../../src/batch/batch.ts";
-import { generationOf } from "../../../src/leader/lineage.ts";
-import { adoptNextKey, lineageIn } from "../../../src/leader/rotation.ts";
+import { generationOf } from "../../../src/leader/key-history.ts";
+import { adoptNextKey, keyHistoryIn } from "../../../src/leader/rotation.ts";
 import { rebuild } from "../../../src/rebuild/backup.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
 import { origins } from "../../../src/records/credits.ts";
@@ -15,8 +15,8 @@ import { recordNames } from "../../../src/records/names.ts";
 import { spanOf } from "../../../src/settlement/commitment.ts";
 import { walletOf } from "../../../src/settlement/committer.ts";
 import { CommitmentReader, readCommitments, readPayload, withoutReplaced } from "../../../src/settlement/reader.ts";
-import { Settling } from "../../../src/settlement/settle.ts";
 import { settlementStatus } from "../../../src/settlement/status.ts";
+import { CommitmentSubmitter } from "../../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../../support/bitcoin.ts";
 import { faulty } from "../../support/faulty.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, type TestRollup, WALLET } from "../../support/rollup.ts";
@@ -37,7 +37,7 @@ class World {
   readonly #random: Random;
   rollup: TestRollup;
   rebuilds = 0;
-  #leader: { readonly term: TestTerm; readonly settling: Settling } | undefined;
+  #leader: { readonly term: TestTerm; readonly settling: CommitmentSubmitter } | undefined;
   #crashChance = 0.02;
   /** The operator's keys, oldest first. */
   readonly #keys = [KEY];
@@ -76,7 +76,7 @@ class World {
     const { chain, records } = this.rollup;
     if (settlementStatus(records).settled === 0) return;
     const key = new Uint8Array(32).fill(20 + this.#keys.length);
-    this.#keys.splice(generationOf(lineageIn(records)) + 1, Number.POSITIVE_INFINITY, key);
+    this.#keys.splice(generationOf(keyHistoryIn(records)) + 1, Number.POSITIVE_INFINITY, key);
     records.write([[recordNames.nextKey, key]]);
     await adoptNextKey(testTerm(chain, { key: KEY, records }));
   }
@@ -120,7 +120,12 @@ class World {
     const bitcoin = faulty(this.bitcoin, random, term, chance);
     return {
       term,
-      settling: new Settling(faulty(term, random, term, chance), bitcoin, walletOf(term, "regtest"), OPTIONS),
+      settling: new CommitmentSubmitter(
+        faulty(term, random, term, chance),
+        bitcoin,
+        walletOf(term, "regtest"),
+        OPTIONS,
+      ),
     };
   }
 
@@ -132,7 +137,7 @@ class World {
     if (!last) return;
     const reader = new CommitmentReader(this.bitcoin, ROLLUP);
     await reader.update();
-    const generation = generationOf(reader.lineage);
+    const generation = generationOf(reader.keyHistory);
     // A rotation that is mined after the rebuild would call for another one.
     if (generation < this.#keys.length - 1) this.bitcoin.forget();
     await this.rollup[Symbol.asyncDispose]();
@@ -184,5 +189,5 @@ export async function run(seed: number, rotationChance = 0) {
   await world.rollup[Symbol.asyncDispose]();
   const commitments = await readCommitments(world.bitcoin, ROLLUP);
   const maxParts = Math.max(...commitments.map(({ parts }) => parts.length));
-  return { problem, rebuilds: world.rebuilds, maxParts, rotations: generationOf(commitments.at(-1)?.lineage) };
+  return { problem, rebuilds: world.rebuilds, maxParts, rotations: generationOf(commitments.at(-1)?.keyHistory) };
 }

@@ -17,7 +17,7 @@ export const isEmpty = ({ gasUsed, withdrawalsRoot = EMPTY_ROOT }: Header): bool
 type Blocks = Pick<Chain, "headHash" | "reader">;
 
 /** Goes by the chain and the records alone, so a standby knows when the leader's next block is due. */
-export class Pace {
+export class IdleTracker {
   readonly #chain: Blocks;
   readonly #records: Records;
   /** The number of empty blocks of one epoch that end with this one. */

@@ -1,11 +1,11 @@
 /** Gets the bridge's transactions signed: by the sequencers' key, or by the multisig's signers, who may refuse. */
 import type { Bytes } from "@coracle/evm";
 import { codeOf, messageOf } from "../errors.ts";
-import type { Context } from "./context.ts";
+import type { BridgeContext } from "./context.ts";
 import { heightRead } from "./payout.ts";
-import type { Unsigned } from "./plan.ts";
+import type { UnsignedTransaction } from "./plan.ts";
 import { report } from "./problems.ts";
-import type { Proposal } from "./vaults.ts";
+import type { SigningProposal } from "./vaults.ts";
 
 /** Signers read Bitcoin on their own, and are often a few seconds behind. So the first refusals are no problem. */
 const QUICK_ATTEMPTS = 4;
@@ -13,15 +13,15 @@ const ATTEMPTS_BEFORE_PROBLEM = 8;
 /** After the quick attempts, signers are asked in one of so many rounds, and after each block of Bitcoin. */
 const ROUNDS_PER_ATTEMPT = 8;
 
-export class Signing {
-  readonly #context: Context;
+export class TransactionSigner {
+  readonly #context: BridgeContext;
   readonly #problem: "signers" | "move" | "forward";
   #refusals = 0;
   #rounds = 0;
   #height = 0;
 
   /** Refusals that last are reported as this kind of problem. */
-  constructor(context: Context, problem: "signers" | "move" | "forward") {
+  constructor(context: BridgeContext, problem: "signers" | "move" | "forward") {
     this.#context = context;
     this.#problem = problem;
   }
@@ -33,7 +33,7 @@ export class Signing {
   }
 
   /** Resolves with undefined if too few signers sign. */
-  async sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes | undefined> {
+  async sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes | undefined> {
     const { vaults, wallet, records } = this.#context;
     if (!vaults) return wallet.sign(transaction);
     try {

@@ -1,15 +1,15 @@
 /**
- * Encodes the marker: the withdrawal numbers that a payout, the bridge's Bitcoin transaction, is for. So its meaning
- * survives a restore of older records, and anybody can audit it. Like Lightning's commitments, it uses two fields that
- * it has anyway:
+ * Encodes the payout tag: the withdrawal numbers that a payout, the bridge's Bitcoin transaction, is for. So its
+ * meaning survives a restore of older records, and anybody can audit it. Like Lightning's commitments, it uses two
+ * fields that it has anyway:
  *
  * - The lock time is 500,000,000 plus the first number. That is a time long past, which locks nothing.
  * - The first input's sequence is 2^31 plus a detail. That bit turns off relative locks (BIP 68), and the transaction
- *   stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a merge (a UTXO
- *   consolidation), it is the fingerprint of the withdrawal that pays the fee.
+ *   stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a UTXO
+ *   consolidation, it is the fingerprint of the withdrawal that pays the fee.
  *
- * A move of coins to another vault (bridge address) has the first number `MOVE`, and one output. When the coins leave
- * the sequencers' key, its detail is the first withdrawal that the signers pay.
+ * A move of coins to another vault (bridge address) has the first number `VAULT_MOVE`, and one output. When the coins
+ * leave the sequencers' key, its detail is the first withdrawal that the signers pay.
  *
  * Payments are in the order of their numbers, and the change comes last.
  */
@@ -18,7 +18,7 @@ import type { Bytes } from "@coracle/evm";
 import type { BitcoinTransaction } from "../bitcoin/block.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 
-export interface Marker {
+export interface PayoutTag {
   readonly first: bigint;
   readonly detail: number;
 }
@@ -27,25 +27,25 @@ const FIRST_TIME = 500_000_000;
 const NO_RELATIVE_LOCK = 2 ** 31;
 const DETAILS = 2 ** 30;
 /** No rollup comes near this number of withdrawals. */
-export const MOVE = 499_999_999n;
+export const VAULT_MOVE = 499_999_999n;
 
-export const markerFields = ({ first, detail }: Marker) => ({
+export const tagFields = ({ first, detail }: PayoutTag) => ({
   lockTime: FIRST_TIME + Number(first),
   sequence: NO_RELATIVE_LOCK + detail,
 });
 
 /** Undefined for the payouts of earlier versions. */
-export function markerIn({ lockTime, inputs }: BitcoinTransaction): Marker | undefined {
+export function payoutTagIn({ lockTime, inputs }: BitcoinTransaction): PayoutTag | undefined {
   const detail = (inputs[0]?.sequence ?? 0) - NO_RELATIVE_LOCK;
   if (lockTime < FIRST_TIME || detail < 0 || detail >= DETAILS) return undefined;
   return { first: BigInt(lockTime - FIRST_TIME), detail };
 }
 
 /** Where a transaction that spends the bridge's coins moves them. Undefined if it is no move. */
-export function moveIn(transaction: BitcoinTransaction): { script: Bytes; firstWithdrawal: bigint } | undefined {
-  const [marker, [output, ...others]] = [markerIn(transaction), transaction.outputs];
-  if (marker?.first !== MOVE || !output || others.length > 0) return undefined;
-  return { script: Uint8Array.from(output.script), firstWithdrawal: BigInt(marker.detail) };
+export function vaultMoveIn(transaction: BitcoinTransaction): { script: Bytes; firstWithdrawal: bigint } | undefined {
+  const [tag, [output, ...others]] = [payoutTagIn(transaction), transaction.outputs];
+  if (tag?.first !== VAULT_MOVE || !output || others.length > 0) return undefined;
+  return { script: Uint8Array.from(output.script), firstWithdrawal: BigInt(tag.detail) };
 }
 
 /** Tells a withdrawal from another that has got its number after a restore. */

@@ -5,21 +5,28 @@
 import type { Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
-import { generationOf } from "../leader/lineage.ts";
-import { lineageIn } from "../leader/rotation.ts";
+import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
+import { generationOf } from "../leader/key-history.ts";
+import { keyHistoryIn } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames } from "../records/names.ts";
+import { decodePair, encodePair, scriptIn } from "./commit-reveal.ts";
 import { commitmentOf } from "./commitment.ts";
-import { type Decision, decide, isCommitted, type Refusal, type Signing } from "./decide.ts";
-import { decodeLedger, encodeLedger, follow, heightOf, type Ledger, type Own } from "./ledger.ts";
-import { type End, type Line, lineOf, namesAfter, type Post, type Recorded } from "./line.ts";
-import { decodePair, encodePair, scriptIn } from "./pair.ts";
-import { Planner } from "./plan.ts";
+import { type Decision, decide, isCommitted, type Refusal, type SignDecision } from "./decide.ts";
+import { type CommitterLedger, decodeLedger, encodeLedger, follow, heightOf, type LedgerContext } from "./ledger.ts";
+import {
+  type ChainEnd,
+  type Inscription,
+  namesAfter,
+  type PendingChain,
+  pendingChainOf,
+  type SignedInscription,
+} from "./pending-chain.ts";
+import { CommitmentPlanner } from "./plan.ts";
 import { NO_PROGRESS } from "./progress.ts";
 import { findWallet, type Wallet } from "./sign.ts";
 
-export interface SettleOptions {
+export interface SubmitterOptions {
   readonly confirmations: number;
   readonly maxFeeRate: number;
   readonly fromHeight: number | undefined;
@@ -34,8 +41,11 @@ const LOST_BLOCKS = 100;
 const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
-/** The records of posts have the blocks' data a second time, so they go at this depth. They can be signed again. */
-const POST_KEPT_BLOCKS = 100;
+/**
+ * The records of spans' reveals have the blocks' data a second time, so they go at this depth. They can be signed
+ * again.
+ */
+const SPAN_REVEAL_KEPT_BLOCKS = 100;
 
 const FORMER_ROLLUP =
   "Bitcoin has the blocks of an earlier rollup with this key, which a commitment of this one would replace. " +
@@ -45,14 +55,14 @@ const OTHER_KEY =
   "The committer's coins are with a key that this rollup lacks. If the key was rotated after the backup that was " +
   "restored, see mojave-sequencer rebuild --help.";
 
-export class Settling {
+export class CommitmentSubmitter {
   readonly #term: Term;
   readonly #bitcoin: Bitcoin;
   readonly #wallet: Wallet;
-  readonly #options: SettleOptions;
-  readonly #planner: Planner;
-  readonly #own: Own;
-  #ledger: Ledger | undefined;
+  readonly #options: SubmitterOptions;
+  readonly #planner: CommitmentPlanner;
+  readonly #own: LedgerContext;
+  #ledger: CommitterLedger | undefined;
   /**
    * The first unconfirmed transaction, and Bitcoin's height when it became the first or when its fee was last raised.
    */
@@ -63,36 +73,36 @@ export class Settling {
   /** The ids of transactions that Bitcoin has accepted since its last block. */
   readonly #accepted = new Set<string>();
   /** Decoded records, since decoding one takes a millisecond or more. */
-  readonly #decoded = new Map<string, { readonly bytes: Bytes; readonly recorded: Recorded | undefined }>();
+  readonly #decoded = new Map<string, { readonly bytes: Bytes; readonly recorded: SignedInscription | undefined }>();
 
-  constructor(term: Term, bitcoin: Bitcoin, wallet: Wallet, options: SettleOptions) {
+  constructor(term: Term, bitcoin: Bitcoin, wallet: Wallet, options: SubmitterOptions) {
     this.#term = term;
     this.#bitcoin = bitcoin;
     this.#wallet = wallet;
     this.#options = options;
-    this.#planner = new Planner(term, wallet, options.maxPartBytes);
+    this.#planner = new CommitmentPlanner(term, wallet, options.maxPartBytes);
     const wallets = [...(wallet.former ?? []), wallet].map((each) => each?.script);
     this.#own = { wallets, hasBatch: (batch) => hasBatch(term.records, batch) };
   }
 
   /** Whether its wallet is that of the sequencers' newest key. Otherwise it signs nothing more. */
   get isCurrent(): boolean {
-    return generationOf(lineageIn(this.#term.records)) === (this.#wallet.former?.length ?? 0);
+    return generationOf(keyHistoryIn(this.#term.records)) === (this.#wallet.former?.length ?? 0);
   }
 
   /** Does everything that is possible now. Resolves with the problem that prevents more, if there is one. */
   async round(): Promise<string | undefined> {
     const ledger = await this.#follow();
     if (this.#isFormerRollup(ledger)) return FORMER_ROLLUP;
-    if (!findWallet(this.#wallet, ledger.links.at(-1)?.generation)) return OTHER_KEY;
+    if (!findWallet(this.#wallet, ledger.minedTransactions.at(-1)?.generation)) return OTHER_KEY;
     for (let count = 0; count < MAX_DECISIONS; count++) {
-      const line = lineOf(ledger, this.#recordedAfter, this.#wallet);
-      const refused = await this.#send(line);
+      const pending = pendingChainOf(ledger, this.#recordedAfter, this.#wallet);
+      const refused = await this.#send(pending);
       // The node may have forgotten the transaction that this one spends, so send all again in the next round.
       if (refused) this.#accepted.clear();
       // If a new block has come, it may contain what was just sent. Look again first.
-      if (refused && (await this.#bitcoin.tip()).hash !== ledger.trail[0].hash) return undefined;
-      const decision = await this.#decide(ledger, line, refused);
+      if (refused && (await this.#bitcoin.tip()).hash !== ledger.locator[0].hash) return undefined;
+      const decision = await this.#decide(ledger, pending, refused);
       if (!decision) return undefined;
       if ("problem" in decision) return decision.problem;
       await this.#record(decision);
@@ -101,11 +111,11 @@ export class Settling {
   }
 
   /** The first ledger is recorded only once it has reached Bitcoin's tip, and has shown no earlier rollup. */
-  async #follow(): Promise<Ledger> {
+  async #follow(): Promise<CommitterLedger> {
     const isFirst = !this.#term.records.get(recordNames.settlement);
     let ledger = this.#ledger ?? (await this.#recordedLedger());
     for (;;) {
-      const step = await nextBlocks(this.#bitcoin, ledger.trail);
+      const step = await nextBlocks(this.#bitcoin, ledger.locator);
       if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
       if (step.undoneAbove !== undefined)
         this.#term.logger.warn("Bitcoin was reorganised", { from: step.undoneAbove + 1, was: heightOf(ledger) });
@@ -122,23 +132,25 @@ export class Settling {
   }
 
   /** Sequencers that have lost all their disks begin a new rollup by themselves, with the key from their Secret. */
-  #isFormerRollup({ links }: Ledger): boolean {
-    const last = links.at(-1);
+  #isFormerRollup({ minedTransactions }: CommitterLedger): boolean {
+    const last = minedTransactions.at(-1);
     return last?.hasData === true && last.batch === 0n && !this.#term.records.get(recordNames.settlement);
   }
 
-  async #recordedLedger(): Promise<Ledger> {
+  async #recordedLedger(): Promise<CommitterLedger> {
     const { confirmations } = this.#options;
     const recorded = this.#term.records.get(recordNames.settlement);
     if (recorded) return { ...decodeLedger(recorded), confirmations };
     const { chain, height } = await this.#bitcoin.tip();
     const from = this.#options.fromHeight ?? height - FIRST_SCAN_BLOCKS;
-    return { chain, confirmations, trail: await startTrail(this.#bitcoin, from), coins: [], links: [] };
+    return { chain, confirmations, locator: await startLocator(this.#bitcoin, from), coins: [], minedTransactions: [] };
   }
 
-  #recordLedger(ledger: Ledger): Promise<void> {
+  #recordLedger(ledger: CommitterLedger): Promise<void> {
     const { records, record } = this.#term;
-    const deep = ledger.links.findLast(({ height }) => heightOf(ledger) - height >= POST_KEPT_BLOCKS)?.posts ?? 0;
+    const deep =
+      ledger.minedTransactions.findLast(({ height }) => heightOf(ledger) - height >= SPAN_REVEAL_KEPT_BLOCKS)
+        ?.spanReveals ?? 0;
     const old: string[] = [];
     for (const [name] of deep > 0 ? records.list("post/") : []) {
       if (numberOf(name) > deep) break;
@@ -148,7 +160,7 @@ export class Settling {
   }
 
   /** Sends the transactions in order until one is refused. Those that Bitcoin already has may be sent again. */
-  async #send({ entries }: Line): Promise<Refusal | undefined> {
+  async #send({ entries }: PendingChain): Promise<Refusal | undefined> {
     for (const entry of entries)
       for (const transaction of entry.waiting) {
         if (this.#accepted.has(transaction.id)) continue;
@@ -159,18 +171,18 @@ export class Settling {
     return undefined;
   }
 
-  async #decide(ledger: Ledger, line: Line, refused: Refusal | undefined): Promise<Decision> {
+  async #decide(ledger: CommitterLedger, pending: PendingChain, refused: Refusal | undefined): Promise<Decision> {
     const { maxFeeRate } = this.#options;
     const height = heightOf(ledger);
-    const first = line.entries[0]?.waiting[0]?.id ?? "";
+    const first = pending.entries[0]?.waiting[0]?.id ?? "";
     if (this.#first.id !== first) this.#first = { id: first, height };
     const isStuck = height - this.#first.height >= SOON_BLOCKS;
-    const next = refused || line.hasMore ? undefined : await this.#next(line);
+    const next = refused || pending.hasMore ? undefined : await this.#next(pending);
     if (!this.isCurrent || (!refused && !isStuck && !next)) return undefined;
     const decision = decide({
-      ...{ ledger, line, refused, isStuck, next, maxFeeRate, wallet: this.#wallet },
+      ...{ ledger, pending, refused, isStuck, next, maxFeeRate, wallet: this.#wallet },
       feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
-      earlier: this.#recordedAfter(line.end)[0]?.pair,
+      earlier: this.#recordedAfter(pending.end)[0]?.pair,
       isFundingLost:
         this.#isChainNew || (this.#unavailableSince !== undefined && height - this.#unavailableSince >= LOST_BLOCKS),
     });
@@ -181,31 +193,33 @@ export class Settling {
   }
 
   /** If Bitcoin has a commit without its reveal, that reveal comes first, provided that its script is known. */
-  async #next({ end, entries }: Line): Promise<Post | undefined> {
-    const known = end?.commits ? [...this.#recordedAfter(end).map(({ post }) => post), this.#planner.single(end)] : [];
-    const committed = known.find((post) => post && isCommitted(post, end, this.#wallet));
+  async #next({ end, entries }: PendingChain): Promise<Inscription | undefined> {
+    const known = end?.commits
+      ? [...this.#recordedAfter(end).map(({ inscription }) => inscription), this.#planner.single(end)]
+      : [];
+    const committed = known.find((inscription) => inscription && isCommitted(inscription, end, this.#wallet));
     return committed ?? this.#planner.next(end ?? NO_PROGRESS, entries.length > 0);
   }
 
-  async #record({ post, pair, from }: Signing): Promise<void> {
+  async #record({ inscription, pair, from }: SignDecision): Promise<void> {
     const { single, span } = namesAfter(from);
-    const [name, other] = post.isSpan ? [span, single] : [single, span];
+    const [name, other] = inscription.isSpan ? [span, single] : [single, span];
     await this.#term.record([
       [name, encodePair(pair)],
       [other, undefined],
     ]);
-    const part = post.commitment.span?.part;
+    const part = inscription.commitment.span?.part;
     this.#term.logger.info("commitment signed", {
-      batch: String(post.commitment.batch.number),
+      batch: String(inscription.commitment.batch.number),
       transaction: pair.reveal.id,
       ...(part && { part: `${part.index + 1} of ${part.count}`, bytes: part.data.length }),
     });
   }
 
-  readonly #recordedAfter = (end: End | undefined): readonly Recorded[] =>
+  readonly #recordedAfter = (end: ChainEnd | undefined): readonly SignedInscription[] =>
     Object.values(namesAfter(end)).flatMap((name) => this.#recorded(name) ?? []);
 
-  #recorded(name: string): Recorded | undefined {
+  #recorded(name: string): SignedInscription | undefined {
     const bytes = this.#term.records.get(name);
     if (!bytes) return undefined;
     const known = this.#decoded.get(name);
@@ -213,7 +227,7 @@ export class Settling {
     const pair = decodePair(bytes);
     const script = scriptIn(pair);
     const commitment = commitmentOf(script);
-    const recorded = commitment && { pair, post: { commitment, script, isSpan: commitment.span !== undefined } };
+    const recorded = commitment && { pair, inscription: { commitment, script, isSpan: commitment.span !== undefined } };
     if (this.#decoded.size >= MAX_DECISIONS) this.#decoded.clear();
     this.#decoded.set(name, { bytes, recorded });
     return recorded;

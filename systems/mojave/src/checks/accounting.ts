@@ -11,7 +11,7 @@
  * All amounts are in gwei.
  */
 import { type Address, EMPTY, fromHex, fromInteger, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
-import { type Draft, decodeJson, PRESENT } from "../bridge/ledger.ts";
+import { type Draft, decodeJson, PRESENT } from "../bridge/draft.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import type { RecordChange, RecordStore, Records } from "../records/records.ts";
 
@@ -31,7 +31,7 @@ export const names = {
   withdrawn: (script: string) => `withdrawn/${script}`,
   returned: (script: string) => `returned/${script}`,
   /** These come from Bitcoin (`checks/bitcoin.ts`). */
-  trail: "trail",
+  locator: "trail",
   script: "script",
   coin: (outpoint: string) => `coin/${outpoint}`,
   deposited: (kind: string) => `deposited/${kind}`,
@@ -39,7 +39,7 @@ export const names = {
   payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
   undo: (height: number) => `undo/${padded(height)}`,
   /** A kind or a script whose two sides may not agree. */
-  doubtful: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
+  recheck: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
 } as const;
 
 export interface Payment {
@@ -51,10 +51,10 @@ export interface Payment {
 
 export const PREFIX = "check/";
 
-export type Store = Pick<RecordStore, "get" | "list" | "write">;
+export type CheckerStore = Pick<RecordStore, "get" | "list" | "write">;
 
 /** The part of a store that belongs to the checker. */
-export const booksIn = (store: Store): Store => ({
+export const checkerStoreIn = (store: CheckerStore): CheckerStore => ({
   get: (name) => store.get(PREFIX + name),
   *list(prefix, options = {}) {
     const within = { ...options, ...(options.after !== undefined && { after: PREFIX + options.after }) };
@@ -71,16 +71,16 @@ export const addTo = (draft: Draft, name: string, gwei: bigint): void =>
   draft.set(name, fromInteger(amountIn(draft, name) + gwei));
 
 /** Marks what these changes of Bitcoin's side may have put in doubt. */
-export const doubtsAbout = (records: Records, changes: readonly RecordChange[]): readonly RecordChange[] =>
+export const rechecksAfter = (records: Records, changes: readonly RecordChange[]): readonly RecordChange[] =>
   changes.flatMap(([name]): readonly RecordChange[] => {
     const [table, key = "", rest] = name.split("/");
     if (table === "deposited" && records.get(names.credited(`${key}/${rest}`)))
-      return [[names.doubtful("kind", `${key}/${rest}`), PRESENT]];
-    return table === "payment" && records.get(names.returned(key)) ? [[names.doubtful("script", key), PRESENT]] : [];
+      return [[names.recheck("kind", `${key}/${rest}`), PRESENT]];
+    return table === "payment" && records.get(names.returned(key)) ? [[names.recheck("script", key), PRESENT]] : [];
   });
 
 /** The numbers of the withdrawals whose payments count. The rollup may not have reached the others yet. */
-export interface Numbers {
+export interface WithdrawalRange {
   readonly first: bigint;
   readonly end: bigint;
 }
@@ -94,7 +94,7 @@ export interface Deficit {
 const satoshisOf = (gwei: bigint): string => `${Number(gwei) / Number(GWEI_PER_SATOSHI)} satoshis`;
 
 /** What the rollup has paid out and Bitcoin does not back. Removes the doubts that have no cause. */
-export function deficitOf(draft: Draft, numbers: Numbers): Deficit | undefined {
+export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | undefined {
   const baseless = amountIn(draft, names.baseless);
   const causes = [{ gwei: baseless, example: `${satoshisOf(baseless)} come from no deposit and no withdrawal` }];
   for (const [name] of [...draft.list("doubtful/")]) {
@@ -114,7 +114,7 @@ function undeposited(records: Records, to: string, kind: string): Deficit | unde
   return { gwei, example: `${satoshisOf(gwei)} for ${toChecksumAddress(fromHex(to))} have no deposit` };
 }
 
-function overpaid(records: Records, script: string, { first, end }: Numbers): Deficit | undefined {
+function overpaid(records: Records, script: string, { first, end }: WithdrawalRange): Deficit | undefined {
   const returned = amountIn(records, names.returned(script));
   const excessOf = (payments: readonly Payment[]) =>
     payments.reduce((sum, { gwei }) => sum + BigInt(gwei), returned) - amountIn(records, names.withdrawn(script));

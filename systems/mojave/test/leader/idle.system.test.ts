@@ -1,6 +1,6 @@
 import { fromInteger } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
-import { IDLE_AFTER_BLOCKS, Pace } from "../../src/leader/pace.ts";
+import { IDLE_AFTER_BLOCKS, IdleTracker } from "../../src/leader/idle.ts";
 import { createPolicyTask } from "../../src/leader/policy.ts";
 import { origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
@@ -13,18 +13,18 @@ describe("an idle rollup", () => {
   it("is one whose leader has made 300 empty blocks in a row", async () => {
     await using rollup = await openRollup();
     const { chain, records } = rollup;
-    const pace = new Pace(chain, records);
+    const idleTracker = new IdleTracker(chain, records);
     rollup.mine({ count: IDLE_AFTER_BLOCKS - 1 });
-    expect(pace.idleMs(1)).toBe(0);
+    expect(idleTracker.idleMs(1)).toBe(0);
     rollup.mine();
-    expect([pace.idleMs(1), new Pace(chain, records).idleMs(1)]).toEqual([15_000, 15_000]);
-    expect(pace.idleMs(2)).toBe(0);
+    expect([idleTracker.idleMs(1), new IdleTracker(chain, records).idleMs(1)]).toEqual([15_000, 15_000]);
+    expect(idleTracker.idleMs(2)).toBe(0);
     // A rollup of the first version goes on as before.
     records.write([[recordNames.policy, undefined]]);
-    expect([pace.isIdle(1), pace.idleMs(1)]).toEqual([true, 0]);
+    expect([idleTracker.isIdle(1), idleTracker.idleMs(1)]).toEqual([true, 0]);
     rollup.send();
     rollup.mine({ count: 2 });
-    expect(pace.isIdle(1)).toBe(false);
+    expect(idleTracker.isIdle(1)).toBe(false);
   });
 
   it("produces a block at once for a transaction, a deposit's credit or an operator, and otherwise none", async () => {
@@ -32,15 +32,15 @@ describe("an idle rollup", () => {
     const { chain, node, records } = rollup;
     const own = testTerm(chain, { key: KEY, records });
     let onWait = () => {};
-    const news = (ms: number) => {
+    const nextChange = (ms: number) => {
       if (ms > 1000) queueMicrotask(onWait);
-      return own.news(ms);
+      return own.nextChange(ms);
     };
-    const term = { ...own, news };
+    const term = { ...own, nextChange };
     const waits = () => new Promise<void>((resolve) => (onWait = resolve));
     const sequencer = { node, addBlock: async () => rollup.mine() };
     const begun = waits();
-    const running = createBlockProducer({ sequencer, blockMs: 1, pace: { idleMs: () => 3_600_000 } }).run(term);
+    const running = createBlockProducer({ sequencer, blockMs: 1, idleTracker: { idleMs: () => 3_600_000 } }).run(term);
     await begun;
     for (const [height, need] of [
       () => {},

@@ -8,10 +8,10 @@ import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { accountIn, receivedIn } from "./deposits.ts";
-import { type Draft, decodeJson, encodeJson, type Pause, walk } from "./ledger.ts";
-import type { LateDeposit } from "./moves.ts";
+import { type Draft, decodeJson, encodeJson, type Pause, walk } from "./draft.ts";
+import type { LateDeposit } from "./vault-moves.ts";
 
-export interface StoredLate {
+export interface StoredLateDeposit {
   readonly satoshis: string;
   readonly script: string;
   readonly to: string;
@@ -31,29 +31,37 @@ export function lateDepositsIn(transaction: BitcoinTransaction, earlier: readonl
 }
 
 /** Takes a confirmed transaction that spends none of the bridge's coins. */
-export function takeLate(draft: Draft, transaction: BitcoinTransaction, earlier: readonly Bytes[], height: number) {
+export function applyLateDeposits(
+  draft: Draft,
+  transaction: BitcoinTransaction,
+  earlier: readonly Bytes[],
+  height: number,
+) {
   for (const name of transaction.inputs.map((input) => LATE + outpointOf(input))) {
     const found = draft.get(name);
     if (found)
-      draft.set(name, encodeJson({ ...decodeJson<StoredLate>(found), spentBy: transaction.id, spentAt: height }));
+      draft.set(
+        name,
+        encodeJson({ ...decodeJson<StoredLateDeposit>(found), spentBy: transaction.id, spentAt: height }),
+      );
   }
   for (const { outpoint, satoshis, script, to } of lateDepositsIn(transaction, earlier, height))
     draft.set(LATE + outpoint, encodeJson({ satoshis, script: toHex(script), to: toHex(to), height }));
 }
 
-export const undoLate = (draft: Draft, height: number, pause: Pause): Promise<void> =>
+export const undoLateDeposits = (draft: Draft, height: number, pause: Pause): Promise<void> =>
   walk({ records: draft, pause }, LATE, (name, value) => {
-    const late = decodeJson<StoredLate>(value);
+    const late = decodeJson<StoredLateDeposit>(value);
     if (late.height > height) draft.delete(name);
     else if ((late.spentAt ?? 0) > height)
       draft.set(name, encodeJson({ ...late, spentBy: undefined, spentAt: undefined }));
   });
 
 /** Those that are not forwarded yet, largest first. */
-export async function waitingLate(records: Records, pause: Pause): Promise<readonly LateDeposit[]> {
+export async function pendingLateDeposits(records: Records, pause: Pause): Promise<readonly LateDeposit[]> {
   const waiting: LateDeposit[] = [];
   await walk({ records, pause }, LATE, (name, value) => {
-    const { satoshis, script, to, height, spentBy } = decodeJson<StoredLate>(value);
+    const { satoshis, script, to, height, spentBy } = decodeJson<StoredLateDeposit>(value);
     const outpoint = name.slice(LATE.length);
     if (!spentBy)
       waiting.push({ outpoint, satoshis: BigInt(satoshis), script: fromHex(script), to: fromHex(to), height });
@@ -62,7 +70,7 @@ export async function waitingLate(records: Records, pause: Pause): Promise<reado
 }
 
 /** The first late payment of this transaction. */
-export function lateDeposit(records: Records, id: string): StoredLate | undefined {
+export function lateDeposit(records: Records, id: string): StoredLateDeposit | undefined {
   for (const [, value] of records.list(`${LATE}${id}:`, { limit: 1 })) return decodeJson(value);
   return undefined;
 }

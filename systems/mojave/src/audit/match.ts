@@ -2,19 +2,19 @@
 import type { Books, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
-import { fingerprintOf } from "../bridge/marker.ts";
 import { scriptOf } from "../bridge/payout.ts";
+import { fingerprintOf } from "../bridge/payout-tag.ts";
 import { origins, WEI_PER_SATOSHI } from "../records/credits.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
-import type { Credited, RollupSide } from "./rollup.ts";
+import type { CreditEntry, RollupSide } from "./rollup.ts";
 
 /** `chain` is the name of Bitcoin's chain. */
 export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): Books {
   const network = networkOf(chain);
   const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => {
     const script = scriptOf(to, network);
-    // The bridge no longer owes what it has spent on merging coins for this withdrawal.
-    const merged = bitcoin.mergeFees.get(`${number} ${fingerprintOf({ satoshis, to })}`) ?? 0n;
+    // The bridge no longer owes what it has spent on consolidating coins for this withdrawal.
+    const merged = bitcoin.consolidationFees.get(`${number} ${fingerprintOf({ satoshis, to })}`) ?? 0n;
     return { id: String(number), to: script ? toHex(script) : to, amount: (satoshis - merged) * WEI_PER_SATOSHI };
   });
   const { returns, prunedReturns } = returnsOf(rollup);
@@ -35,7 +35,11 @@ export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string)
 }
 
 /** A credit that belongs to no transfer gets an id that no transfer has. */
-const entryOf = ({ index, to, wei }: Credited, id = `(credit ${index} for ${to})`): Entry => ({ id, to, amount: wei });
+const entryOf = ({ index, to, wei }: CreditEntry, id = `(credit ${index} for ${to})`): Entry => ({
+  id,
+  to,
+  amount: wei,
+});
 
 /** Each pruned withdrawal may have one return, which is only counted. */
 function returnsOf({ credits, withdrawals, prunedWithdrawals }: RollupSide) {

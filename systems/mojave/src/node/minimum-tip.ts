@@ -1,4 +1,4 @@
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import type { Source } from "./sources.ts";
 
 const POLL_MS = 2_000;

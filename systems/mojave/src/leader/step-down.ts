@@ -1,21 +1,21 @@
 /** The leader's task that watches its own health, and hands over to another sequencer if it can't do its work. */
-import { pause } from "@coracle/base";
+import { pause } from "@coracle/base/async";
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";
 import { BlockTimer } from "./block-timer.ts";
-import { decodeGivenUp, encodeGivenUp, judge, type LeaderHealth, noteAfter } from "./fitness.ts";
-import type { Pace } from "./pace.ts";
+import { decodeStepDowns, encodeStepDowns, judge, type LeaderHealth, withStepDown } from "./health.ts";
+import type { IdleTracker } from "./idle.ts";
 import type { Failure } from "./supervisor.ts";
 import type { LeaderTask, Term } from "./task.ts";
 
-export interface YieldingOptions {
+export interface StepDownOptions {
   readonly id: string;
   readonly log: Pick<ReplicatedLog, "status" | "switchover" | "refusal">;
   readonly election: Pick<Election, "stepDown">;
   readonly failures: () => readonly Failure[];
   readonly blockMs: number;
-  readonly pace: Pick<Pace, "idleMs">;
+  readonly idleTracker: Pick<IdleTracker, "idleMs">;
   /** The time between two checks. Default: 1 s. */
   readonly pollMs?: number;
   /** The monotonic clock, in milliseconds. */
@@ -33,7 +33,7 @@ export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "r
     )
     .map(({ id }) => id);
 
-export function createYielding(options: YieldingOptions): LeaderTask {
+export function createStepDownTask(options: StepDownOptions): LeaderTask {
   const { pollMs = 1_000, now = () => performance.now() } = options;
   return {
     name: "fitness",
@@ -43,10 +43,10 @@ export function createYielding(options: YieldingOptions): LeaderTask {
       let lastReason: string | undefined;
       try {
         for (; !term.signal.aborted; await pause(pollMs, term.signal)) {
-          const health = healthOf(options, term, blockTimer.sinceMs - options.pace.idleMs(term.epoch));
+          const health = healthOf(options, term, blockTimer.sinceMs - options.idleTracker.idleMs(term.epoch));
           const verdict = judge(health);
           if (verdict.isFit) lastReason = undefined;
-          else if (verdict.to !== undefined) await giveUp(options, term, health, verdict.reason, verdict.to);
+          else if (verdict.to !== undefined) await stepDown(options, term, health, verdict.reason, verdict.to);
           else if (lastReason === undefined) {
             lastReason = verdict.reason;
             term.logger.error("this leader can't do its work, and neither could another", {
@@ -64,9 +64,9 @@ export function createYielding(options: YieldingOptions): LeaderTask {
 
 const lineOf = ({ epoch, chain }: Term) => ({ epoch, height: String(chain.head.number) });
 
-function healthOf({ id, log, failures, blockMs }: YieldingOptions, term: Term, sinceBlockMs: number): LeaderHealth {
+function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: Term, sinceBlockMs: number): LeaderHealth {
   const failing = failures().find(({ isVital }) => isVital);
-  const givenUp = term.records.get(recordNames.givenUp);
+  const stepDowns = term.records.get(recordNames.stepDowns);
   const isBlocked = log.refusal()?.code === "blocked";
   return {
     id,
@@ -76,12 +76,12 @@ function healthOf({ id, log, failures, blockMs }: YieldingOptions, term: Term, s
     failing: failing && { reason: `${failing.task}: ${failing.reason}`, forMs: performance.now() - failing.since },
     excuse: term.records.get(recordNames.pause) ? "paused" : isBlocked ? "too few are in sync" : undefined,
     successors: successorsOf(log.status()),
-    givenUp: givenUp && decodeGivenUp(givenUp),
+    stepDowns: stepDowns && decodeStepDowns(stepDowns),
   };
 }
 
-async function giveUp(
-  { log, election }: YieldingOptions,
+async function stepDown(
+  { log, election }: StepDownOptions,
   term: Term,
   health: LeaderHealth,
   reason: string,
@@ -89,7 +89,7 @@ async function giveUp(
 ): Promise<void> {
   term.logger.error("this leader can't do its work and hands over to another", { ...lineOf(term), reason, to });
   const orderly = term
-    .record([[recordNames.givenUp, encodeGivenUp(noteAfter(health))]])
+    .record([[recordNames.stepDowns, encodeStepDowns(withStepDown(health))]])
     .then(() => log.switchover(to))
     .catch((error: unknown) => term.logger.warn("the hand-over failed", { reason: String(error) }));
   await Promise.race([orderly, pause(ORDERLY_MS, term.signal)]);

@@ -36,10 +36,10 @@ export const partitionNodes: FaultStep = lasting(({ context, watch }) => {
   );
 });
 
-type Injected = Parameters<typeof injectedSpec>[0];
+type InjectedFault = Parameters<typeof injectedSpec>[0];
 
 /** Faults that the embedded cluster injects, by their names in `packages/drill`. */
-export const ofLeader = (name: Injected, isLong = false): FaultStep =>
+export const ofLeader = (name: InjectedFault, isLong = false): FaultStep =>
   lasting(
     ({ context, leader }) =>
       injectFault(
@@ -52,7 +52,7 @@ export const ofLeader = (name: Injected, isLong = false): FaultStep =>
   );
 
 /** Makes the API server fail for all sequencers, for longer than the Lease lasts. */
-export const ofApi = (name: Injected): FaultStep =>
+export const ofApi = (name: InjectedFault): FaultStep =>
   lasting(({ context }) => {
     const target = { namespace: context.namespace, selector: "app=mojave-sequencer" };
     return injectFault(context, name, { ...injectedSpec(name), ...target }, context.holdMs);

@@ -8,40 +8,40 @@ import { areEqual, type Bytes } from "@coracle/evm";
 import { WEI_PER_SATOSHI } from "../records/credits.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import type { Context } from "./context.ts";
-import { waitingLate } from "./late.ts";
-import { totalsIn } from "./ledger.ts";
-import { type Move, planForward, planMove } from "./moves.ts";
+import type { BridgeContext } from "./context.ts";
+import { legacyCursorIn, nextIndexed } from "./cursors.ts";
+import { totalsIn } from "./draft.ts";
+import { pendingLateDeposits } from "./late-deposits.ts";
 import { heightRead } from "./payout.ts";
 import { report } from "./problems.ts";
-import { nextIn, nextIndexed } from "./progress.ts";
 import { isRescanning } from "./rescan.ts";
-import { Signing } from "./signing.ts";
-import { type LineOrder, laterScripts, ownScript, type Vault, type Vaults, vaultWith } from "./vaults.ts";
+import { TransactionSigner } from "./transaction-signer.ts";
+import { planForward, planVaultMove, type VaultMove } from "./vault-moves.ts";
+import { laterScripts, ownScript, type Vault, type VaultCoinOrder, type Vaults, vaultWith } from "./vaults.ts";
 
 /** For each block of Bitcoin. */
 const MAX_FORWARDS = 8;
 /** Coins that are split between two vaults stop payouts. So the first move waits for enough to pay rising fees too. */
 const FEE_MARGIN = 2n;
 
-export interface SignedMove extends Move {
+export interface SignedVaultMove extends VaultMove {
   readonly transaction: Bytes;
 }
 
-export class Mover {
-  readonly #context: Context;
+export class VaultMover {
+  readonly #context: BridgeContext;
   readonly #vaults: Vaults["list"];
-  readonly #moves: Signing;
-  readonly #forwards: Signing;
+  readonly #moves: TransactionSigner;
+  readonly #forwards: TransactionSigner;
   /** The heights of Bitcoin at which nothing more was to be done. */
   #movedAt: number | undefined;
   #forwardedAt: number | undefined;
 
-  constructor(context: Context, vaults: Vaults["list"]) {
+  constructor(context: BridgeContext, vaults: Vaults["list"]) {
     this.#context = context;
     this.#vaults = vaults;
-    this.#moves = new Signing(context, "move");
-    this.#forwards = new Signing(context, "forward");
+    this.#moves = new TransactionSigner(context, "move");
+    this.#forwards = new TransactionSigner(context, "forward");
   }
 
   /** Whether a move may be needed. It is cheap to ask. */
@@ -50,7 +50,7 @@ export class Mover {
   }
 
   /** The next move, if one is needed and can be made. The caller records and sends it. */
-  async next(order: LineOrder, feeRate: number): Promise<SignedMove | undefined> {
+  async next(order: VaultCoinOrder, feeRate: number): Promise<SignedVaultMove | undefined> {
     const move = await this.#plan(order, feeRate);
     if (typeof move === "object") {
       const transaction = await this.#moves.sign(move, { kind: "move", numbers: [], feeRate });
@@ -66,14 +66,14 @@ export class Mover {
   }
 
   /** Resolves with what the move waits for, if it can't be made. */
-  async #plan(order: LineOrder, feeRate: number): Promise<Move | string | undefined> {
+  async #plan(order: VaultCoinOrder, feeRate: number): Promise<VaultMove | string | undefined> {
     const { records, wallet, maxInputs } = this.#context;
     const own = ownScript(records, wallet.script);
     const isFirst = !areEqual(own, this.#target.script);
     if (!isFirst && order.left.length === 0) return undefined;
     const firstWithdrawal = vaultWith(this.#vaults, own)?.quorum ? 0n : firstUntouched(records);
     if (firstWithdrawal === undefined) return "the withdrawals that the sequencers' key has begun to pay have ended";
-    const move = planMove({ ...order, vaults: this.#vaults, own, feeRate, maxInputs, firstWithdrawal });
+    const move = planVaultMove({ ...order, vaults: this.#vaults, own, feeRate, maxInputs, firstWithdrawal });
     const gift = "a deposit for the address of the withdrawal contract";
     if (!move) return `${gift} pays for that`;
     const { held, owed } = totalsIn(records);
@@ -89,7 +89,7 @@ export class Mover {
     const { records, wallet, bitcoin, pause } = this.#context;
     const height = heightRead(records);
     if (this.#forwardedAt === height || laterScripts(records).length === 0 || !this.#forwards.isDue()) return;
-    const waiting = (await waitingLate(records, pause)).slice(0, MAX_FORWARDS);
+    const waiting = (await pendingLateDeposits(records, pause)).slice(0, MAX_FORWARDS);
     const request = { vaults: this.#vaults, own: ownScript(records, wallet.script), feeRate: await feeRate() };
     let isDone = true;
     for (const late of waiting) {
@@ -113,6 +113,6 @@ export class Mover {
 function firstUntouched(records: Records): bigint | undefined {
   const [[due], [ended]] = [records.list("due/", { limit: 1 }), records.list("ended/", { isReversed: true, limit: 1 })];
   const first = due ? numberOf(due[0]) : nextIndexed(records).number;
-  const isTouched = nextIn(records).number > first || (ended !== undefined && numberOf(ended[0]) >= first);
+  const isTouched = legacyCursorIn(records).number > first || (ended !== undefined && numberOf(ended[0]) >= first);
   return isTouched || isRescanning(records) ? undefined : first;
 }

@@ -8,7 +8,7 @@
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 
 /** The sequencers that gave up the lead because they were unfit, and the height at which the last of them did. */
-export interface GivenUp {
+export interface StepDowns {
   readonly height: bigint;
   readonly members: readonly string[];
 }
@@ -25,7 +25,7 @@ export interface LeaderHealth {
   readonly excuse: string | undefined;
   /** Other sequencers that could take over at once. */
   readonly successors: readonly string[];
-  readonly givenUp: GivenUp | undefined;
+  readonly stepDowns: StepDowns | undefined;
 }
 
 export type Verdict =
@@ -55,19 +55,19 @@ function unfitness({ excuse, sinceBlockMs, blockMs, failing }: LeaderHealth): st
   return failing && failing.forMs > FAILING_MS ? failing.reason : undefined;
 }
 
-const triedOf = ({ givenUp, height }: Pick<LeaderHealth, "givenUp" | "height">): readonly string[] =>
-  givenUp && height <= givenUp.height + FORGIVEN_BLOCKS ? givenUp.members : [];
+const triedOf = ({ stepDowns, height }: Pick<LeaderHealth, "stepDowns" | "height">): readonly string[] =>
+  stepDowns && height <= stepDowns.height + FORGIVEN_BLOCKS ? stepDowns.members : [];
 
 /** The record after this sequencer has given up too. */
-export const noteAfter = (health: Pick<LeaderHealth, "id" | "givenUp" | "height">): GivenUp => ({
+export const withStepDown = (health: Pick<LeaderHealth, "id" | "stepDowns" | "height">): StepDowns => ({
   height: health.height,
   members: [...new Set([...triedOf(health), health.id])],
 });
 
-export const encodeGivenUp = ({ height, members }: GivenUp): Bytes =>
+export const encodeStepDowns = ({ height, members }: StepDowns): Bytes =>
   encodeRlp([height, members.map((name) => Buffer.from(name))]);
 
-export function decodeGivenUp(bytes: Bytes): GivenUp {
+export function decodeStepDowns(bytes: Bytes): StepDowns {
   const [height, members] = decodeRlp(bytes) as [Bytes, readonly Bytes[]];
   return { height: toInteger(height), members: members.map((name) => Buffer.from(name).toString()) };
 }

@@ -1,38 +1,38 @@
 /**
- * Finds the recorded transactions that continue the line in Bitcoin's blocks. Other recorded ones are obsolete and will
- * be signed again when their turn comes.
+ * Finds the recorded transactions that continue the commitment chain in Bitcoin's blocks. Other recorded ones are
+ * obsolete and will be signed again when their turn comes.
  */
 import type { Outpoint } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
+import type { CommitRevealPair } from "./commit-reveal.ts";
 import type { Commitment } from "./commitment.ts";
-import { type Coin, heightOf, isSame, type Ledger, usableCoins } from "./ledger.ts";
-import type { Pair } from "./pair.ts";
-import { advance, NO_PROGRESS, type Progress, progressOf } from "./progress.ts";
-import { type Envelope, type Funds, type Signed, type Wallet, walletAt } from "./sign.ts";
+import { type Coin, type CommitterLedger, heightOf, isSame, usableCoins } from "./ledger.ts";
+import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
+import { type Envelope, type SignedTransaction, type SpendableOutput, type Wallet, walletAt } from "./sign.ts";
 
 /** The output that the next transaction spends. If it belongs to a commit, `commits` is its script. */
-export interface End extends Funds, Progress {}
+export interface ChainEnd extends SpendableOutput, CommitmentProgress {}
 
-/** What a pair publishes. */
-export interface Post extends Envelope {
+/** What a commit and its reveal publish. */
+export interface Inscription extends Envelope {
   readonly commitment: Commitment;
 }
 
-export interface Recorded {
-  readonly post: Post;
-  readonly pair: Pair;
+export interface SignedInscription {
+  readonly inscription: Inscription;
+  readonly pair: CommitRevealPair;
 }
 
-export interface Entry extends Recorded {
+export interface PendingInscription extends SignedInscription {
   /** The output that the pair continues from. Undefined if it spends only other coins. */
-  readonly from: End | undefined;
+  readonly from: ChainEnd | undefined;
   /** The transactions of the pair that are not in a block. */
-  readonly waiting: readonly Signed[];
+  readonly waiting: readonly SignedTransaction[];
 }
 
-export interface Line {
-  readonly entries: readonly Entry[];
-  readonly end: End | undefined;
+export interface PendingChain {
+  readonly entries: readonly PendingInscription[];
+  readonly end: ChainEnd | undefined;
   /** Whether further pairs are recorded, for which nodes have no room yet. That happens after a reorganisation. */
   readonly hasMore: boolean;
 }
@@ -42,29 +42,29 @@ const MAX_WAITING = 24;
 const MAX_WAITING_SIZE = 101_000;
 
 /** Whether nodes accept one more pair of this many virtual bytes. */
-export function hasRoom({ entries }: Pick<Line, "entries">, size: number): boolean {
+export function hasRoom({ entries }: Pick<PendingChain, "entries">, size: number): boolean {
   const waiting = entries.flatMap((entry) => entry.waiting);
   return waiting.length + 2 <= MAX_WAITING && sizeOf(waiting) + size <= MAX_WAITING_SIZE;
 }
 
-export const sizeOf = (transactions: readonly Signed[]): number =>
+export const sizeOf = (transactions: readonly SignedTransaction[]): number =>
   transactions.reduce((sum, { size }) => sum + size, 0);
 
 /** The names of the records that may have the next pair. Recording one of them deletes the other. */
-export const namesAfter = ({ batch, posts = 0 }: Progress = NO_PROGRESS) => ({
+export const namesAfter = ({ batch, spanReveals = 0 }: CommitmentProgress = NO_PROGRESS) => ({
   single: recordNames.commitment(batch + 1n),
-  span: recordNames.post(BigInt(posts + 1)),
+  span: recordNames.spanReveal(BigInt(spanReveals + 1)),
 });
 
 /** `recordedAfter` returns what those records have. */
-export function lineOf(
-  ledger: Ledger,
-  recordedAfter: (end: End | undefined) => readonly Recorded[],
+export function pendingChainOf(
+  ledger: CommitterLedger,
+  recordedAfter: (end: ChainEnd | undefined) => readonly SignedInscription[],
   wallet: Wallet,
-): Line {
-  const entries: Entry[] = [];
+): PendingChain {
+  const entries: PendingInscription[] = [];
   for (let end = endOf(ledger, wallet); ; ) {
-    const [entry]: readonly Entry[] = recordedAfter(end).flatMap((recorded) => {
+    const [entry]: readonly PendingInscription[] = recordedAfter(end).flatMap((recorded) => {
       const waiting = waitingOf(recorded.pair, end, ledger);
       return waiting ? [{ ...recorded, from: end, waiting }] : [];
     });
@@ -72,12 +72,12 @@ export function lineOf(
     if (entries.length > 0 && !hasRoom({ entries }, sizeOf(entry.waiting))) return { entries, end, hasMore: true };
     entries.push(entry);
     const { id: txid, value } = entry.pair.reveal;
-    end = { txid, index: 0, value, ...advance(end ?? NO_PROGRESS, entry.post.commitment, () => true) };
+    end = { txid, index: 0, value, ...advance(end ?? NO_PROGRESS, entry.inscription.commitment, () => true) };
   }
 }
 
-function endOf({ links }: Ledger, wallet: Wallet): End | undefined {
-  const last = links.at(-1);
+function endOf({ minedTransactions }: CommitterLedger, wallet: Wallet): ChainEnd | undefined {
+  const last = minedTransactions.at(-1);
   if (!last) return undefined;
   const { txid, value, script, leaf } = last;
   const isCommit = !Buffer.from(script).equals(walletAt(wallet, last.generation).script);
@@ -85,7 +85,11 @@ function endOf({ links }: Ledger, wallet: Wallet): End | undefined {
 }
 
 /** Undefined if the pair does not continue from this end. */
-function waitingOf({ commit, reveal }: Pair, end: End | undefined, { coins }: Ledger): readonly Signed[] | undefined {
+function waitingOf(
+  { commit, reveal }: CommitRevealPair,
+  end: ChainEnd | undefined,
+  { coins }: CommitterLedger,
+): readonly SignedTransaction[] | undefined {
   if (end?.commits && goesOnFrom(reveal, end)) return [reveal];
   if (!commit || (end && !goesOnFrom(commit, end))) return undefined;
   if (!goesOnFrom(reveal, { txid: commit.id, index: 0 })) return undefined;
@@ -94,14 +98,19 @@ function waitingOf({ commit, reveal }: Pair, end: End | undefined, { coins }: Le
   return others.every(isThere) ? [commit, reveal] : undefined;
 }
 
-const goesOnFrom = ({ inputs: [first] }: Signed, end: Outpoint): boolean => first !== undefined && isSame(first, end);
+const goesOnFrom = ({ inputs: [first] }: SignedTransaction, end: Outpoint): boolean =>
+  first !== undefined && isSame(first, end);
 
 /** The number of blocks after which a mined coin can be spent. */
 const MATURITY = 100;
 const MAX_AT_ONCE = 20;
 
 /** The coins that the next commit can spend: those with enough confirmations that no recorded transaction spends. */
-export function newFunds(ledger: Ledger, { entries }: Line, from: End | undefined): readonly Funds[] {
+export function newFunds(
+  ledger: CommitterLedger,
+  { entries }: PendingChain,
+  from: ChainEnd | undefined,
+): readonly SpendableOutput[] {
   const taken = entries.flatMap(({ waiting }) => waiting.flatMap(({ inputs }) => inputs));
   const isDeep = ({ height, isCoinbase }: Coin) =>
     heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);

@@ -6,7 +6,7 @@ import { pendingPayouts } from "./payout.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 /** The number of a withdrawal, and the height of the rollup from which to search for it. */
-export interface Next {
+export interface WithdrawalCursor {
   readonly number: bigint;
   readonly height: bigint;
 }
@@ -15,26 +15,28 @@ export interface Next {
 export const withdrawalCount = (state: StateReader): bigint =>
   toInteger(state.storage(WITHDRAWALS_ADDRESS, new Uint8Array(32)) ?? EMPTY);
 
-export const encodeNext = ({ number, height }: Next): Bytes => encodeRlp([number, height]);
+export const encodeCursor = ({ number, height }: WithdrawalCursor): Bytes => encodeRlp([number, height]);
 
-function decodeNext(found: Bytes | undefined): Next {
+function decodeCursor(found: Bytes | undefined): WithdrawalCursor {
   const [number = 0n, height = 1n] = found ? (decodeRlp(found) as readonly Bytes[]).map(toInteger) : [];
   return { number, height };
 }
 
 /** Where a leader of an earlier version would go on paying. It must not pay what this one has taken up. */
-export const nextIn = (records: Records): Next => decodeNext(records.get(recordNames.nextWithdrawal));
+export const legacyCursorIn = (records: Records): WithdrawalCursor =>
+  decodeCursor(records.get(recordNames.nextWithdrawal));
 
-export const nextChange = (next: Next) => [recordNames.nextWithdrawal, encodeNext(next)] as const;
+export const legacyCursorChange = (cursor: WithdrawalCursor) =>
+  [recordNames.nextWithdrawal, encodeCursor(cursor)] as const;
 
 /** The first withdrawal that has no record yet. */
-export const nextIndexed = (records: Records): Next => decodeNext(records.get(recordNames.nextIndexed));
+export const nextIndexed = (records: Records): WithdrawalCursor => decodeCursor(records.get(recordNames.nextIndexed));
 
 /** The height of the oldest block with a withdrawal that a leader may still have to read. Undefined if there is none. */
 export function firstNeededHeight(records: Records, state: StateReader): bigint | undefined {
   const count = withdrawalCount(state);
   // An earlier version may have lost any withdrawal that it has taken up. So each needs its record before its block goes.
-  const cursors = [nextIn(records), ...(records.get(recordNames.bridgeTrail) ? [nextIndexed(records)] : [])];
+  const cursors = [legacyCursorIn(records), ...(records.get(recordNames.bridgeLocator) ? [nextIndexed(records)] : [])];
   const heights = [...cursors.filter(({ number }) => number < count), ...pendingPayouts(records)].map(
     ({ height }) => height,
   );

@@ -5,11 +5,11 @@
 import { type Address, type Bytes, decodeRlp, encodeRlp, fromHex, toHex, toInteger } from "@coracle/evm";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { type Draft, decodeJson, encodeJson } from "./ledger.ts";
-import { nextChange, nextIn } from "./progress.ts";
-import type { MadeWithdrawal } from "./rollup.ts";
+import { legacyCursorChange, legacyCursorIn } from "./cursors.ts";
+import { type Draft, decodeJson, encodeJson } from "./draft.ts";
+import type { IncludedWithdrawal } from "./rollup.ts";
 
-export interface IndexedWithdrawal extends MadeWithdrawal {
+export interface IndexedWithdrawal extends IncludedWithdrawal {
   /** The script of `to`. Empty if that is no address. */
   readonly script: Bytes;
 }
@@ -17,13 +17,13 @@ export interface IndexedWithdrawal extends MadeWithdrawal {
 /** Why a withdrawal can't be paid now. */
 export type Obstacle = "address" | "fee" | "coins";
 
-export interface Due {
+export interface DueRecord {
   /** Whether a transaction was ever signed for it. That may still be confirmed, so the coins can't be returned. */
   readonly wasSigned?: boolean;
   readonly obstacle?: Obstacle | undefined;
 }
 
-export type Ending =
+export type WithdrawalOutcome =
   /** What an earlier version has recorded is unchecked until a rescan, and may not name the transaction. */
   | { readonly state: "paid"; readonly transaction: string | undefined; readonly isUnchecked?: boolean }
   /** `credit` is the number of the credit that gives the coins back. */
@@ -51,37 +51,37 @@ export function addWithdrawal(draft: Draft, withdrawal: IndexedWithdrawal): void
   const fields = [from, satoshis, Buffer.from(to), script, height, time, fromHex(hash)];
   draft.set(recordNames.withdrawal(number), encodeRlp(fields));
   // An earlier version may have ended it, or signed a payout for it.
-  if (!endingOf(draft, number)) putDue(draft, number, { wasSigned: number < nextIn(draft).number });
+  if (!outcomeOf(draft, number)) putDue(draft, number, { wasSigned: number < legacyCursorIn(draft).number });
 }
 
-export function dueIn(records: Records, number: bigint): Due | undefined {
+export function dueIn(records: Records, number: bigint): DueRecord | undefined {
   const found = records.get(recordNames.due(number));
   return found && decodeJson(found);
 }
 
 /** The due withdrawals from this number on, in order. Don't wait for anything while iterating. */
-export function* dueFrom(records: Records, first = 0n): Generator<IndexedWithdrawal & Due> {
+export function* dueFrom(records: Records, first = 0n): Generator<IndexedWithdrawal & DueRecord> {
   for (const [name, value] of records.list("due/", first > 0n ? { after: recordNames.due(first - 1n) } : {}))
-    yield { ...(withdrawalIn(records, numberOf(name)) as IndexedWithdrawal), ...decodeJson<Due>(value) };
+    yield { ...(withdrawalIn(records, numberOf(name)) as IndexedWithdrawal), ...decodeJson<DueRecord>(value) };
 }
 
-export function putDue(draft: Draft, number: bigint, due: Due): void {
+export function putDue(draft: Draft, number: bigint, due: DueRecord): void {
   if (!draft.get(recordNames.due(number))) draft.totals.due++;
   draft.set(recordNames.due(number), encodeJson(due));
 }
 
-export function endingOf(records: Records, number: bigint): Ending | undefined {
+export function outcomeOf(records: Records, number: bigint): WithdrawalOutcome | undefined {
   const found = records.get(recordNames.ended(number));
   return found && decodeJson(found);
 }
 
-export function end(draft: Draft, number: bigint, ending: Ending): void {
+export function endWithdrawal(draft: Draft, number: bigint, outcome: WithdrawalOutcome): void {
   if (draft.delete(recordNames.due(number))) draft.totals.due--;
-  draft.set(recordNames.ended(number), encodeJson(ending));
+  draft.set(recordNames.ended(number), encodeJson(outcome));
 }
 
 /** Makes a withdrawal due again whose payment is no longer confirmed. */
-export function reopen(draft: Draft, number: bigint): void {
+export function reopenWithdrawal(draft: Draft, number: bigint): void {
   const withdrawal = withdrawalIn(draft, number);
   if (!draft.delete(recordNames.ended(number)) || !withdrawal) return;
   draft.totals.owed += withdrawal.satoshis;
@@ -89,6 +89,6 @@ export function reopen(draft: Draft, number: bigint): void {
 }
 
 /** Keeps a leader of an earlier version from paying this withdrawal. */
-export function takeUp(draft: Draft, { number, height }: MadeWithdrawal): void {
-  if (number >= nextIn(draft).number) draft.set(...nextChange({ number: number + 1n, height }));
+export function advanceLegacyCursor(draft: Draft, { number, height }: IncludedWithdrawal): void {
+  if (number >= legacyCursorIn(draft).number) draft.set(...legacyCursorChange({ number: number + 1n, height }));
 }

@@ -6,15 +6,15 @@
  * can be paid. A payment whose withdrawal it erases makes the bridge hold less. Both show as a shortfall.
  */
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
-import { fingerprintOf } from "../bridge/marker.ts";
 import type { Payment } from "../bridge/payments.ts";
-import type { Claim } from "../bridge/plan.ts";
+import { fingerprintOf } from "../bridge/payout-tag.ts";
+import type { PendingWithdrawal } from "../bridge/plan.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
-import type { Spending, VaultState } from "./reader.ts";
-import type { Minted, SettledTransfers } from "./transfers.ts";
+import type { VaultSpend, VaultState } from "./reader.ts";
+import type { MintedCredit, SettledTransfers } from "./transfers.ts";
 
-export interface BookSources {
+export interface LiabilitySources {
   readonly state: VaultState;
   readonly transfers: Pick<SettledTransfers, "credits" | "withdrawals">;
   /** Whether the sequencers' key has held the coins until the first move. */
@@ -25,33 +25,34 @@ export interface BookSources {
   readonly allowsUnbacked: boolean;
 }
 
-export interface Books {
+export interface Liabilities {
   /** The withdrawals that are to be paid, by their numbers. */
-  readonly due: ReadonlyMap<bigint, Claim>;
+  readonly due: ReadonlyMap<bigint, PendingWithdrawal>;
   /** The number of those that signers have paid. */
   readonly paid: number;
   /** In satoshis. */
   readonly owed: bigint;
   /** The first credit that neither a deposit nor a withdrawal explains. */
-  readonly unexplained: Minted | undefined;
+  readonly unexplained: MintedCredit | undefined;
 }
 
-export function booksOf(sources: BookSources): Books {
+export function liabilitiesOf(sources: LiabilitySources): Liabilities {
   const { state, transfers, beganWithKey, scriptOf } = sources;
   const first = beganWithKey ? state.firstWithdrawal : 0n;
   let owed = 0n;
   for (const { to, satoshis } of state.deposits) if (!to || !isGift(to)) owed += satoshis;
-  const due = new Map<bigint, Claim>();
+  const due = new Map<bigint, PendingWithdrawal>();
   for (const made of transfers.withdrawals) {
     if (made.number < first) owed -= made.satoshis;
-    else due.set(made.number, { ...made, script: scriptOf(made.to) ?? EMPTY, mergeFees: 0n });
+    else due.set(made.number, { ...made, script: scriptOf(made.to) ?? EMPTY, consolidationFees: 0n });
   }
   const count = due.size;
   for (const spending of state.spendings)
     if (spending.vault > 0 || !beganWithKey) owed -= settle(due, spending, BigInt(transfers.withdrawals.length));
   const paid = count - due.size;
   // The address alone decides between paying and returning. So no signature that a sequencer has kept outlives a return.
-  const isUnpayable = ({ script }: Claim) => script.length === 0 || state.scripts.some((own) => areEqual(own, script));
+  const isUnpayable = ({ script }: PendingWithdrawal) =>
+    script.length === 0 || state.scripts.some((own) => areEqual(own, script));
   const returnable = [...due.values()].filter(isUnpayable);
   for (const { number } of returnable) due.delete(number);
   const extra = unexplainedCredits(sources, returnable);
@@ -64,39 +65,46 @@ export function booksOf(sources: BookSources): Books {
 const isGift = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);
 
 /** Returns by how much the bridge owes less. */
-function settle(due: Map<bigint, Claim>, { marker, fee, payments }: Spending, count: bigint): bigint {
-  if (!marker) return 0n;
+function settle(due: Map<bigint, PendingWithdrawal>, { tag, fee, payments }: VaultSpend, count: bigint): bigint {
+  if (!tag) return 0n;
   if (payments.length === 0) {
-    const claim = due.get(marker.first);
-    if (!claim || fingerprintOf(claim) !== marker.detail) return 0n;
-    due.set(claim.number, { ...claim, mergeFees: claim.mergeFees + fee });
+    const withdrawal = due.get(tag.first);
+    if (!withdrawal || fingerprintOf(withdrawal) !== tag.detail) return 0n;
+    due.set(withdrawal.number, { ...withdrawal, consolidationFees: withdrawal.consolidationFees + fee });
     return fee;
   }
   let sum = 0n;
-  for (const { number, satoshis, mergeFees } of claimsPaidBy(due, payments, count)) {
+  for (const { number, satoshis, consolidationFees } of withdrawalsPaidBy(due, payments, count)) {
     due.delete(number);
-    sum += satoshis - mergeFees;
+    sum += satoshis - consolidationFees;
   }
   return sum;
 }
 
 /** Each payment ends the first withdrawal that it fits, as it does for the leader. None exists from `count` on. */
-export function claimsPaidBy(due: Books["due"], payments: readonly Payment[], count: bigint): readonly Claim[] {
-  const paid = new Set<Claim>();
+export function withdrawalsPaidBy(
+  due: Liabilities["due"],
+  payments: readonly Payment[],
+  count: bigint,
+): readonly PendingWithdrawal[] {
+  const paid = new Set<PendingWithdrawal>();
   for (const { script, satoshis, numbers } of payments)
     for (let number = BigInt(numbers[0]); number <= BigInt(numbers[1]) && number < count; number++) {
-      const claim = due.get(number);
-      if (!claim || paid.has(claim) || toHex(claim.script) !== script) continue;
-      const worth = claim.satoshis - claim.mergeFees;
+      const withdrawal = due.get(number);
+      if (!withdrawal || paid.has(withdrawal) || toHex(withdrawal.script) !== script) continue;
+      const worth = withdrawal.satoshis - withdrawal.consolidationFees;
       if (worth < BigInt(satoshis[0]) || worth > BigInt(satoshis[1])) continue;
-      paid.add(claim);
+      paid.add(withdrawal);
       break;
     }
   return [...paid];
 }
 
 /** A block does not say which transfer a credit ends, so each takes any with its account and amount. */
-function unexplainedCredits(sources: BookSources, returnable: readonly Claim[]): readonly Minted[] {
+function unexplainedCredits(
+  sources: LiabilitySources,
+  returnable: readonly PendingWithdrawal[],
+): readonly MintedCredit[] {
   const { state, transfers, allowsUnbacked } = sources;
   const open = new Map<string, number>();
   const add = (origin: bigint, to: Bytes, gwei: bigint, change: number): number => {

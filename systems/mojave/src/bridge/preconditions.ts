@@ -20,7 +20,7 @@ const UNBACKED =
 export const hasContract = (state: StateReader): boolean =>
   !areEqual(state.account(WITHDRAWALS_ADDRESS)?.codeHash ?? EMPTY_CODE_HASH, EMPTY_CODE_HASH);
 
-export interface Backing {
+export interface BackingOptions {
   /** Whether the genesis gives coins to any account. */
   readonly hasGenesisCoins?: boolean | undefined;
   /** Whether the operator answers for coins that no deposit has brought. */
@@ -28,7 +28,11 @@ export interface Backing {
 }
 
 /** Rejects with `config` if the bridge must not run on the chain of Bitcoin that has this name. */
-export async function requireFit({ chain, records, record }: Term, bitcoin: string, backing: Backing): Promise<void> {
+export async function requirePreconditions(
+  { chain, records, record }: Term,
+  bitcoin: string,
+  backing: BackingOptions,
+): Promise<void> {
   const hasAddress = records.get(recordNames.bridgeAddress) !== undefined;
   // Where the address is known already, deposits go on being credited: ignoring them would lose them too.
   if (!hasContract(chain.state) && !hasAddress) throw new MojaveError("config", NO_CONTRACT);

@@ -7,7 +7,7 @@ import { rpcLimits } from "../options/rpc.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
-export interface InterfaceOptions {
+export interface ServerOptions {
   readonly sequencer: Sequencer;
   readonly settings: SequencerSettings;
   readonly network: Network;
@@ -21,12 +21,12 @@ export interface InterfaceOptions {
   readonly logger: Logger;
 }
 
-export interface Interfaces {
+export interface Servers {
   start(): Promise<void>;
   stop(): Promise<void>;
 }
 
-export function interfacesOf(options: InterfaceOptions): Interfaces {
+export function serversOf(options: ServerOptions): Servers {
   const { sequencer, settings, host, logger } = options;
   let rpc: RpcServer | undefined;
   let feed: FeedServer | undefined;
@@ -45,7 +45,7 @@ export function interfacesOf(options: InterfaceOptions): Interfaces {
   };
 }
 
-const serveJsonRpc = ({ sequencer, settings, network, host, isOpen, logger }: InterfaceOptions): Promise<RpcServer> =>
+const serveJsonRpc = ({ sequencer, settings, network, host, isOpen, logger }: ServerOptions): Promise<RpcServer> =>
   serveRpc({
     http: { host: settings["http.addr"] ?? host, port: settings["http.port"] },
     // Sequencers send each other transactions through this port.

@@ -3,14 +3,14 @@ import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf, timeOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
-import { receivedIn, takeDeposit, undoDeposit } from "./deposits.ts";
-import { takeLate, undoLate } from "./late.ts";
-import { type Draft, type Pause, walk } from "./ledger.ts";
-import { moveIn } from "./marker.ts";
-import { forgetSpending, takeSpending } from "./payments.ts";
+import { applyDeposit, receivedIn, undoDeposit } from "./deposits.ts";
+import { type Draft, type Pause, walk } from "./draft.ts";
+import { applyLateDeposits, undoLateDeposits } from "./late-deposits.ts";
+import { applySpend, undoSpend } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
-import { reopen } from "./queue.ts";
-import { continuesLine, headIn, isAt, laterScripts, undoVaults } from "./vaults.ts";
+import { vaultMoveIn } from "./payout-tag.ts";
+import { extendsPayoutChain, headIn, isAt, laterScripts, undoVaults } from "./vaults.ts";
+import { reopenWithdrawal } from "./withdrawal-queue.ts";
 
 /** The inputs and outputs between two pauses. */
 const SLICE = 500;
@@ -35,7 +35,7 @@ export async function visitBlock(
  * Takes the next block that has enough confirmations. Its cost depends on the block, not on what the bridge holds. `first`
  * is the script with which the bridge began.
  */
-export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes, pause: Pause): Promise<void> {
+export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
   const earlier = [first, ...laterScripts(draft)];
   let own = earlier.pop() as Bytes;
@@ -45,7 +45,7 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes,
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
     // Who has the keys of an earlier vault can take what is left there, but has no say.
     const isOwn = spent.some((coin) => isAt(coin, own, first));
-    const move = isOwn ? moveIn(transaction) : undefined;
+    const move = isOwn ? vaultMoveIn(transaction) : undefined;
     const isHandover = move !== undefined && !areEqual(move.script, own);
     if (isHandover) {
       if (earlier.length === 0) draft.set(recordNames.firstForSigners, Buffer.from(String(move.firstWithdrawal)));
@@ -55,7 +55,7 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes,
     }
     const received = receivedIn(transaction, own);
     const change = spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
-    if (change && (isHandover || continuesLine(headIn(draft), spent)))
+    if (change && (isHandover || extendsPayoutChain(headIn(draft), spent)))
       draft.set(recordNames.head(BigInt(height)), Buffer.from(change));
     for (const coin of received)
       putCoin(draft, {
@@ -64,10 +64,10 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes,
         isAnchor: coin.outpoint === change,
         ...(earlier.length > 0 && { script: own }),
       });
-    if (spent.length === 0 && earlier.length > 0) takeLate(draft, transaction, earlier, height);
-    if (isOwn) takeSpending(draft, { transaction, spent, height, own });
+    if (spent.length === 0 && earlier.length > 0) applyLateDeposits(draft, transaction, earlier, height);
+    if (isOwn) applySpend(draft, { transaction, spent, height, own });
     else if (spent.length === 0 && received.length > 0)
-      takeDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
+      applyDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
   });
 }
 
@@ -86,7 +86,7 @@ export async function undoAbove(draft: Draft, height: number, pause: Pause): Pro
     } else if ((coin.spentAt ?? 0) > height) putCoin(draft, { ...coin, spentAt: undefined });
   });
   undoVaults(draft, height);
-  await undoLate(draft, height, pause);
+  await undoLateDeposits(draft, height, pause);
   const after = recordNames.mined(height + 1, "");
   for (const [name] of [...draft.list("mined/", { after })]) {
     draft.delete(name);
@@ -101,8 +101,8 @@ export async function undoAbove(draft: Draft, height: number, pause: Pause): Pro
 function undoPayout(draft: Draft, name: string): void {
   const payout = payoutIn(draft, name);
   if (!payout) return;
-  forgetSpending(draft, payout);
-  for (const number of payout.numbers) reopen(draft, number);
+  undoSpend(draft, payout);
+  for (const number of payout.numbers) reopenWithdrawal(draft, number);
   if (payout.numbers.length > 0) markPending(draft, name);
   else dropPayout(draft, name, payout.spends);
 }

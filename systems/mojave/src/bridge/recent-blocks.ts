@@ -7,13 +7,13 @@ import { outpointOf, timeOf } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { recordNames } from "../records/names.ts";
 import { coinAt, sumOf } from "./coins.ts";
-import { type Context, commit } from "./context.ts";
-import { encodeSeen, receivedIn } from "./deposits.ts";
-import { Draft } from "./ledger.ts";
-import { visitBlock } from "./reading.ts";
+import { visitBlock } from "./connect-block.ts";
+import { type BridgeContext, commit } from "./context.ts";
+import { encodeUncredited, receivedIn } from "./deposits.ts";
+import { Draft } from "./draft.ts";
 import { ownScript } from "./vaults.ts";
 
-interface Arrived {
+interface RecentBlock {
   /** The records of the deposits. */
   readonly deposits: Map<string, Bytes>;
   /** What the transactions that concern the bridge spend, as `ID:INDEX`. */
@@ -22,13 +22,13 @@ interface Arrived {
 
 const PREFIX = recordNames.uncredited("confirming", "");
 
-export class Arrivals {
-  readonly #context: Context;
+export class RecentBlocks {
+  readonly #context: BridgeContext;
   /** For each block that lacks confirmations, by its hash. */
-  #blocks = new Map<string, Arrived>();
+  #blocks = new Map<string, RecentBlock>();
   #seen: string | undefined;
 
-  constructor(context: Context) {
+  constructor(context: BridgeContext) {
     this.#context = context;
   }
 
@@ -42,7 +42,7 @@ export class Arrivals {
     const { bitcoin, records, confirmations } = this.#context;
     const tip = await bitcoin.tip();
     if (this.#seen === confirmed.hash + tip.hash) return;
-    const blocks = new Map<string, Arrived>();
+    const blocks = new Map<string, RecentBlock>();
     for (let height = confirmed.height + 1; height < confirmed.height + confirmations; height++) {
       const hash = await bitcoin.hashAt(height);
       if (hash) blocks.set(hash, this.#blocks.get(hash) ?? (await this.#read({ height, hash })));
@@ -60,7 +60,7 @@ export class Arrivals {
     this.#seen = confirmed.hash + tip.hash;
   }
 
-  async #read(blockRef: BlockRef): Promise<Arrived> {
+  async #read(blockRef: BlockRef): Promise<RecentBlock> {
     const { bitcoin, records, wallet, pause } = this.#context;
     const block = await bitcoin.block(blockRef);
     const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
@@ -73,7 +73,7 @@ export class Arrivals {
       // The change of a payout is no deposit.
       if (isPayout || received.length === 0) return;
       const mined = { height: block.height, time: timeOf(block) };
-      deposits.set(PREFIX + transaction.id, encodeSeen(transaction, sumOf(received), mined));
+      deposits.set(PREFIX + transaction.id, encodeUncredited(transaction, sumOf(received), mined));
     });
     return { deposits, spent };
   }

@@ -8,9 +8,9 @@ import { withPiece } from "../records/checks.ts";
 import { type Credit, encodeCredit, GWEI_PER_SATOSHI, nextCredit, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
-import { Draft } from "./ledger.ts";
+import { Draft } from "./draft.ts";
 import { problemChange } from "./problems.ts";
-import { end, endingOf } from "./queue.ts";
+import { endWithdrawal, outcomeOf } from "./withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 const CATCHING_UP = "the rollup was rebuilt. Transfers wait until the bridge has read Bitcoin's blocks again";
@@ -45,9 +45,9 @@ function adopt(draft: Draft, credit: Credit, number: bigint): void {
     if (!areEqual(to, WITHDRAWALS_ADDRESS)) draft.totals.owed += gwei / GWEI_PER_SATOSHI;
     draft.set(...problemChange(draft, "rebuilt", CATCHING_UP));
   } else if (origin === origins.returned) {
-    if (!/^\d{1,15}$/.test(source) || endingOf(draft, BigInt(source)))
+    if (!/^\d{1,15}$/.test(source) || outcomeOf(draft, BigInt(source)))
       throw refusal(number, "names no withdrawal, or one that has ended already");
-    end(draft, BigInt(source), { state: "returned", credit: String(number) });
+    endWithdrawal(draft, BigInt(source), { state: "returned", credit: String(number) });
   } else if (origin === origins.notice) draft.set(...withPiece(draft, to));
   draft.set(recordNames.credit(number), encodeCredit(credit));
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { decodeGivenUp, encodeGivenUp, type GivenUp, judge, noteAfter } from "../../src/leader/fitness.ts";
+import { decodeStepDowns, encodeStepDowns, judge, type StepDowns, withStepDown } from "../../src/leader/health.ts";
 
 const well = {
   id: "a",
@@ -9,7 +9,7 @@ const well = {
   failing: undefined,
   excuse: undefined,
   successors: ["b"],
-  givenUp: undefined,
+  stepDowns: undefined,
 };
 const stalled = { ...well, sinceBlockMs: 11_000 };
 
@@ -29,15 +29,15 @@ it("a leader does not step down while no block is due", () => {
 
 it("leadership does not flap between unhealthy sequencers", () => {
   const seen = [];
-  let givenUp: GivenUp | undefined;
+  let stepDowns: StepDowns | undefined;
   for (let leader = "a", left = 10; leader !== undefined && left > 0; left--) {
     seen.push(leader);
-    const health = { ...stalled, id: leader, successors: ["a", "b", "c"].filter((id) => id !== leader), givenUp };
+    const health = { ...stalled, id: leader, successors: ["a", "b", "c"].filter((id) => id !== leader), stepDowns };
     const verdict = judge(health);
-    givenUp = decodeGivenUp(encodeGivenUp(noteAfter(health)));
+    stepDowns = decodeStepDowns(encodeStepDowns(withStepDown(health)));
     leader = verdict.to;
   }
   expect(seen).toEqual(["a", "b", "c"]);
   // Later, members that were given up are considered again.
-  expect(judge({ ...stalled, height: 701n, givenUp })).toMatchObject({ to: "b" });
+  expect(judge({ ...stalled, height: 701n, stepDowns })).toMatchObject({ to: "b" });
 });

@@ -11,7 +11,7 @@ export type Pause = () => Promise<void>;
 /** The value of a record that says all by existing. */
 export const PRESENT: Bytes = Uint8Array.of(1);
 
-export interface Totals {
+export interface BridgeTotals {
   /** The bridge's coins on Bitcoin, in satoshis. */
   held: bigint;
   /** All deposits minus all withdrawals that were paid, in satoshis. */
@@ -20,7 +20,7 @@ export interface Totals {
   due: bigint;
 }
 
-type StoredTotals = Record<keyof Totals | "stamp", string>;
+type StoredTotals = Record<keyof BridgeTotals | "stamp", string>;
 
 export const encodeJson = (value: object): Bytes =>
   Buffer.from(JSON.stringify(value, (_, each) => (typeof each === "bigint" ? String(each) : each)));
@@ -32,12 +32,12 @@ export const decodeJson = <Value>(bytes: Bytes): Value => JSON.parse(Buffer.from
  * records, so the stamp shows whether it has worked since.
  */
 function stampOf(records: Records): string {
-  const trail = records.get(recordNames.bridgeTrail) ?? EMPTY;
-  return Buffer.concat([trail.subarray(0, 48), records.get(recordNames.nextWithdrawal) ?? EMPTY]).toString("hex");
+  const locator = records.get(recordNames.bridgeLocator) ?? EMPTY;
+  return Buffer.concat([locator.subarray(0, 48), records.get(recordNames.nextWithdrawal) ?? EMPTY]).toString("hex");
 }
 
 /** The totals as last written. While they are not current, the records of single withdrawals aren't either. */
-export function totalsIn(records: Records): Totals & { readonly isCurrent: boolean } {
+export function totalsIn(records: Records): BridgeTotals & { readonly isCurrent: boolean } {
   const found = records.get(recordNames.bridgeTotals);
   if (!found) return { held: 0n, owed: 0n, due: 0n, isCurrent: false };
   const { held, owed, due, stamp } = decodeJson<StoredTotals>(found);
@@ -46,7 +46,7 @@ export function totalsIn(records: Records): Totals & { readonly isCurrent: boole
 
 /** The records as they will be after some changes, which are written all at once or not at all. */
 export class Draft implements Records {
-  readonly totals: Totals;
+  readonly totals: BridgeTotals;
   readonly #records: Records;
   readonly #changes = new Map<string, Bytes | undefined>();
   #freeCredit: bigint | undefined;

@@ -2,12 +2,12 @@
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type Coin, sumOf } from "./coins.ts";
 import { accountScript } from "./deposits.ts";
-import { MOVE } from "./marker.ts";
 import { DUST } from "./payout.ts";
-import { type Planned, type Unsigned, virtualSize } from "./plan.ts";
-import { type LineOrder, type Vault, vaultWith } from "./vaults.ts";
+import { VAULT_MOVE } from "./payout-tag.ts";
+import { type PlannedTransaction, type UnsignedTransaction, virtualSize } from "./plan.ts";
+import { type Vault, type VaultCoinOrder, vaultWith } from "./vaults.ts";
 
-export interface MoveRequest extends LineOrder {
+export interface VaultMoveRequest extends VaultCoinOrder {
   readonly vaults: readonly [Vault, ...Vault[]];
   readonly own: Bytes;
   readonly feeRate: number;
@@ -16,7 +16,7 @@ export interface MoveRequest extends LineOrder {
   readonly firstWithdrawal?: bigint;
 }
 
-export interface Move extends Planned {
+export interface VaultMove extends PlannedTransaction {
   /** No user pays it, so the bridge must hold this much more than it owes. */
   readonly fee: bigint;
   /** Roughly, of this move and of those that must follow. */
@@ -29,11 +29,11 @@ export interface LateDeposit extends Coin {
   readonly to: Bytes;
 }
 
-const inputsSize = (vaults: MoveRequest["vaults"], coins: readonly Coin[]): number =>
+const inputsSize = (vaults: VaultMoveRequest["vaults"], coins: readonly Coin[]): number =>
   coins.reduce((sum, { script }) => sum + ((script && vaultWith(vaults, script)) ?? vaults[0]).inputSize, 0);
 
 /** Like a payout, a move spends the head. Undefined if all coins are in the last vault, or too few to pay the fee. */
-export function planMove(request: MoveRequest): Move | undefined {
+export function planVaultMove(request: VaultMoveRequest): VaultMove | undefined {
   const { vaults, own, left, required, feeRate, maxInputs, firstWithdrawal = 0n } = request;
   const { script } = vaults.at(-1) as Vault;
   const isThere = areEqual(own, script);
@@ -45,18 +45,18 @@ export function planMove(request: MoveRequest): Move | undefined {
   const fee = feeOf(coins);
   const value = sumOf(coins) - fee;
   if (value < DUST) return undefined;
-  const marker = { first: MOVE, detail: Number(firstWithdrawal) };
-  return { claims: [], coins, outputs: [{ script, value }], marker, fee, totalFee: feeOf(all) };
+  const tag = { first: VAULT_MOVE, detail: Number(firstWithdrawal) };
+  return { withdrawals: [], coins, outputs: [{ script, value }], tag, fee, totalFee: feeOf(all) };
 }
 
 /** An ordinary deposit for the same account, less the fee. Undefined if that would take more than half. */
 export function planForward(
-  { vaults, own, feeRate }: Pick<MoveRequest, "vaults" | "own" | "feeRate">,
+  { vaults, own, feeRate }: Pick<VaultMoveRequest, "vaults" | "own" | "feeRate">,
   late: LateDeposit,
-): Unsigned | undefined {
+): UnsignedTransaction | undefined {
   const account = { script: accountScript(late.to), value: 0n };
   const fee = BigInt(Math.ceil((virtualSize(0, [{ script: own }, account]) + inputsSize(vaults, [late])) * feeRate));
   const value = late.satoshis - fee;
   if (value < fee || value < DUST) return undefined;
-  return { coins: [late], outputs: [{ script: own, value }, account], marker: { first: MOVE, detail: 0 } };
+  return { coins: [late], outputs: [{ script: own, value }, account], tag: { first: VAULT_MOVE, detail: 0 } };
 }

@@ -1,0 +1,151 @@
+/**
+ * The accounts that have sealed for the sequencers, once their key has been rotated. The first one stays the rollup's
+ * name. Each has signed a rotation that names the next:
+ *
+ *     first account (20 bytes) | account (20) | first height (8) | signature (65) | account | ...
+ *
+ * From then on, every seal of a block or a commitment ends with these bytes. So whoever knows the first account can
+ * check any one of them, without the blocks before it.
+ */
+import {
+  type Address,
+  addressOfKey,
+  areEqual,
+  type Bytes,
+  concat,
+  encodeRlp,
+  type Hash,
+  keccak256,
+  recoverAddress,
+  sign,
+  toInteger,
+  toWord,
+} from "@coracle/evm";
+
+export interface KeyRotation {
+  readonly account: Address;
+  /** From this block on, the account is the miner, and no earlier one may seal. */
+  readonly firstHeight: bigint;
+}
+
+export interface KeyHistory {
+  readonly first: Address;
+  /** Oldest first; at least one. */
+  readonly rotations: readonly KeyRotation[];
+  readonly encoded: Bytes;
+}
+
+/** Each adds 93 bytes to every later seal. */
+export const MAX_ROTATIONS = 32;
+const SIGNATURE_BYTES = 65;
+const ACCOUNT_BYTES = 20;
+const HEIGHT_BYTES = 8;
+const ROTATION_BYTES = ACCOUNT_BYTES + HEIGHT_BYTES + SIGNATURE_BYTES;
+
+/** The number of rotations. */
+export const generationOf = (keyHistory: KeyHistory | undefined): number => keyHistory?.rotations.length ?? 0;
+
+/** The account that is the miner of this block. Without a height, the newest. */
+export const accountAt = ({ first, rotations }: KeyHistory, height?: bigint): Address =>
+  rotations.findLast(({ firstHeight }) => firstHeight <= (height ?? firstHeight))?.account ?? first;
+
+/** Whether `later` has all rotations of `earlier`. */
+export const continues = (later: KeyHistory | undefined, earlier: KeyHistory | undefined): boolean =>
+  !earlier || (later !== undefined && areEqual(later.encoded.subarray(0, earlier.encoded.length), earlier.encoded));
+
+/** Whether a seal with this key history counts for a block, for somebody who has seen the key history `known`. */
+export function maySeal(keyHistory: KeyHistory | undefined, height: bigint, known: KeyHistory | undefined): boolean {
+  if (continues(keyHistory, known)) return true;
+  const next = known?.rotations[generationOf(keyHistory)];
+  return next !== undefined && continues(known, keyHistory) && height < next.firstHeight;
+}
+
+function signatureOf(hash: Hash, key: Bytes): Bytes {
+  const { r, s, yParity } = sign(hash, key);
+  return concat(toWord(r), toWord(s), Uint8Array.of(yParity));
+}
+
+function signerOf(hash: Hash, signature: Bytes): Address | undefined {
+  if (signature.length !== SIGNATURE_BYTES) return undefined;
+  const [r, s] = [toInteger(signature.subarray(0, 32)), toInteger(signature.subarray(32, 64))];
+  return recoverAddress(hash, { r, s, yParity: signature[64] as number });
+}
+
+/** A rotation's signature covers all bytes before it. */
+const rotationHash = (chainId: bigint, before: Bytes): Hash =>
+  keccak256(encodeRlp([Buffer.from("mojave succession"), chainId, before]));
+
+/** `key` is the private key of the newest account so far. */
+export function withRotation(
+  before: KeyHistory | undefined,
+  next: KeyRotation,
+  chainId: bigint,
+  key: Bytes,
+): KeyHistory {
+  const first = before?.first ?? addressOfKey(key);
+  const signed = concat(before?.encoded ?? first, next.account, toWord(next.firstHeight).subarray(-HEIGHT_BYTES));
+  const encoded = concat(signed, signatureOf(rotationHash(chainId, signed), key));
+  return { first, rotations: [...(before?.rotations ?? []), next], encoded };
+}
+
+/** Checks nothing: it is for a member's own records. */
+export function decodeKeyHistory(bytes: Bytes): KeyHistory {
+  const encoded = Uint8Array.from(bytes);
+  const rotations: KeyRotation[] = [];
+  for (let at = ACCOUNT_BYTES; at < encoded.length; at += ROTATION_BYTES) {
+    const height = encoded.subarray(at + ACCOUNT_BYTES, at + ACCOUNT_BYTES + HEIGHT_BYTES);
+    rotations.push({ account: encoded.slice(at, at + ACCOUNT_BYTES), firstHeight: toInteger(height) });
+  }
+  return { first: encoded.slice(0, ACCOUNT_BYTES), rotations, encoded };
+}
+
+/** Nearly all seals have the same key history as the one before. */
+let lastVerified: { readonly chainId: bigint; readonly keyHistory: KeyHistory } | undefined;
+
+/** Undefined unless each rotation is signed by the account before it. */
+function verifiedKeyHistory(bytes: Bytes, chainId: bigint): KeyHistory | undefined {
+  if (lastVerified?.chainId === chainId && areEqual(lastVerified.keyHistory.encoded, bytes))
+    return lastVerified.keyHistory;
+  const count = (bytes.length - ACCOUNT_BYTES) / ROTATION_BYTES;
+  if (!Number.isInteger(count) || count < 1 || count > MAX_ROTATIONS) return undefined;
+  const keyHistory = decodeKeyHistory(bytes);
+  let before: KeyRotation = { account: keyHistory.first, firstHeight: 1n };
+  for (const [index, next] of keyHistory.rotations.entries()) {
+    const end = ACCOUNT_BYTES + (index + 1) * ROTATION_BYTES;
+    const hash = rotationHash(chainId, bytes.subarray(0, end - SIGNATURE_BYTES));
+    const signer = signerOf(hash, bytes.subarray(end - SIGNATURE_BYTES, end));
+    if (!signer || !areEqual(signer, before.account) || next.firstHeight < before.firstHeight) return undefined;
+    before = next;
+  }
+  lastVerified = { chainId, keyHistory };
+  return keyHistory;
+}
+
+/** What a seal signs: a word for its purpose, and then the content. */
+type SealedFields = readonly (Bytes | bigint)[];
+
+const sealedHash = (fields: SealedFields, keyHistory: KeyHistory | undefined): Hash =>
+  keccak256(encodeRlp(keyHistory ? [...fields, keyHistory.encoded] : fields));
+
+/** `key` is the private key of the key history's newest account. */
+export function makeSeal(fields: SealedFields, key: Bytes, keyHistory?: KeyHistory): Bytes {
+  const signature = signatureOf(sealedHash(fields, keyHistory), key);
+  return keyHistory ? concat(signature, keyHistory.encoded) : signature;
+}
+
+export interface Sealer {
+  /** The rollup's first account. Without a key history, it made the seal. */
+  readonly first: Address;
+  readonly signer: Address;
+  readonly keyHistory: KeyHistory | undefined;
+}
+
+/** Undefined if a signature is invalid, or the seal is not by the newest account of its key history. */
+export function openSeal(fields: SealedFields, chainId: bigint, seal: Bytes): Sealer | undefined {
+  const rest = seal.subarray(SIGNATURE_BYTES);
+  const keyHistory = rest.length > 0 ? verifiedKeyHistory(rest, chainId) : undefined;
+  if (rest.length > 0 && !keyHistory) return undefined;
+  const signer = signerOf(sealedHash(fields, keyHistory), seal.subarray(0, SIGNATURE_BYTES));
+  if (!signer || (keyHistory && !areEqual(signer, accountAt(keyHistory)))) return undefined;
+  return { first: keyHistory?.first ?? signer, signer, keyHistory };
+}
