@@ -1,7 +1,7 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
 
-import { pause } from "@coracle/base/async";
 import { existsSync } from "node:fs";
+import { pause } from "@coracle/base/async";
 import {
   createLogger,
   type HealthServer,

@@ -1,7 +1,7 @@
 /** The leader's task that reads forced transactions from Bitcoin and queues them for inclusion in the next blocks. */
 
-import { pause as sleep } from "@coracle/base/async";
 import { setImmediate } from "node:timers/promises";
+import { pause as sleep } from "@coracle/base/async";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import {
   type BlockSource,

@@ -1,7 +1,7 @@
 /** The leader's task that replicates its own settings as those of the whole rollup (`records/policy.ts`). */
 
-import { pause } from "@coracle/base/async";
 import { isDeepStrictEqual } from "node:util";
+import { pause } from "@coracle/base/async";
 import type { LogStatus } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";

@@ -1,7 +1,7 @@
 /** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
 
-import { pause } from "@coracle/base/async";
 import { join } from "node:path";
+import { pause } from "@coracle/base/async";
 import {
   type Address,
   type Bytes,

@@ -3,9 +3,9 @@
  * resolved again and again, and each address is a separate source.
  */
 
-import { pause } from "@coracle/base/async";
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
+import { pause } from "@coracle/base/async";
 import { codeOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { FeedNetwork } from "../feed/protocol.ts";

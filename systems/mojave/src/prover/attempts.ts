@@ -1,5 +1,5 @@
 /** Gets the proof of a batch: chooses a prover and checks its answer. */
-import { withTimeout, pause } from "@coracle/base/async";
+import { pause, withTimeout } from "@coracle/base/async";
 import { type Address, areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type Batch, encodeBatch } from "../batch/batch.ts";
 import { type Proof, proverOf } from "../batch/proof.ts";

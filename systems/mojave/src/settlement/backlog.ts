@@ -3,8 +3,8 @@
  * rebuilt from it, and withdrawals wait behind it.
  */
 
-import { pause } from "@coracle/base/async";
 import { setImmediate } from "node:timers/promises";
+import { pause } from "@coracle/base/async";
 import type { Block, Chain, ChainNode, Hash } from "@coracle/evm";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { firstHeight } from "../records/first-height.ts";

@@ -122,7 +122,8 @@ function read(script: Bytes): FoundCommitment | undefined {
   const [key, check, zero, branch, protocolId, ...pieces] = Script.decode(script);
   const end = pieces.pop();
   const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && end === "ENDIF";
-  if (!isOurs || !isBytes(key) || !isBytes(protocolId) || !Buffer.from(protocolId).equals(PROTOCOL_ID)) return undefined;
+  if (!isOurs || !isBytes(key) || !isBytes(protocolId) || !Buffer.from(protocolId).equals(PROTOCOL_ID))
+    return undefined;
   const [content, seal] = listOf(decodeRlp(Buffer.concat(pieces.map(bytesOf)), RLP_LIMITS)).map(bytesOf);
   if (!content || !seal) return undefined;
   const commitment = readContent(new Uint8Array(content));

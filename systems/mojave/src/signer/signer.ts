@@ -1,7 +1,7 @@
 /** A signer of the bridge's multisig: it follows Bitcoin, and answers signing requests from what it finds there. */
 
-import { pause } from "@coracle/base/async";
 import { setImmediate } from "node:timers/promises";
+import { pause } from "@coracle/base/async";
 import type { Address } from "@coracle/evm";
 import { createSerialQueue, type Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
