@@ -2,7 +2,8 @@
  * Pays withdrawals on Bitcoin, one transaction at a time. Each is recorded before it is sent, so the next leader sends
  * the same bytes. Only reading Bitcoin's blocks makes a withdrawal paid (`payments.ts`).
  */
-import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
+import { payableWithdrawals, pendingWithdrawalOf } from "./payable.ts";
+import { type Bytes } from "@coracle/evm";
 import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
@@ -19,7 +20,6 @@ import {
 } from "./coins.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { Draft, totalsIn } from "./draft.ts";
-import { consolidationFeesOf } from "./payments.ts";
 import {
   dropPayout,
   encodePayout,
@@ -32,38 +32,13 @@ import {
   pendingSince,
 } from "./payout.ts";
 import { payoutTagIn, vaultMoveIn } from "./payout-tag.ts";
-import {
-  KEY_INPUT_SIZE,
-  MAX_PAYMENTS,
-  type PendingWithdrawal,
-  type PlannedTransaction,
-  planConsolidation,
-  planPayout,
-} from "./plan.ts";
+import { KEY_INPUT_SIZE, type PendingWithdrawal, type PlannedTransaction, planConsolidation, planPayout } from "./plan.ts";
 import { problemChange, problemIn, report } from "./problems.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 import { TransactionSigner } from "./transaction-signer.ts";
 import { VaultMover } from "./vault-mover.ts";
-import {
-  firstForSigners,
-  headIn,
-  laterScripts,
-  ownScript,
-  type Vault,
-  type VaultCoinOrder,
-  vaultCoinOrder,
-  vaultWith,
-} from "./vaults.ts";
-import {
-  advanceLegacyCursor,
-  dueFrom,
-  dueIn,
-  endWithdrawal,
-  type IndexedWithdrawal,
-  type Obstacle,
-  putDue,
-  withdrawalIn,
-} from "./withdrawal-queue.ts";
+import { headIn, ownScript, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "./vaults.ts";
+import { advanceLegacyCursor, dueIn, endWithdrawal, type Obstacle, putDue, withdrawalIn } from "./withdrawal-queue.ts";
 
 /** The fee is estimated for confirmation within this many blocks, since payouts are not urgent. */
 const WITHIN_BLOCKS = 6;
@@ -210,7 +185,7 @@ export class Payer {
     const withdrawals = (consolidatesFor === undefined ? payout.numbers : [consolidatesFor])
       .toSorted((a, b) => Number(a - b))
       .flatMap((number) => (dueIn(records, number) && withdrawalIn(records, number)) ?? [])
-      .map((withdrawal) => this.#pendingWithdrawalOf(withdrawal));
+      .map((withdrawal) => pendingWithdrawalOf(this.#context, this.#vault, withdrawal));
     // Signers choose the coins anew. The head is always among them.
     const anew =
       this.#vault?.quorum &&
@@ -228,7 +203,7 @@ export class Payer {
   /** A payout for other withdrawals. It spends the same anchor, so only one of the two can be confirmed. */
   async #replace({ name, spends }: NamedPayout, feeRate: number): Promise<Bytes | undefined> {
     const { records, logger } = this.#context;
-    const withdrawals = this.#settledWithdrawals();
+    const withdrawals = payableWithdrawals(this.#context, this.#vault);
     const planKey = `${name} ${planKeyOf(records, withdrawals, feeRate)}`;
     if (withdrawals.length === 0 || planKey === this.#lastFailedPlanKey) return undefined;
     const without = new Draft(records);
@@ -253,7 +228,7 @@ export class Payer {
 
   async #payDue(): Promise<void> {
     const { records, bitcoin } = this.#context;
-    const withdrawals = this.#settledWithdrawals();
+    const withdrawals = payableWithdrawals(this.#context, this.#vault);
     if (withdrawals.length === 0) return this.#signing.clear().then(() => report(this.#context, "payout", undefined));
     if (!this.#signing.isDue()) return;
     const feeRate = await this.#feeRate();
@@ -277,40 +252,6 @@ export class Payer {
     const transaction = await this.#record(draft, recordNames.payout(last + 1n), planned, feeRate);
     // Returns need no signature.
     await (transaction ? bitcoin.send(transaction) : commit(this.#context, draft));
-  }
-
-  /**
-   * The oldest withdrawals that may be paid, and are in no payout. Those that could not be paid before take no place from
-   * the others.
-   */
-  #settledWithdrawals(): readonly PendingWithdrawal[] {
-    const { records } = this.#context;
-    const settled = this.#context.settled() ?? -1n;
-    const sent = new Set(pendingPayouts(records).flatMap(({ numbers }) => numbers));
-    const due: IndexedWithdrawal[] = [];
-    let freeSlots = MAX_PAYMENTS;
-    for (const withdrawal of dueFrom(records)) {
-      if (withdrawal.height > settled || freeSlots === 0) break;
-      if (sent.has(withdrawal.number)) continue;
-      if (!withdrawal.obstacle) freeSlots--;
-      due.push(withdrawal);
-    }
-    return due.map((withdrawal) => this.#pendingWithdrawalOf(withdrawal));
-  }
-
-  /** A payment to the bridge itself would belong to nobody, so its address counts as none. */
-  #pendingWithdrawalOf(withdrawal: IndexedWithdrawal): PendingWithdrawal {
-    const { records, wallet } = this.#context;
-    const isOwn = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
-    // A payment to a vault that was signed before the coins moved there has lost its head to the move.
-    const isCircular = isOwn && (this.#vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
-    // After restoring a backup from before the first move, a new withdrawal can get a number that signers never pay.
-    const isPassed = this.#vault?.quorum && withdrawal.number < firstForSigners(records);
-    return {
-      ...withdrawal,
-      ...((isCircular || isPassed) && { script: EMPTY }),
-      consolidationFees: consolidationFeesOf(records, withdrawal),
-    };
   }
 
   async #coinOrder(records: Records): Promise<VaultCoinOrder> {
