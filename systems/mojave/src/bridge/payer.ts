@@ -2,8 +2,8 @@
  * Pays withdrawals on Bitcoin, one transaction at a time. Each is recorded before it is sent, so the next leader sends
  * the same bytes. Only reading Bitcoin's blocks makes a withdrawal paid (`payments.ts`).
  */
-import { payableWithdrawals, pendingWithdrawalOf } from "./payable.ts";
-import { type Bytes } from "@coracle/evm";
+
+import type { Bytes } from "@coracle/evm";
 import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
@@ -20,6 +20,7 @@ import {
 } from "./coins.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { Draft, totalsIn } from "./draft.ts";
+import { payableWithdrawals, pendingWithdrawalOf } from "./payable.ts";
 import {
   dropPayout,
   encodePayout,
@@ -32,7 +33,13 @@ import {
   pendingSince,
 } from "./payout.ts";
 import { payoutTagIn, vaultMoveIn } from "./payout-tag.ts";
-import { KEY_INPUT_SIZE, type PendingWithdrawal, type PlannedTransaction, planConsolidation, planPayout } from "./plan.ts";
+import {
+  KEY_INPUT_SIZE,
+  type PendingWithdrawal,
+  type PlannedTransaction,
+  planConsolidation,
+  planPayout,
+} from "./plan.ts";
 import { problemChange, problemIn, report } from "./problems.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 import { TransactionSigner } from "./transaction-signer.ts";
