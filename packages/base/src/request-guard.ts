@@ -45,8 +45,9 @@ export type RequestGuard = (request: GuardedRequest) => RefusedRequest | undefin
  */
 export function requestGuard({ env = process.env, hosts = [], origins = [] }: RequestGuardOptions = {}): RequestGuard {
   const isOwnHost = hostRule([...hosts, ...list(env.ALLOWED_HOSTS)], env);
-  const isFriend = originRule([...origins, ...list(env.ALLOWED_ORIGINS)]);
-  return (request) => strangeHost(request, isOwnHost) ?? strangeOrigin(request, isFriend) ?? unmarkedForm(request);
+  const isAllowedOrigin = originRule([...origins, ...list(env.ALLOWED_ORIGINS)]);
+  return (request) =>
+    refuseUnknownHost(request, isOwnHost) ?? refuseUnknownOrigin(request, isAllowedOrigin) ?? unmarkedForm(request);
 }
 
 /** Returns a function that tells whether an origin is listed. `*` stands for any. */
@@ -55,7 +56,10 @@ export function originRule(listed: readonly string[]): (origin: string) => boole
   return (origin) => origins.has("*") || origins.has(origin.toLowerCase());
 }
 
-function strangeHost({ headers }: GuardedRequest, isOwnHost: (host: string) => boolean): RefusedRequest | undefined {
+function refuseUnknownHost(
+  { headers }: GuardedRequest,
+  isOwnHost: (host: string) => boolean,
+): RefusedRequest | undefined {
   const host = authorityOf(headers);
   if (host === undefined || isOwnHost(hostOf(host))) return undefined;
   const name = quote(hostOf(host));
@@ -65,23 +69,23 @@ function strangeHost({ headers }: GuardedRequest, isOwnHost: (host: string) => b
   };
 }
 
-function strangeOrigin(
+function refuseUnknownOrigin(
   { method, headers }: GuardedRequest,
-  isFriend: (origin: string) => boolean,
+  isAllowedOrigin: (origin: string) => boolean,
 ): RefusedRequest | undefined {
   const site = headers["sec-fetch-site"];
   // Pages can't forge this header. Don't rely on `Origin` here: a proxy may have put another name into `Host`.
   if (site === "same-origin") return undefined;
   const origin = headers.origin?.toLowerCase();
   if (origin !== undefined) {
-    if (isSameOrigin(origin, authorityOf(headers)) || isFriend(origin)) return undefined;
+    if (isSameOrigin(origin, authorityOf(headers)) || isAllowedOrigin(origin)) return undefined;
     const name = quote(origin);
     return {
       status: 403,
       message: `pages of ${name} may not use this server; add it to ALLOWED_ORIGINS if they should`,
     };
   }
-  if (site === undefined || site === "none" || isFriend("*")) return undefined;
+  if (site === undefined || site === "none" || isAllowedOrigin("*")) return undefined;
   // Allow users to follow a link from another site. The page with the link can't read the answer.
   if (method === "GET" && headers["sec-fetch-mode"] === "navigate" && headers["sec-fetch-dest"] === "document")
     return undefined;
@@ -95,7 +99,7 @@ function strangeOrigin(
  * The content types that a page may send anywhere without a preflight request (Fetch standard, "CORS-safelisted
  * request-header").
  */
-const UNASKED = /^\s*(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
+const CORS_SAFELISTED_TYPES = /^\s*(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
 
 /**
  * Refuses forms from browsers that are too old to send an origin. Even those can't send JSON to other sites without a
@@ -106,7 +110,7 @@ function unmarkedForm({ method = "GET", headers }: GuardedRequest): RefusedReque
   const hasOrigin = headers.origin !== undefined || headers["sec-fetch-site"] !== undefined;
   if (!isBrowser || hasOrigin || method === "GET" || method === "HEAD") return undefined;
   const type = headers["content-type"];
-  if (type === undefined ? !hasBody(headers) : !UNASKED.test(type)) return undefined;
+  if (type === undefined ? !hasBody(headers) : !CORS_SAFELISTED_TYPES.test(type)) return undefined;
   return { status: 415, message: "a browser must send application/json here" };
 }
 

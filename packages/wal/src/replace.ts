@@ -34,7 +34,7 @@ export async function reserveRoomFor(path: string, sizeBytes: number): Promise<v
   await using(await openSpare(`${path}.new`), async (file) => {
     const { size } = await file.stat();
     if (size >= sizeBytes) return file.truncate(sizeBytes);
-    await orAsBefore(file, size, async () => {
+    await truncateOnFailure(file, size, async () => {
       for (let end = size; end < sizeBytes; )
         end += (await file.write(zeros, 0, Math.min(zeros.length, sizeBytes - end), end)).bytesWritten;
     });
@@ -44,7 +44,7 @@ export async function reserveRoomFor(path: string, sizeBytes: number): Promise<v
 const zeros = Buffer.alloc(64 << 10);
 
 /** If `write` fails, shrinks the file to its former size, so that no extra space is taken. */
-async function orAsBefore(file: FileHandle, sizeBytes: number, write: () => Promise<void>): Promise<void> {
+async function truncateOnFailure(file: FileHandle, sizeBytes: number, write: () => Promise<void>): Promise<void> {
   try {
     await write();
   } catch (error) {
@@ -57,7 +57,7 @@ async function overwrite(path: string, chunks: Iterable<Uint8Array>): Promise<nu
   let size = 0;
   await using(await openSpare(path), async (file) => {
     const { size: before } = await file.stat();
-    await orAsBefore(file, before, async () => {
+    await truncateOnFailure(file, before, async () => {
       for (const chunk of chunks) {
         await file.writeFile(chunk);
         size += chunk.length;

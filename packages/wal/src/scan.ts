@@ -34,10 +34,10 @@ export function scanSegment(buffer: Buffer, start: number, firstIndex: number): 
     offset += RECORD_HEADER_BYTES + header.length;
     index += 1;
   }
-  return { nextIndex: index, end: offset, marks, tail: judgeTail(buffer, offset, index) };
+  return { nextIndex: index, end: offset, marks, tail: classifyTail(buffer, offset, index) };
 }
 
-function judgeTail(buffer: Buffer, offset: number, lost: number): Scan["tail"] {
+function classifyTail(buffer: Buffer, offset: number, lost: number): Scan["tail"] {
   if (isZero(buffer.subarray(offset))) return "clean";
   return acknowledgedLater(buffer, offset + 1, lost) ? "corrupt" : "torn";
 }

@@ -11,7 +11,7 @@ export class AcceptedSockets {
   readonly #limits: Limits;
   readonly #peers = new Set<Duplex>();
   /** Sockets before the end of the handshake, oldest first. Each has a timer that closes it if it takes too long. */
-  readonly #strangers = new Map<Duplex, NodeJS.Timeout>();
+  readonly #handshaking = new Map<Duplex, NodeJS.Timeout>();
 
   constructor(limits: Limits) {
     this.#limits = limits;
@@ -19,12 +19,12 @@ export class AcceptedSockets {
 
   /** Adds a socket. If there are too many that have not finished the handshake, closes the oldest of them. */
   add(socket: Duplex): void {
-    const [oldest] = this.#strangers.keys();
-    if (oldest && this.#strangers.size >= this.#limits.maxHandshakes) {
+    const [oldest] = this.#handshaking.keys();
+    if (oldest && this.#handshaking.size >= this.#limits.maxHandshakes) {
       this.#forget(oldest);
       oldest.destroy();
     }
-    this.#strangers.set(
+    this.#handshaking.set(
       socket,
       setTimeout(() => socket.destroy(), this.#limits.handshakeMs),
     );
@@ -38,7 +38,7 @@ export class AcceptedSockets {
    * Call this when a socket has finished the handshake. Returns false if there are too many connections; the socket is
    * then destroyed.
    */
-  know(socket: Duplex): boolean {
+  markAsPeer(socket: Duplex): boolean {
     this.#forget(socket);
     if (this.#peers.size >= this.#limits.maxConnections) {
       socket.destroy();
@@ -48,12 +48,12 @@ export class AcceptedSockets {
     return true;
   }
 
-  #forget(stranger: Duplex): void {
-    clearTimeout(this.#strangers.get(stranger));
-    this.#strangers.delete(stranger);
+  #forget(socket: Duplex): void {
+    clearTimeout(this.#handshaking.get(socket));
+    this.#handshaking.delete(socket);
   }
 
   destroy(): void {
-    for (const socket of [...this.#strangers.keys(), ...this.#peers]) socket.destroy();
+    for (const socket of [...this.#handshaking.keys(), ...this.#peers]) socket.destroy();
   }
 }

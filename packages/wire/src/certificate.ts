@@ -9,14 +9,17 @@ const GENERALIZED_TIME = 0x18;
 const ED25519 = der.sequence(der.oid("1.3.101.112"));
 const NAME = der.sequence(der.set(der.sequence(der.oid("2.5.4.3"), der.utf8("member"))));
 /** The end date is the one that RFC 5280 defines for "never". */
-const ALWAYS = der.sequence(der.utcTime(new Date(0)), der.tagged(GENERALIZED_TIME, Buffer.from("99991231235959Z")));
+const UNLIMITED_VALIDITY = der.sequence(
+  der.utcTime(new Date(0)),
+  der.tagged(GENERALIZED_TIME, Buffer.from("99991231235959Z")),
+);
 
 /** Returns certificate and key in PEM. */
 export function makeCertificate(): { readonly cert: string; readonly key: string } {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const serial = der.integer(Buffer.of(1));
   const subject = [NAME, publicKey.export({ type: "spki", format: "der" })];
-  const content = der.sequence(serial, ED25519, NAME, ALWAYS, ...subject);
+  const content = der.sequence(serial, ED25519, NAME, UNLIMITED_VALIDITY, ...subject);
   const signature = der.bits(sign(null, content, privateKey));
   const base64 = der.sequence(content, ED25519, signature).toString("base64");
   const lines = base64.match(/.{1,64}/g) ?? [];

@@ -9,7 +9,7 @@ import { type Frame, FrameType, frameHeader } from "./frame.ts";
 import type { WireHandlers, WireLimits } from "./options.ts";
 import { IncomingStream, OutgoingStream } from "./streams.ts";
 
-interface Waiting {
+interface PendingRequest {
   readonly resolve: (payload: Buffer) => void;
   readonly reject: (reason: Error) => void;
 }
@@ -26,7 +26,7 @@ export class Connection {
   readonly #socket: Duplex;
   readonly #handlers: WireHandlers;
   readonly #limits: WireLimits;
-  readonly #requests = new Map<number, Waiting>();
+  readonly #requests = new Map<number, PendingRequest>();
   readonly #serving = new Map<number, AbortController>();
   readonly #outgoing = new Map<number, OutgoingStream>();
   readonly #incoming = new Map<number, { stream: IncomingStream; abort: AbortController }>();

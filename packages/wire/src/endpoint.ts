@@ -163,7 +163,7 @@ class Endpoint implements WireEndpoint {
     const address = socket instanceof Socket ? socket.remoteAddress : undefined;
     const context = this.#context(false);
     const opened: SessionContext["opened"] = (connection, isProven) => {
-      if (this.#accepted.know(socket)) context.opened(connection, isProven);
+      if (this.#accepted.markAsPeer(socket)) context.opened(connection, isProven);
     };
     const closed: SessionContext["closed"] = (reason, connection) => {
       if (!connection) this.#reportRefusal(address, reason);

@@ -33,8 +33,9 @@ export interface Prover {
 export function proverOf(proof: WireProof | WireIdentity | undefined): Prover | undefined {
   if (proof && "sign" in proof)
     return {
-      prove: (side, transcript) => Buffer.from(proof.sign(textOf(side, transcript))),
-      isProof: (side, transcript, signature, peer) => proof.isSignedBy(peer, textOf(side, transcript), signature),
+      prove: (side, transcript) => Buffer.from(proof.sign(signedBytesOf(side, transcript))),
+      isProof: (side, transcript, signature, peer) =>
+        proof.isSignedBy(peer, signedBytesOf(side, transcript), signature),
     };
   const secrets = proof?.secrets() ?? [];
   if (secrets.length === 0) return undefined;
@@ -61,11 +62,11 @@ function isProof(side: Side, secrets: readonly string[], transcript: readonly Bu
 }
 
 function proofOf(side: Side, secret: string, transcript: readonly Buffer[]): Buffer {
-  return createHmac("sha256", secret).update(textOf(side, transcript)).digest();
+  return createHmac("sha256", secret).update(signedBytesOf(side, transcript)).digest();
 }
 
 /** Includes the length of each part, so that no byte can be moved from one part to the next. */
-const textOf = (side: Side, transcript: readonly Buffer[]): Buffer =>
+const signedBytesOf = (side: Side, transcript: readonly Buffer[]): Buffer =>
   Buffer.concat([
     toBuffer(`coracle wire 1 ${side}
 `),

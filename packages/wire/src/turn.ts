@@ -4,8 +4,8 @@
  */
 type Task = () => void;
 
-let works: Task[] = [];
-let sends: Task[] = [];
+let workTasks: Task[] = [];
+let sendTasks: Task[] = [];
 let isScheduled = false;
 
 function schedule(): void {
@@ -16,11 +16,11 @@ function schedule(): void {
 
 function runAll(): void {
   isScheduled = false;
-  const due = works;
-  works = [];
+  const due = workTasks;
+  workTasks = [];
   for (const task of due) task();
-  const sending = sends;
-  sends = [];
+  const sending = sendTasks;
+  sendTasks = [];
   for (const task of sending) task();
 }
 
@@ -29,12 +29,12 @@ function runAll(): void {
  * turn.
  */
 export function workAtEndOfTurn(task: Task): void {
-  works.push(task);
+  workTasks.push(task);
   schedule();
 }
 
 /** Runs `task`, which must not throw, after all the work at the end of this turn. */
 export function sendAtEndOfTurn(task: Task): void {
-  sends.push(task);
+  sendTasks.push(task);
   schedule();
 }

@@ -62,18 +62,18 @@ function answerFor(node: NodeState, observed: ObservedLease | undefined, now: nu
   if (isOld) return withoutRecord(node, lacking, now);
   const unnamed = whyMemberIneligible(node, record, now);
   if (unnamed !== undefined) return { abstain: unnamed };
-  const unheard = node.config.mode === "sync" ? unheardOf(node, record.members, now) : [];
-  if (unheard.length === 0) return { ...believed, ...takenOver(node, observed, record) };
+  const unheard = node.config.mode === "sync" ? silentMembers(node, record.members, now) : [];
+  if (unheard.length === 0) return { ...believed, ...takeoverCandidacy(node, observed, record) };
   return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: ANSWER_MS };
 }
 
-function takenOver(node: NodeState, observed: ObservedLease | undefined, record: InSyncRecord): Candidacy {
+function takeoverCandidacy(node: NodeState, observed: ObservedLease | undefined, record: InSyncRecord): Candidacy {
   const text = observed && recordWithoutHolder(node, observed, record);
   return text === undefined ? {} : { annotations: { [node.config.annotation]: text } };
 }
 
 /** Members whose disks may know of a newer Lease, and that have not had time to say so. */
-function unheardOf(node: NodeState, members: readonly string[], now: number): readonly string[] {
+function silentMembers(node: NodeState, members: readonly string[], now: number): readonly string[] {
   const { following, leading, peers, config } = node;
   const isNamed = leading !== undefined || now - (following?.heardAt ?? -Infinity) < RECENT_MS;
   if (isNamed || now - node.askingSince >= LISTEN_MS) return [];
@@ -146,9 +146,10 @@ function withoutRecord(node: NodeState, lacking: MissingRecord, now: number): Ca
   // If all members have promised a primary to wait, nobody has taken over from it. This does not hold with fast
   // failover: members may have taken the Lease and promised afterwards.
   if (own && meta.inSync && !node.config.fastFailover && isConfirmed(own, now))
-    return { epochAbove: epochAbove(node, reports), annotations: rebuilt(node, own.dataId, meta.inSync) };
+    return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, own.dataId, meta.inSync) };
   const lastSet = setNamedSince(node);
-  if (lastSet) return { epochAbove: epochAbove(node, reports), annotations: rebuilt(node, meta.dataId ?? "", lastSet) };
+  if (lastSet)
+    return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, meta.dataId ?? "", lastSet) };
   const leading = [...reports].find(([, report]) => report.isLeading);
   if (leading) return { abstain: `${lacking.why}, but ${leading[0]} is the primary` };
   return node.meta.dataId === undefined
@@ -178,7 +179,7 @@ function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, 
   }
   return {
     epochAbove: epochAbove(node, reports),
-    annotations: rebuilt(node, node.meta.freshDataId, { epoch: 0, version: 0, members: [config.id] }),
+    annotations: rebuiltAnnotations(node, node.meta.freshDataId, { epoch: 0, version: 0, members: [config.id] }),
   };
 }
 
@@ -220,7 +221,7 @@ function recovery(
   return {
     epochAbove: epochAbove(node, reports),
     annotations: {
-      ...rebuilt(node, meta.dataId ?? meta.freshDataId, known),
+      ...rebuiltAnnotations(node, meta.dataId ?? meta.freshDataId, known),
       ...(givenUp.length > 0 && { [givenUpKey]: null }),
     },
   };
@@ -244,7 +245,7 @@ function newestKnown(node: NodeState, reports: ReadonlyMap<string, StatusReport>
   return newest;
 }
 
-function rebuilt(node: NodeState, dataId: string, set: InSyncSet): Record<string, string> {
+function rebuiltAnnotations(node: NodeState, dataId: string, set: InSyncSet): Record<string, string> {
   return { [node.config.annotation]: formatRecord(dataId, node.config.mode, set) };
 }
 

@@ -101,7 +101,7 @@ function sendState(step: Step, following: FollowerState): void {
 }
 
 /** Returns the primary that this message comes from if this node follows it; otherwise tells the sender why not. */
-function followed({ node, out, at }: Step, from: string, epoch: number): FollowerState | undefined {
+function followerStateFor({ node, out, at }: Step, from: string, epoch: number): FollowerState | undefined {
   if (node.following?.epoch === epoch && node.following.leader === from) {
     // A silence that the primary has explained says nothing about the next, so it does not slow a later failover.
     recordSilence(node, lastAliveAt(node.following), at.now);
@@ -117,7 +117,7 @@ function followed({ node, out, at }: Step, from: string, epoch: number): Followe
 
 export function onAppend(step: Step, from: string, append: Append): void {
   const { node } = step;
-  const following = followed(step, from, append.epoch);
+  const following = followerStateFor(step, from, append.epoch);
   // While nothing can be written, new entries would only pile up in memory.
   if (!following || node.isInstalling || isStuck(step, following)) return;
   const fit = findMatch(node, append);
@@ -187,7 +187,7 @@ function takeEntries({ node, out }: Step, append: Append, skip: number, count: n
 
 export function onHeartbeat(step: Step, from: string, heartbeat: Heartbeat): void {
   const { node } = step;
-  const following = followed(step, from, heartbeat.epoch);
+  const following = followerStateFor(step, from, heartbeat.epoch);
   if (!following) return;
   node.lease = newerVersion(node.lease, heartbeat.lease);
   learnCommit(step, following, heartbeat.commit, heartbeat.echo);

@@ -14,7 +14,7 @@ import { feed, newReplica, probe, tickReplica } from "./replicas.ts";
 export function becomeLeader(step: Step, epoch: number): void {
   const { node, out, at } = step;
   const record = readRecord(node.observed, node.config.annotation);
-  const problem = whyNot(step, epoch, record);
+  const problem = whyCannotLead(step, epoch, record);
   if (problem !== undefined || !record) {
     out.stepDown = { reason: problem ?? "the Lease has no record of the data", to: undefined };
     return;
@@ -52,7 +52,7 @@ export function becomeLeader(step: Step, epoch: number): void {
   node.leading = leading;
   recomputeAwaited(step, leading);
   reconcileReplicas(step, leading);
-  suspect(step, leading, former);
+  markFormerPrimaryDown(step, leading, former);
 }
 
 /**
@@ -69,13 +69,13 @@ export function adoptDataId(step: Step, leading: LeaderState): void {
  * Treats the previous primary as down until it is heard. It was silent for a whole Lease or has released it, and writes
  * should not wait for it once more. If it is healthy, it answers the first probe.
  */
-function suspect({ at }: Step, leading: LeaderState, former: string | undefined): void {
+function markFormerPrimaryDown({ at }: Step, leading: LeaderState, former: string | undefined): void {
   const replica = former === undefined ? undefined : leading.replicas.get(former);
   if (replica) replica.downSince = at.now;
 }
 
 /** Checks again now that the term is won: much may have changed since this node agreed to take it. */
-function whyNot({ node }: Step, epoch: number, record: ReturnType<typeof readRecord>): string | undefined {
+function whyCannotLead({ node }: Step, epoch: number, record: ReturnType<typeof readRecord>): string | undefined {
   const { meta, config } = node;
   const isFirst = record !== undefined && isOwnStart(node, record);
   if (epoch <= meta.epochSeen) return `epoch ${epoch} is not above ${meta.epochSeen}, seen here`;
@@ -188,7 +188,7 @@ export function propose(step: Step, count: number): void {
 export function beginHandover(step: Step, to: string): void {
   const { node, out, at } = step;
   const { leading } = node;
-  const problem = whyNotTo(step, to);
+  const problem = whyCannotHandOver(step, to);
   if (!leading || problem !== undefined) {
     out.handoverFailed = problem ?? "this node is not the primary";
     return;
@@ -197,7 +197,7 @@ export function beginHandover(step: Step, to: string): void {
   completeHandover(step, leading);
 }
 
-function whyNotTo({ node, at }: Step, to: string): string | undefined {
+function whyCannotHandOver({ node, at }: Step, to: string): string | undefined {
   const { leading } = node;
   if (!leading) return "this node is not the primary";
   if (to === node.config.id) return `${to} is the primary already`;

@@ -180,7 +180,7 @@ export interface NodeState {
   awakeSince: number;
   /** The longest silence after which the primary was heard again, and when that was: see `failover-timeout.ts`. */
   silence: { readonly ms: number; readonly at: number };
-  /** A term was won that can't begin yet: see `isBound`. */
+  /** A term was won that can't begin yet: see `isBoundByPromise`. */
   isWaitingToLead: boolean;
   /**
    * The newest epoch whose primary has itself said that it no longer leads. Its Lease may be taken although it still

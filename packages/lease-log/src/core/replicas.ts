@@ -14,7 +14,7 @@ const MAX_SNAPSHOTS = 2;
 /** If there is no progress for this long, appends in flight count as lost. */
 const RESEND_MS = 1000;
 /** Timers are not exact. A heartbeat that is almost due would otherwise wait for another tick. */
-const ALMOST = 0.9;
+const HEARTBEAT_DUE_SHARE = 0.9;
 /**
  * Pauses after a snapshot that was not taken, from `min` on and doubled each time. A replica without room refuses every
  * time.
@@ -85,7 +85,7 @@ export function probe({ out, at }: Step, leading: LeaderState, replica: ReplicaP
  */
 export function onState(step: Step, leading: LeaderState, replica: ReplicaProgress, state: StateMessage): void {
   const { node, out, at } = step;
-  heard(replica, at.now, state.isLeaving);
+  recordContact(replica, at.now, state.isLeaving);
   replica.commandsVersion = state.commandsVersion ?? 0;
   replica.keepsPromises = state.keepsPromises ?? false;
   replica.isForeign = false; // It accepts this data: either its disk was emptied since, or it holds the same data.
@@ -154,7 +154,7 @@ export function onFed(
 /** Returns whether the match advanced. */
 export function onAck(step: Step, leading: LeaderState, replica: ReplicaProgress, ack: Ack): boolean {
   const { node, at } = step;
-  heard(replica, at.now, ack.isLeaving);
+  recordContact(replica, at.now, ack.isLeaving);
   if (ack.session !== replica.session) {
     // A restarted replica may have taken up an older session because of a late probe. Probe again, or it would wait
     // there forever.
@@ -205,7 +205,7 @@ export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaPr
   if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
   feed(step, leading, replica);
   const isCalm = replica.match === node.log.last && node.commit === node.log.last;
-  const isDue = at.now - replica.sentAt >= (isCalm ? idleHeartbeatMs(timing) : heartbeatMs) * ALMOST;
+  const isDue = at.now - replica.sentAt >= (isCalm ? idleHeartbeatMs(timing) : heartbeatMs) * HEARTBEAT_DUE_SHARE;
   if (isDue || (replica.state === "streaming" && replica.sentCommit < node.commit)) heartbeat(step, leading, replica);
 }
 
@@ -224,7 +224,7 @@ function heartbeat({ node, out, at }: Step, leading: LeaderState, replica: Repli
   });
 }
 
-function heard(replica: ReplicaProgress, now: number, isLeaving: boolean): void {
+function recordContact(replica: ReplicaProgress, now: number, isLeaving: boolean): void {
   replica.heardAt = now;
   replica.downSince = undefined;
   replica.isLeaving = isLeaving;

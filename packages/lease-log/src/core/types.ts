@@ -26,7 +26,7 @@ export interface Meta {
    */
   readonly inSync: InSyncSet | undefined;
   /**
-   * The newest state of the Lease that was known when this was written. An older Lease must have been rolled back from
+   * The newest state of the Lease that was known when this was written. An older Lease must have been restored from
    * a copy. Earlier versions don't keep this.
    */
   readonly lease?: LeaseVersion | undefined;

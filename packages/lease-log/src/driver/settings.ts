@@ -82,7 +82,7 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
     hasRoomFor: options.hasRoomFor ?? (() => true),
     annotation: options.annotation ?? DEFAULT_ANNOTATION,
     commandsVersion: options.commandsVersion ?? 0,
-    clock: offset(options.clock ?? clockOf(options.arbiter), options.random ?? Math.random),
+    clock: withRandomOffset(options.clock ?? clockOf(options.arbiter), options.random ?? Math.random),
     random: options.random ?? Math.random,
     logger: options.logger ?? silentLogger,
     metrics: options.metrics ?? {},
@@ -99,7 +99,7 @@ const clockOf = (election: LeaderElection): LogClock =>
  * Starts the clock at a random time. Peers send this clock's times back, and this tells them from those of an earlier
  * process. Below 2^40 they are exact to a microsecond.
  */
-function offset(clock: LogClock, random: () => number): LogClock {
+function withRandomOffset(clock: LogClock, random: () => number): LogClock {
   const offsetMs = Math.floor(random() * 2 ** 40);
   return { now: () => clock.now() + offsetMs, every: clock.every.bind(clock), after: clock.after.bind(clock) };
 }

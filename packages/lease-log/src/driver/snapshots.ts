@@ -54,7 +54,7 @@ export class SnapshotExchange {
       await endpoint.stream(
         to,
         Buffer.from(JSON.stringify({ epoch, at, sizeBytes })),
-        counted(chunks, count),
+        countingBytes(chunks, count),
         this.#abort.signal,
       );
       metrics.snapshotSent?.(to, at, count.bytes, clock.now() - startedAt);
@@ -109,7 +109,7 @@ export class SnapshotExchange {
     const count = { bytes: 0 };
     try {
       await this.#storage.reset(ORIGIN);
-      await stateMachine.restore(at, counted(chunks, count));
+      await stateMachine.restore(at, countingBytes(chunks, count));
     } finally {
       const applied = stateMachine.applied();
       await this.#storage.reset(applied);
@@ -141,7 +141,10 @@ function readOffer(header: Buffer): SnapshotOffer {
   throw new LeaseLogError("failed", "a malformed offer of a snapshot");
 }
 
-async function* counted<T extends Uint8Array>(chunks: AsyncIterable<T>, count: { bytes: number }): AsyncIterable<T> {
+async function* countingBytes<T extends Uint8Array>(
+  chunks: AsyncIterable<T>,
+  count: { bytes: number },
+): AsyncIterable<T> {
   for await (const chunk of chunks) {
     count.bytes += chunk.length;
     yield chunk;

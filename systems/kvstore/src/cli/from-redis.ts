@@ -103,13 +103,13 @@ export async function checkDumps(files: readonly string[], options: CheckOptions
       const { scope, reason } = problemOf(element, limits) ?? conflictOf(element, libraries) ?? {};
       const subject = scope === "dump" ? file : scope && name && `the key ${describe(name)}`;
       if (!subject) return;
-      if (++problems <= MAX_NAMED) skipped.push(`${subject} ${reason}${scope === "extra" ? WITHOUT : ""}`);
+      if (++problems <= MAX_NAMED) skipped.push(`${subject} ${reason}${scope === "extra" ? KEY_IS_RESTORABLE : ""}`);
       if (scope === "key") name = undefined;
     };
     for await (const elements of elementsInFile(file)) elements.forEach(note);
   }
   if (problems > MAX_NAMED) skipped.push(`and ${problems - MAX_NAMED} more`);
-  if (problems > 0 && !options.skipsUnsupported) throw cannotKeep(skipped);
+  if (problems > 0 && !options.skipsUnsupported) throw unsupportedError(skipped);
   return { files, keys, skipped, limits };
 }
 
@@ -122,14 +122,14 @@ function conflictOf(element: RdbElement, known: Map<string, Buffer>): Unsupporte
   return isSame ? undefined : unsupported("dump", `replaces the library ${name} of an earlier dump by other code`);
 }
 
-const WITHOUT = " (the key itself can be restored)";
+const KEY_IS_RESTORABLE = " (the key itself can be restored)";
 
 const isLive = ({ expiresAt }: KeyName, now: number): boolean => expiresAt === undefined || expiresAt > now;
 
 const describe = ({ key, database }: KeyName): string =>
   `${printableName(key)}${database ? ` of database ${database}` : ""}`;
 
-const cannotKeep = (lines: readonly string[]): KvStoreError =>
+const unsupportedError = (lines: readonly string[]): KvStoreError =>
   new KvStoreError(
     "bad-snapshot",
     `Not all of the dump can be kept:\n${lines.map((line) => `  ${line}\n`).join("")}` +
@@ -146,7 +146,7 @@ export const sendDumps =
     const batches = new CommandBatcher();
     const sendReady = async (): Promise<void> => {
       for (const { words, subject } of batches.takeReady())
-        await sendPart("DO", ...words).catch((error: unknown) => Promise.reject(about(subject, error)));
+        await sendPart("DO", ...words).catch((error: unknown) => Promise.reject(withSubject(subject, error)));
     };
     for (const [index, file] of files.entries()) {
       const converter = new DumpConverter(batches, { limits, now, keeps, isFirst: index === 0 });
@@ -161,7 +161,7 @@ export const sendDumps =
   };
 
 /** Only the server knows what is too large for its memory, and which libraries it can compile. */
-const about = (subject: string | undefined, cause: unknown): unknown =>
+const withSubject = (subject: string | undefined, cause: unknown): unknown =>
   subject !== undefined && messageOf(cause).startsWith("ERR")
     ? new KvStoreError("refused", `${messageOf(cause)} (at ${subject})`, { cause })
     : cause;

@@ -33,7 +33,7 @@ export async function switchover(asked: Target, to: string | undefined, shard?: 
   const prober = key === undefined ? undefined : probe(target, key);
   try {
     await prober?.succeeded();
-    await callOnce(target, "FAILOVER", ...(to === undefined ? [] : ["TO", to])).catch(unlessCut);
+    await callOnce(target, "FAILOVER", ...(to === undefined ? [] : ["TO", to])).catch(ignoreConnectionError);
     await prober?.succeeded();
     return { from, to: await newPrimary(target, from, epoch), pauseMs: Math.ceil(prober?.longestGapMs() ?? 0) };
   } finally {
@@ -109,14 +109,14 @@ async function within(ms: number, work: Promise<void>): Promise<void> {
 /**
  * A Service may cut connections to a pod that is no longer the primary. The outcome is known once there is a new one.
  */
-function unlessCut(error: unknown): undefined {
+function ignoreConnectionError(error: unknown): undefined {
   if (!(error instanceof KvStoreError && error.code === "connection")) throw error;
 }
 
 /** The member that leads in an epoch after `epoch`. */
 async function newPrimary(target: Target, from: string, epoch: number): Promise<string> {
   for (const until = performance.now() + MAX_WAIT_MS; performance.now() < until; await delay(PROBE_MS)) {
-    const status = await readStatus(target).catch(unlessCut);
+    const status = await readStatus(target).catch(ignoreConnectionError);
     if (status?.primary === undefined || status.epoch <= epoch) continue;
     if (status.primary !== from) return status.primary;
     throw new KvStoreError(

@@ -8,17 +8,17 @@ const MAX_DEPTH = 190;
 /** How many steps run between two checks of the time. */
 const STEPS = 10_000;
 /** Shorter runs are not measured: asking for the processor time takes as long as a short script. */
-const FREE_MS = 1;
+const UNMEASURED_MS = 1;
 /** The longest string that a script may build. */
 const MAX_TEXT = 64 * 1024 * 1024;
 
 /** How much a run may allocate on the thread that serves clients, where a full heap would end the process. */
-const SERVING_BYTES = 64 * 1024 * 1024;
+const MAIN_THREAD_BYTES = 64 * 1024 * 1024;
 /** How much the steps between two checks may allocate, if each copies the longest string so far. */
 const UNCHECKED_BYTES = 32 * 1024 * 1024;
 
 /** What a run may allocate on this thread. */
-let maxRunBytes = SERVING_BYTES;
+let maxRunBytes = MAIN_THREAD_BYTES;
 
 /** For a thread that does nothing but run a program. */
 export function allowMemory(bytes: number): void {
@@ -32,7 +32,7 @@ function usedBytes(): number {
 
 /** The script needs more time or memory than its thread gives it. The script itself cannot catch this error. */
 export class ScriptLimitError extends Error {
-  override readonly name = "OutOfTime";
+  override readonly name = "ScriptLimitError";
 }
 
 export class Machine {
@@ -69,7 +69,7 @@ export class Machine {
   start(timeMs: number): void {
     this.#timeMs = timeMs;
     this.#usage = undefined;
-    this.#deadline = performance.now() + FREE_MS;
+    this.#deadline = performance.now() + UNMEASURED_MS;
     this.#steps = STEPS;
     this.#interval = STEPS;
     this.#firstBytes = undefined;
@@ -91,7 +91,7 @@ export class Machine {
   step(): void {
     if (--this.#steps > 0) return;
     this.#steps = this.#interval;
-    this.expect(0);
+    this.checkMemory(0);
     this.checkDeadline();
   }
 
@@ -104,7 +104,7 @@ export class Machine {
   }
 
   /** Throws ScriptLimitError if the run has no memory for so many more bytes. Garbage counts until it is collected. */
-  expect(bytes: number): void {
+  checkMemory(bytes: number): void {
     const used = usedBytes();
     this.#firstBytes ??= used;
     if (used + bytes - this.#firstBytes > maxRunBytes)

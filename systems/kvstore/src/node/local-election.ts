@@ -1,5 +1,5 @@
 /**
- * Leader election (an `LeaderElection`) for a server without Kubernetes. This process is the primary for as long as it
+ * Leader election for a server without Kubernetes. This process is the primary for as long as it
  * runs. The lock on the data folder excludes others.
  */
 import {

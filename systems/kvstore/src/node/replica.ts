@@ -1,6 +1,6 @@
 /**
  * Starts one member of a kvstore: the store, the replicated log and the Redis server. The caller supplies the leader
- * election (an `LeaderElection`).
+ * election.
  */
 import { join } from "node:path";
 import {
@@ -53,7 +53,7 @@ export interface ReplicaOptions {
   readonly timing?: Parameters<typeof openReplicatedLog>[0]["timing"];
 }
 
-const NOBODY: PeerDirectory = { peers: () => [], subscribe: () => () => undefined };
+const NO_PEERS: PeerDirectory = { peers: () => [], subscribe: () => () => undefined };
 
 /**
  * How long after a change of the primary a Service may still send its clients to another member. Kubernetes takes
@@ -90,7 +90,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       dir: join(settings.dataDir, "log"),
       arbiter: election,
       listen: peers !== undefined,
-      peers: peers ?? NOBODY,
+      peers: peers ?? NO_PEERS,
       proof: options.proof,
       tls: settings.membersTls ? undefined : false,
       stateMachine: store,
@@ -161,7 +161,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       () => shards?.stop(),
     );
     await shards?.start(server);
-    const parts = { log, peers: peers ?? NOBODY, shards, gate, server, storePasswords: passwords };
+    const parts = { log, peers: peers ?? NO_PEERS, shards, gate, server, storePasswords: passwords };
     sentinel = await startSentinel(options, parts);
     return {
       store,

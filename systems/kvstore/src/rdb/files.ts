@@ -17,7 +17,7 @@ const packedBy =
     start.startsWith(mark) ? `is packed by ${program}. Unpack it first; only gzip is read as it is` : undefined;
 
 /** Each tells by the start of a file why it is no dump. */
-const MISTAKES: readonly ((start: string) => string | undefined)[] = [
+const OTHER_FORMATS: readonly ((start: string) => string | undefined)[] = [
   (start) => (start === "" ? "is empty" : undefined),
   (start) => (/^(\*\d+\r\n|#TS:)/.test(start) ? `is an append-only file, not a dump. ${AOF_ADVICE}` : undefined),
   (start) => (/^file .* seq \d+/.test(start) ? `is the manifest of an append-only file. ${AOF_ADVICE}` : undefined),
@@ -35,7 +35,7 @@ export async function isDump(file: string): Promise<boolean> {
     const isPacked = await isGzip(file);
     const start = await startOf(chunksOf(file, isPacked));
     if (/^(REDIS|VALKEY)/.test(start)) return true;
-    const mistake = MISTAKES.map((detect) => detect(start)).find(Boolean);
+    const mistake = OTHER_FORMATS.map((detect) => detect(start)).find(Boolean);
     if (mistake ?? isPacked) throw badDump(mistake ?? "is packed by gzip, but holds no dump of Redis. Unpack it first");
     return false;
   } catch (error) {

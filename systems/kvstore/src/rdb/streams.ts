@@ -26,7 +26,7 @@ const IS_DELETED = 1;
 const HAS_SAME_FIELDS = 2;
 /** Higher counts are stored as this. */
 const MAX_COUNT = 2 ** 48 - 2;
-const NOBODY = Buffer.alloc(0);
+const NO_CONSUMER = Buffer.alloc(0);
 
 export function* readStream(version: number): Parser {
   let [size, oldest, newest] = [0, 0n, 0n];
@@ -122,8 +122,8 @@ function* readConsumers(group: Buffer, version: number): Parser {
   }
   // What XNACK has released belongs to nobody. Here it gets a consumer without a name, from which others can claim it.
   const released = version >= HAS_RELEASED ? yield* readLength() : 0;
-  if (released > 0) yield { kind: "consumer", group, name: NOBODY, seenAt: 0, activeAt: 0 };
-  yield* readOwned(NOBODY, released);
+  if (released > 0) yield { kind: "consumer", group, name: NO_CONSUMER, seenAt: 0, activeAt: 0 };
+  yield* readOwned(NO_CONSUMER, released);
 }
 
 const DELIVERY_BYTES = ID_BYTES + 6 + 4;

@@ -86,9 +86,9 @@ export function encoded(value: RdbValue, version: number): Encoded {
       return { code: 0, version: OLDEST, parts: text(value.value) };
     case "list":
     case "set":
-      return { code: value.type === "list" ? 1 : 2, version: OLDEST, parts: counted(value.size, value.items, text) };
+      return { code: value.type === "list" ? 1 : 2, version: OLDEST, parts: withCount(value.size, value.items, text) };
     case "zset":
-      return { code: 5, version: OLDEST, parts: counted(value.size, value.scored, scoredParts) };
+      return { code: 5, version: OLDEST, parts: withCount(value.size, value.scored, scoredParts) };
     case "hash":
       return encodedHash(value.fields, version);
     case "stream": {
@@ -98,7 +98,7 @@ export function encoded(value: RdbValue, version: number): Encoded {
   }
 }
 
-function* counted<T>(count: number, items: Iterable<T>, partsOf: (item: T) => Iterable<Buffer>): Generator<Buffer> {
+function* withCount<T>(count: number, items: Iterable<T>, partsOf: (item: T) => Iterable<Buffer>): Generator<Buffer> {
   yield length(count);
   for (const item of items) yield* partsOf(item);
 }
@@ -120,12 +120,12 @@ function encodedHash(fields: Iterable<HashField>, version: number): Encoded {
   let [count, earliest] = [0, Number.POSITIVE_INFINITY];
   for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
   const pair = ({ field, value }: HashField): readonly Buffer[] => [...text(field), ...text(value)];
-  if (earliest === Number.POSITIVE_INFINITY) return { code: 4, version: OLDEST, parts: counted(count, fields, pair) };
+  if (earliest === Number.POSITIVE_INFINITY) return { code: 4, version: OLDEST, parts: withCount(count, fields, pair) };
   if (dialectOf(version) === "valkey")
-    return { code: 22, version, parts: counted(count, fields, (one) => [...pair(one), time(one.expiresAt ?? -1)]) };
+    return { code: 22, version, parts: withCount(count, fields, (one) => [...pair(one), time(one.expiresAt ?? -1)]) };
   const parts = function* (): Generator<Buffer> {
     yield time(earliest);
-    yield* counted(count, fields, (one) => [length(one.expiresAt ? one.expiresAt - earliest + 1 : 0), ...pair(one)]);
+    yield* withCount(count, fields, (one) => [length(one.expiresAt ? one.expiresAt - earliest + 1 : 0), ...pair(one)]);
   };
   return { code: 24, version: RDB_TARGETS["redis7.4"], parts: parts() };
 }
@@ -152,10 +152,10 @@ const halves = (id: Id): Buffer => Buffer.concat([length(msOf(id)), length(numbe
 
 function* streamParts(stream: RdbValue & { type: "stream" }, version: number): Generator<Buffer> {
   const { entries, size, lastId, oldest, maxDeletedId, added, groups } = stream;
-  yield* counted(countOf(nodesOf(entries)), nodesOf(entries), nodeParts);
+  yield* withCount(countOf(nodesOf(entries)), nodesOf(entries), nodeParts);
   yield* [length(size), halves(lastId)];
   if (version >= 10) yield* [halves(oldest), halves(maxDeletedId), length(added)];
-  yield* counted(groups.length, groups, (group) => groupParts(group, version));
+  yield* withCount(groups.length, groups, (group) => groupParts(group, version));
 }
 
 function* nodesOf(entries: Iterable<StreamEntry>): Generator<readonly StreamEntry[]> {
@@ -189,10 +189,14 @@ function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer
   const { name, lastId, entriesRead, pending, consumers } = group;
   yield* [...text(name), halves(lastId)];
   if (version >= 10) yield length(entriesRead ?? MINUS_ONE);
-  yield* counted(countOf(pending), pending, (one) => [idBytes(one.id), time(one.deliveredAt), length(one.deliveries)]);
-  yield* counted(consumers.length, consumers, function* ({ name, seenAt, activeAt, owned }) {
+  yield* withCount(countOf(pending), pending, (one) => [
+    idBytes(one.id),
+    time(one.deliveredAt),
+    length(one.deliveries),
+  ]);
+  yield* withCount(consumers.length, consumers, function* ({ name, seenAt, activeAt, owned }) {
     yield* [...text(name), time(seenAt)];
     if (version >= 11) yield time(activeAt || -1);
-    yield* counted(countOf(owned), owned, (id) => [idBytes(id)]);
+    yield* withCount(countOf(owned), owned, (id) => [idBytes(id)]);
   });
 }

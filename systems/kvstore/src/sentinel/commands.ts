@@ -22,7 +22,7 @@ import type { SentinelSession } from "./session.ts";
 import { sentinelCommand } from "./subcommands.ts";
 import { CHANNELS } from "./view.ts";
 
-interface Row {
+interface SentinelCommand {
   readonly arity: number;
   readonly isBeforeLogin?: boolean;
   run(session: SentinelSession, args: Args): Reply | Promise<Reply>;
@@ -101,7 +101,7 @@ async function info(session: SentinelSession, args: Args): Promise<Reply> {
   return new VerbatimString(shown.map(([title, lines]) => `# ${title}\r\n${lines.join("\r\n")}\r\n`).join("\r\n"));
 }
 
-const subscribe = (word: string, kind: "channels" | "patterns"): Row => ({
+const subscribe = (word: string, kind: "channels" | "patterns"): SentinelCommand => ({
   arity: -2,
   run: (session, args) => {
     if (args.some(({ length }) => length > MAX_NAME_BYTES)) return TOO_LONG;
@@ -120,7 +120,7 @@ const subscribe = (word: string, kind: "channels" | "patterns"): Row => ({
   },
 });
 
-const unsubscribe = (word: string, kind: "channels" | "patterns"): Row => ({
+const unsubscribe = (word: string, kind: "channels" | "patterns"): SentinelCommand => ({
   arity: -1,
   run: (session, args) => {
     const names = args.length > 0 ? args : [...session[kind].keys()].map((name) => Buffer.from(name, "latin1"));
@@ -133,7 +133,7 @@ const unsubscribe = (word: string, kind: "channels" | "patterns"): Row => ({
   },
 });
 
-const ping: Row["run"] = ({ respVersion, subscriptions }, [text]) =>
+const ping: SentinelCommand["run"] = ({ respVersion, subscriptions }, [text]) =>
   respVersion === 2 && subscriptions > 0 ? ["pong", text ?? ""] : (text ?? new SimpleString("PONG"));
 
 function quit(session: SentinelSession): Reply {
@@ -141,8 +141,8 @@ function quit(session: SentinelSession): Reply {
   return OK;
 }
 
-const COMMANDS: ReadonlyMap<string, Row> = new Map(
-  Object.entries<Row>({
+const COMMANDS: ReadonlyMap<string, SentinelCommand> = new Map(
+  Object.entries<SentinelCommand>({
     sentinel: { arity: -2, run: sentinelCommand },
     auth: { arity: -2, isBeforeLogin: true, run: auth },
     hello: { arity: -1, isBeforeLogin: true, run: hello },

@@ -15,7 +15,7 @@ interface Setting {
  * Redis' settings for storing values in memory: the name, its older name, and the default. They have no effect here,
  * but some programs set them when they start.
  */
-const KEEPING: readonly (readonly [name: string, older: string | undefined, value: number])[] = [
+const IGNORED_SETTINGS: readonly (readonly [name: string, older: string | undefined, value: number])[] = [
   ["hash-max-listpack-entries", "hash-max-ziplist-entries", 512],
   ["hash-max-listpack-value", "hash-max-ziplist-value", 64],
   ["zset-max-listpack-entries", "zset-max-ziplist-entries", 128],
@@ -65,7 +65,7 @@ export class RuntimeConfig {
       this.busyMs = value;
     });
     this.#alias("lua-time-limit", "busy-reply-threshold");
-    for (const [name, older, value] of KEEPING) {
+    for (const [name, older, value] of IGNORED_SETTINGS) {
       this.#number(name, value < 0 ? -(2n ** 31n) : 0n, value, () => {});
       if (older) this.#alias(older, name);
     }

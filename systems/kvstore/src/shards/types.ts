@@ -16,7 +16,7 @@ export type Route =
   /** The slot is being handed over. Ask again after the next change (`Shards.subscribe`), but not for ever. */
   | { readonly kind: "wait" }
   | { readonly kind: "moved"; readonly shard: number }
-  /** No owner is known. `Progress.waitsFor` says why. */
+  /** No owner is known. `ReshardProgress.waitsFor` says why. */
   | { readonly kind: "unknown" };
 
 /** Whose keys a snapshot has: `SnapshotHeader.slots`. A backup has no other keys. */

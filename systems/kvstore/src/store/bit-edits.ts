@@ -114,7 +114,7 @@ function write(value: Buffer, { offset, bits }: Field, number: bigint): void {
 }
 
 /** The value that is stored after overflow handling; undefined when OVERFLOW FAIL forbids the change. */
-function fitted(number: bigint, { isSigned, bits, overflow }: Field): bigint | undefined {
+function applyOverflow(number: bigint, { isSigned, bits, overflow }: Field): bigint | undefined {
   const wrapped = isSigned ? BigInt.asIntN(bits, number) : BigInt.asUintN(bits, number);
   if (wrapped === number || overflow === "WRAP") return wrapped;
   if (overflow === "FAIL") return undefined;
@@ -143,7 +143,7 @@ function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
     if (field.name === "GET") return current;
     // SET on an unsigned field reads its value as an unsigned 64-bit number.
     const given = field.isSigned || field.name === "INCRBY" ? field.value : BigInt.asUintN(64, field.value);
-    const next = fitted(field.name === "SET" ? given : current + given, field);
+    const next = applyOverflow(field.name === "SET" ? given : current + given, field);
     if (next === undefined) return null;
     write(value, field, next);
     return field.name === "SET" ? current : next;

@@ -14,7 +14,7 @@ const FILE = "early-ends";
 /** A process that has run for this long did not end early. */
 const STEADY_MS = 30_000;
 /** After this many early ends in a row, the file is suspected to be damaged. */
-const SUSPICIOUS = 2;
+const MAX_EARLY_CRASHES = 2;
 const READER = compiledPath("./read-all.js", import.meta.url);
 
 /**
@@ -24,7 +24,7 @@ const READER = compiledPath("./read-all.js", import.meta.url);
 export async function detectCrashLoop(dir: string): Promise<() => Promise<void>> {
   const path = join(dir, FILE);
   const before = Number(await readFile(path, "utf8").catch(() => 0)) || 0;
-  if (before >= SUSPICIOUS) await readThrough(dir);
+  if (before >= MAX_EARLY_CRASHES) await readThrough(dir);
   // On a full disk this start is not counted.
   await writeFile(path, String(before + 1)).catch(() => {});
   const forget = (): Promise<void> => rm(path, { force: true });

@@ -55,11 +55,11 @@ export function snapshotOf(
         { ...header, slots: record && slotsIn(record) },
         record ? ownContent(record, contentOf(live)) : contentOf(live),
       );
-  return { at, chunks: releasing(frames, frozen.release) };
+  return { at, chunks: releaseWhenDone(frames, frozen.release) };
 }
 
 /** Lets other work run between frames. Calls `release` once, even if the reader stops before the first frame. */
-function releasing(frames: Iterator<Buffer>, release: () => void): AsyncIterable<Uint8Array> {
+function releaseWhenDone(frames: Iterator<Buffer>, release: () => void): AsyncIterable<Uint8Array> {
   let isReleased = false;
   const end = (): void => {
     if (!isReleased) release();

@@ -17,7 +17,7 @@ const KINDS = { libraries: 2, users: 3, scripts: 4 } as const;
 export type MetadataKind = keyof typeof KINDS;
 export const METADATA_KINDS = Object.keys(KINDS) as readonly MetadataKind[];
 
-const OF_NOBODY = 0;
+const SYSTEM_ID = 0;
 const MARK = Buffer.alloc(0);
 /** The bytes before the name in a row's key. */
 const PREFIX_BYTES = 7;
@@ -27,7 +27,7 @@ const PREFIX_BYTES = 7;
  * were read before are still valid.
  */
 export const versionOf = (parts: ReadablePartsTable, kind: MetadataKind): Buffer | undefined =>
-  new PartsReader(parts, OF_NOBODY).get(KINDS[kind], MARK);
+  new PartsReader(parts, SYSTEM_ID).get(KINDS[kind], MARK);
 
 export const hasMetadata = (parts: ReadablePartsTable): boolean =>
   METADATA_KINDS.some((kind) => versionOf(parts, kind) !== undefined);
@@ -41,12 +41,12 @@ export function* walkMetadata(
   parts: ReadablePartsTable,
   kind: MetadataKind,
 ): Generator<readonly [name: string, text: Buffer]> {
-  for (const { key, value } of new PartsReader(parts, OF_NOBODY).range(KINDS[kind]))
+  for (const { key, value } of new PartsReader(parts, SYSTEM_ID).range(KINDS[kind]))
     if (key.length > 0) yield [key.toString("latin1"), value];
 }
 
 export const readMetadata = (parts: ReadablePartsTable, kind: MetadataKind, name: string): Buffer | undefined =>
-  new PartsReader(parts, OF_NOBODY).get(KINDS[kind], Buffer.from(name, "latin1"));
+  new PartsReader(parts, SYSTEM_ID).get(KINDS[kind], Buffer.from(name, "latin1"));
 
 /** The code of a function library, if the row holds one. */
 export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
@@ -77,7 +77,7 @@ export const metadataArguments = (
 
 /** Arguments: kind, mark, then names and texts in turn; an empty text removes the name. */
 const note: Edit = (space, [kind, mark, ...changes]) => {
-  const metadata = new CollectionParts(space.parts, OF_NOBODY);
+  const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   const table = kind?.[0] ?? 0;
   // A new shard has its copy by now, and no client knows it yet. Only a missing script is sent again.
   if (table !== KINDS.scripts) space.ownership.endFreeze();
@@ -96,12 +96,12 @@ function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
     space.ownership.keepAcross(() => space.flush());
     return OK;
   }
-  const reader = new PartsReader(space.parts, OF_NOBODY);
+  const reader = new PartsReader(space.parts, SYSTEM_ID);
   const kept = Object.values(KINDS).flatMap((table) =>
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),
   );
   space.ownership.keepAcross(() => space.clear());
-  const metadata = new CollectionParts(space.parts, OF_NOBODY);
+  const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   for (const [table, key, value] of kept) metadata.put(table, key, value);
   return OK;
 }

@@ -15,7 +15,7 @@ import { firstExpiryIn } from "./value.ts";
 /** The approximate cost of a change beyond its bytes, in memory and in LMDB. */
 const CHANGE_BYTES = 120;
 /** New keys are inserted one by one while they are fewer than one in this many. */
-const FEW = 8;
+const RESORT_RATIO = 8;
 /** What it takes to find out whether a changed key is new. */
 const PEEK_STEPS = 3;
 
@@ -108,7 +108,7 @@ export class Overlay {
     if (image.hidesLower) this.clear();
     if (image.count === 0) return;
     const rows = this.#rows;
-    const sorted = image.count * FEW > rows.count ? undefined : this.#sorted;
+    const sorted = image.count * RESORT_RATIO > rows.count ? undefined : this.#sorted;
     [this.#sorted, this.#unsorted] = [sorted, sorted ? this.#unsorted : []];
     const due: HeapEntry[] = [];
     const note = (position: number, replaced: number): void => {
@@ -235,7 +235,7 @@ export class Overlay {
   #inOrder(): SortedIds {
     if (!this.#sorted)
       this.#sorted = new SortedIds(Array.from(this.#rows.positions(), (position) => this.#rows.idAt(position)));
-    else if (this.#unsorted.length * FEW > this.#rows.count)
+    else if (this.#unsorted.length * RESORT_RATIO > this.#rows.count)
       this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
     else for (const id of this.#unsorted) this.#sorted.add(id);
     this.#unsorted = [];

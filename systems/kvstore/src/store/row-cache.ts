@@ -17,7 +17,7 @@ const ROW_BYTES = 24;
  * When at least this many rows were written, their log joins the list as it is. Fewer rows are copied, so that they do
  * not displace those that are read.
  */
-const MANY = 16_384;
+const MIN_ADOPTED_ROWS = 16_384;
 /** More logs would keep the rows in use more exactly, but a row that is not cached is searched for in all of them. */
 const MAX_LOGS = 8;
 
@@ -69,7 +69,7 @@ export class RowCache {
   /** Takes over the rows that were just written to LMDB, including removals. They replace older cached rows. */
   adopt(written: RowLog): void {
     if (written.sizeBytes > this.#maxBytes) this.clear();
-    else if (written.count < MANY) written.each((key, stored, hash) => this.#add(key, stored, hash));
+    else if (written.count < MIN_ADOPTED_ROWS) written.each((key, stored, hash) => this.#add(key, stored, hash));
     else this.#begin(written);
   }
 

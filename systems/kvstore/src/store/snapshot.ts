@@ -80,7 +80,7 @@ export function* encodeSnapshot(
     [TAG.staged, TAG.stagedParts, staged],
   ] as const) {
     const noted = { hasCollections: false };
-    count += yield* rowsFrames(tag, noting(content.rows, noted));
+    count += yield* rowsFrames(tag, detectCollections(content.rows, noted));
     // Write this frame even without parts: programs that only know strings must refuse the snapshot, since they would
     // take collections for strings.
     if (noted.hasCollections) yield rowsFrame(partsTag, [], 0);
@@ -99,14 +99,14 @@ export async function* encodeInPieces(
   let count = 0;
   for await (const piece of content) {
     const [tag, rows] = "rows" in piece ? [TAG.rows, piece.rows] : [TAG.parts, piece.parts];
-    for (const frame of rowsFrames(tag, tag === TAG.rows ? noting(rows, noted) : rows)) yield frame;
+    for (const frame of rowsFrames(tag, tag === TAG.rows ? detectCollections(rows, noted) : rows)) yield frame;
     count += rows.length;
   }
   if (noted.hasCollections) yield rowsFrame(TAG.parts, [], 0);
   yield endFrame(count);
 }
 
-function* noting(rows: Iterable<Row>, noted: { hasCollections: boolean }): Generator<Row> {
+function* detectCollections(rows: Iterable<Row>, noted: { hasCollections: boolean }): Generator<Row> {
   for (const row of rows) {
     noted.hasCollections ||= isCollection(row.stored);
     yield row;
@@ -155,7 +155,7 @@ function headerFrame({
   let at = PREFIX_BYTES + 1 + magic.copy(frame, PREFIX_BYTES + 1);
   for (const value of [epoch, index, timeMs]) at = frame.writeUIntBE(value, at, 6);
   for (const text of more) at = writeSized(frame, text, at);
-  return sealed(frame);
+  return finishFrame(frame);
 }
 
 function rowsFrame(tag: number, rows: readonly Row[], size: number): Buffer {
@@ -163,17 +163,17 @@ function rowsFrame(tag: number, rows: readonly Row[], size: number): Buffer {
   frame[PREFIX_BYTES] = tag;
   let at = PREFIX_BYTES + 1;
   for (const { key, stored } of rows) at = writeSized(frame, stored, writeSized(frame, key, at));
-  return sealed(frame);
+  return finishFrame(frame);
 }
 
 function endFrame(count: number): Buffer {
   const frame = Buffer.alloc(PREFIX_BYTES + 7);
   frame[PREFIX_BYTES] = TAG.end;
   frame.writeUIntBE(count, PREFIX_BYTES + 1, 6);
-  return sealed(frame);
+  return finishFrame(frame);
 }
 
-function sealed(frame: Buffer): Buffer {
+function finishFrame(frame: Buffer): Buffer {
   frame.writeUInt32BE(frame.length - PREFIX_BYTES, 0);
   frame.writeUInt32BE(crc32(frame.subarray(PREFIX_BYTES)), 4);
   return frame;

@@ -203,7 +203,7 @@ export class WriteBehind {
    */
   #begin(): void {
     this.#cancel();
-    if (!this.#middle || (this.#top && this.#slots.every(isNeedless))) this.#shift();
+    if (!this.#middle || (this.#top && this.#slots.every(isMiddleObsolete))) this.#shift();
     if (!this.#middle) return;
     const { position, timeMs, restoreState, features, progress } = this.#middle;
     const changes = this.#slots.map(({ middle: { overlay } }) => ({
@@ -334,4 +334,4 @@ function sizeOf(layers: readonly Layer[]): Size {
 }
 
 /** Whether writing the top layer makes the middle one unnecessary. */
-const isNeedless = ({ top, middle }: Layers): boolean => top.overlay.hidesLower || middle.overlay.isEmpty;
+const isMiddleObsolete = ({ top, middle }: Layers): boolean => top.overlay.hidesLower || middle.overlay.isEmpty;

@@ -78,7 +78,7 @@ const SHORT_TEXT = 64 * 1024;
 
 function decode(args: Arguments): Value {
   const text = args.text(1);
-  if (text.length > SHORT_TEXT) args.machine.expect(text.length * PARSED_BYTES);
+  if (text.length > SHORT_TEXT) args.machine.checkMemory(text.length * PARSED_BYTES);
   try {
     return fromJson(args, JSON.parse(text.includes("\\u") ? unescaped(text) : text), 1);
   } catch (error) {

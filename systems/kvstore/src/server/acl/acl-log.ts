@@ -1,7 +1,7 @@
 /** What users were denied, as ACL LOG shows it. If the same denial repeats within a minute, it is only counted. */
-const TOGETHER_MS = 60_000;
+const GROUPING_MS = 60_000;
 /** How many of the latest entries are compared with a new one. */
-const LOOKED_AT = 10;
+const MAX_COMPARED = 10;
 /** The longest key or name that is logged, in characters. */
 const MAX_SHOWN = 1024;
 
@@ -48,8 +48,8 @@ export class AclLog {
     const call = { ...denied, object, user };
     const atMs = Date.now();
     const same = this.#entries
-      .slice(0, LOOKED_AT)
-      .find((entry) => atMs - entry.atMs <= TOGETHER_MS && titleOf(entry) === titleOf(call));
+      .slice(0, MAX_COMPARED)
+      .find((entry) => atMs - entry.atMs <= GROUPING_MS && titleOf(entry) === titleOf(call));
     const { id, firstAtMs, count } = same ?? { id: this.#nextId++, firstAtMs: atMs, count: 0 };
     const entry = { ...call, id, firstAtMs, count: count + 1, atMs };
     this.#entries = [entry, ...this.#entries.filter((other) => other !== same)].slice(0, limit);

@@ -40,7 +40,7 @@ export const wrongRule = (why: string): KvStoreError => new KvStoreError("bad-ar
 
 const SYNTAX = "Syntax error";
 const UNKNOWN = "Unknown command or category name in ACL";
-const needless = (what: string): string =>
+const redundantPattern = (what: string): string =>
   `Adding a pattern after the * pattern (or the 'all${what}' flag) is not valid and does not have any effect. Try 'reset${what}' to start with an empty list of ${what === "keys" ? "patterns" : what}`;
 
 export interface Denial {
@@ -166,7 +166,7 @@ export class Selector {
 
   /** `~pattern`, `%R~pattern`, `%W~pattern`, `%RW~pattern` */
   #addKeys(rule: string): void {
-    if (this.#allKeys) throw wrongRule(needless("keys"));
+    if (this.#allKeys) throw wrongRule(redundantPattern("keys"));
     const [, letters = "", pattern] = /^(?:%([rw]+))?~(.*)$/is.exec(rule) ?? [];
     const isTwice = /^(.)\1|^...+/i.test(letters);
     if (pattern === undefined || isTwice || /[\s\0]/.test(pattern)) throw wrongRule(SYNTAX);
@@ -177,7 +177,7 @@ export class Selector {
   }
 
   #addChannels(pattern: string): void {
-    if (this.#allChannels) throw wrongRule(needless("channels"));
+    if (this.#allChannels) throw wrongRule(redundantPattern("channels"));
     if (/[\s\0]/.test(pattern)) throw wrongRule(SYNTAX);
     this.#channels.set(pattern, compileGlob(pattern));
   }

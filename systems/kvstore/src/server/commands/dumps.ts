@@ -59,13 +59,16 @@ function optionsIn(words: Args): Options {
   readOptions(words, {
     REPLACE: [0, () => set({ replaces: true })],
     ABSTTL: [0, () => set({ isAbsolute: true })],
-    IDLETIME: [1, (word) => set({ idleMs: 1000 * within(word, Infinity, "Invalid IDLETIME value, must be >= 0") })],
-    FREQ: [1, (word) => set({ frequency: within(word, 255, "Invalid FREQ value, must be >= 0 and <= 255") })],
+    IDLETIME: [
+      1,
+      (word) => set({ idleMs: 1000 * integerUpTo(word, Infinity, "Invalid IDLETIME value, must be >= 0") }),
+    ],
+    FREQ: [1, (word) => set({ frequency: integerUpTo(word, 255, "Invalid FREQ value, must be >= 0 and <= 255") })],
   });
   return options;
 }
 
-function within(word: Buffer | undefined, max: number, otherwise: string): number {
+function integerUpTo(word: Buffer | undefined, max: number, otherwise: string): number {
   const value = integer(word);
   if (value < 0 || value > max) throw refusal(otherwise);
   return value;
@@ -79,7 +82,7 @@ function commandsFor(
 ): readonly Words[] {
   const key = at(args, 0);
   if (space.get(key) && !replaces) throw refusal(BUSY);
-  const ttl = within(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
+  const ttl = integerUpTo(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
   const elements = elementsInPayload(at(args, 2));
   if (!elements) throw refusal(WRONG);
   const expiresAt = ttl === 0 ? undefined : Math.min(MAX_TIME_MS, isAbsolute ? ttl : now + ttl);

@@ -219,10 +219,10 @@ const planFunction: PlanCommand = (session, args, context) => {
 };
 
 /** These answer while a script takes long, when nothing can be planned. */
-const AT_ONCE = new Set(["KILL", "STATS"]);
+const ALLOWED_WHILE_BUSY = new Set(["KILL", "STATS"]);
 
 function runFunction(session: Session, args: Args): Reply | Promise<Reply> {
-  if (!AT_ONCE.has(keyword(args[0]))) return runPlanned(planFunction, session, args);
+  if (!ALLOWED_WHILE_BUSY.has(keyword(args[0]))) return runPlanned(planFunction, session, args);
   const now = Date.now();
   return planFunction(session, args, { space: session.server.backend.store.scratch(now), now, deadline: now }).reply;
 }

@@ -19,7 +19,7 @@ const ofValue =
   };
 
 const NOT_TRACKED = new ReplyError("ERR idle time and access frequency are tracked only while maxmemory is set");
-const NOT_HERE = new ReplyError(
+const NOT_IN_SCRIPT = new ReplyError(
   "ERR idle time and access frequency can't be read in a script, or beside writes in MULTI",
 );
 
@@ -28,7 +28,7 @@ const ofAccess =
   (describe: (access: Access) => number): Run =>
   (space, args) => {
     if (!space.get(at(args, 1))) return null;
-    if (!(space instanceof LookupCounter)) return NOT_HERE;
+    if (!(space instanceof LookupCounter)) return NOT_IN_SCRIPT;
     const access = space.accessOf(at(args, 1));
     return access ? describe(access) : NOT_TRACKED;
   };

@@ -57,7 +57,7 @@ const STATUS_FIELDS = ({ server }: Session): Reply =>
   });
 
 /** The error for MONITOR in a transaction, where each command has one reply. */
-const ONE_ANSWER_EACH = new ReplyError("ERR MONITOR isn't allowed for DENY BLOCKING client");
+const MONITOR_NOT_ALLOWED = new ReplyError("ERR MONITOR isn't allowed for DENY BLOCKING client");
 
 function time(): Reply {
   const now = Date.now();
@@ -103,7 +103,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
       session.server.monitors.add(session);
       return OK;
     },
-    plan: () => ({ reply: ONE_ANSWER_EACH, operations: [] }),
+    plan: () => ({ reply: MONITOR_NOT_ALLOWED, operations: [] }),
   }),
   sessionCommand({
     name: "time",

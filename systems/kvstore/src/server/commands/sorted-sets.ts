@@ -35,7 +35,7 @@ const range = (name: string, summary: string, form: RangeForm): ReadCommand => (
   },
 });
 
-const counted = (name: string, summary: string, kind: RangeKind): ReadCommand => ({
+const countCommand = (name: string, summary: string, kind: RangeKind): ReadCommand => ({
   kind: "read",
   name,
   arity: 4,
@@ -68,7 +68,7 @@ const rank = (name: string, summary: string, isReverse: boolean): ReadCommand =>
   },
 });
 
-const together = (name: string, summary: string, combination: Combination): ReadCommand => ({
+const combineCommand = (name: string, summary: string, combination: Combination): ReadCommand => ({
   kind: "read",
   name,
   arity: -3,
@@ -143,13 +143,13 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
   range("zrevrangebyscore", "Returns members by their scores, the highest first.", { kind: "score", isReverse: true }),
   range("zrangebylex", "Returns members by their names.", { kind: "name", isReverse: false }),
   range("zrevrangebylex", "Returns members by their names, the last first.", { kind: "name", isReverse: true }),
-  counted("zcount", "Counts members by their scores.", "score"),
-  counted("zlexcount", "Counts members by their names.", "name"),
+  countCommand("zcount", "Counts members by their scores.", "score"),
+  countCommand("zlexcount", "Counts members by their names.", "name"),
   rank("zrank", "Tells a member's place.", false),
   rank("zrevrank", "Tells a member's place, counted from the highest score.", true),
-  together("zunion", "Returns the members of all sorted sets.", "union"),
-  together("zinter", "Returns the members that all sorted sets have.", "inter"),
-  together("zdiff", "Returns the members that only the first sorted set has.", "diff"),
+  combineCommand("zunion", "Returns the members of all sorted sets.", "union"),
+  combineCommand("zinter", "Returns the members that all sorted sets have.", "inter"),
+  combineCommand("zdiff", "Returns the members that only the first sorted set has.", "diff"),
   {
     kind: "read",
     name: "zintercard",

@@ -89,7 +89,7 @@ const unbalanced = (name: string, symbol: string): string =>
   `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
 
 /** Returns the error if `take` finds an invalid argument. */
-const attempted = (take: () => BlockingRequest): BlockingRequest | ReplyError => {
+const orReplyError = (take: () => BlockingRequest): BlockingRequest | ReplyError => {
   try {
     return take();
   } catch (error) {
@@ -132,7 +132,7 @@ const xread = blocking({
   access: ["r"],
   summary: "Reads entries of streams behind given ids, or waits for some.",
   read: (args) =>
-    attempted(() => {
+    orReplyError(() => {
       const words = readWords(false, args);
       const limit = words.count ?? Number.POSITIVE_INFINITY;
       /** Where to start reading, decided at the first attempt. */
@@ -158,14 +158,14 @@ const xread = blocking({
     }),
 });
 
-const meaningless = (id: string): string =>
+const meaninglessId = (id: string): string =>
   `The ${id} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${id} ID would just return an empty result set.`;
 
 /** Throws if the consumer cannot read the stream, before anything has changed. */
 function checkGroup(space: ReadableKeyspace, key: Buffer, group: Buffer | undefined, id: Buffer | undefined): void {
   const stream = readStream(space, key);
   if (!stream || !new GroupsReader(stream.parts).get(group as Buffer)) throw noGroup(key, group, IN_XREADGROUP);
-  if (String(id) === "$" || String(id) === "+") throw refusal(meaningless(String(id)));
+  if (String(id) === "$" || String(id) === "+") throw refusal(meaninglessId(String(id)));
   if (String(id) !== ">") idIn(id);
 }
 
@@ -215,7 +215,7 @@ const xreadgroup = blocking({
   access: ["r"],
   summary: "Reads entries for a consumer of a group, or waits for some.",
   read: (args) =>
-    attempted(() => {
+    orReplyError(() => {
       const words = readWords(true, args);
       const take: BlockingRequest["take"] = (session, context, isWaiting) =>
         readForGroup(words, session, context, isWaiting);

@@ -105,7 +105,7 @@ function track(session: Session, [, word, ...words]: Args): Reply {
 }
 
 /** CLIENT CACHING YES|NO: applies to the next command. */
-function mark({ client: { tracking } }: Session, args: Args): Reply {
+function setCaching({ client: { tracking } }: Session, args: Args): Reply {
   if (!tracking)
     return error(
       "CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled",
@@ -142,7 +142,7 @@ function info(session: Session): Reply {
 /** Subcommands of CLIENT. */
 export const TRACKING: Subcommands<(session: Session, args: Args) => Reply> = {
   TRACKING: { arity: -3, run: track },
-  CACHING: { arity: 3, run: mark },
+  CACHING: { arity: 3, run: setCaching },
   GETREDIR: { arity: 2, run: redirection },
   TRACKINGINFO: { arity: 2, run: info },
 };

@@ -150,7 +150,7 @@ const planAll =
     const outcomes = unlessLong(workLimits, () =>
       queued.map((item) => runOne(session, item, context, budget) as CommandResult),
     );
-    if (outcomes !== LONG) return together(session, outcomes);
+    if (outcomes !== LONG) return combineResults(session, outcomes);
     longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
     throw new ScriptLimitError();
   };
@@ -177,7 +177,7 @@ const planAllLong =
       );
       session.server.longScript.check();
     }
-    return together(session, outcomes);
+    return combineResults(session, outcomes);
   };
 
 const haveChanged = ({ transaction }: Session, watched: Watched, { space }: ExecutionContext): boolean =>
@@ -225,7 +225,7 @@ class ReadBudget {
   }
 }
 
-function together(session: Session, outcomes: readonly CommandResult[]): CommandResult {
+function combineResults(session: Session, outcomes: readonly CommandResult[]): CommandResult {
   if (session.server.router?.isOn) for (const { reply } of outcomes) abortIfWrongSlot(reply);
   return {
     reply: outcomes.map(({ reply }) => reply),

@@ -2,9 +2,6 @@
  * Finds the keys that a `volatile-*` policy may evict, in the expiry index. The index also lists any number of rows
  * that must not be evicted: hashes of which only fields expire, and keys of slots that are migrating. So each table has
  * a cursor before which no row can be evicted. A search resumes there, and reads a bounded number of rows.
- *
- * A physical database holds the keys of one logical database
- * (store/databases/directory.ts).
  */
 
 import { EMPTY } from "../../buffers.ts";

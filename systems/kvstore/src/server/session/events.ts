@@ -45,7 +45,7 @@ const move = (args: Args, isFirst: boolean, [taken, given]: readonly [string, st
 
 const side = (word: Buffer | undefined): string => (keyword(word) === "LEFT" ? "l" : "r");
 /** The argument after the keys, whose number is the first argument. */
-const behindKeys = (args: Args): Buffer | undefined => args[1 + Number(args[0])];
+const argAfterKeys = (args: Args): Buffer | undefined => args[1 + Number(args[0])];
 
 /**
  * The event names of commands on collections, where they differ from the command's name. An empty name means that the
@@ -70,8 +70,8 @@ const EDIT_NAMES: Readonly<Record<string, Name>> = {
   smove: (_, isFirst) => (isFirst ? "srem" : "sadd"),
   rpoplpush: (args, isFirst) => move(args, isFirst, ["rpop", "lpush"]),
   lmove: (args, isFirst) => move(args, isFirst, [`${side(args[2])}pop`, `${side(args[3])}push`]),
-  lmpop: (args) => `${side(behindKeys(args))}pop`,
-  zmpop: (args) => `zpop${keyword(behindKeys(args)).toLowerCase()}`,
+  lmpop: (args) => `${side(argAfterKeys(args))}pop`,
+  zmpop: (args) => `zpop${keyword(argAfterKeys(args)).toLowerCase()}`,
   xgroup: ([word]) => `xgroup-${keyword(word).toLowerCase()}`,
   xreadgroup: "",
   xclaim: "",
@@ -83,7 +83,7 @@ const EDIT_NAMES: Readonly<Record<string, Name>> = {
  * Events that remove members, with the letter of the collection's type. If the last member was removed, the key is gone
  * too, and both events are published.
  */
-const TAKING: Readonly<Record<string, string>> = {
+const REMOVAL_EVENTS: Readonly<Record<string, string>> = {
   ...{ hdel: "h", hexpired: "h", srem: "s", spop: "s", lpop: "l", rpop: "l", lrem: "l", ltrim: "l" },
   ...{ zrem: "z", zpopmin: "z", zpopmax: "z", zremrangebyrank: "z", zremrangebyscore: "z", zremrangebylex: "z" },
 };
@@ -119,7 +119,7 @@ function eventsOf(
   if (!stored) {
     if (current === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
-    const taken = TAKING[name];
+    const taken = REMOVAL_EVENTS[name];
     const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
     return taken ? [{ letter: taken, name }, gone] : [gone];
   }

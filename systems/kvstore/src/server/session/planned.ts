@@ -147,7 +147,7 @@ export type MaybePromise<T> = T | Promise<T>;
 export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
   value instanceof Promise ? value.then(next) : next(value);
 
-const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
+const NOT_IN_SCRIPT = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
 
 /**
  * Runs a command that is not about the data, as a part of a script or transaction. Messages are only sent once the
@@ -168,5 +168,5 @@ export function runSessionCommand(
     return { reply, operations: [], afterCommit: [() => void command.run(session, args)] };
   }
   const reply = command.run(session, args);
-  return { reply: reply instanceof Promise ? NOT_HERE : reply, operations: [] };
+  return { reply: reply instanceof Promise ? NOT_IN_SCRIPT : reply, operations: [] };
 }

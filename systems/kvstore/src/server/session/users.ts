@@ -29,7 +29,7 @@ export interface UsersOptions {
 /** Options of SORT whose patterns name further keys. */
 const namesKeys = (option: string): boolean => option === "BY" || option === "GET";
 
-const GONE = new ReplyError("NOPERM this user does not exist any more");
+const USER_DELETED = new ReplyError("NOPERM this user does not exist any more");
 
 export class Users {
   readonly #options: UsersOptions;
@@ -123,7 +123,7 @@ export class Users {
     const user = this.#current().get(session.client.user);
     if (user) return user.denial(command, args);
     session.isEnding = true;
-    return GONE;
+    return USER_DELETED;
   }
 
   #log(

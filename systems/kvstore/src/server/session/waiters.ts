@@ -50,7 +50,7 @@ const SERVE_MS = 10;
 const MAX_SERVED = 1000;
 
 /** Operations whose keys are not examined, so that they may concern anybody. */
-const FAR_REACHING = new Set<number>(
+const MAY_TOUCH_ANY_KEY = new Set<number>(
   (["transaction", "move", "swap", "copyInto"] as const).map((name) => OPERATIONS[name].code),
 );
 
@@ -114,7 +114,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     if (this.#byKey.size === 0) return false;
     return operations.some(
       ({ code, args, database = 0 }) =>
-        FAR_REACHING.has(code) || args.some((arg) => this.#byKey.has(idOf(database, arg))),
+        MAY_TOUCH_ANY_KEY.has(code) || args.some((arg) => this.#byKey.has(idOf(database, arg))),
     );
   }
 

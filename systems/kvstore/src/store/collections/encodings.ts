@@ -40,7 +40,7 @@ export function encodingOf(stored: Buffer): string {
 /** How many members are measured to estimate the size of all, unless the client gives a number. */
 const SAMPLES = 5;
 /** A sorted set also stores its members in order, which takes as much space again. */
-const TIMES = { hash: 1, set: 1, zset: 2, list: 1, stream: 1 } as const;
+const COPIES_PER_MEMBER = { hash: 1, set: 1, zset: 2, list: 1, stream: 1 } as const;
 
 /** Bytes of the key's row plus its parts, estimated from a few of them. */
 export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, samples = SAMPLES): number {
@@ -53,7 +53,7 @@ export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, sa
     bytes += size;
     if (++seen === samples) break;
   }
-  return Math.ceil(row + (bytes / Math.max(1, seen)) * head.size * TIMES[kind]);
+  return Math.ceil(row + (bytes / Math.max(1, seen)) * head.size * COPIES_PER_MEMBER[kind]);
 }
 
 function* itemSizes(space: ReadableKeyspace, key: Buffer): Generator<number> {

@@ -1,7 +1,7 @@
 /**
  * The storage format of a collection's key. A small collection is "packed" entirely into the key's row. A large one is
  * "unpacked": that row has only a header, and the elements ("parts") have rows of their own (parts.ts), so that a
- * change costs the same at any size. "meta" is metadata specific to the type.
+ * change costs the same at any size. "meta" is specific to the type.
  *
  *     kind (8 bit) | 0 | (length (varint) | bytes)*                                          packed
  *     kind (8 bit) | 1 | id (48 bit) | size (48 bit) | changes (48 bit) | meta               unpacked

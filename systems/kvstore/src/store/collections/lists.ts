@@ -38,7 +38,7 @@ const push =
   };
 
 /** Removes up to `number` items from one end and returns them, the outermost first. */
-function taken(list: List, side: Side, number: number): Buffer[] {
+function popItems(list: List, side: Side, number: number): Buffer[] {
   const many = Math.min(number, list.size);
   const index = side === "LEFT" ? 0 : list.size - many;
   const items =
@@ -64,7 +64,7 @@ const pop =
     const many = number === undefined ? 1 : count(number);
     const list = new List(space, key as Buffer);
     if (list.size === 0) return number === undefined ? null : NO_LIST;
-    const items = taken(list, side, many);
+    const items = popItems(list, side, many);
     if (items.length > 0) list.save();
     return number === undefined ? (items[0] as Buffer) : items;
   };
@@ -77,7 +77,7 @@ const popFirst: Edit = (space, args) => {
   for (const key of keys) {
     const list = new List(space, key);
     if (list.size === 0) continue;
-    const items = taken(list, side, many);
+    const items = popItems(list, side, many);
     list.save();
     return [key, items];
   }
@@ -89,7 +89,7 @@ function move(space: Keyspace, from: Buffer, to: Buffer, [source, target]: reado
   if (list.size === 0) return null;
   // Use the same list when both keys are equal: a list that was removed in between would lose its expiry.
   const other = from.equals(to) ? list : new List(space, to);
-  const items = taken(list, source, 1);
+  const items = popItems(list, source, 1);
   other.insert(target === "LEFT" ? 0 : other.size, items);
   other.save();
   if (other !== list) list.save();
@@ -133,14 +133,14 @@ function indexesOf(list: List, item: Buffer, max: number, isReverse: boolean): n
 }
 
 /** When more than one in this many items is removed, rewriting the others is cheaper. */
-const MANY = 64;
+const REWRITE_RATIO = 64;
 
 const remove: Edit = (space, args) => {
   const number = integer(args[1]);
   const list = new List(space, at(args, 0));
   const indexes = indexesOf(list, at(args, 2), Math.abs(number) || Number.POSITIVE_INFINITY, number < 0);
   if (indexes.length === 0) return 0;
-  if (indexes.length * MANY > list.size) {
+  if (indexes.length * REWRITE_RATIO > list.size) {
     const gone = new Set(indexes);
     const kept = [...list.from(0)].filter((_, index) => !gone.has(index));
     list.remove(0, list.size);

@@ -25,7 +25,7 @@ const SHORT = 0;
 const LONG = 1;
 const CHECKSUMS = 2 ** 32;
 /** How many adjacent members the second random choice considers. */
-const FAIR = 8;
+const RANDOM_WINDOW = 8;
 /** How many packed members a search passes in one step. */
 const MEMBERS_PER_STEP = 64;
 
@@ -293,7 +293,7 @@ class UnpackedMembers implements ReadableMembers {
    */
   any(chance: number): Member | undefined {
     const point = chance * CHECKSUMS;
-    let left = Math.floor((point % 1) * Math.min(FAIR, this.size));
+    let left = Math.floor((point % 1) * Math.min(RANDOM_WINDOW, this.size));
     for (const from of [{ start: checksumBytes(Math.floor(point)) }, {}])
       for (const part of this.#unpacked.range(MEMBERS, { ...from, limit: left + 1 }))
         if (left-- === 0) return memberOf(part);

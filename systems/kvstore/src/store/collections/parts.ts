@@ -104,7 +104,7 @@ export class CollectionParts extends PartsReader {
     return this.#parts.findWritable(partKey(this.id, table, key));
   }
 
-  /** Changes a value as `Parts.splice` does. */
+  /** Changes a value as `PartsTable.splice` does. */
   splice(table: number, key: Uint8Array | number, from: number, to: number, length: number): Span {
     return this.#parts.splice(partKey(this.id, table, key), from, to, length);
   }
@@ -212,11 +212,11 @@ export function idBytes(id: number): Buffer {
 }
 
 /** Nobody keeps a numeric key, so all of them can share this buffer. */
-const NUMBERED = Buffer.alloc(PREFIX_BYTES + ID_BYTES);
+const NUMERIC_KEY_BUFFER = Buffer.alloc(PREFIX_BYTES + ID_BYTES);
 
 function partKey(id: number, table: number, key: Uint8Array | number): Buffer {
   const isNumber = typeof key === "number";
-  const bytes = isNumber ? NUMBERED : Buffer.allocUnsafe(PREFIX_BYTES + key.length);
+  const bytes = isNumber ? NUMERIC_KEY_BUFFER : Buffer.allocUnsafe(PREFIX_BYTES + key.length);
   setUint48(bytes, id, 0);
   bytes[ID_BYTES] = table;
   if (isNumber) setUint48(bytes, key, PREFIX_BYTES);

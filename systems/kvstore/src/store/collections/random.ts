@@ -23,13 +23,13 @@ export function randomSourceFrom(seed: Buffer): RandomSource {
 }
 
 /** When more than one in this many members is wanted, reading all of them is cheaper. */
-const MANY = 16;
+const READ_ALL_RATIO = 16;
 
 /** Picks `count` different members, or all if there are fewer. Negative: that many members, with repetitions. */
 export function pickRandom(members: ReadableMembers, count: number, chance: RandomSource): readonly Member[] {
   if (members.size === 0 || count === 0) return [];
   if (count >= members.size) return [...members.all()];
-  const isMany = Math.abs(count) * MANY > members.size;
+  const isMany = Math.abs(count) * READ_ALL_RATIO > members.size;
   if (count < 0) return repeated(-count, isMany ? picker([...members.all()], chance) : () => members.any(chance()));
   return isMany ? shuffled([...members.all()], count, chance) : different(members, count, chance);
 }

@@ -20,7 +20,7 @@ export function* intersection(sets: Sets): Generator<Buffer> {
   const [smallest, ...others] = [...sets].sort((a, b) => a.size - b.size);
   if (!smallest) return;
   checkWork(smallest.size * Math.max(1, others.length));
-  const rest = others.map(finder);
+  const rest = others.map(membershipTest);
   for (const [name] of smallest.all()) if (rest.every((has) => has(name))) yield name;
 }
 
@@ -28,17 +28,17 @@ export function* intersection(sets: Sets): Generator<Buffer> {
 export function difference([first, ...others]: Sets): readonly Buffer[] {
   if (!first) return [];
   checkWork(first.size * Math.max(1, others.length));
-  const rest = others.filter(({ size }) => size > 0).map(finder);
+  const rest = others.filter(({ size }) => size > 0).map(membershipTest);
   const found: Buffer[] = [];
   for (const [name] of first.all()) if (!rest.some((has) => has(name))) found.push(name);
   return found;
 }
 
 /** Sets of up to this size are read into memory for the lookups. */
-const FEW = 512;
+const MAX_IN_MEMORY_SIZE = 512;
 
-function finder(set: ReadableMembers): (name: Buffer) => boolean {
-  if (set.size > FEW) return (name) => set.get(name) !== undefined;
+function membershipTest(set: ReadableMembers): (name: Buffer) => boolean {
+  if (set.size > MAX_IN_MEMORY_SIZE) return (name) => set.get(name) !== undefined;
   const ids = new Set([...set.all()].map(([name]) => idOf(name)));
   return (name) => ids.has(idOf(name));
 }

@@ -18,7 +18,7 @@ const LIMITS: PackingLimits = {
   members: 512,
   bytes: 64,
   rankOf: (run, name) => (isInteger(name) ? insertionPointOfInteger(run, name) : run.length),
-  without: (run, name) => (isInteger(name as Buffer) ? run : arranged(run)),
+  without: (run, name) => (isInteger(name as Buffer) ? run : sortedIfIntegers(run)),
 };
 
 /** Returns the position in numeric order or, if the set has other names too, the end. */
@@ -33,7 +33,7 @@ function insertionPointOfInteger(run: Buffer, name: Buffer): number {
 }
 
 /** Sorts the integers once the last other name is gone. */
-function arranged(run: Buffer): Buffer {
+function sortedIfIntegers(run: Buffer): Buffer {
   if (run.length > 0 && !isInteger(itemAt(run, 0))) return run;
   const names = itemsIn(run).filter((_, i) => i % 2 === 0);
   return names.every(isInteger) ? runOf(names.sort(compareIntegers).flatMap((name) => [name, EMPTY])) : run;

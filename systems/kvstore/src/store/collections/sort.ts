@@ -48,15 +48,15 @@ function optionsOf(words: Args, mayStore: boolean): Options {
 function itemsAt(space: ReadableKeyspace, key: Buffer): Buffer[] {
   const stored = space.get(key);
   const type = stored ? typeOf(stored) : "list";
-  if (type === "list") return counted(readList(space, key)).map((item) => item);
-  if (type === "zset") return counted(readSortedSet(space, key)).map((item) => scoredIn(item).name);
+  if (type === "list") return boundedList(readList(space, key)).map((item) => item);
+  if (type === "zset") return boundedList(readSortedSet(space, key)).map((item) => scoredIn(item).name);
   if (type !== "set") throw WRONG_TYPE;
   const members = readMembers(space, key, "set");
   checkWork(members.size);
   return [...members.all()].map(([name]) => name);
 }
 
-function counted(items: { readonly size: number; from(index: number): Iterable<Buffer> }): Buffer[] {
+function boundedList(items: { readonly size: number; from(index: number): Iterable<Buffer> }): Buffer[] {
   checkWork(items.size);
   return [...items.from(0)];
 }
@@ -65,7 +65,7 @@ function counted(items: { readonly size: number; from(index: number): Iterable<B
  * The value of the key that results when `*` in the pattern is replaced by the member. After `->` comes a field of that
  * hash. `#` is the member itself.
  */
-function lookedUp(space: ReadableKeyspace, pattern: Buffer, member: Buffer): Buffer | undefined {
+function lookUpByPattern(space: ReadableKeyspace, pattern: Buffer, member: Buffer): Buffer | undefined {
   if (pattern.equals(Buffer.from("#"))) return member;
   const star = pattern.indexOf("*");
   if (star < 0) return undefined;
@@ -91,7 +91,7 @@ function ordered(
 ): Buffer[] {
   chargeSteps(4 * members.length);
   const weighed = members.map((member): SortItem => {
-    const text = by ? lookedUp(space, by, member) : member;
+    const text = by ? lookUpByPattern(space, by, member) : member;
     if (isAlphabetic || !text) return { member, text, number: 0 };
     const number = parseBound(text.toString("latin1"));
     if (number === undefined) throw refusal("One or more scores can't be converted into double");
@@ -122,7 +122,7 @@ function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer
   if (options.gets.length === 0) return collectBounded(cut);
   checkWork(cut.length * options.gets.length);
   return collectBounded(
-    cut.flatMap((member) => options.gets.map((pattern) => lookedUp(space, pattern, member) ?? null)),
+    cut.flatMap((member) => options.gets.map((pattern) => lookUpByPattern(space, pattern, member) ?? null)),
   );
 }
 

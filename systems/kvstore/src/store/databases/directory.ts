@@ -8,7 +8,7 @@
  *
  *     0 (48 bit) | 5                          the directory, as JSON
  *     0 (48 bit) | 6 | db (48 bit)            how many keys it has, and how many of them expire (48 bit each)
- *     0 (48 bit) | 7 | collection (48 bit)    a mark that spares the collection when physical database 0 is flushed (reclaim.ts)
+ *     0 (48 bit) | 7 | collection (48 bit)    a mark that spares the collection when db 0 is flushed (reclaim.ts)
  *     0 (48 bit) | 8 | db (48 bit)   | key    the key's stored value (value.ts)
  *
  * There is no directory, and none of these rows, while only database 0 has been written since the store was last emptied.

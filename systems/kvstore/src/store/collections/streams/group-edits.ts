@@ -33,7 +33,7 @@ function streamFor(space: Keyspace, key: Buffer | undefined): Stream {
   return stream;
 }
 
-function opened(space: Keyspace, key: Buffer | undefined, word: Buffer | undefined): OpenGroup {
+function openGroupOrThrow(space: Keyspace, key: Buffer | undefined, word: Buffer | undefined): OpenGroup {
   const stream = streamFor(space, key);
   const groups = open(stream);
   const group = groups.get(nameIn(word));
@@ -82,7 +82,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
   },
   SETID: (space, key, [name, start, ...words], word) => {
     const { read } = groupOptions(word, words);
-    const { stream, groups, group } = opened(space, key, name);
+    const { stream, groups, group } = openGroupOrThrow(space, key, name);
     if (words.length > 2) throw wrongSubcommand(word, "XGROUP");
     const ends: Readonly<Record<string, Id>> = { "-": 0n, "+": LAST_ID };
     const lastId = ends[String(start)] ?? startIn(start, stream);
@@ -99,14 +99,14 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
     return 1;
   },
   CREATECONSUMER: (space, key, [name, consumer]) => {
-    const { stream, groups } = opened(space, key, name);
+    const { stream, groups } = openGroupOrThrow(space, key, name);
     if (groups.consumer(name as Buffer, nameIn(consumer))) return 0;
     groups.putConsumer(name as Buffer, { name: consumer as Buffer, seenAt: space.now, activeAt: 0, pending: 0 });
     stream.save();
     return 1;
   },
   DELCONSUMER: (space, key, [name, consumer]) => {
-    const { stream, groups } = opened(space, key, name);
+    const { stream, groups } = openGroupOrThrow(space, key, name);
     if (!groups.consumer(name as Buffer, nameIn(consumer))) return 0;
     const pending = groups.removeConsumer(name as Buffer, consumer as Buffer);
     stream.save();
@@ -115,7 +115,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
 };
 
 /** Creates the consumer if needed, and records when it was last seen. */
-function see(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
+function touchConsumer(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
   const { now } = space;
   const known = groups.consumer(group, name);
   if (!known && space.operation) space.operation = { ...space.operation, event: "xgroup-createconsumer" };
@@ -132,7 +132,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   const who = nameIn(consumer);
   const max = Number(String(limit)) || Number.POSITIVE_INFINITY;
   if (String(from) !== ">") {
-    see(space, groups, group.name, who, false);
+    touchConsumer(space, groups, group.name, who, false);
     const start = idIn(from);
     const ids = start === LAST_ID ? [] : [...take(groups.owned(group.name, who, start + 1n), max)];
     const replies = ids.map((id): Reply => {
@@ -149,7 +149,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   const entries = [...reader.range({ start: group.lastId + 1n, limit: max })];
   const last = entries.at(-1);
   if (!last) return NO_LIST;
-  see(space, groups, group.name, who, true);
+  touchConsumer(space, groups, group.name, who, true);
   const ids = entries.map(({ id }) => id);
   groups.put({ ...group, lastId: last.id, read: readAfter(reader, group, ids) });
   if (String(noAck) !== "NOACK")
@@ -244,15 +244,15 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
     // A deleted entry cannot be claimed, so it is no longer pending either.
     if (!entry && old) groups.acknowledge(group.name, id);
     if (!entry || !(old || wanted.isForced) || (old && minIdle > 0 && space.now - old.deliveredAt < minIdle)) continue;
-    if (claimed.length === 0) see(space, groups, group.name, who, true);
-    groups.deliver(group.name, taken(id, who, old, wanted));
+    if (claimed.length === 0) touchConsumer(space, groups, group.name, who, true);
+    groups.deliver(group.name, claimedEntry(id, who, old, wanted));
     claimed.push(wanted.justIds ? textOfId(id) : entryReply(entry));
   }
   stream.save();
   return claimed;
 };
 
-const taken = (id: Id, consumer: Buffer, old: PendingEntry | undefined, wanted: Claim): PendingEntry => ({
+const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, wanted: Claim): PendingEntry => ({
   id,
   consumer,
   deliveredAt: wanted.deliveredAt,
@@ -299,7 +299,7 @@ const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => 
       groups.acknowledge(group.name, old.id);
       deleted.push(textOfId(old.id));
     } else if (space.now - old.deliveredAt >= minIdle) {
-      if (claimed.length === 0) see(space, groups, group.name, who, true);
+      if (claimed.length === 0) touchConsumer(space, groups, group.name, who, true);
       const deliveries = old.deliveries + (justIds ? 0 : 1);
       groups.deliver(group.name, { id: old.id, consumer: who, deliveredAt: space.now, deliveries });
       claimed.push(justIds ? textOfId(old.id) : entryReply(entry));

@@ -50,7 +50,7 @@ function sized(...names: readonly Uint8Array[]): Buffer {
 }
 
 /** The range of all keys that begin with the prefix. */
-const within = (prefix: Buffer, from: Id = 0n) => ({
+const prefixRange = (prefix: Buffer, from: Id = 0n) => ({
   start: Buffer.concat([prefix, idBytes(from)]),
   end: Buffer.concat([prefix, idBytes(LAST_ID)]),
 });
@@ -82,14 +82,14 @@ export class GroupsReader {
   /** The pending entries of all consumers, in order of id. */
   *pending(group: Uint8Array, from?: Id): Generator<PendingEntry> {
     const prefix = sized(group);
-    for (const { key, value } of this.#parts.range(PENDING, within(prefix, from)))
+    for (const { key, value } of this.#parts.range(PENDING, prefixRange(prefix, from)))
       yield pendingOf(idIn(key, prefix.length), value);
   }
 
   /** The pending entries of one consumer, in order of id. */
   *owned(group: Uint8Array, consumer: Uint8Array, from?: Id): Generator<Id> {
     const prefix = sized(group, consumer);
-    for (const { key } of this.#parts.range(OWNED, within(prefix, from))) yield idIn(key, prefix.length);
+    for (const { key } of this.#parts.range(OWNED, prefixRange(prefix, from))) yield idIn(key, prefix.length);
   }
 
   consumer(group: Uint8Array, name: Uint8Array): Consumer | undefined {
