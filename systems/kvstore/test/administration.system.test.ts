@@ -263,6 +263,15 @@ describe("SLOWLOG", () => {
     expect(answers[3]).toContain("(redacted)");
     expect(answers[3]).not.toContain("secret");
   });
+
+  it("shows a command of 32 words in full, and 31 words of a longer one", async () => {
+    await here("config set slowlog-log-slower-than 0");
+    const exists = (keys: number) => `exists ${Array.from({ length: keys }, (_, i) => `k${i + 1}`).join(" ")}`;
+    const [, whole, , cut] = await here(exists(31), "slowlog get 1", exists(32), "slowlog get 1");
+    await here("config set slowlog-log-slower-than 10000");
+    expect(whole).toContain("$3 k30, $3 k31]");
+    expect(cut).toContain("$3 k30, $22 ... (2 more arguments)]");
+  });
 });
 
 describe("LATENCY", () => {

@@ -65,8 +65,11 @@ describe("MONITOR", () => {
   });
 
   it("redacts passwords in CONFIG SET", () => {
-    const words = ["CONFIG", "SET", "save", "1 1", "RequirePass", "secret"];
-    const shown = withoutSecrets(words.map((word) => Buffer.from(word)));
+    const words = ["SET", "save", "1 1", "RequirePass", "secret"];
+    const shown = withoutSecrets(
+      "CONFIG",
+      words.map((word) => Buffer.from(word)),
+    );
     expect(shown.map(String)).toEqual([...words.slice(0, -1), "(redacted)"]);
   });
 

@@ -9,7 +9,8 @@ export interface SlowCall {
   readonly id: number;
   readonly atSeconds: number;
   readonly micros: number;
-  readonly words: Args;
+  /** As Latin-1. Views of the client's request would keep all of it in memory. */
+  readonly words: readonly string[];
   readonly address: string;
   readonly clientName: string;
 }
@@ -23,15 +24,20 @@ export class SlowLog {
     return this.#calls.length;
   }
 
-  /** Adds a call and keeps the newest `limit`. */
-  add(call: Omit<SlowCall, "id" | "atSeconds">, limit: number): void {
-    const words = shortened(withoutSecrets(call.words));
-    this.#calls.push({ ...call, words, id: ++this.#lastId, atSeconds: Math.floor(Date.now() / 1000) });
+  /** Adds a call and keeps the newest `limit`. On a slow disk every write comes here, so this must be cheap. */
+  add(name: string, args: Args, micros: number, client: { address: string; name: string }, limit: number): void {
+    this.#calls.push({
+      id: ++this.#lastId,
+      atSeconds: Math.floor(Date.now() / 1000),
+      micros,
+      words: shortened(name, withoutSecrets(name, args)),
+      address: client.address,
+      clientName: client.name,
+    });
     this.trim(limit);
   }
 
   trim(limit: number): void {
-    // On a slow disk every write comes here, so don't copy the list each time.
     while (this.#calls.length > limit) this.#calls.shift();
   }
 
@@ -45,14 +51,14 @@ export class SlowLog {
   }
 }
 
-/** Copies the words, because they are views of the client's request, which would otherwise stay in memory. */
-function shortened(words: Args): Args {
-  const isLong = words.length > MAX_WORDS;
-  const shown = words.slice(0, isLong ? MAX_WORDS - 1 : MAX_WORDS).map((word) => {
-    if (word.length <= MAX_WORD_BYTES) return Buffer.from(word);
-    const more = Buffer.from(`... (${word.length - MAX_WORD_BYTES} more bytes)`);
-    return Buffer.concat([word.subarray(0, MAX_WORD_BYTES), more]);
-  });
-  if (isLong) shown.push(Buffer.from(`... (${words.length - MAX_WORDS + 1} more arguments)`));
-  return shown;
+function shortened(name: string, args: Args): readonly string[] {
+  const count = args.length < MAX_WORDS ? args.length : MAX_WORDS - 2;
+  const words = [name];
+  for (let i = 0; i < count; i++) {
+    const arg = args[i] as Buffer;
+    const start = arg.toString("latin1", 0, MAX_WORD_BYTES);
+    words.push(arg.length > MAX_WORD_BYTES ? `${start}... (${arg.length - MAX_WORD_BYTES} more bytes)` : start);
+  }
+  if (count < args.length) words.push(`... (${args.length - count} more arguments)`);
+  return words;
 }

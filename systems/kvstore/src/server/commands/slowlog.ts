@@ -1,4 +1,5 @@
 /** SLOWLOG and LATENCY: which commands were slow on this member, and how long commands usually take. */
+import { fromLatin1 } from "../../buffers.ts";
 import { OK, type Reply, ReplyError, ReplyMap, VerbatimString } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import type { Series } from "../activity/latency-monitor.ts";
@@ -22,7 +23,7 @@ const slowCalls: Handler = ({ server: { commandStats } }, args) => {
     id,
     atSeconds,
     micros,
-    words,
+    words.map(fromLatin1),
     address,
     clientName,
   ]);

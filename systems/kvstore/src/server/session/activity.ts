@@ -119,11 +119,9 @@ export class CommandStats {
     commandStats.latency.add(eachMs * 1_000_000, times);
   }
 
-  #addSlow({ address, name }: Session, call: Call, ms: number): void {
+  #addSlow(session: Session, call: Call, ms: number): void {
     if (call.kind === "reply") return;
-    const words = [Buffer.from(call.name, "latin1"), ...call.args];
-    const micros = Math.round(ms * 1000);
-    this.slowLog.add({ micros, words, address, clientName: name }, this.#tuning.slowLogLength);
+    this.slowLog.add(call.name, call.args, Math.round(ms * 1000), session, this.#tuning.slowLogLength);
   }
 
   #noteError({ message }: ReplyError): void {

@@ -46,7 +46,7 @@ export class Monitors {
     if (hasFlag(command, "admin", args)) return;
     const now = Date.now();
     const time = `${Math.floor(now / 1000)}.${String((now % 1000) * 1000).padStart(6, "0")}`;
-    const words = withoutSecrets([Buffer.from(name, "latin1"), ...args]);
+    const words = [Buffer.from(name, "latin1"), ...withoutSecrets(name, args)];
     const line = new SimpleString(`${time} [${selectedBy(command, args) ?? database} ${source}] ${shown(words)}`);
     for (const session of this.#sessions) session.push(line);
   }
