@@ -6,3 +6,23 @@ export const latin1 = (bytes: Uint8Array): string =>
   (bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)).toString("latin1");
 
 export const fromLatin1 = (text: string): Buffer => Buffer.from(text, "latin1");
+
+/** Longer than the name of any command or option. */
+const MAX_WORD_BYTES = 24;
+const WORD_SLOTS = 256;
+const recentWords = new Array<string>(WORD_SLOTS).fill("");
+
+/**
+ * Like `latin1`, for words that recur, such as names of commands. Comparing a few bytes with a recent string is several
+ * times cheaper than making a new one, which a Map would also have to hash.
+ */
+export function wordOf(bytes: Buffer, start = 0, end = bytes.length): string {
+  if (end - start > MAX_WORD_BYTES) return bytes.toString("latin1", start, end);
+  let slot = 0;
+  for (let at = start; at < end; at++) slot = (31 * slot + (bytes[at] as number)) % WORD_SLOTS;
+  const recent = recentWords[slot] as string;
+  let isSame = recent.length === end - start;
+  for (let at = start; isSame && at < end; at++) isSame = bytes[at] === recent.charCodeAt(at - start);
+  if (!isSame) recentWords[slot] = bytes.toString("latin1", start, end);
+  return recentWords[slot] as string;
+}

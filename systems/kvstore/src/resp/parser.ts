@@ -5,7 +5,7 @@
  * that is held between chunks.
  */
 
-import { EMPTY } from "../buffers.ts";
+import { EMPTY, wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
 
@@ -21,8 +21,6 @@ const ARRAY = 42;
 const BULK = 36;
 /** Longer than any header that ordinary clients send. */
 const NEAR_BYTES = 16;
-/** Longer than any command's name. Longer names are not remembered. */
-const MAX_NAME_LENGTH = 32;
 
 export class RequestParser {
   /** The limits for the next request. */
@@ -32,7 +30,6 @@ export class RequestParser {
   /** How many bulk strings of the present array are still missing; -1 between requests. */
   #missing = -1;
   #name: string | undefined;
-  #lastName = "";
   #args: Buffer[] = [];
   #requestBytes = 0;
   /** The announced length of the present argument; -1 before its header. */
@@ -120,22 +117,7 @@ export class RequestParser {
   #nameBulk(): string | undefined {
     if (!this.#isWholeHere()) return this.#bulk()?.toString("latin1");
     const start = this.#skipWhole();
-    return this.#isLastName(start) ? this.#lastName : this.#rename(start);
-  }
-
-  /** Clients often repeat a command. Comparing a few bytes is cheaper than making a new string. */
-  #isLastName(start: number): boolean {
-    const name = this.#lastName;
-    if (name.length !== this.#bulkLength) return false;
-    for (let i = 0; i < name.length; i++) if (this.#input[start + i] !== name.charCodeAt(i)) return false;
-    return true;
-  }
-
-  #rename(start: number): string {
-    const end = start + this.#bulkLength;
-    if (this.#bulkLength > MAX_NAME_LENGTH) return this.#input.toString("latin1", start, end);
-    this.#lastName = this.#input.toString("latin1", start, end);
-    return this.#lastName;
+    return wordOf(this.#input, start, start + this.#bulkLength);
   }
 
   #bulk(): Buffer | undefined {

@@ -3,6 +3,7 @@
  * of each would double their cost on the primary. An operation that is not listed here gets a dry run, so a new one is
  * bounded from the start.
  */
+import { wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { readList } from "./collections/list.ts";
 import { trimmingIn } from "./collections/streams/options.ts";
@@ -64,7 +65,7 @@ const ONE_MEMBER_ARGUMENTS = 4;
 /** About the largest packed collection: 512 fields and values of 64 bytes. */
 const MAX_PACKED_BYTES = 64 * 1024;
 
-const text = (arg: Buffer | undefined): string => arg?.toString("latin1") ?? "";
+const text = (arg: Buffer | undefined): string => (arg ? wordOf(arg) : "");
 
 /** For a transaction, ask for each of its operations. */
 export function boundOf({ code, args }: DecodedOperation): CostBound {
@@ -96,10 +97,10 @@ export class CostEstimate {
   #addedToAny = 0;
   /** The most that the other edits have added, by the collection. */
   #added: Map<string, number> | undefined;
-  /** The items that are left to take, by the end of a list. */
-  #items: Map<string, Iterator<Buffer>> | undefined;
-  /** How many entries of each stream may be trimmed. */
-  #trimmed: Map<string, number> | undefined;
+  /** The items that are left to take, by database and end of the list, then by key. */
+  readonly #items: Map<string, Iterator<Buffer>>[] = [];
+  /** How many entries of a stream are not counted as trimmed yet, by database, then by key. */
+  readonly #untrimmed: Map<string, number>[] = [];
 
   constructor(space: ReadableDatabase, maxBytes: number) {
     this.#space = space;
@@ -181,13 +182,12 @@ export class CostEstimate {
   }
 
   #ofItems(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {
-    const id = `${space.index}${isReverse ? "r" : "l"}${text(key)}`;
-    this.#items ??= new Map();
-    let items = this.#items.get(id);
+    const byKey = mapAt(this.#items, 2 * space.index + (isReverse ? 1 : 0));
+    let items = byKey.get(text(key));
     if (!items) {
       const list = readList(space, key);
       items = list.from(isReverse ? list.size - 1 : 0, isReverse)[Symbol.iterator]();
-      this.#items.set(id, items);
+      byKey.set(text(key), items);
     }
     let bytes = 0;
     for (let taken = 0; taken < count && bytes <= this.#leftBytes; taken++) {
@@ -201,11 +201,15 @@ export class CostEstimate {
   #ofTrimming(space: ReadableDatabase, key: Buffer, words: readonly Buffer[]): number {
     const { trimming } = trimmingIn(words, true);
     if (!trimming) return 0;
-    this.#trimmed ??= new Map();
-    const surplus = (readStream(space, key)?.size ?? 0) - (trimming.length ?? 0);
-    const id = `${space.index} ${text(key)}`;
-    const before = this.#trimmed.get(id) ?? 0;
-    this.#trimmed.set(id, Math.max(before, surplus));
-    return 2 * OBJECT_BYTES * Math.max(0, surplus - before);
+    const byKey = mapAt(this.#untrimmed, space.index);
+    const before = byKey.get(text(key)) ?? readStream(space, key)?.size ?? 0;
+    const after = Math.min(before, trimming.length ?? 0);
+    byKey.set(text(key), after);
+    return 2 * OBJECT_BYTES * (before - after);
   }
+}
+
+function mapAt<T>(maps: Map<string, T>[], index: number): Map<string, T> {
+  maps[index] ??= new Map();
+  return maps[index];
 }

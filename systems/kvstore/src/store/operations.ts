@@ -4,7 +4,7 @@
  * arguments and the keyspace alone.
  */
 
-import { EMPTY } from "../buffers.ts";
+import { EMPTY, wordOf } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import {
   MAX_REPLY_BYTES,
@@ -57,7 +57,7 @@ const remove: Run = (space, args) => args.reduce((removed, key) => removed + (sp
  */
 function putIf(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
-  const flags = text(args, 2);
+  const flags = wordOf(arg(args, 2));
   const old = space.get(key);
   const before = old && flags.includes("G") ? valueIn(old) : null;
   const isWanted = !(flags.includes("N") && old) && !(flags.includes("X") && !old);
@@ -218,7 +218,7 @@ function clear(space: Keyspace, args: Args): Reply {
 
 /** Changes a collection. Arguments: the command's name in lower case, then the command's arguments. */
 function edit(space: Keyspace, args: Args): Reply {
-  const name = text(args, 0);
+  const name = wordOf(arg(args, 0));
   const run = EDITS.get(name);
   if (!run) throw newerVersion(`the command ${name}`);
   return run(space, args.slice(1));

@@ -98,8 +98,8 @@ export class StagedRestore {
   }
 
   /** The answer to an operation of the table above; undefined for any other operation. */
-  run({ code, args: [id, ...args] }: DecodedOperation): Reply | undefined {
-    return BY_CODE.get(code)?.(this, String(id), args);
+  run({ code, args }: DecodedOperation): Reply | undefined {
+    return BY_CODE.get(code)?.(this, String(args[0]), args.slice(1));
   }
 
   begin(id: string): Reply {

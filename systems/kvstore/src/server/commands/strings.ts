@@ -47,7 +47,7 @@ function valuesAt(space: ReadableKeyspace, keys: Args): Reply {
 
 function planSet(args: Args, now: number): Operation | ReplyError {
   const [key, value] = [at(args, 0), at(args, 1)];
-  if (args.length === 2) return operation("put", key, storedValue(value));
+  if (args.length === 2) return operationOn("put", [key, storedValue(value)]);
   const options = setOptions("set", "NXGK", args.slice(2), now);
   if (options instanceof ReplyError) return options;
   const stored = storedValue(value, options.expiresAt);

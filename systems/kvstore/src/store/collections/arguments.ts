@@ -1,6 +1,6 @@
 /** Parses arguments the way Redis does. An invalid argument throws the error that the client receives. */
 
-import { EMPTY } from "../../buffers.ts";
+import { EMPTY, wordOf } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, type ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger, parseShort } from "../numbers.ts";
@@ -21,7 +21,7 @@ export const at = (args: Args, index: number): Buffer => args[index] ?? EMPTY;
 export const quoted = (word: Buffer | undefined): string => String(word).split("\0", 1)[0] as string;
 
 /** A keyword argument in upper case. */
-export const keyword = (word: Buffer | undefined): string => word?.toString("latin1").toUpperCase() ?? "";
+export const keyword = (word: Buffer | undefined): string => (word ? wordOf(word).toUpperCase() : "");
 
 /** Parses an integer. Values beyond 2^53 are rounded, which is harmless: no collection here has so many members. */
 export function integer(word: Buffer | undefined, otherwise: ReplyError | string = NOT_AN_INTEGER): number {

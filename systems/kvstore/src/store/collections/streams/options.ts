@@ -1,4 +1,5 @@
 /** Arguments that several stream commands share. They are checked in the same order as in Redis. */
+import { wordOf } from "../../../buffers.ts";
 import { ReplyError } from "../../../reply.ts";
 import { type Args, integer, keyword, quoted, refusal } from "../arguments.ts";
 import { FIRST_ID, type Id, LAST_ID, parseId } from "./ids.ts";
@@ -49,8 +50,8 @@ export interface WantedId {
 
 const ANY_ID: WantedId = { id: undefined, isPartial: false };
 
-function wantedIdIn(word: Buffer | undefined): WantedId {
-  const text = String(word);
+function wantedIdIn(word: Buffer): WantedId {
+  const text = wordOf(word);
   if (text === "*") return ANY_ID;
   const isPartial = text.endsWith("-*");
   return { id: idIn(isPartial ? Buffer.from(text.replace(/\*$/, "0")) : word), isPartial };
@@ -60,11 +61,9 @@ function wantedIdIn(word: Buffer | undefined): WantedId {
  * Parses `MAXLEN|MINID [=|~] threshold`, `LIMIT count` and, for XADD, `NOMKSTREAM`, in any order. XADD's id ends them.
  */
 export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
-  let [threshold, isApproximate, createsStream]: [Pick<Trimming, "length" | "minId"> | undefined, boolean, boolean] = [
-    undefined,
-    false,
-    true,
-  ];
+  let threshold: Pick<Trimming, "length" | "minId"> | undefined;
+  let isApproximate = false;
+  let createsStream = true;
   let limit: number | undefined;
   let wanted = ANY_ID;
   let at = 0;
@@ -73,7 +72,7 @@ export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
     const hasValue = at + 1 < words.length;
     if ((option === "MAXLEN" || option === "MINID") && hasValue) {
       if (threshold) throw refusal(ONE_KIND);
-      const sign = at + 2 < words.length ? String(words[at + 1]) : "";
+      const sign = at + 2 < words.length ? wordOf(words[at + 1] as Buffer) : "";
       isApproximate = sign === "~";
       if (isApproximate || sign === "=") at++;
       threshold = option === "MAXLEN" ? { length: lengthIn(words[++at]) } : { minId: idIn(words[++at]) };
@@ -82,7 +81,7 @@ export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
       if (limit < 0) throw refusal("The LIMIT argument must be >= 0.");
     } else if (isAdd && option === "NOMKSTREAM") createsStream = false;
     else if (isAdd) {
-      wanted = wantedIdIn(words[at++]);
+      wanted = wantedIdIn(words[at++] as Buffer);
       break;
     } else throw refusal("syntax error");
   }
@@ -110,7 +109,7 @@ function trimmingOf(
   return {
     length,
     minId,
-    isApproximate: isApproximate,
+    isApproximate,
     limit: isApproximate ? (limit ?? MAX_LOOSE) || undefined : undefined,
   };
 }
