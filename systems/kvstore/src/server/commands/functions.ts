@@ -250,8 +250,9 @@ const prepareCall =
       isFunction: true,
       source: library.code,
       calls: host,
-      ...given,
-      run: (timeMs) => library.run(callee, { ...given, host, timeMs }),
+      keys: given.keys,
+      args: given.args,
+      run: (timeMs) => library.run(callee, { keys: given.keys, args: given.args, host, timeMs }),
     };
   };
 

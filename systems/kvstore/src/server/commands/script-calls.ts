@@ -74,8 +74,8 @@ export class ScriptCalls implements ScriptHost {
   }
 
   callFromThread(words: readonly string[]): MaybePromise<Value> {
-    const [word, ...args] = words.map(fromLatin1);
-    const name = String(word).toLowerCase();
+    const name = (words[0] as string).toLowerCase();
+    const args = words.slice(1).map(fromLatin1);
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
     const { commandStats, monitors } = this.#session.server;

@@ -75,7 +75,8 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
         ? (scripts.find(String(word), context.space.parts) ?? NO_SCRIPT)
         : scripts.add(word as Buffer);
       if (script instanceof ReplyError) return script;
-      const check = callCheckOf(session.server.backend, given.keys, script.flags);
+      const { keys, args } = given;
+      const check = callCheckOf(session.server.backend, keys, script.flags);
       if (check instanceof ReplyError) return check;
       const full = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
       if (full) return full;
@@ -92,8 +93,9 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
         isFunction: false,
         source: script.source,
         calls: host,
-        ...given,
-        run: (timeMs) => script.run({ ...given, host, timeMs }),
+        keys,
+        args,
+        run: (timeMs) => script.run({ keys, args, host, timeMs }),
       };
     };
     const onlyReads = (session: Session, args: Args): boolean => isReadonly || declaresReadonly(session, isBySha, args);

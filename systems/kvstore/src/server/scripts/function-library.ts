@@ -45,8 +45,8 @@ export class FunctionLibrary {
     if (this.functions.size === 0) throw refusal("No functions registered");
   }
 
-  run({ name, callback }: LibraryFunction, { keys, args, ...run }: RunContext): Result {
-    return this.#program.run(callback, [textsOf(keys), textsOf(args)], run, name);
+  run({ name, callback }: LibraryFunction, run: RunContext): Result {
+    return this.#program.run(callback, [textsOf(run.keys), textsOf(run.args)], run, name);
   }
 
   #load(source: string): void {

@@ -34,10 +34,10 @@ export class Script {
     this.#main = compile(source.toString("latin1", length), "user_script", machine, this.#globals);
   }
 
-  run({ keys, args, ...run }: RunContext): Result {
+  run(run: RunContext): Result {
     this.#globals.isReadonly = false;
-    this.#globals.set("KEYS", textsOf(keys));
-    this.#globals.set("ARGV", textsOf(args));
+    this.#globals.set("KEYS", textsOf(run.keys));
+    this.#globals.set("ARGV", textsOf(run.args));
     this.#globals.isReadonly = true;
     return this.#program.run(this.#main, [], run, this.sha);
   }
