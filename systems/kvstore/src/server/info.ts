@@ -65,7 +65,7 @@ function section(name: string, fields: Fields): string {
 
 function clients({ sessions, maxClients, waiters, watchers, pause, tracking, connectionOf }: ServerContext): Fields {
   let [input, output, listening, watching] = [0, 0, 0, 0];
-  for (const session of sessions) {
+  for (const session of sessions()) {
     const { pendingBytes = 0, unsentBytes = 0 } = connectionOf(session) ?? {};
     input = Math.max(input, pendingBytes);
     output = Math.max(output, unsentBytes);
@@ -73,7 +73,7 @@ function clients({ sessions, maxClients, waiters, watchers, pause, tracking, con
     if (session.transaction.watchedCount > 0) watching++;
   }
   return {
-    connected_clients: sessions.size,
+    connected_clients: sessions().length,
     maxclients: maxClients,
     client_recent_max_input_buffer: input,
     client_recent_max_output_buffer: output,
@@ -99,7 +99,7 @@ function memory({
   const [used, peak, rss] = [usedBytes(), counterRates.peakBytes, process.memoryUsage.rss()];
   const { evictor, settings } = eviction;
   let ofClients = 0;
-  for (const session of sessions) {
+  for (const session of sessions()) {
     const { pendingBytes = 0, unsentBytes = 0 } = connectionOf(session) ?? {};
     ofClients += pendingBytes + unsentBytes;
   }

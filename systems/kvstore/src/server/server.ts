@@ -255,17 +255,13 @@ function contextOf(
     libraries: new Libraries(logger),
     users: new Users({ backend, config, commands: COMMANDS, passwords }),
     stats,
-    get sessions() {
-      return new Set(connections.keys());
-    },
+    sessions: () => [...connections.keys()],
     connectionOf: (session) => connections.get(session),
     logger,
     startedAt: Date.now(),
     runId: randomBytes(20).toString("hex"),
     port: options.port,
-    get hasTls() {
-      return options.gate?.certificate.credentials !== undefined;
-    },
+    hasTls: () => options.gate?.certificate.credentials !== undefined,
     maxClients: options.maxClients ?? 10_000,
     maxBulkBytes: (options.limits ?? DEFAULT_REQUEST_LIMITS).maxBulkBytes,
     passwords,

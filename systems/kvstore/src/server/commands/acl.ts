@@ -79,7 +79,7 @@ const planSet: PlanCommand = (session, [, ...words], context) => {
  * command.
  */
 function cutOffListeners(session: Session, user: User): void {
-  for (const other of session.server.sessions) {
+  for (const other of session.server.sessions()) {
     if (other.client.user !== user.name) continue;
     const { channel, pattern, shard } = other.subscriptions;
     const mayGoOn =
@@ -114,7 +114,7 @@ const planRemove: PlanCommand = (session, [, ...words], context) => {
 };
 
 function cutOff(session: Session, users: ReadonlySet<string>): void {
-  for (const other of session.server.sessions) if (users.has(other.client.user)) disconnect(session, other);
+  for (const other of session.server.sessions()) if (users.has(other.client.user)) disconnect(session, other);
 }
 
 const describeSelector = ({ commandWords, keyWords, channelWords }: Selector): (readonly [Reply, Reply])[] => [

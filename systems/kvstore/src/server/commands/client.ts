@@ -50,7 +50,7 @@ function list({ server }: Session, args: Args): Reply {
   const filter = listFilter(args);
   return filter instanceof ReplyError
     ? filter
-    : new VerbatimString([...server.sessions].filter(filter).map(clientLine).join(""));
+    : new VerbatimString(server.sessions().filter(filter).map(clientLine).join(""));
 }
 
 function listFilter(args: Args): Filter | ReplyError {
@@ -98,7 +98,7 @@ const KILL_FILTERS: Readonly<Record<string, (value: Buffer, asker: Session) => F
  */
 function kill(session: Session, args: Args): Reply {
   if (args.length === 2) {
-    const found = [...session.server.sessions].filter(({ address }) => address === at(args, 1).toString());
+    const found = session.server.sessions().filter(({ address }) => address === at(args, 1).toString());
     return end(session, found) > 0 ? OK : new ReplyError("ERR No such client");
   }
   const filters: Filter[] = [];
@@ -117,7 +117,7 @@ function kill(session: Session, args: Args): Reply {
   }
   const isMeant = (other: Session): boolean =>
     !(skipsMe && other === session) && filters.every((filter) => filter(other));
-  return end(session, [...session.server.sessions].filter(isMeant));
+  return end(session, session.server.sessions().filter(isMeant));
 }
 
 /** The caller's own connection only ends after its reply was sent. */
@@ -179,7 +179,7 @@ function unblock({ server }: Session, args: Args): Reply {
   if (id === undefined) return NOT_AN_INTEGER;
   if (args.length > 3 || !["TIMEOUT", "ERROR"].includes(reason))
     return new ReplyError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-  const session = [...server.sessions].find((other) => BigInt(other.id) === id);
+  const session = server.sessions().find((other) => BigInt(other.id) === id);
   return session && server.waiters.end(session, reason === "ERROR" ? UNBLOCKED : undefined) ? 1 : 0;
 }
 

@@ -32,7 +32,7 @@ function optionsIn(session: Session, words: Args): Options | ReplyError {
       if (options.target) return error("A client can only redirect to a single other client");
       const id = parseInteger(value);
       if (id === undefined) return NOT_AN_INTEGER;
-      options.target = [...session.server.sessions].find((other) => BigInt(other.id) === id);
+      options.target = session.server.sessions().find((other) => BigInt(other.id) === id);
       if (!options.target) return error("The client ID you want redirect to does not exist");
     } else if (word === "PREFIX" && value) {
       i++;

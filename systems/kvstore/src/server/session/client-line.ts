@@ -61,7 +61,7 @@ export function clientLine(session: Session): string {
     resp: session.respVersion,
     "lib-name": session.library,
     "lib-ver": session.libraryVersion,
-    ...(session.server.hasTls && { tls: session.isEncrypted ? 1 : 0 }),
+    ...(session.server.hasTls() && { tls: session.isEncrypted ? 1 : 0 }),
   };
   return `${Object.entries(fields)
     .map(([key, value]) => `${key}=${value}`)

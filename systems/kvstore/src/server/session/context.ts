@@ -48,6 +48,7 @@ export interface ClientConnection {
   destroy(): void;
 }
 
+/** Give it no getters: V8 keeps an object literal with one as a hash table, and each request reads this many times. */
 export interface ServerContext {
   readonly backend: Backend;
   /** Undefined for a member that can't have shards. */
@@ -80,7 +81,7 @@ export interface ServerContext {
   /** Answers read commands inside transactions. */
   readonly query: Query;
   readonly stats: ServerStats;
-  readonly sessions: ReadonlySet<Session>;
+  sessions(): readonly Session[];
   /** The session's connection; undefined once it is closed. */
   connectionOf(session: Session): ClientConnection | undefined;
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
@@ -88,7 +89,7 @@ export interface ServerContext {
   readonly runId: string;
   readonly port: number;
   /** Whether the server has a certificate for its clients. */
-  readonly hasTls: boolean;
+  hasTls(): boolean;
   readonly maxClients: number;
   /** The longest argument that a request may have. */
   readonly maxBulkBytes: number;

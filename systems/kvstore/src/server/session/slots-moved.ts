@@ -8,7 +8,7 @@ import type { Session } from "./session.ts";
 export function notifySlotsMoved({ sessions, waiters, watchers, tracking }: ServerContext, slots: SlotRanges): void {
   const table = slotTable(slots);
   const hasLeft = (key: Buffer): boolean => table[slotOf(key)] === 1;
-  for (const session of sessions) {
+  for (const session of sessions()) {
     const awaited = waiters.keysOf(session).find(hasLeft);
     if (awaited) waiters.end(session, wrongSlotReply(slotOf(awaited)));
     for (const [key, , database] of session.transaction.watched) if (hasLeft(key)) watchers.changed(database, key);
