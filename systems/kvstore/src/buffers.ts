@@ -1,5 +1,8 @@
 /** Bytes as strings of one character per byte, which sort as the bytes do and can be the keys of a Map. */
 
+// The global `Buffer` is a getter. Files that make buffers for every command import it instead.
+import { Buffer } from "node:buffer";
+
 export const EMPTY = Buffer.alloc(0);
 
 export const latin1 = (bytes: Uint8Array): string =>
@@ -19,10 +22,27 @@ const recentWords = new Array<string>(WORD_SLOTS).fill("");
 export function wordOf(bytes: Buffer, start = 0, end = bytes.length): string {
   if (end - start > MAX_WORD_BYTES) return bytes.toString("latin1", start, end);
   let slot = 0;
-  for (let at = start; at < end; at++) slot = (31 * slot + (bytes[at] as number)) % WORD_SLOTS;
+  for (let at = start; at < end; at++) slot = (31 * slot + (bytes[at] as number)) & (WORD_SLOTS - 1);
   const recent = recentWords[slot] as string;
   let isSame = recent.length === end - start;
   for (let at = start; isSame && at < end; at++) isSame = bytes[at] === recent.charCodeAt(at - start);
   if (!isSame) recentWords[slot] = bytes.toString("latin1", start, end);
   return recentWords[slot] as string;
+}
+
+/** Up to this length, a loop is faster than a call into native code. */
+const SHORT_BYTES = 16;
+
+/** Like `target.set(bytes, offset)`, for bytes that are often few. They must fit, and must not overlap their copy. */
+export function copyInto(target: Uint8Array, bytes: Uint8Array, offset: number): void {
+  const { length } = bytes;
+  if (length > SHORT_BYTES) target.set(bytes, offset);
+  else for (let i = 0; i < length; i++) target[offset + i] = bytes[i] as number;
+}
+
+/** Like `Buffer.from(bytes)`, which first asks native code what kind of object it was given. */
+export function copyOf(bytes: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafe(bytes.length);
+  copyInto(copy, bytes, 0);
+  return copy;
 }

@@ -25,8 +25,8 @@ export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion
   if (reply === null) out.ascii(version === 3 ? "_\r\n" : "$-1\r\n");
   else if (reply === NO_LIST) out.ascii(version === 3 ? "_\r\n" : "*-1\r\n");
   else if (reply instanceof Uint8Array) writeBulk(out, reply);
-  else if (reply instanceof SimpleString) out.ascii(`+${reply.text}\r\n`);
-  else if (typeof reply === "number" || typeof reply === "bigint") out.ascii(`:${reply}\r\n`);
+  else if (reply instanceof SimpleString) out.line("+", reply.text);
+  else if (typeof reply === "number" || typeof reply === "bigint") out.line(":", `${reply}`);
   else if (typeof reply === "string") writeBulk(out, Buffer.from(reply));
   else if (reply instanceof ReplyError) writeLine(out, `-${reply.message}`);
   else if (reply instanceof VerbatimString) writeVerbatim(out, reply, version);
@@ -50,7 +50,7 @@ function writeDecimal(out: OutputBuffer, { text }: ReplyDouble, version: RespVer
 }
 
 function writeBulk(out: OutputBuffer, bytes: Uint8Array): void {
-  out.ascii(`$${bytes.length}\r\n`);
+  out.line("$", `${bytes.length}`);
   out.bytes(bytes);
   out.ascii("\r\n");
 }
@@ -82,7 +82,7 @@ function writePairs(out: OutputBuffer, pairs: ReplyMap["pairs"], version: RespVe
 }
 
 function writeList(out: OutputBuffer, list: readonly Reply[], version: RespVersion, mark = "*"): void {
-  out.ascii(`${mark}${list.length}\r\n`);
+  out.line(mark, `${list.length}`);
   for (const reply of list) writeReply(out, reply, version);
 }
 

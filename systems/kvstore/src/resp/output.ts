@@ -1,6 +1,10 @@
 /**
  * Collects output for a socket. Short pieces are copied together into pages, long ones are passed on without a copy.
  */
+import { copyInto } from "../buffers.ts";
+
+const CR = 13;
+const LF = 10;
 const PAGE_BYTES = 16 * 1024;
 /** Up to this length, a loop is faster than a call into native code. */
 const SHORT = 24;
@@ -28,6 +32,19 @@ export class OutputBuffer {
     this.#sizeBytes += text.length;
   }
 
+  /** Writes the character `mark`, a short text and CRLF. Joining them first would cost more than writing them. */
+  line(mark: string, text: string): void {
+    this.#reserve(text.length + 3);
+    const page = this.#page;
+    let at = this.#at;
+    page[at++] = mark.charCodeAt(0);
+    for (let i = 0; i < text.length; i++) page[at++] = text.charCodeAt(i);
+    page[at++] = CR;
+    page[at++] = LF;
+    this.#sizeBytes += at - this.#at;
+    this.#at = at;
+  }
+
   /** Writes bytes, which must not change until they are sent. */
   bytes(bytes: Uint8Array): void {
     if (bytes.length >= LARGE_BYTES) this.#large(bytes);
@@ -51,7 +68,7 @@ export class OutputBuffer {
 
   #small(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
-    this.#page.set(bytes, this.#at);
+    copyInto(this.#page, bytes, this.#at);
     this.#at += bytes.length;
   }
 

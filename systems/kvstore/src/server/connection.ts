@@ -147,7 +147,8 @@ export class Connection {
 
   /** A large message is in memory once for all subscribers. The unsent messages are taken to be like the last one. */
   get outputBytes(): number {
-    return this.#socket.destroyed ? 0 : Math.ceil(this.unsentBytes / this.#sharers);
+    const bytes = this.unsentBytes;
+    return bytes === 0 || this.#socket.destroyed ? 0 : Math.ceil(bytes / this.#sharers);
   }
 
   get pendingBytes(): number {
@@ -197,7 +198,7 @@ export class Connection {
       let turnEndsAt: number | undefined;
       for (let group = this.#collect(); group; group = this.#collect()) {
         if (!this.#execute(group) || !this.#follow()) return;
-        if (this.#left.length === 0 && this.pendingBytes === 0) continue;
+        if (this.#left.length === 0 && this.pendingBytes === 0) break;
         turnEndsAt ??= performance.now() + TURN_MS;
         if (performance.now() < turnEndsAt) continue;
         this.#sendSoon();

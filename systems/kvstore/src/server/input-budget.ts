@@ -27,6 +27,7 @@ export class InputBudget {
    */
   update(holder: InputClient): InputClient | undefined {
     const { heldBytes } = holder;
+    if (heldBytes === 0 && this.#holders.size === 0) return undefined;
     this.#sizeBytes += heldBytes - (this.#holders.get(holder) ?? 0);
     if (heldBytes > 0) this.#holders.set(holder, heldBytes);
     else this.#holders.delete(holder);

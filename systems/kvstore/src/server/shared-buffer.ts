@@ -7,6 +7,7 @@
  * the server's own socket is used.
  */
 import { Socket } from "node:net";
+import { copyOf } from "../buffers.ts";
 
 /** Libuv never reads more than this at once. */
 const BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
@@ -28,7 +29,7 @@ export function onSharedBuffer(socket: Socket): Socket {
   if (!handle || !("useUserBuffer" in handle) || process.platform === "win32") return socket.resume();
   accepted._handle = null;
   const callback = (length: number): boolean => {
-    wrapped.emit("data", Buffer.from(BUFFER.subarray(0, length)));
+    wrapped.emit("data", copyOf(BUFFER.subarray(0, length)));
     return true;
   };
   const options = { handle, allowHalfOpen: accepted.allowHalfOpen, onread: { buffer: BUFFER, callback } };

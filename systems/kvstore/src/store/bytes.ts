@@ -1,4 +1,5 @@
 /** Unsigned LEB128 lengths and length-prefixed byte strings, as log entries and snapshots use them. */
+import { copyInto } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 
 /** Lengths stay below 2^31, so five bytes are enough. */
@@ -86,7 +87,7 @@ export const sizedLength = (bytes: Uint8Array): number => varintSize(bytes.lengt
 
 export function writeSized(target: Buffer, bytes: Uint8Array, offset: number): number {
   const at = writeVarint(target, bytes.length, offset);
-  target.set(bytes, at);
+  copyInto(target, bytes, at);
   return at + bytes.length;
 }
 

@@ -3,6 +3,7 @@
  * row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
  * lookup creates no string. row-format.ts describes the bytes.
  */
+import { copyInto } from "../buffers.ts";
 import { type Span, varintAt, varintEnd, varintSize, writeVarint } from "./bytes.ts";
 import {
   idIn,
@@ -69,7 +70,7 @@ export class RowLog {
   /** Copies the row into the log. An undefined value is logged as a removal. */
   set(key: Uint8Array, stored: Uint8Array | undefined, hash: number): void {
     const { bytes, usedBytes } = this.#begin(key, stored ? stored.length + 1 : 0, hash);
-    if (stored) bytes.set(stored, usedBytes - stored.length);
+    if (stored) copyInto(bytes, stored, usedBytes - stored.length);
   }
 
   /**
@@ -228,7 +229,7 @@ export class RowLog {
     const markAt = writeVarint(part.bytes, key.length, part.usedBytes);
     if (isResizable) writeResizableMark(part.bytes, mark, markAt);
     else writeVarint(part.bytes, mark, markAt);
-    part.bytes.set(key, markAt + markBytes);
+    copyInto(part.bytes, key, markAt + markBytes);
     part.usedBytes += length;
     this.#sizeBytes += length;
     return part;
@@ -308,9 +309,10 @@ export class RowLog {
   #isAt(position: number, key: Uint8Array): boolean {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const start = position & (PART_BYTES - 1);
-    if (varintAt(bytes, start) !== key.length) return false;
+    const { length } = key;
+    if (varintAt(bytes, start) !== length) return false;
     const at = varintEnd(bytes, varintEnd(bytes, start));
-    for (let i = 0; i < key.length; i++) if (bytes[at + i] !== key[i]) return false;
+    for (let i = 0; i < length; i++) if (bytes[at + i] !== key[i]) return false;
     return true;
   }
 

@@ -7,6 +7,8 @@
  *     2, 3                       the same for a collection; collections/head.ts describes its bytes
  *     6, 7                       the same for a hash in which fields expire; its bytes begin with `FieldTimes`
  */
+import { Buffer } from "node:buffer";
+import { copyInto } from "../buffers.ts";
 import { WRONG_TYPE } from "../errors.ts";
 
 const EXPIRES = 1;
@@ -57,7 +59,7 @@ export const withExpiry = (stored: Buffer, expiresAt?: number): Buffer =>
 
 function tagged(tag: number, body: Uint8Array, expiresAt: number | undefined): Buffer {
   const stored = roomFor(tag, body.length, expiresAt);
-  stored.set(body, stored.length - body.length);
+  copyInto(stored, body, stored.length - body.length);
   return stored;
 }
 

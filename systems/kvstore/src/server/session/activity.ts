@@ -6,6 +6,7 @@
  * and each counts with an equal share of the time. Reads that may take long are run alone (connection.ts), so their
  * time is exact.
  */
+import { performance } from "node:perf_hooks";
 import { type Reply, ReplyError } from "../../reply.ts";
 import { Histogram } from "../activity/histogram.ts";
 import { LatencyMonitor } from "../activity/latency-monitor.ts";

@@ -12,6 +12,8 @@
  * child's bound is never read. Nodes that have become small are not merged. Each has at least one item, so there are
  * never more nodes than items.
  */
+import { Buffer } from "node:buffer";
+import { copyOf } from "../../buffers.ts";
 import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import type { PartsReader } from "./parts.ts";
@@ -60,7 +62,7 @@ export class CountedBTreeReader {
 
   at(index: number): Buffer {
     const { leaf, first } = this.#leafAt(index);
-    return Buffer.from(charged(itemAt(leaf.bytes, startOf(leaf.bytes, index - first, leaf.start))));
+    return copyOf(charged(itemAt(leaf.bytes, startOf(leaf.bytes, index - first, leaf.start))));
   }
 
   /**
@@ -70,7 +72,7 @@ export class CountedBTreeReader {
   *from(index: number, isReverse = false): Generator<Buffer> {
     for (let next = index; next >= 0 && next < this.items; ) {
       const { leaf, first } = this.#leafAt(next);
-      const run = Buffer.from(viewOf(leaf));
+      const run = copyOf(viewOf(leaf));
       if (isReverse) {
         const starts = startsIn(run);
         for (; next >= first; next--) yield charged(itemAt(run, starts[next - first] as number));

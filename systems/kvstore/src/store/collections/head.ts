@@ -9,6 +9,7 @@
  *
  * `changes` counts the changes, so that each one alters the row: WATCH compares rows.
  */
+import { copyInto } from "../../buffers.ts";
 import { KvStoreError, WRONG_TYPE } from "../../errors.ts";
 import { setUint48, sizedLength, uint48At, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
@@ -106,7 +107,7 @@ export function encode(kind: CollectionType, head: Head, expiresAt: number | und
     setUint48(stored, head.id, at + 2);
     setUint48(stored, head.size, at + 8);
     setUint48(stored, head.changes, at + 14);
-    stored.set(head.typeMeta, at + UNPACKED_BYTES);
+    copyInto(stored, head.typeMeta, at + UNPACKED_BYTES);
   }
   return stored;
 }

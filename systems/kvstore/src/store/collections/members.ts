@@ -8,7 +8,7 @@
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a long member
  */
 import { createHash } from "node:crypto";
-import { EMPTY } from "../../buffers.ts";
+import { copyInto, EMPTY } from "../../buffers.ts";
 import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
@@ -337,7 +337,7 @@ function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
   const at = key.length - rest.length;
   setUint32(key, checksum(name, EMPTY), at - 5);
   key[at - 1] = isLong ? LONG : SHORT;
-  key.set(rest, at);
+  copyInto(key, rest, at);
   return key;
 }
 
@@ -357,7 +357,7 @@ function readMember(parts: PartsReader, name: Uint8Array, partKey = partKeyOf(pa
 }
 
 function putMember(parts: CollectionParts, key: Buffer, name: Buffer, value: Buffer): void {
-  if (name.length <= LONG_BYTES) parts.allocateBy(key, value.length).set(value);
+  if (name.length <= LONG_BYTES) copyInto(parts.allocateBy(key, value.length), value, 0);
   else {
     const room = parts.allocateBy(key, sizedLength(name) + value.length);
     room.set(value, writeSized(room, name, 0));

@@ -8,6 +8,7 @@
  * `reapDisposed` removes step by step.
  */
 
+import { Buffer } from "node:buffer";
 import { EMPTY } from "../../buffers.ts";
 import { type Span, setUint48, uint48At } from "../bytes.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";

@@ -3,6 +3,7 @@
  * tree (counted-btree.ts) consist of them.
  */
 
+import { Buffer } from "node:buffer";
 import { EMPTY } from "../../buffers.ts";
 import { sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";

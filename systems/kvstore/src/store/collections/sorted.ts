@@ -4,6 +4,7 @@
  * the order of the set.
  */
 
+import { Buffer } from "node:buffer";
 import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";

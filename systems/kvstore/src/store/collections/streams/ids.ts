@@ -2,6 +2,9 @@
  * Ids of stream entries: milliseconds and a sequence number of 64 bits each, combined into one number that sorts by
  * both.
  */
+import { Buffer } from "node:buffer";
+import { copyInto } from "../../../buffers.ts";
+
 export type Id = bigint;
 
 const HALF = 64n;
@@ -41,7 +44,7 @@ const HALVES = new DataView(SCRATCH.buffer);
 export function writeId(target: Buffer, id: Id, offset: number): void {
   HALVES.setBigUint64(0, msOf(id));
   HALVES.setBigUint64(8, id);
-  target.set(SCRATCH, offset);
+  copyInto(target, SCRATCH, offset);
 }
 
 export function idIn(bytes: Buffer, at = 0): Id {

@@ -2,6 +2,7 @@
  * The storage of a Redis stream: entries in order of their ids, each with fields and values. They are in rows of their
  * own (parts.ts), and the key's row holds the last id.
  */
+import { Buffer } from "node:buffer";
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
 import { headAt, isPacked, putHead, type UnpackedHead } from "../head.ts";

@@ -1,0 +1,23 @@
+import { describe, expect, it } from "vitest";
+import { copyInto, wordOf } from "../src/buffers.ts";
+
+describe("wordOf", () => {
+  it("returns the text of the bytes, whichever words came before", () => {
+    // Far more words than the cache has slots, of every length, and many are prefixes of others.
+    const bytes = Buffer.from(Array.from({ length: 300 }, (_, i) => (i * i) % 256));
+    const spans = Array.from({ length: 270 * 30 }, (_, i) => [Math.floor(i / 30), Math.floor(i / 30) + (i % 30)]);
+    const twice = spans.flatMap((span) => [span, span]);
+    expect(twice.filter(([start, end]) => wordOf(bytes, start, end) !== bytes.toString("latin1", start, end))).toEqual(
+      [],
+    );
+  });
+});
+
+describe("copyInto", () => {
+  it.each([0, 1, 16, 17])("copies %i bytes and leaves those around them", (length) => {
+    const target = Buffer.alloc(length + 4, "-");
+    const text = "abcdefghijklmnopq".slice(0, length);
+    copyInto(target, Buffer.from(text), 2);
+    expect(String(target)).toBe(`--${text}--`);
+  });
+});
