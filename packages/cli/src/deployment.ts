@@ -77,5 +77,5 @@ export async function podsOf(deployment: Deployment): Promise<Pod[]> {
   return [...lists, ...named].flatMap(({ items }) => [...items]).sort(byName);
 }
 
-const byName = (a: Pod, b: Pod): number =>
+export const byName = (a: Pod, b: Pod): number =>
   (a.metadata?.name ?? "").localeCompare(b.metadata?.name ?? "", "en", { numeric: true });

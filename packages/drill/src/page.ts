@@ -3,7 +3,7 @@
 import type { FaultReport } from "./faults/types.ts";
 import { plot } from "./plot.ts";
 import { type DrillReport, skippedText, verdictOf, withoutFailover } from "./report.ts";
-import { historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from "./summary.ts";
+import { formatMs, historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from "./summary.ts";
 
 export function pageOf(report: DrillReport): string {
   const title = `Drill of ${report.system}: ${headlineOf(report)}`;
@@ -80,7 +80,10 @@ function tiles(report: DrillReport): string {
     ["Acknowledged writes", String(operations.writes)],
     ["Lost", lostCount(report)],
     ["Linearizable", linearizableText(report)],
-    ["Longest without a write", downtime.length === 0 ? "-" : ms(Math.max(...downtime.map(({ maxMs }) => maxMs)))],
+    [
+      "Longest without a write",
+      downtime.length === 0 ? "-" : formatMs(Math.max(...downtime.map(({ maxMs }) => maxMs))),
+    ],
   ];
   const cells = facts.map(([name, value]) => `<div><dt>${escaped(name)}</dt><dd>${escaped(value)}</dd></div>`);
   return `<dl class="tiles">${cells.join("")}</dl>`;
@@ -90,7 +93,11 @@ function downtimeTable({ downtime }: DrillReport): string {
   const head = ["Fault", "Times", "Half took no longer than", "99 of 100", "Longest"];
   return table(
     head,
-    downtime.map(({ fault, count, p50Ms, p99Ms, maxMs }) => [fault, String(count), ...[p50Ms, p99Ms, maxMs].map(ms)]),
+    downtime.map(({ fault, count, p50Ms, p99Ms, maxMs }) => [
+      fault,
+      String(count),
+      ...[p50Ms, p99Ms, maxMs].map(formatMs),
+    ]),
   );
 }
 
@@ -100,7 +107,7 @@ function faultTable({ faults }: DrillReport): string {
     `${(fault.atMs / 1000).toFixed(1)} s`,
     fault.fault,
     fault.how,
-    ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(ms),
+    ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(formatMs),
   ];
   return table(head, faults.map(cells));
 }
@@ -125,8 +132,6 @@ const badHistory = (report: DrillReport): string =>
   report.badHistory.length === 0
     ? ""
     : `<h2>The shortest history that nothing explains</h2><pre>${escaped(historyLines(report).join("\n").trim())}</pre>`;
-
-const ms = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
 

@@ -3,7 +3,7 @@ import { columns } from "@coracle/base/cli";
 import type { FaultReport } from "./faults/types.ts";
 import { type DrillReport, type LostWrite, skippedText, verdictOf, withoutFailover } from "./report.ts";
 
-const ms = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
+export const formatMs = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
 export function summaryOf(report: DrillReport): string {
   const { operations, faults, skipped, downtime } = report;
@@ -20,7 +20,7 @@ export function summaryOf(report: DrillReport): string {
     `Linearizable   ${linearizableText(report)}`,
     ...downtime.map(
       ({ fault, count, p50Ms, p99Ms, maxMs }) =>
-        `Downtime       ${fault} x${count}: p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)}, longest ${ms(maxMs)}`,
+        `Downtime       ${fault} x${count}: p50 ${formatMs(p50Ms)}, p99 ${formatMs(p99Ms)}, longest ${formatMs(maxMs)}`,
     ),
     ...lostLines(report),
     ...historyLines(report),
@@ -32,16 +32,16 @@ export function summaryOf(report: DrillReport): string {
 const row = (fault: FaultReport): string[] => [
   fault.fault,
   fault.target,
-  ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(ms),
+  ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(formatMs),
 ];
 
 function heavyLines({ requests, downtimeMs }: FaultReport): string[] {
   if (!requests) return [];
-  const rows = requests.map(({ name, tookMs, problem }) => [name, problem === undefined ? ms(tookMs) : "FAILED"]);
+  const rows = requests.map(({ name, tookMs, problem }) => [name, problem === undefined ? formatMs(tookMs) : "FAILED"]);
   return [
     "",
     columns([["HEAVY REQUEST", "TOOK"], ...rows]),
-    `The longest silence, without any write: ${ms(downtimeMs)}`,
+    `The longest silence, without any write: ${formatMs(downtimeMs)}`,
   ];
 }
 

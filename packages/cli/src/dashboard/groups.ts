@@ -1,9 +1,10 @@
 /** Sorts the pods of a cluster into systems. Pods that belong to no system are grouped by namespace. */
+
 import { basename } from "node:path";
 import type { KubeClient } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Deployment, ofKind, planDeployment } from "../deployment.ts";
+import { byName, type Deployment, ofKind, planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import { knownFolders } from "../known-folders.ts";
@@ -95,6 +96,3 @@ const hasPod = ({ workloads }: Group, { metadata }: Pod): boolean =>
       namespace === metadata?.namespace &&
       Object.entries(labels).every(([key, value]) => metadata.labels?.[key] === value),
   );
-
-const byName = (a: Pod, b: Pod): number =>
-  (a.metadata?.name ?? "").localeCompare(b.metadata?.name ?? "", "en", { numeric: true });

@@ -1,10 +1,11 @@
 /** The types that the API server passes to its request handlers. */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Kubelet, PodRef } from "../kubelet/types.ts";
 import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { ApiRegistry } from "../machinery/api-registry.ts";
-import type { ApiObject, Clock, Stored } from "../machinery/types.ts";
+import type { Clock, StoredObject } from "../machinery/types.ts";
 import type { Rbac } from "./auth/rbac.ts";
 import type { Tokens } from "./auth/tokens.ts";
 import type { UserInfo } from "./auth/user.ts";
@@ -67,7 +68,7 @@ export interface UpgradeCall extends Upgrade {
 }
 
 /** An APIService that names a Service. */
-export type RemoteApi = Stored<ApiObject>;
+export type RemoteApi = StoredObject;
 
 export interface RemoteApis {
   /** The registration of a version that another server serves. */

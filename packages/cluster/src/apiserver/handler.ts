@@ -1,14 +1,15 @@
 /** The types of the API server's handlers for resources and subresources, and the lookup of the requested object. */
+
 import type { ResourceDescriptor } from "../machinery/descriptor.ts";
 import { notFound } from "../machinery/resources/refusals.ts";
-import type { ApiObject, Stored } from "../machinery/types.ts";
+import type { StoredObject } from "../machinery/types.ts";
 import type { ApiContext, Call, UpgradeCall } from "./context.ts";
 
 /** Handles a request for `resource`, which exists and supports the verb. Rejects with StatusError. */
 export type ResourceHandler = (context: ApiContext, call: Call, resource: ResourceDescriptor) => Promise<void> | void;
 
 /** The object that the URL names, in its version. Throws NotFound. */
-export function existing({ registry }: ApiContext, { info }: Call, resource: ResourceDescriptor): Stored<ApiObject> {
+export function existing({ registry }: ApiContext, { info }: Call, resource: ResourceDescriptor): StoredObject {
   const namespace = resource.namespaced ? info.namespace : "";
   const object = registry.read(resource, namespace, info.name);
   if (object === undefined) throw notFound(resource, info.name);

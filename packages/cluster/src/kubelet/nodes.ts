@@ -1,10 +1,11 @@
 /** The Node objects. Each is registered once and kept alive by a Lease. */
+
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { cpus, hostname, machine, release, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Node, NodeCondition } from "kubernetes-types/core/v1.js";
-import { isStatus } from "../machinery/errors.ts";
+import { ignoreAlreadyExists } from "../machinery/errors.ts";
 import { microTimestamp, timestamp } from "../machinery/time.ts";
 import type { Stored } from "../machinery/types.ts";
 import type { KubeletOptions, Timing } from "./options.ts";
@@ -91,7 +92,7 @@ async function register({ registry, clock, recordEvent }: NodeOptions, name: str
       { apiVersion: "v1", kind: "Node", metadata: { name, labels, annotations }, spec: {} },
       { fieldManager: "kubelet" },
     )
-    .catch(ignoreExisting);
+    .catch(ignoreAlreadyExists);
   const fill = (draft: Node): void => {
     draft.metadata = { ...draft.metadata, labels: { ...labels, ...draft.metadata?.labels } };
     Object.assign(draft, {
@@ -120,13 +121,8 @@ async function noteDrivers(registry: NodeOptions["registry"], name: string, uid:
   const ownerReferences = [{ apiVersion: "v1", kind: "Node", name, uid }];
   await registry
     .create("csinodes.storage.k8s.io", { metadata: { name, ownerReferences }, spec: { drivers: [] } })
-    .catch(ignoreExisting);
+    .catch(ignoreAlreadyExists);
 }
-
-const ignoreExisting = (error: unknown): undefined => {
-  if (!isStatus(error, "AlreadyExists")) throw error;
-  return undefined;
-};
 
 const architecture = (): string => ({ x86_64: "amd64", aarch64: "arm64" })[machine()] ?? machine();
 
@@ -210,5 +206,5 @@ async function renewLease({ registry, clock }: NodeOptions, name: string): Promi
   const metadata = { name, namespace: LEASE_NAMESPACE, ownerReferences };
   await registry
     .create("leases.coordination.k8s.io", { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec })
-    .catch(ignoreExisting);
+    .catch(ignoreAlreadyExists);
 }

@@ -6,7 +6,7 @@
 import type { ResourceDescriptor } from "./descriptor.ts";
 import type { StatusError } from "./errors.ts";
 import type { FieldSchema } from "./fields/schema.ts";
-import type { ApiObject, Change, DeleteOptions, Registry, Stored } from "./types.ts";
+import type { ApiObject, Change, DeleteOptions, Registry, StoredObject } from "./types.ts";
 
 export interface PageOptions {
   readonly namespace?: string;
@@ -20,7 +20,7 @@ export interface PageOptions {
 }
 
 export interface Page {
-  readonly items: readonly Stored<ApiObject>[];
+  readonly items: readonly StoredObject[];
   readonly resourceVersion: string;
   readonly continueToken?: string;
   readonly remainingItemCount?: number;
@@ -55,7 +55,7 @@ export interface Connection extends Required<Pick<RequestOptions, "subresource" 
 }
 
 export interface WriteResult {
-  readonly object: Stored<ApiObject>;
+  readonly object: StoredObject;
   readonly created: boolean;
   /** Texts for Warning headers. */
   readonly warnings: readonly string[];
@@ -72,7 +72,7 @@ export interface WatchOptions {
 }
 
 export type WatchMessage =
-  | { readonly type: Change<ApiObject>["type"]; readonly object: Stored<ApiObject> }
+  | { readonly type: Change<ApiObject>["type"]; readonly object: StoredObject }
   | { readonly type: "BOOKMARK"; readonly resourceVersion: string; readonly initialEventsEnd?: boolean }
   /** An object could not be converted. This is the last message. */
   | { readonly type: "ERROR"; readonly error: StatusError };
@@ -85,14 +85,14 @@ export interface ApiRegistry extends Registry {
   /** The fields of the kind's objects. Undefined if nothing is known about them. */
   fieldsOf(resource: ResourceDescriptor): FieldSchema | undefined;
   /** The object's JSON in UTF-8. It is made once per version and shared, so it must not be changed. */
-  json(object: Stored<ApiObject>): Buffer;
+  json(object: StoredObject): Buffer;
   /** The latest resourceVersion. */
   readonly resourceVersion: string;
   /**
    * The object in the version of `resource`. For custom resources, this and `page` throw Unconverted if a webhook must
    * convert objects first; `whenConverted` (versions/unconverted.ts) waits for that.
    */
-  read(resource: ResourceDescriptor, namespace: string, name: string): Stored<ApiObject> | undefined;
+  read(resource: ResourceDescriptor, namespace: string, name: string): StoredObject | undefined;
   page(resource: ResourceDescriptor, options: PageOptions): Page;
   /** The caller must not use `body` afterwards. The same holds for `put` and `patch`. */
   post(resource: ResourceDescriptor, namespace: string, body: ApiObject, options: RequestOptions): Promise<WriteResult>;
@@ -118,7 +118,7 @@ export interface ApiRegistry extends Registry {
     namespace: string,
     name: string,
     options: DeleteOptions & Pick<RequestOptions, "user">,
-  ): Promise<{ readonly object: Stored<ApiObject>; readonly gone: boolean }>;
+  ): Promise<{ readonly object: StoredObject; readonly gone: boolean }>;
   /**
    * Runs admission webhooks and policies for a connection to the object. Undefined if none matches, otherwise a promise
    * that rejects if one denies it.

@@ -70,6 +70,16 @@ export class StatusError extends Error {
 export const isStatus = (error: unknown, reason: StatusReason): error is StatusError =>
   error instanceof StatusError && error.reason === reason;
 
+/** For `catch` after a delete, which somebody else may have done first. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isStatus(error, "NotFound")) throw error;
+}
+
+/** For `catch` after a create, which somebody else may have done first. */
+export function ignoreAlreadyExists(error: unknown): undefined {
+  if (!isStatus(error, "AlreadyExists")) throw error;
+}
+
 /** Whether the write failed because its namespace is being deleted. */
 export const isNamespaceTerminating = (error: unknown): boolean =>
   isStatus(error, "Forbidden") &&

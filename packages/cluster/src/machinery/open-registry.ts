@@ -1,8 +1,10 @@
 /** Opens the registry, the cluster's store of API objects, in memory or in a folder. */
+
 import type { AddressPlan } from "./address-plan.ts";
 import type { ApiRegistry } from "./api-registry.ts";
 import { systemClock } from "./clock.ts";
 import type { SchemaSource } from "./fields/schema.ts";
+import { systemNamespaces } from "./kinds/namespace.ts";
 import { StorageRegistry } from "./registry.ts";
 import { DiskJournal } from "./storage/disk.ts";
 import { Storage } from "./storage/storage.ts";
@@ -25,8 +27,6 @@ export interface RegistryOptions {
    */
   readonly pollMs?: number;
 }
-
-const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
 /**
  * Opens the registry, with the namespaces that every cluster has. Rejects with ClusterError `unreadable-state` if the

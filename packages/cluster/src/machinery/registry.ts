@@ -31,15 +31,13 @@ import { notFound } from "./resources/refusals.ts";
 import { apiVersionOf, keyOfResource, type ResourceRow } from "./resources/row.ts";
 import { matchesSelector, parseSelector, selectorOfLabels } from "./selectors.ts";
 import type { Storage } from "./storage/storage.ts";
-import type { ApiObject, Change, Clock, DeleteOptions, ListOptions, Stored, WriteOptions } from "./types.ts";
+import type { ApiObject, Change, Clock, DeleteOptions, ListOptions, StoredObject, WriteOptions } from "./types.ts";
 import { invalidObject, required } from "./validation/field-error.ts";
 import { whenConverted } from "./versions/unconverted.ts";
 import { Versions } from "./versions/versions.ts";
 import { checkName } from "./write/identity.ts";
 import { scaleOf, withScale } from "./write/scale.ts";
 import { type Intent, Writer, type WriterParts } from "./write/writer.ts";
-
-type Item = Stored<ApiObject>;
 
 const MAX_MODIFY_TRIES = 10;
 
@@ -86,11 +84,11 @@ export class StorageRegistry implements ApiRegistry {
     return this.#catalogue.rowOf(resource).fields ?? this.#schemas?.schemaOf(resource);
   }
 
-  json(object: Item): Buffer {
+  json(object: StoredObject): Buffer {
     return this.#storage.json(object);
   }
 
-  read(resource: ResourceDescriptor, namespace: string, name: string): Item | undefined {
+  read(resource: ResourceDescriptor, namespace: string, name: string): StoredObject | undefined {
     const item = this.#storage.collection(keyOfResource(resource)).get(namespace, name);
     return item && resource.isCustom ? this.#versions.one(this.#catalogue.rowOf(resource), item) : item;
   }
@@ -119,7 +117,7 @@ export class StorageRegistry implements ApiRegistry {
   }
 
   #bind(row: ResourceRow, namespace: string, body: ApiObject, options: RequestOptions): Promise<WriteResult> {
-    const bind = (pod: Item) => withBinding(pod, body, this.#clock.now());
+    const bind = (pod: StoredObject) => withBinding(pod, body, this.#clock.now());
     return this.#writer.replace(row, namespace, body.metadata?.name ?? "", bind, options);
   }
 
@@ -148,7 +146,7 @@ export class StorageRegistry implements ApiRegistry {
     if (!manager) throw invalidObject("PatchOptions.meta.k8s.io", "", [managerMissing]);
     const schema = row.fields ?? this.#schemas?.schemaOf(row);
     if (schema) checkTyped(row, config, schema, `${namespace}/${name}`);
-    const apply = (live?: Item) =>
+    const apply = (live?: StoredObject) =>
       applyConfig(row, live, config, { manager, force, subresource, now: this.#clock.now() });
     const intent = { ...options, isApplied: true };
     if (this.#storage.latest(row.key, namespace, name))
@@ -158,9 +156,15 @@ export class StorageRegistry implements ApiRegistry {
   }
 
   /** Through the scale subresource, requests read and write a Scale instead of the object. */
-  async #replace(row: ResourceRow, namespace: string, name: string, change: (old: Item) => ApiObject, options: Intent) {
+  async #replace(
+    row: ResourceRow,
+    namespace: string,
+    name: string,
+    change: (old: StoredObject) => ApiObject,
+    options: Intent,
+  ) {
     if (options.subresource !== "scale") return this.#writer.replace(row, namespace, name, change, options);
-    const rescale = (old: Item) => withScale(row, old, change(scaleOf(row, old)));
+    const rescale = (old: StoredObject) => withScale(row, old, change(scaleOf(row, old)));
     const result = await this.#writer.replace(row, namespace, name, rescale, options);
     return { ...result, object: scaleOf(row, result.object) };
   }

@@ -105,6 +105,12 @@ export type Stored<T> = T & {
   readonly metadata: ObjectMeta & { name: string; uid: string; resourceVersion: string; creationTimestamp: string };
 };
 
+export type StoredObject = Stored<ApiObject>;
+
+export interface WithMetadata {
+  readonly metadata?: ObjectMeta;
+}
+
 export type WatchEventType = "ADDED" | "MODIFIED" | "DELETED";
 
 export interface Change<T> {

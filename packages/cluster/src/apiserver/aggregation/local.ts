@@ -3,7 +3,7 @@
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { ApiObject, StoredObject } from "../../machinery/types.ts";
 import { groupVersion, servedGroups } from "../discovery/catalogue.ts";
 import { groupPriority, isKubernetesGroup } from "../groups.ts";
 
@@ -47,7 +47,7 @@ const isRace = (error: unknown): boolean =>
 /** A version may have an APIService that somebody else wrote. It stays as it is, as does one that names a Service. */
 async function keep(registry: ApiRegistry, api: ApiObject): Promise<void> {
   const name = api.metadata?.name ?? "";
-  const present: Stored<ApiObject> | undefined = registry.get<string>(RESOURCE, "", name);
+  const present: StoredObject | undefined = registry.get<string>(RESOURCE, "", name);
   if (present === undefined) await registry.create<string>(RESOURCE, api);
   else if (present.metadata.labels?.[AUTOMANAGED] && !present.spec?.service && !jsonEqual(present.spec, api.spec))
     await registry.modify<string>(RESOURCE, "", name, (draft) => {

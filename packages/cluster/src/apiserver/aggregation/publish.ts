@@ -2,8 +2,8 @@
  * Publishes how other API servers recognize this one, and who may read that: the ConfigMap
  * `extension-apiserver-authentication` and a role in kube-system.
  */
+import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import type { Registry } from "../../machinery/types.ts";
-import { unlessPresent } from "../auth/bootstrap.ts";
 import type { Pki } from "../pki/pki.ts";
 import { identityNames } from "./identity.ts";
 
@@ -39,13 +39,15 @@ async function publish(registry: Registry, data: Record<string, string>): Promis
     { apiGroups: [""], resources: ["configmaps"], resourceNames: [NAME], verbs: ["get", "list", "watch"] },
   ];
   const labels = { "kubernetes.io/bootstrapping": "rbac-defaults" };
-  await unlessPresent(() =>
-    registry.create("roles.rbac.authorization.k8s.io", {
+  await registry
+    .create("roles.rbac.authorization.k8s.io", {
       metadata: { name: READERS, namespace: NAMESPACE, labels },
       rules,
-    }),
-  );
-  await unlessPresent(() => registry.create("configmaps", { metadata: { name: NAME, namespace: NAMESPACE }, data }));
+    })
+    .catch(ignoreAlreadyExists);
+  await registry
+    .create("configmaps", { metadata: { name: NAME, namespace: NAMESPACE }, data })
+    .catch(ignoreAlreadyExists);
   await registry.modify("configmaps", NAMESPACE, NAME, (draft) => {
     draft.data = { ...draft.data, ...data };
   });

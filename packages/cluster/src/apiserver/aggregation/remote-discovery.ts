@@ -1,8 +1,8 @@
 /** Caches the discovery documents of aggregated API servers, for as long as their APIServices exist. */
-import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
-import type { ServedResource } from "../served.ts";
 
-type RemoteApi = Stored<ApiObject>;
+import type { Registry } from "../../machinery/types.ts";
+import type { RemoteApi } from "../context.ts";
+import type { ServedResource } from "../served.ts";
 
 export class RemoteDiscovery {
   readonly #lists = new Map<string, readonly ServedResource[]>();

@@ -1,8 +1,9 @@
 /** Creates the default RBAC roles and bindings, and maintains aggregated ClusterRoles. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterRole, PolicyRule } from "kubernetes-types/rbac/v1.js";
 import { inNextTurn } from "../../machinery/background.ts";
-import { isStatus } from "../../machinery/errors.ts";
+import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { defaultClusterRoleBindings, defaultClusterRoles } from "./default-roles.ts";
@@ -19,11 +20,11 @@ const BINDINGS = "clusterrolebindings.rbac.authorization.k8s.io";
 export async function bootstrapRbac(registry: Registry): Promise<void> {
   await Promise.all([
     ...defaultClusterRoles.map(async (role) => {
-      await unlessPresent(() => registry.create(ROLES, structuredClone(role)));
+      await registry.create(ROLES, structuredClone(role)).catch(ignoreAlreadyExists);
       await complete(registry, role);
     }),
     ...defaultClusterRoleBindings.map((binding) =>
-      unlessPresent(() => registry.create(BINDINGS, structuredClone(binding))),
+      registry.create(BINDINGS, structuredClone(binding)).catch(ignoreAlreadyExists),
     ),
   ]);
 }
@@ -37,14 +38,6 @@ async function complete(registry: Registry, { metadata, rules = [] }: ClusterRol
   await registry.modify(ROLES, "", name, (draft) => {
     draft.rules = [...(draft.rules ?? []), ...structuredClone(lacking)];
   });
-}
-
-export async function unlessPresent(create: () => Promise<unknown>): Promise<void> {
-  try {
-    await create();
-  } catch (error) {
-    if (!isStatus(error, "AlreadyExists")) throw error;
-  }
 }
 
 /**

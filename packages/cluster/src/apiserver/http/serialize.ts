@@ -2,11 +2,11 @@
  * Builds lists and watch events from the JSON of stored objects, which the registry (the object store) encodes once for
  * all readers.
  */
+
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
-import type { ApiObject, Stored, WatchEventType } from "../../machinery/types.ts";
+import type { StoredObject, WatchEventType } from "../../machinery/types.ts";
 
 type Encoder = Pick<ApiRegistry, "json">;
-type Item = Stored<ApiObject>;
 
 const eventEnd = Buffer.from("}\n");
 const listEnd = Buffer.from("]}\n");
@@ -15,7 +15,7 @@ const comma = Buffer.from(",");
 
 interface EncodedEvent {
   readonly type: WatchEventType;
-  readonly object: Item;
+  readonly object: StoredObject;
   readonly bytes: Buffer;
 }
 
@@ -26,7 +26,7 @@ interface EncodedEvent {
 const lastEvents = new WeakMap<Encoder, EncodedEvent>();
 
 /** One line of a watch. */
-export function eventBytes(registry: Encoder, type: WatchEventType, object: Item): Buffer {
+export function eventBytes(registry: Encoder, type: WatchEventType, object: StoredObject): Buffer {
   const last = lastEvents.get(registry);
   if (last?.object === object && last.type === type) return last.bytes;
   const bytes = Buffer.concat([Buffer.from(`{"type":"${type}","object":`), registry.json(object), eventEnd]);
@@ -38,7 +38,7 @@ export function eventBytes(registry: Encoder, type: WatchEventType, object: Item
  * Caches the items of lists as JSON. Readers share the registry's array of items until the next write, so the cached JSON
  * lives as long as that array.
  */
-const tails = new WeakMap<readonly Item[], Buffer>();
+const tails = new WeakMap<readonly StoredObject[], Buffer>();
 
 /**
  * Encodes a list in two pieces: `head`, an object that gets `items` as its last field, and the items. `implied` is the
@@ -48,7 +48,7 @@ const tails = new WeakMap<readonly Item[], Buffer>();
 export function listBytes(
   registry: Encoder,
   head: object,
-  items: readonly Item[],
+  items: readonly StoredObject[],
   implied?: Buffer,
 ): readonly Buffer[] {
   let tail = tails.get(items);
@@ -59,7 +59,7 @@ export function listBytes(
   return [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"items":[`), tail];
 }
 
-function joinItems(registry: Encoder, items: readonly Item[], implied: Buffer | undefined): Buffer {
+function joinItems(registry: Encoder, items: readonly StoredObject[], implied: Buffer | undefined): Buffer {
   const parts: Buffer[] = [];
   items.forEach((item, index) => {
     if (index > 0) parts.push(comma);

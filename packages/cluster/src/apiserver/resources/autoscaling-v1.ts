@@ -2,9 +2,10 @@
  * HorizontalPodAutoscalers as `autoscaling/v1`, which `kubectl autoscale` still writes. Objects are stored as
  * `autoscaling/v2` and converted. The older form has a single CPU target instead of a list of metrics.
  */
+
 import type { HorizontalPodAutoscaler as V1 } from "kubernetes-types/autoscaling/v1.js";
 import type { MetricSpec, HorizontalPodAutoscaler as V2 } from "kubernetes-types/autoscaling/v2.js";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { ApiObject, StoredObject } from "../../machinery/types.ts";
 import { convertedResource } from "./converted.ts";
 
 const API_VERSION = "autoscaling/v1";
@@ -44,7 +45,7 @@ function toV2({ metadata, spec }: V1): ApiObject {
 }
 
 /** Converts a stored object to v1, and omits what v1 can't express. Exported for tests. */
-function toV1(object: Stored<ApiObject>): V1 {
+function toV1(object: StoredObject): V1 {
   const { metadata, spec, status } = object as V2;
   const target = spec?.metrics?.find(({ resource }) => resource?.name === "cpu")?.resource?.target.averageUtilization;
   const current = status?.currentMetrics?.find(({ resource }) => resource?.name === "cpu")?.resource?.current

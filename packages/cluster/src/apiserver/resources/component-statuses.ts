@@ -4,7 +4,7 @@
  */
 
 import { notFound } from "../../machinery/resources/refusals.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { StoredObject } from "../../machinery/types.ts";
 import type { ApiContext, Call } from "../context.ts";
 import type { VirtualResource } from "../handler.ts";
 import { sendJson } from "../http/respond.ts";
@@ -32,7 +32,7 @@ const items = ["controller-manager", "scheduler", "etcd-0"].map(
       kind: "ComponentStatus",
       metadata: { name, creationTimestamp: null },
       conditions: [{ type: "Healthy", status: "True", message: "ok" }],
-    }) as unknown as Stored<ApiObject>,
+    }) as unknown as StoredObject,
 );
 
 function serve(context: ApiContext, { info, request, response }: Call): void {

@@ -10,7 +10,7 @@ import { isObject } from "../../machinery/json.ts";
 import { type PlainPatchType, patched } from "../../machinery/patch/patch.ts";
 import { badRequest } from "../../machinery/resources/refusals.ts";
 import type { ResourceRow } from "../../machinery/resources/row.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { ApiObject, StoredObject } from "../../machinery/types.ts";
 import { existing, type ResourceHandler, type VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { listOptions, writeOptions } from "../http/options.ts";
@@ -23,7 +23,7 @@ import { serveWatch } from "./watch.ts";
 
 export interface Conversion {
   readonly stored: Pick<ResourceDescriptor, "group" | "version" | "plural">;
-  toServed(object: Stored<ApiObject>): object;
+  toServed(object: StoredObject): object;
   toStored(body: object): ApiObject;
 }
 
@@ -77,7 +77,7 @@ const watcher =
   (context, call, resource) => {
     const form = formOf(context, call.request, call.info.query, resource);
     // The object of a bookmark only has a version, so it can't be converted.
-    const convert = (object: Stored<ApiObject>): object =>
+    const convert = (object: StoredObject): object =>
       object.metadata.name === undefined
         ? { kind, apiVersion: `${group}/${version}`, metadata: object.metadata }
         : toServed(object);
@@ -96,7 +96,7 @@ const patcher =
     const put = async (triesLeft: number): Promise<WriteResult> => {
       const old = existing(context, call, resource);
       const next = toStored(
-        patched(resource as ResourceRow, toServed(old) as Stored<ApiObject>, type as PlainPatchType, body),
+        patched(resource as ResourceRow, toServed(old) as StoredObject, type as PlainPatchType, body),
       );
       try {
         return await context.registry.put(resource, info.namespace, info.name, next, options);

@@ -1,7 +1,8 @@
 /** The alternative formats of a response: Table for `kubectl get`, and PartialObjectMetadata. */
+
 import type { IncomingMessage } from "node:http";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { StoredObject } from "../../machinery/types.ts";
 import type { ApiContext, Call } from "../context.ts";
 import { negotiate } from "../http/negotiate.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
@@ -16,8 +17,8 @@ export interface ListMetadata {
 }
 
 export interface AnswerFormat {
-  one(object: Stored<ApiObject>): unknown;
-  list(items: readonly Stored<ApiObject>[], metadata: ListMetadata): unknown;
+  one(object: StoredObject): unknown;
+  list(items: readonly StoredObject[], metadata: ListMetadata): unknown;
   /** Returns a function that converts the events of one watch. Only the first table has the column definitions. */
   events(): ObjectForm;
 }
@@ -40,7 +41,7 @@ export function sendObject(
   { request, response, info }: Call,
   resource: ResourceDescriptor,
   code: number,
-  object: Stored<ApiObject>,
+  object: StoredObject,
 ): void {
   const form = formOf(context, request, info.query, resource);
   if (form === undefined) sendBytes(response, code, context.registry.json(object));
@@ -65,7 +66,7 @@ function tables(context: ApiContext, query: URLSearchParams, resource: ResourceD
     includeObject: (query.get("includeObject") as IncludeObject | null) ?? "Metadata",
     hasHeaders: true,
   });
-  const one = (object: Stored<ApiObject>, hasHeaders = true) =>
+  const one = (object: StoredObject, hasHeaders = true) =>
     renderTable(printer, [object], { resourceVersion: object.metadata.resourceVersion }, { ...options(), hasHeaders });
   return {
     one,

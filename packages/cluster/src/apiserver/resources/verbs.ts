@@ -2,11 +2,11 @@
 
 import type { PageOptions, PatchType, RequestOptions, WriteResult } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { isStatus, StatusError } from "../../machinery/errors.ts";
+import { ignoreNotFound, isStatus, StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import { duplicateFields } from "../../machinery/json-error.ts";
 import { apiVersionOf, keyOfResource } from "../../machinery/resources/row.ts";
-import type { ApiObject, DeleteOptions, Stored } from "../../machinery/types.ts";
+import type { ApiObject, DeleteOptions, StoredObject } from "../../machinery/types.ts";
 import { whenConverted } from "../../machinery/versions/unconverted.ts";
 import { checkEscalation } from "../auth/escalation.ts";
 import type { ApiContext, Call } from "../context.ts";
@@ -179,7 +179,7 @@ async function readDeleteOptions({ info, request, user }: Call): Promise<DeleteO
   return { ...deleteOptions(info.query, body), user };
 }
 
-function deleted({ plural, group }: ResourceDescriptor, object: Stored<ApiObject>) {
+function deleted({ plural, group }: ResourceDescriptor, object: StoredObject) {
   const { name, uid } = object.metadata;
   const details = { name, ...(group !== "" && { group }), kind: plural, uid };
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details };
@@ -190,20 +190,14 @@ async function removeCollection(context: ApiContext, call: Call, resource: Resou
   const options = await readDeleteOptions(call);
   const wanted = pageOptions(info.query, info.namespace, resource);
   const page = await whenConverted(() => context.registry.page(resource, wanted));
-  const removed: Stored<ApiObject>[] = [];
+  const removed: StoredObject[] = [];
   for (const { metadata } of page.items) {
     const result = await context.registry
       .remove(resource, metadata.namespace ?? "", metadata.name, options)
-      .catch(ifGone);
+      .catch(ignoreNotFound);
     if (result !== undefined) removed.push(result.object);
   }
   const metadata = { resourceVersion: context.registry.resourceVersion };
   const head = { kind: `${resource.kind}List`, apiVersion: apiVersionOf(resource), metadata };
   await sendLarge(request, response, listBytes(context.registry, head, removed));
-}
-
-/** Ignores the error if somebody else has already deleted the object. */
-function ifGone(error: unknown): undefined {
-  if (error instanceof StatusError && error.reason === "NotFound") return undefined;
-  throw error;
 }

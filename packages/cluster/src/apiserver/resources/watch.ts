@@ -2,12 +2,13 @@
  * Watch streams: one line of JSON per event in a chunked response. If a client reads too slowly and `MAX_BACKLOG_BYTES`
  * are waiting for it, its watch is ended. It then lists and watches again, as every Kubernetes client does.
  */
+
 import type { ServerResponse } from "node:http";
 import type { ApiRegistry, WatchMessage, WatchOptions } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus, type StatusError } from "../../machinery/errors.ts";
 import { apiVersionOf } from "../../machinery/resources/row.ts";
-import type { ApiObject, Stored, WatchEventType } from "../../machinery/types.ts";
+import type { StoredObject, WatchEventType } from "../../machinery/types.ts";
 import type { ApiContext, Call } from "../context.ts";
 import { integer, watchOptions } from "../http/options.ts";
 import { eventBytes } from "../http/serialize.ts";
@@ -16,7 +17,7 @@ const MAX_BACKLOG_BYTES = 8 * 1024 * 1024;
 const MIN_TIMEOUT_SECONDS = 1800;
 
 /** Converts an object to the form that the client asked for. If undefined, objects are sent unchanged. */
-export type ObjectForm = (object: Stored<ApiObject>) => unknown;
+export type ObjectForm = (object: StoredObject) => unknown;
 
 /** Serves the watch until the client disconnects, the requested time is over, or the server stops. */
 export function serveWatch(context: ApiContext, call: Call, resource: ResourceDescriptor, form?: ObjectForm): void {
@@ -104,7 +105,7 @@ class WatchStream {
     else this.#write(this.#line(message.type, message.object));
   }
 
-  #line(type: WatchEventType, object: Stored<ApiObject>): Buffer | string {
+  #line(type: WatchEventType, object: StoredObject): Buffer | string {
     if (this.#form === undefined) return eventBytes(this.#registry, type, object);
     return `${JSON.stringify({ type, object: this.#form(object) })}\n`;
   }
@@ -113,7 +114,7 @@ class WatchStream {
     const annotations = { "k8s.io/initial-events-end": "true" };
     const metadata = { resourceVersion, creationTimestamp: null, ...(isInitialEventsEnd && { annotations }) };
     const object = { kind: this.#resource.kind, apiVersion: apiVersionOf(this.#resource), metadata };
-    const formed = this.#form === undefined ? object : this.#form(object as unknown as Stored<ApiObject>);
+    const formed = this.#form === undefined ? object : this.#form(object as unknown as StoredObject);
     this.#write(`${JSON.stringify({ type: "BOOKMARK", object: formed })}\n`);
   }
 

@@ -1,6 +1,7 @@
 /** Tables (`meta.k8s.io/v1`): the output of `kubectl get`, which the server computes. */
+
 import type { Printer } from "../../machinery/print/columns.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { ApiObject, StoredObject } from "../../machinery/types.ts";
 
 export type IncludeObject = "None" | "Metadata" | "Object";
 
@@ -19,7 +20,7 @@ export const partialMetadata = ({ metadata }: ApiObject) => ({
 
 export function renderTable(
   printer: Printer,
-  objects: readonly Stored<ApiObject>[],
+  objects: readonly StoredObject[],
   metadata: object,
   { now, includeObject, hasHeaders }: TableOptions,
 ) {
@@ -33,7 +34,7 @@ export function renderTable(
   };
 }
 
-function embedded(object: Stored<ApiObject>, includeObject: IncludeObject): unknown {
+function embedded(object: StoredObject, includeObject: IncludeObject): unknown {
   if (includeObject === "Object") return object;
   return includeObject === "None" ? null : partialMetadata(object);
 }

@@ -1,12 +1,14 @@
 /** The HorizontalPodAutoscaler controller. */
+
 import type { HorizontalPodAutoscalerStatus, MetricSpec } from "kubernetes-types/autoscaling/v2.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";
 import { formatSelector, selectorOf } from "../../machinery/selectors.ts";
 import { timestamp } from "../../machinery/time.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { ApiObject, StoredObject } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
+import { scalableResources } from "../harness/scale.ts";
 import { selects } from "../harness/selectors.ts";
 import { formatKey, keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
 import { isMeasured, type Measurement, measure, type Sample, type Unmeasured } from "./measure.ts";
@@ -15,14 +17,7 @@ import { NAME, type Report, reportOf, type Scaler } from "./report.ts";
 
 const RESOURCE = "horizontalpodautoscalers.autoscaling";
 
-/** The kinds that can be scaled. */
-const targets: Readonly<Record<string, string>> = {
-  Deployment: "deployments.apps",
-  StatefulSet: "statefulsets.apps",
-  ReplicaSet: "replicasets.apps",
-};
-
-type Target = Stored<ApiObject>;
+type Target = StoredObject;
 type Status = Partial<HorizontalPodAutoscalerStatus>;
 
 /** One check of an autoscaler. */
@@ -93,7 +88,7 @@ class Autoscaler {
 
   #targetOf({ metadata, spec }: Scaler): Target | undefined {
     const { kind, name: target } = spec!.scaleTargetRef;
-    return this.#context.registry.get<string>(targets[kind] ?? "", metadata.namespace ?? "", target);
+    return this.#context.registry.get<string>(scalableResources[kind] ?? "", metadata.namespace ?? "", target);
   }
 
   /** The autoscalers whose targets select any of the pods. If there are several, they would work against each other. */
@@ -172,7 +167,7 @@ class Autoscaler {
 
   async #scale({ kind, metadata }: Target, replicas: number): Promise<void> {
     const { registry } = this.#context;
-    await registry.modify<string>(targets[kind] ?? "", metadata.namespace ?? "", metadata.name, (draft) => {
+    await registry.modify<string>(scalableResources[kind] ?? "", metadata.namespace ?? "", metadata.name, (draft) => {
       draft.spec.replicas = replicas;
     });
   }

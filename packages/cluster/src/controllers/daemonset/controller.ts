@@ -7,6 +7,7 @@ import type { Controller } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
 import { availableInMs } from "../harness/pods.ts";
+import { shortestDelay } from "../harness/queue.ts";
 import { type ObjectKey, watchAll, watchOwned, watchSelf } from "../harness/watch.ts";
 import { listRevisions, syncRevision, trimHistory } from "../revisions/history.ts";
 import { hashOf } from "../revisions/revisions.ts";
@@ -39,7 +40,7 @@ export function daemonSetController(context: ControllerContext): Controller {
       revisions.filter((each) => usesRevision(present, hashOf(each))).map(({ metadata }) => metadata.name),
     );
     await trimHistory(registry, revisions, set.spec?.revisionHistoryLimit ?? 10, inUse.add(current.metadata.name));
-    return soonest(present.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, clock.now())));
+    return shortestDelay(present.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, clock.now())));
   }
 
   async function writeStatus({ metadata }: Stored<DaemonSet>, status: DaemonSet["status"]): Promise<void> {
@@ -60,8 +61,3 @@ export function daemonSetController(context: ControllerContext): Controller {
 
 const usesRevision = (pods: readonly Pod[], hash: string) =>
   pods.some(({ metadata }) => metadata?.labels?.[HASH_LABEL] === hash);
-
-function soonest(waits: readonly (number | undefined)[]): number | undefined {
-  const open = waits.filter((wait) => wait !== undefined && wait > 0) as number[];
-  return open.length > 0 ? Math.min(...open) : undefined;
-}

@@ -1,8 +1,9 @@
 /** If a custom resource definition is being deleted, deletes all objects of its kind first, and then the definition. */
-import { isStatus } from "../../machinery/errors.ts";
+
+import { ignoreNotFound } from "../../machinery/errors.ts";
 import { INSTANCES_FINALIZER } from "../../machinery/kinds/custom-resource-definition/custom-resource-definition.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { StoredObject } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
@@ -30,12 +31,8 @@ export function definitionCleanupController({ registry }: ControllerContext): Co
     return undefined;
   }
 
-  async function remove(instances: string, { metadata }: Stored<ApiObject>): Promise<void> {
-    try {
-      await registry.delete(instances, metadata.namespace ?? "", metadata.name);
-    } catch (error) {
-      if (!isStatus(error, "NotFound")) throw error;
-    }
+  async function remove(instances: string, { metadata }: StoredObject): Promise<void> {
+    await registry.delete(instances, metadata.namespace ?? "", metadata.name).catch(ignoreNotFound);
   }
 
   return { name: "customresourcedefinition-controller", watches: [watchDefinitions], reconcile };

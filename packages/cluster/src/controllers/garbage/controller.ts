@@ -1,13 +1,15 @@
 /**
  * Kubernetes' garbage collector: deletes objects whose owners are gone, and carries out foreground and orphan deletion.
  */
+
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { isStatus } from "../../machinery/errors.ts";
+import { ignoreNotFound } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
-import type { ApiObject, Change, Stored } from "../../machinery/types.ts";
-import { resourceName, subscribeAll } from "../harness/all-resources.ts";
+import { keyOfResource } from "../../machinery/resources/row.ts";
+import type { ApiObject, Change, StoredObject } from "../../machinery/types.ts";
+import { subscribeAll } from "../harness/all-resources.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
@@ -41,8 +43,8 @@ export function garbageCollector({ registry }: ControllerContext): Controller {
   return { name: FIELD_MANAGER, watches: [watchGraph(graph)], reconcile };
 }
 
-const refOf = (resource: ResourceDescriptor, { metadata }: Stored<ApiObject>): ObjectRef => ({
-  resource: resourceName(resource),
+const refOf = (resource: ResourceDescriptor, { metadata }: StoredObject): ObjectRef => ({
+  resource: keyOfResource(resource),
   namespace: metadata.namespace ?? "",
   name: metadata.name,
 });
@@ -70,11 +72,11 @@ const isNews = ({ type, object, previous }: Change<ApiObject>) =>
       !jsonEqual(object.metadata.finalizers, previous?.metadata.finalizers);
 
 /** The object's dependents, which have lost an owner, and its owners, which may have waited for it to be deleted. */
-function affectedByLoss(registry: ApiRegistry, graph: OwnerGraph, object: Stored<ApiObject>): ObjectRef[] {
+function affectedByLoss(registry: ApiRegistry, graph: OwnerGraph, object: StoredObject): ObjectRef[] {
   return [...graph.dependentsOf(object.metadata.uid), ...ownersIn(registry, object)];
 }
 
-const ownersIn = (registry: ApiRegistry, object: Stored<ApiObject>): ObjectRef[] =>
+const ownersIn = (registry: ApiRegistry, object: StoredObject): ObjectRef[] =>
   ownersOf(object).flatMap((reference) => ownerRef(registry, reference, object.metadata.namespace ?? "") ?? []);
 
 function ownerRef(
@@ -85,7 +87,7 @@ function ownerRef(
   const descriptor = registry
     .descriptors()
     .find((row) => row.kind === kind && (row.group ? `${row.group}/${row.version}` : row.version) === apiVersion);
-  return descriptor && { resource: resourceName(descriptor), namespace: descriptor.namespaced ? namespace : "", name };
+  return descriptor && { resource: keyOfResource(descriptor), namespace: descriptor.namespaced ? namespace : "", name };
 }
 
 function ownerState(registry: ApiRegistry, reference: OwnerReference, namespace: string): OwnerState {
@@ -100,7 +102,7 @@ async function judgeOwned(
   registry: ApiRegistry,
   graph: OwnerGraph,
   ref: ObjectRef,
-  object: Stored<ApiObject>,
+  object: StoredObject,
 ): Promise<void> {
   const { namespace = "", uid } = object.metadata;
   const owners = ownersOf(object).map((reference) => ({
@@ -135,11 +137,7 @@ async function removeObject(
   { resource, namespace, name }: ObjectRef,
   options: Parameters<ApiRegistry["delete"]>[3],
 ) {
-  try {
-    await registry.delete(resource, namespace, name, options);
-  } catch (error) {
-    if (!isStatus(error, "NotFound")) throw error;
-  }
+  await registry.delete(resource, namespace, name, options).catch(ignoreNotFound);
 }
 
 const dropOwners = (registry: ApiRegistry, { resource, namespace, name }: ObjectRef, uids: ReadonlySet<string>) =>
@@ -151,7 +149,7 @@ async function orphanDependents(
   registry: ApiRegistry,
   graph: OwnerGraph,
   ref: ObjectRef,
-  owner: Stored<ApiObject>,
+  owner: StoredObject,
 ): Promise<undefined> {
   const uids = new Set([owner.metadata.uid]);
   await Promise.all(graph.dependentsOf(owner.metadata.uid).map((dependent) => dropOwners(registry, dependent, uids)));
@@ -163,7 +161,7 @@ async function awaitDependents(
   registry: ApiRegistry,
   graph: OwnerGraph,
   ref: ObjectRef,
-  owner: Stored<ApiObject>,
+  owner: StoredObject,
 ): Promise<undefined> {
   const { uid } = owner.metadata;
   const refs = graph.dependentsOf(uid);

@@ -1,10 +1,8 @@
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { inBackground } from "../../machinery/background.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
+import { keyOfResource } from "../../machinery/resources/row.ts";
 import type { ApiObject, Change } from "../../machinery/types.ts";
-
-export const resourceName = ({ group, plural }: Pick<ResourceDescriptor, "group" | "plural">) =>
-  group ? `${plural}.${group}` : plural;
 
 const DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";
 
@@ -20,7 +18,7 @@ export function subscribeAll(
   const isWatched = ({ plural, verbs }: ResourceDescriptor) => plural !== "events" && verbs.includes("watch");
   function subscribeNew(): void {
     for (const descriptor of registry.descriptors().filter(isWatched)) {
-      const resource = resourceName(descriptor);
+      const resource = keyOfResource(descriptor);
       if (subscriptions.has(resource)) continue;
       // Mark the resource as subscribed first, since the subscription delivers the present objects before it returns.
       subscriptions.set(resource, () => {});

@@ -1,12 +1,9 @@
 /** Adoption and release of objects by label selector, as when a ReplicaSet adopts pods. */
-import type { LabelSelector, ObjectMeta } from "kubernetes-types/meta/v1.js";
-import type { Registry, ResourceName, Stored } from "../../machinery/types.ts";
+
+import type { LabelSelector } from "kubernetes-types/meta/v1.js";
+import type { Registry, ResourceName, Stored, WithMetadata } from "../../machinery/types.ts";
 import { controllerOf, controllerReference, isControlledBy, isDeleting } from "./owners.ts";
 import { selects } from "./selectors.ts";
-
-interface WithMetadata {
-  metadata?: ObjectMeta;
-}
 
 export interface Claims<T> {
   /** Objects that the owner controls and selects. */

@@ -1,9 +1,5 @@
-import type { ObjectMeta, OwnerReference } from "kubernetes-types/meta/v1.js";
-import type { Stored } from "../../machinery/types.ts";
-
-interface WithMetadata {
-  readonly metadata?: ObjectMeta;
-}
+import type { OwnerReference } from "kubernetes-types/meta/v1.js";
+import type { Stored, WithMetadata } from "../../machinery/types.ts";
 
 /** The owner reference from a controlled object to its controller. */
 export const controllerReference = ({ apiVersion, kind, metadata }: Stored<WithMetadata>): OwnerReference => ({

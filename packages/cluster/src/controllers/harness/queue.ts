@@ -117,3 +117,9 @@ export class WorkQueue {
     this.#waiters.clear();
   }
 }
+
+/** The shortest of the delays that are still ahead: when to reconcile again. */
+export function shortestDelay(delaysMs: readonly (number | undefined)[]): number | undefined {
+  const ahead = delaysMs.filter((ms): ms is number => ms !== undefined && ms > 0);
+  return ahead.length > 0 ? Math.min(...ahead) : undefined;
+}

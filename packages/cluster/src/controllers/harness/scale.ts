@@ -4,7 +4,7 @@ import type { Registry, ResourceName } from "../../machinery/types.ts";
 import { controllerOf } from "./owners.ts";
 
 /** The kinds whose `spec.replicas` is the number of pods. */
-const scalable: Readonly<Record<string, ResourceName>> = {
+export const scalableResources: Readonly<Record<string, ResourceName>> = {
   StatefulSet: "statefulsets.apps",
   Deployment: "deployments.apps",
   ReplicaSet: "replicasets.apps",
@@ -20,7 +20,7 @@ export interface Scale {
  * if there is none.
  */
 export function scaleOf(registry: Registry, owner: OwnerReference, namespace: string): Scale | undefined {
-  const resource = scalable[owner.kind];
+  const resource = scalableResources[owner.kind];
   const object = resource && registry.get<string>(resource, namespace, owner.name);
   if (!object || object.metadata.uid !== owner.uid) return undefined;
   const above = controllerOf(object);

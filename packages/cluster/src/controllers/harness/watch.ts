@@ -1,7 +1,8 @@
 /** Maps changes of watched objects to the keys that a controller must reconcile. */
-import type { LabelSelector, ObjectMeta } from "kubernetes-types/meta/v1.js";
+
+import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
-import type { ApiObject, Change, ResourceName, ResourceTypes } from "../../machinery/types.ts";
+import type { ApiObject, Change, ResourceName, ResourceTypes, WithMetadata } from "../../machinery/types.ts";
 import { controllerOf } from "./owners.ts";
 import { selects } from "./selectors.ts";
 
@@ -17,10 +18,6 @@ export interface ObjectKey {
 
 /** Calls `add` with the keys of objects to reconcile. Returns the unsubscribe function. */
 export type Watch = (registry: ApiRegistry, add: (key: string) => void) => () => void;
-
-interface WithMetadata {
-  readonly metadata?: ObjectMeta;
-}
 
 /** A key as text for the queue: `namespace/name` or `resource|namespace/name`. */
 export const formatKey = ({ resource, namespace, name }: ObjectKey) =>

@@ -1,10 +1,12 @@
 /** Deletes the contents of namespaces that are being deleted, and then the namespaces themselves. */
+
 import type { Namespace } from "kubernetes-types/core/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { isStatus } from "../../machinery/errors.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
-import { resourceName, subscribeAll } from "../harness/all-resources.ts";
+import { ignoreNotFound } from "../../machinery/errors.ts";
+import { keyOfResource } from "../../machinery/resources/row.ts";
+import type { Stored, StoredObject } from "../../machinery/types.ts";
+import { subscribeAll } from "../harness/all-resources.ts";
 import { withCondition } from "../harness/conditions.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
@@ -15,7 +17,7 @@ const NAME = "namespace-controller";
 
 interface Content {
   readonly resource: ResourceDescriptor;
-  readonly objects: readonly Stored<ApiObject>[];
+  readonly objects: readonly StoredObject[];
 }
 
 export function namespaceController(context: ControllerContext): Controller {
@@ -52,13 +54,13 @@ function contentsOf(registry: ApiRegistry, namespace: string): Content[] {
   return registry
     .descriptors()
     .filter(({ namespaced, verbs }) => namespaced && verbs.includes("delete") && verbs.includes("list"))
-    .map((resource) => ({ resource, objects: registry.list<string>(resourceName(resource), { namespace }) }))
+    .map((resource) => ({ resource, objects: registry.list<string>(keyOfResource(resource), { namespace }) }))
     .filter(({ objects }) => objects.length > 0);
 }
 
 /** Delete pods first: until they have stopped, they need their secrets, claims and network policies. */
 const nextToGo = (contents: readonly Content[]) => {
-  const pods = contents.filter(({ resource }) => resourceName(resource) === "pods");
+  const pods = contents.filter(({ resource }) => keyOfResource(resource) === "pods");
   return pods.length > 0 ? pods : contents;
 };
 
@@ -67,11 +69,9 @@ const removeContent = (registry: ApiRegistry, namespace: string, { resource, obj
     objects
       .filter((object) => !isDeleting(object))
       .map(async ({ metadata }) => {
-        try {
-          await registry.delete(resourceName(resource), namespace, metadata.name, { propagationPolicy: "Background" });
-        } catch (error) {
-          if (!isStatus(error, "NotFound")) throw error;
-        }
+        await registry
+          .delete(keyOfResource(resource), namespace, metadata.name, { propagationPolicy: "Background" })
+          .catch(ignoreNotFound);
       }),
   );
 
@@ -92,7 +92,7 @@ async function report(
   contents: readonly Content[],
 ): Promise<void> {
   const kinds = contents.map(
-    ({ resource, objects }) => `${resourceName(resource)}. has ${objects.length} resource instances`,
+    ({ resource, objects }) => `${keyOfResource(resource)}. has ${objects.length} resource instances`,
   );
   const finalizers = countFinalizers(contents);
   const held = [...finalizers].map(([finalizer, count]) => `${finalizer} in ${count} resource instances`);

@@ -1,7 +1,8 @@
 /** Protects ServiceCIDRs: a deleted one stays until no Service has an address that only it contains. */
+
 import { isOwnAddress } from "../../machinery/kinds/service/addresses.ts";
 import { cidrContains } from "../../machinery/kinds/service/ranges.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { ApiObject, StoredObject } from "../../machinery/types.ts";
 import { withCondition } from "../harness/conditions.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
@@ -24,7 +25,7 @@ const inUse = {
 
 export function serviceRangeController({ registry, clock }: ControllerContext): Controller {
   /** Whether a Service would be left with an address of no range. */
-  function isUsed(range: Stored<ApiObject>): boolean {
+  function isUsed(range: StoredObject): boolean {
     const others = registry.list(RANGES).filter((other) => other !== range && !isDeleting(other));
     return registry
       .list(ADDRESSES)

@@ -1,9 +1,8 @@
-import { isStatus } from "../../machinery/errors.ts";
+import { ignoreAlreadyExists } from "../../machinery/errors.ts";
+import { systemNamespaces } from "../../machinery/kinds/namespace.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { watchAs, watchOnce } from "../harness/watch.ts";
-
-const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
 /** Ensures that the namespaces that every cluster has exist. */
 export function systemNamespacesController({ registry }: ControllerContext): Controller {
@@ -19,9 +18,7 @@ export function systemNamespacesController({ registry }: ControllerContext): Con
 }
 
 async function createNamespace(registry: ControllerContext["registry"], name: string): Promise<void> {
-  try {
-    await registry.create("namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } });
-  } catch (error) {
-    if (!isStatus(error, "AlreadyExists")) throw error;
-  }
+  await registry
+    .create("namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } })
+    .catch(ignoreAlreadyExists);
 }

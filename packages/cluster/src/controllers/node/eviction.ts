@@ -1,6 +1,8 @@
 /** Kubernetes' taint-eviction-controller: deletes pods that do not tolerate the NoExecute taints of their node. */
+
 import type { Pod, Taint, Toleration } from "kubernetes-types/core/v1.js";
-import { isStatus } from "../../machinery/errors.ts";
+import { ignoreNotFound } from "../../machinery/errors.ts";
+import { lostNodeTaints } from "../../machinery/kinds/pod/admission.ts";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
@@ -14,7 +16,6 @@ const NAME = "taint-eviction-controller";
 
 /** The toleration of lost nodes that admission adds to pods without one. */
 const DEFAULT_TOLERATION_SECONDS = 300;
-const lostNodeTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
 /** How long a toleration covers a taint. Where admission set its default, the cluster's own setting applies instead. */
 function coveredMs({ tolerationSeconds }: Toleration, { key }: Taint, defaultMs: number): number {
@@ -49,11 +50,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
     const { namespace = "", name: podName, uid } = pod.metadata;
     record(pod, "Normal", "TaintManagerEviction", `Marking for deletion Pod ${namespace}/${podName}`, NAME);
     await markDisrupted(context, pod, "DeletionByTaintManager", WHY, NAME);
-    try {
-      await registry.delete("pods", namespace, podName, { preconditions: { uid } });
-    } catch (error) {
-      if (!isStatus(error, "NotFound")) throw error;
-    }
+    await registry.delete("pods", namespace, podName, { preconditions: { uid } }).catch(ignoreNotFound);
   }
 
   async function reconcile({ namespace, name: podName }: ObjectKey): Promise<number | undefined> {

@@ -1,6 +1,7 @@
 /** Kubernetes' pod garbage collector: removes pods that nobody else would remove. */
+
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
-import { isStatus } from "../../machinery/errors.ts";
+import { ignoreNotFound } from "../../machinery/errors.ts";
 import { SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
@@ -50,11 +51,7 @@ export function podGarbageCollector(context: ControllerContext): Controller {
 
   async function remove({ metadata }: Stored<Pod>): Promise<undefined> {
     const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
-    try {
-      await registry.delete("pods", metadata.namespace ?? "", metadata.name, options);
-    } catch (error) {
-      if (!isStatus(error, "NotFound")) throw error;
-    }
+    await registry.delete("pods", metadata.namespace ?? "", metadata.name, options).catch(ignoreNotFound);
   }
 
   /** Ended pods are kept for their logs. If there are too many, the oldest are removed. */

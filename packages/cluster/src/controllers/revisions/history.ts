@@ -1,8 +1,9 @@
 /** Lists, creates and prunes the ControllerRevisions of a StatefulSet or DaemonSet. */
+
 import type { PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
-import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
+import type { Registry, StoredObject } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/claims.ts";
 import { byNumber, keepsTemplate, newRevision, type Revision, surplusRevisions } from "./revisions.ts";
 
@@ -11,7 +12,7 @@ const RESOURCE = "controllerrevisions.apps";
 /** The owner's revisions, oldest first. Revisions without an owner are adopted if the selector matches them. */
 export async function listRevisions(
   registry: Registry,
-  owner: Stored<ApiObject>,
+  owner: StoredObject,
   selector: LabelSelector | undefined,
 ): Promise<Revision[]> {
   const claimed = (await claimChildren(registry, RESOURCE, owner, selector)) as Revision[];
@@ -24,7 +25,7 @@ export async function listRevisions(
  */
 export async function syncRevision(
   registry: Registry,
-  owner: Stored<ApiObject>,
+  owner: StoredObject,
   template: PodTemplateSpec,
   revisions: readonly Revision[],
 ): Promise<Revision> {
@@ -45,7 +46,7 @@ const MAX_COLLISIONS = 16;
 
 async function createRevision(
   registry: Registry,
-  owner: Stored<ApiObject>,
+  owner: StoredObject,
   template: PodTemplateSpec,
   number: number,
 ): Promise<Revision> {

@@ -2,10 +2,11 @@
  * ControllerRevisions: the numbered history of the pod template of a StatefulSet or DaemonSet. `kubectl rollout` reads
  * it.
  */
+
 import type { ControllerRevision } from "kubernetes-types/apps/v1.js";
 import type { PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";
-import type { ApiObject, Stored } from "../../machinery/types.ts";
+import type { Stored, StoredObject } from "../../machinery/types.ts";
 import { contentHash } from "../harness/hash.ts";
 import { controllerReference } from "../harness/owners.ts";
 
@@ -38,7 +39,7 @@ export const hashOf = (revision: ControllerRevision) => revision.metadata?.label
 
 /** A new revision with the owner's template and the given number. */
 export function newRevision(
-  owner: Stored<ApiObject>,
+  owner: StoredObject,
   template: PodTemplateSpec,
   number: number,
   collisionCount: number,

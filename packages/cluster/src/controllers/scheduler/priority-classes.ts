@@ -1,4 +1,4 @@
-import { isStatus } from "../../machinery/errors.ts";
+import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import { systemPriorityClasses } from "../../machinery/kinds/priority-class.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
@@ -12,12 +12,8 @@ export function priorityClassController({ registry }: ControllerContext): Contro
     async reconcile({ name }) {
       const wanted = systemPriorityClasses.find(({ metadata }) => metadata?.name === name);
       if (wanted)
-        await registry.create("priorityclasses.scheduling.k8s.io", structuredClone(wanted)).catch(unlessPresent);
+        await registry.create("priorityclasses.scheduling.k8s.io", structuredClone(wanted)).catch(ignoreAlreadyExists);
       return undefined;
     },
   };
-}
-
-function unlessPresent(error: unknown): void {
-  if (!isStatus(error, "AlreadyExists")) throw error;
 }

@@ -3,11 +3,13 @@
  * running, ready and available, so a plan creates or deletes at most one pod. With Parallel, it contains everything
  * that can be done now.
  */
+
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { availableInMs, isRunningAndReady, isTerminated } from "../harness/pods.ts";
+import { shortestDelay } from "../harness/queue.ts";
 import { scaledValue } from "../harness/scaled.ts";
 import { ordinalOf, ordinalRange, POD_INDEX_LABEL, POD_NAME_LABEL, revisionOf } from "./identity.ts";
 
@@ -139,16 +141,11 @@ function findFirstUnhealthy(
   return upward.find((pod) => pod !== undefined && !isHealthy(observed, pod));
 }
 
-function soonest(observed: Observed): number | undefined {
-  const waits = observed.pods.map((pod) => healthyInMs(observed, pod)).filter((wait) => wait !== undefined && wait > 0);
-  return waits.length > 0 ? Math.min(...(waits as number[])) : undefined;
-}
-
 /** Decides the next actions, in order. */
 export function planStatefulSet(observed: Observed): Plan {
   if (isDeleting(observed.set)) return { actions: [] };
   const { wanted, condemned } = sortReplicas(observed);
-  const againInMs = soonest(observed);
+  const againInMs = shortestDelay(observed.pods.map((pod) => healthyInMs(observed, pod)));
   const { actions, isSettled } = isOrdered(observed.set)
     ? planOrdered(observed, wanted)
     : planParallel(observed, wanted);

@@ -1,10 +1,12 @@
 /** Chooses the volume of a claim, as Kubernetes' PersistentVolume controller does. Pure. */
+
 import type { PersistentVolume, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
+import { isDefaultClass } from "../../machinery/kinds/persistent-volume-claim.ts";
 import { compareQuantities } from "../../machinery/quantity.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { selects } from "../harness/selectors.ts";
-import { DEFAULT_CLASS_ANNOTATION, DEFAULT_CLASS_NAME, PROVISIONER } from "./classes.ts";
+import { DEFAULT_CLASS_NAME, PROVISIONER } from "./classes.ts";
 
 export type Claim = Stored<PersistentVolumeClaim>;
 export type Volume = Stored<PersistentVolume>;
@@ -54,9 +56,6 @@ export function findVolume(claim: Claim, volumes: readonly Volume[]): Volume | u
 /** The class of a claim. Admission sets the default class, unless there was no class yet when the claim was created. */
 export const effectiveClass = ({ spec }: Claim, classes: readonly Stored<StorageClass>[]): string =>
   spec?.storageClassName ?? classes.find(isDefaultClass)?.metadata.name ?? DEFAULT_CLASS_NAME;
-
-const isDefaultClass = ({ metadata }: Stored<StorageClass>) =>
-  metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
 
 export function setVolumePhase(draft: PersistentVolume, phase: string): void {
   Object.assign(draft, { status: { ...draft.status, phase } });

@@ -1,12 +1,13 @@
 /** The default StorageClass, and the controller that creates it. */
+
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
+import { DEFAULT_CLASS_ANNOTATION } from "../../machinery/kinds/persistent-volume-claim.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { watchOnce } from "../harness/watch.ts";
 
 export const PROVISIONER = "coracle.dev/local";
 export const DEFAULT_CLASS_NAME = "standard";
-export const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
 /**
  * The default class of claims. It binds at once instead of waiting for the first consumer: all nodes of this cluster

@@ -14,7 +14,7 @@ import { jsonClone, jsonEqual } from "../json.ts";
 import { conflict } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import type { Storage } from "../storage/storage.ts";
-import type { ApiObject, DeleteOptions, Stored } from "../types.ts";
+import type { ApiObject, DeleteOptions, StoredObject } from "../types.ts";
 import { whenConverted } from "../versions/unconverted.ts";
 import type { Versions } from "../versions/versions.ts";
 import type { Intent, Writer } from "../write/writer.ts";
@@ -23,8 +23,6 @@ import { Webhooks } from "./hooks.ts";
 import type { FindKind } from "./in-force.ts";
 import { Mutations } from "./mutations.ts";
 import { Policies } from "./policies.ts";
-
-type Item = Stored<ApiObject>;
 
 const OWN_GROUP = "admissionregistration.k8s.io";
 /** How often a write is tried again because the object changed while webhooks and policies were consulted. */
@@ -71,11 +69,11 @@ export class Gate {
     row: ResourceRow,
     namespace: string,
     name: string,
-    change: (old: Item) => ApiObject,
+    change: (old: StoredObject) => ApiObject,
     intent: Intent,
   ): Promise<WriteResult> {
     // A conversion can make another try necessary, so no try may use up what `change` returns.
-    const make = row.converter ? (old: Item) => jsonClone(change(old)) : change;
+    const make = row.converter ? (old: StoredObject) => jsonClone(change(old)) : change;
     return whenConverted(() => this.#replace(row, namespace, name, make, intent));
   }
 
@@ -83,7 +81,7 @@ export class Gate {
     row: ResourceRow,
     namespace: string,
     name: string,
-    change: (old: Item) => ApiObject,
+    change: (old: StoredObject) => ApiObject,
     intent: Intent,
   ): Promise<WriteResult> {
     // When the cluster's own parts write a definition, it has no new rules. But the custom resources that they write
@@ -105,7 +103,7 @@ export class Gate {
     row: ResourceRow,
     namespace: string,
     name: string,
-    change: (old: Item) => ApiObject,
+    change: (old: StoredObject) => ApiObject,
     intent: Intent,
   ): Promise<WriteResult | undefined> {
     const old = this.#versions.latest(row, namespace, name);
@@ -113,7 +111,7 @@ export class Gate {
     if (!old || !this.#concerns(about)) return this.#writer.replace(row, namespace, name, change, intent);
     const warnings: string[] = [];
     const warn = (text: string) => void warnings.push(text);
-    const rehearse = (make: (old: Item) => ApiObject) =>
+    const rehearse = (make: (old: StoredObject) => ApiObject) =>
       this.#writer.replace(row, namespace, name, (each) => jsonClone(make(each)), { ...intent, dryRun: true });
     let trial = await rehearse(change);
     const wanted = (await this.#mutate({ ...about, object: trial.object }, warn)) ?? trial.object;

@@ -2,12 +2,14 @@
  * The admission policies that have bindings: which writes they match, with which parameters, and the values of their
  * expressions.
  */
+
 import { ruleBudget } from "../cel/budget.ts";
 import { loadCel } from "../cel/load.ts";
 import { items } from "../fill.ts";
 import { matchesSelector, selectorOf } from "../selectors.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
+import { attempt } from "../validation/expressions.ts";
 import { type Attributes, isMeant } from "./attributes.ts";
 import { holdsAll, variablesOf } from "./conditions.ts";
 
@@ -118,16 +120,8 @@ async function valuesOf(
   const variables = { ...(toCel(variablesOf(about, params)) as object), variables: {} };
   const budget = ruleBudget();
   const value = (expression: string) => run(expression, variables, budget);
+  // A variable that fails to evaluate stays undefined, so only the expressions that use it fail.
   for (const { name, expression } of items(spec.variables))
     variables.variables = { ...variables.variables, [name]: attempt(() => value(expression)) };
   return value;
-}
-
-/** A variable that fails to evaluate stays undefined, so only the expressions that use it fail. */
-export function attempt(work: () => unknown): unknown {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }

@@ -5,8 +5,9 @@ import { items } from "../fill.ts";
 import { keyOfResource } from "../resources/row.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
+import { attempt } from "../validation/expressions.ts";
 import type { Attributes } from "./attributes.ts";
-import { attempt, type FindKind, type MatchedPolicy, PoliciesInForce } from "./in-force.ts";
+import { type FindKind, type MatchedPolicy, PoliciesInForce } from "./in-force.ts";
 
 export class Policies {
   readonly #policies: PoliciesInForce;

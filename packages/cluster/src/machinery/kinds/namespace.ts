@@ -36,6 +36,7 @@ export const namespace: Kind = {
   ),
 };
 
+export const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 const lasting = ["default", "kube-system", "kube-public"];
 const NAME_LABEL = "kubernetes.io/metadata.name";
 

@@ -51,9 +51,9 @@ export function defaultClaimSpec(spec: ApiObject): void {
   canonicalQuantities(spec.resources.limits);
 }
 
-const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
+export const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
-const isDefaultClass = ({ metadata }: ApiObject) => metadata?.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
+export const isDefaultClass = ({ metadata }: ApiObject) => metadata?.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
 
 /** Both fields name the same source, unless it is in another namespace. */
 function mirrorSource(spec: ApiObject): void {

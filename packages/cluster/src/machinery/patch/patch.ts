@@ -1,8 +1,9 @@
 /** Applies a JSON patch, merge patch or strategic merge patch to an API object. */
+
 import type { PatchType } from "../api-registry.ts";
 import { isObject, jsonClone } from "../json.ts";
 import type { ResourceRow } from "../resources/row.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import { goFormat } from "./go-format.ts";
 import { applyJsonPatch } from "./json-patch.ts";
 import { applyMergePatch } from "./merge-patch.ts";
@@ -30,7 +31,7 @@ export const quotePatch =
     type === "strategic" ? goFormat(body) : JSON.stringify(patched);
 
 /** Returns the patched object as a new object. Throws BadRequest, Invalid or UnsupportedMediaType. */
-export function patched(row: ResourceRow, old: Stored<ApiObject>, type: PlainPatchType, body: unknown): ApiObject {
+export function patched(row: ResourceRow, old: StoredObject, type: PlainPatchType, body: unknown): ApiObject {
   const result = appliers[type](jsonClone<ApiObject>(old), body, row);
   if (!isObject(result)) throw badPatch("the patched document is not an object");
   return result as ApiObject;

@@ -3,8 +3,10 @@
  * the order and words in which Kubernetes reports them. Settings that this cluster does not support (AppArmor, SELinux
  * and Windows) are not checked.
  */
+
 import { items } from "../fill.ts";
 import type { ApiObject } from "../types.ts";
+import { containersOf } from "./defaults.ts";
 
 export type Level = "privileged" | "baseline" | "restricted";
 
@@ -18,12 +20,6 @@ interface Check {
   /** Describes what is wrong. Empty if the pod passes. */
   readonly find: (spec: ApiObject) => readonly string[];
 }
-
-const containersOf = (spec: ApiObject): ApiObject[] => [
-  ...items(spec.initContainers),
-  ...items(spec.containers),
-  ...items(spec.ephemeralContainers),
-];
 
 const quoted = (names: readonly unknown[]): string => names.map((name) => JSON.stringify(name)).join(", ");
 const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)].sort();

@@ -4,8 +4,8 @@
  */
 
 import type { Container, LoadBalancerStatus, PodTemplateSpec } from "kubernetes-types/core/v1.js";
-import type { LabelSelector, ObjectMeta } from "kubernetes-types/meta/v1.js";
-import type { ApiObject, Stored } from "../types.ts";
+import type { LabelSelector } from "kubernetes-types/meta/v1.js";
+import type { StoredObject, WithMetadata } from "../types.ts";
 import { since } from "./duration.ts";
 
 export type Cell = string | number | boolean | null;
@@ -23,8 +23,8 @@ export interface Column {
 export interface Printer {
   readonly columns: readonly Column[];
   /** The order of a list's rows. If absent, this is the order of the list. */
-  readonly order?: (a: Stored<ApiObject>, b: Stored<ApiObject>) => number;
-  cells(object: Stored<ApiObject>, now: number): Cell[];
+  readonly order?: (a: StoredObject, b: StoredObject) => number;
+  cells(object: StoredObject, now: number): Cell[];
 }
 
 export type CellOf<T> = (object: T, now: number) => Cell;
@@ -49,10 +49,6 @@ export const count = <T>(name: string, cell: CellOf<T>): PrinterColumn<T> => col
 /** A column that is only shown with `-o wide`. */
 export const wide = <T>(name: string, cell: CellOf<T>): PrinterColumn<T> => column(name, cell, { priority: 1 });
 
-interface WithMetadata {
-  readonly metadata?: ObjectMeta;
-}
-
 export const nameColumn = column<WithMetadata>("Name", ({ metadata }) => metadata?.name ?? "");
 export const ageColumn = column<WithMetadata>("Age", ({ metadata }, now) => since(metadata?.creationTimestamp, now));
 export const createdColumn = column<WithMetadata>("Created At", ({ metadata }) => metadata?.creationTimestamp ?? "", {
@@ -64,7 +60,7 @@ export function printer<T extends object>(...columns: PrinterColumn<T>[]): Print
   const definitions = columns.map(({ cell: _, ...definition }) => definition);
   return {
     columns: definitions,
-    cells: (object: Stored<ApiObject>, now) => columns.map(({ cell }) => cell(object as unknown as T, now)),
+    cells: (object: StoredObject, now) => columns.map(({ cell }) => cell(object as unknown as T, now)),
   };
 }
 

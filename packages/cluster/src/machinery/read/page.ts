@@ -9,13 +9,13 @@ import { badRequest } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import { keyOf } from "../storage/history.ts";
 import type { Storage } from "../storage/storage.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { StoredObject } from "../types.ts";
 import type { Versions } from "../versions/versions.ts";
 import { decodeContinue, encodeContinue } from "./continue.ts";
 import { filterOf } from "./filter.ts";
 import { checkNotFuture, parseVersion } from "./version.ts";
 
-type Items = readonly Stored<ApiObject>[];
+type Items = readonly StoredObject[];
 
 export function readPage(storage: Storage, versions: Versions, row: ResourceRow, options: PageOptions): Page {
   const start = options.continueToken ? decodeContinue(options.continueToken) : undefined;

@@ -7,7 +7,7 @@ import { StatusError } from "../errors.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import type { ObjectChange } from "../storage/history.ts";
 import type { Storage } from "../storage/storage.ts";
-import type { ApiObject, Clock, Stored } from "../types.ts";
+import type { Clock, StoredObject } from "../types.ts";
 import { inOrder } from "../versions/unconverted.ts";
 import type { Versions } from "../versions/versions.ts";
 import { type Filter, filterOf } from "./filter.ts";
@@ -85,7 +85,7 @@ function missedChanges(storage: Storage, row: ResourceRow, options: WatchOptions
 }
 
 function sendPresent(
-  objects: readonly Stored<ApiObject>[],
+  objects: readonly StoredObject[],
   version: number,
   options: WatchOptions,
   filter: Filter | undefined,

@@ -2,22 +2,23 @@
  * What is special about one kind of object. Each kind has a file or a folder in `kinds`, and a place in
  * `catalogue/built-in.ts`. Whatever a kind leaves out follows the rules that all kinds share.
  */
+
 import type { AddressPlan, AddressRange } from "../address-plan.ts";
 import type { ResourceDescriptor, ResourceKey } from "../descriptor.ts";
 import type { Printer } from "../print/columns.ts";
 import type { Shape } from "../shape/shape.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import type { FieldError } from "../validation/field-error.ts";
 import type { NameRule } from "../validation/metadata.ts";
 
 /** What the hooks of a kind may read besides the object itself. */
 export interface WriteContext {
   /** The object, including writes that are not durable yet. */
-  latest(resource: ResourceKey, namespace: string, name: string): Stored<ApiObject> | undefined;
+  latest(resource: ResourceKey, namespace: string, name: string): StoredObject | undefined;
   /** The objects of a namespace, including writes that are not durable yet. */
-  present(resource: ResourceKey, namespace: string): readonly Stored<ApiObject>[];
+  present(resource: ResourceKey, namespace: string): readonly StoredObject[];
   /** The committed objects of a resource in all namespaces. */
-  list(resource: ResourceKey): readonly Stored<ApiObject>[];
+  list(resource: ResourceKey): readonly StoredObject[];
   readonly plan: AddressPlan;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -80,7 +81,7 @@ export interface Strategy {
 /** What holds back the deletion of an object, besides the finalizers in its metadata. */
 export interface DeletionRules {
   /** Why the object may not be deleted; undefined if it may. */
-  readonly refusal?: (object: Stored<ApiObject>) => string | undefined;
+  readonly refusal?: (object: StoredObject) => string | undefined;
   /** How long it may take to end. `asked` is the time that the request allows. If absent, it ends at once. */
   readonly graceSeconds?: (object: ApiObject, asked: number | undefined) => number;
   /** Whether it must remain for now. */

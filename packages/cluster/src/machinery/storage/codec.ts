@@ -2,9 +2,10 @@
  * Encodes the records of the write-ahead log: operation, resource and JSON, one line each. The JSON of a deletion only
  * identifies the object.
  */
+
 import { ClusterError } from "../../errors.ts";
 import { isObject } from "../json.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { StoredObject } from "../types.ts";
 import type { JournalRecord } from "./journal.ts";
 
 export type DecodedRecord = Omit<JournalRecord, "json" | "growthBytes">;
@@ -16,7 +17,7 @@ export function encodeRecord({ operation, resource, object, json }: Omit<Journal
   return Buffer.concat([head, operation === "put" ? json : identityOf(object)]);
 }
 
-function identityOf({ metadata }: Stored<ApiObject>): Buffer {
+function identityOf({ metadata }: StoredObject): Buffer {
   const { namespace, name, resourceVersion } = metadata;
   return Buffer.from(JSON.stringify({ metadata: { namespace, name, resourceVersion } }));
 }
@@ -36,7 +37,7 @@ export function decodeRecord(bytes: Uint8Array): DecodedRecord {
   };
 }
 
-export function parseObject(json: string): Stored<ApiObject> {
+export function parseObject(json: string): StoredObject {
   let object: unknown;
   try {
     object = JSON.parse(json);
@@ -44,7 +45,7 @@ export function parseObject(json: string): Stored<ApiObject> {
     throw unreadable("an object is not JSON", cause);
   }
   if (!isObject(object) || !isObject(object.metadata)) throw unreadable("an object has no metadata");
-  return object as Stored<ApiObject>;
+  return object as StoredObject;
 }
 
 export const unreadable = (why: string, cause?: unknown) =>

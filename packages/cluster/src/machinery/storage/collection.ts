@@ -1,23 +1,21 @@
 /** The in-memory index of one resource's objects, by namespace and name. */
-import type { ApiObject, Stored } from "../types.ts";
-
-type Item = Stored<ApiObject>;
+import type { StoredObject } from "../types.ts";
 
 /** The objects of one namespace. They are sorted only when someone lists them, so a write only sets a map entry. */
 class Bucket {
-  readonly #byName = new Map<string, Item>();
+  readonly #byName = new Map<string, StoredObject>();
   #names: string[] | undefined;
-  #items: readonly Item[] | undefined;
+  #items: readonly StoredObject[] | undefined;
 
   get size(): number {
     return this.#byName.size;
   }
 
-  get(name: string): Item | undefined {
+  get(name: string): StoredObject | undefined {
     return this.#byName.get(name);
   }
 
-  set(item: Item): void {
+  set(item: StoredObject): void {
     if (!this.#byName.has(item.metadata.name)) this.#names = undefined;
     this.#byName.set(item.metadata.name, item);
     this.#items = undefined;
@@ -29,9 +27,9 @@ class Bucket {
     this.#items = undefined;
   }
 
-  list(): readonly Item[] {
+  list(): readonly StoredObject[] {
     this.#names ??= [...this.#byName.keys()].sort(compareText);
-    this.#items ??= this.#names.map((name) => this.#byName.get(name) as Item);
+    this.#items ??= this.#names.map((name) => this.#byName.get(name) as StoredObject);
     return this.#items;
   }
 }
@@ -42,20 +40,20 @@ const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 
 /** All committed objects of one resource. Lists are shared arrays that later writes never change. */
 export class Collection {
   readonly #buckets = new Map<string, Bucket>();
-  #all: readonly Item[] | undefined;
+  #all: readonly StoredObject[] | undefined;
 
-  get(namespace: string, name: string): Item | undefined {
+  get(namespace: string, name: string): StoredObject | undefined {
     return this.#buckets.get(namespace)?.get(name);
   }
 
   /** Sorted by namespace, then by name; `""` lists every namespace. */
-  list(namespace = ""): readonly Item[] {
+  list(namespace = ""): readonly StoredObject[] {
     if (namespace !== "") return this.#buckets.get(namespace)?.list() ?? [];
     this.#all ??= this.#sortedNamespaces().flatMap((name) => this.#buckets.get(name)?.list() ?? []);
     return this.#all;
   }
 
-  set(item: Item): void {
+  set(item: StoredObject): void {
     const namespace = item.metadata.namespace ?? "";
     const bucket = this.#buckets.get(namespace) ?? new Bucket();
     this.#buckets.set(namespace, bucket);

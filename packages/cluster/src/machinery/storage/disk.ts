@@ -13,6 +13,7 @@ import { join } from "node:path";
 import { openWal, reserveRoomFor, type Wal } from "@coracle/wal";
 import { inBackground } from "../background.ts";
 import { StatusError } from "../errors.ts";
+import type { StoredObject } from "../types.ts";
 import { decodeRecord, encodeRecord, unreadable } from "./codec.ts";
 import { DiskRoom } from "./disk-room.ts";
 import type { Journal, JournalRecord } from "./journal.ts";
@@ -260,8 +261,6 @@ function capture(storage: Storage): Iterable<SnapshotEntry> {
   return entriesOf(storage, lists);
 }
 
-function* entriesOf(storage: Storage, lists: readonly { resource: string; items: readonly Item[] }[]) {
+function* entriesOf(storage: Storage, lists: readonly { resource: string; items: readonly StoredObject[] }[]) {
   for (const { resource, items } of lists) for (const item of items) yield { resource, json: storage.json(item) };
 }
-
-type Item = Parameters<Storage["json"]>[0];

@@ -1,5 +1,5 @@
 /** A bounded history of recent changes, like the watch cache of kube-apiserver. */
-import type { ApiObject, Change, Stored } from "../types.ts";
+import type { ApiObject, Change, StoredObject } from "../types.ts";
 
 export type ObjectChange = Change<ApiObject>;
 
@@ -52,7 +52,7 @@ export class History {
   }
 
   /** Undoes the changes after `version` in `current`. Undefined if some of them were dropped. */
-  rewind(current: readonly Stored<ApiObject>[], version: number): Map<string, Stored<ApiObject>> | undefined {
+  rewind(current: readonly StoredObject[], version: number): Map<string, StoredObject> | undefined {
     const changes = this.since(version);
     if (!changes) return undefined;
     const items = new Map(current.map((item) => [keyOf(item), item]));
@@ -65,5 +65,4 @@ export class History {
 }
 
 /** The key by which objects of a resource are sorted. */
-export const keyOf = (object: Stored<ApiObject>): string =>
-  `${object.metadata.namespace ?? ""}/${object.metadata.name}`;
+export const keyOf = (object: StoredObject): string => `${object.metadata.namespace ?? ""}/${object.metadata.name}`;

@@ -1,12 +1,12 @@
 /** The interface between the object store and its write-ahead log. */
-import type { ApiObject, Stored } from "../types.ts";
+import type { StoredObject } from "../types.ts";
 
 /** One change as it is logged. For a deletion, the object is its last state with the version of the deletion. */
 export interface JournalRecord {
   readonly operation: "put" | "drop";
   /** The resource's key, such as `deployments.apps`. */
   readonly resource: string;
-  readonly object: Stored<ApiObject>;
+  readonly object: StoredObject;
   /** The object's JSON. */
   readonly json: Buffer;
   /** How much larger the change makes a snapshot of the state; negative if the state shrinks. */

@@ -3,10 +3,11 @@
  * snapshot is written to another file, which then replaces the old one by renaming. So there is always either one
  * complete snapshot or none.
  */
+
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { replaceFile } from "@coracle/wal";
-import type { ApiObject, Stored } from "../types.ts";
+import type { StoredObject } from "../types.ts";
 import { parseObject, unreadable } from "./codec.ts";
 
 export interface SnapshotEntry {
@@ -53,7 +54,7 @@ const lineEnd = Buffer.from([NEWLINE]);
 
 export interface SnapshotReader {
   begin(version: number): void;
-  object(resource: string, object: Stored<ApiObject>): void;
+  object(resource: string, object: StoredObject): void;
 }
 
 /**

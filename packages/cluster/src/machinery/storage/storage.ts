@@ -14,15 +14,15 @@
  *
  * Without a journal, a change commits within the call.
  */
+
 import { reportError } from "../background.ts";
 import { deepFreeze } from "../json.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import { Collection } from "./collection.ts";
 import { History, type ObjectChange } from "./history.ts";
 import type { Journal, JournalRecord } from "./journal.ts";
 import { entryBytes } from "./snapshot.ts";
 
-type Item = Stored<ApiObject>;
 export type ChangeListener = (change: ObjectChange) => void;
 
 /** An object that is complete except for its version, which the storage assigns. */
@@ -38,7 +38,7 @@ interface Shelf {
 
 interface Pending {
   /** Undefined if the object is being deleted. */
-  readonly object: Item | undefined;
+  readonly object: StoredObject | undefined;
   readonly done: Promise<void>;
 }
 
@@ -51,7 +51,7 @@ export interface StorageOptions {
 export class Storage {
   readonly #shelves = new Map<string, Shelf>();
   readonly #pending = new Map<string, Pending>();
-  readonly #json = new WeakMap<Item, Buffer>();
+  readonly #json = new WeakMap<StoredObject, Buffer>();
   readonly #options: StorageOptions;
   readonly #queue: { readonly version: number; readonly record: JournalRecord }[] = [];
   readonly #deliveries: { readonly listeners: Set<ChangeListener>; readonly change: ObjectChange }[] = [];
@@ -81,13 +81,13 @@ export class Storage {
   }
 
   /** The object as the next writer must see it: either committed, or on its way to the disk. */
-  latest(resource: string, namespace: string, name: string): Item | undefined {
+  latest(resource: string, namespace: string, name: string): StoredObject | undefined {
     const pending = this.#pending.get(pendingKey(resource, namespace, name));
     return pending ? pending.object : this.collection(resource).get(namespace, name);
   }
 
   /** All objects of a namespace, as the next writer must see them. */
-  present(resource: string, namespace: string): readonly Item[] {
+  present(resource: string, namespace: string): readonly StoredObject[] {
     const committed = this.collection(resource).list(namespace);
     const prefix = pendingKey(resource, namespace, "");
     const coming = [...this.#pending].filter(([key]) => key.startsWith(prefix));
@@ -103,7 +103,7 @@ export class Storage {
   }
 
   /** The object's JSON. It is made once and then cached. */
-  json(object: Item): Buffer {
+  json(object: StoredObject): Buffer {
     const known = this.#json.get(object);
     if (known) return known;
     const json = Buffer.from(JSON.stringify(object));
@@ -115,12 +115,12 @@ export class Storage {
    * Creates or replaces an object. The caller must not use `object` afterwards, since it is frozen. Resolves when the
    * change is durable and visible.
    */
-  async put(resource: string, object: Unversioned): Promise<Item> {
+  async put(resource: string, object: Unversioned): Promise<StoredObject> {
     return this.#write("put", resource, object);
   }
 
   /** Deletes an object. Resolves with its last state, under the version of the deletion. */
-  async drop(resource: string, object: Item): Promise<Item> {
+  async drop(resource: string, object: StoredObject): Promise<StoredObject> {
     return this.#write("drop", resource, { ...object, metadata: { ...object.metadata } });
   }
 
@@ -135,7 +135,7 @@ export class Storage {
   }
 
   /** Adds an object from a snapshot. Must be called before the first write. */
-  load(resource: string, object: Item): void {
+  load(resource: string, object: StoredObject): void {
     this.collection(resource).set(deepFreeze(object));
   }
 
@@ -171,10 +171,10 @@ export class Storage {
     this.#pending.clear();
   }
 
-  async #write(operation: JournalRecord["operation"], resource: string, draft: Unversioned): Promise<Item> {
+  async #write(operation: JournalRecord["operation"], resource: string, draft: Unversioned): Promise<StoredObject> {
     const version = this.#assigned + 1;
     draft.metadata.resourceVersion = String(version);
-    const object = deepFreeze(draft) as Item;
+    const object = deepFreeze(draft) as StoredObject;
     const record = { operation, resource, object };
     const { journal } = this.#options;
     if (journal) await this.#log(journal, version, { ...record, ...this.#weigh(record) });

@@ -43,7 +43,7 @@ function problemOf({ rule, message, messageExpression }: ApiObject, run: (expres
 
 const firstLine = (error: unknown) => (error as Error).message.split("\n")[0] ?? "";
 
-function attempt(work: () => unknown): unknown {
+export function attempt(work: () => unknown): unknown {
   try {
     return work();
   } catch {

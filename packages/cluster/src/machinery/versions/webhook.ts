@@ -1,14 +1,13 @@
 /** Calls the conversion webhook of a CustomResourceDefinition, which converts objects between its versions. */
+
 import { randomUUID } from "node:crypto";
 import { StatusError } from "../errors.ts";
 import { items as listOf } from "../fill.ts";
 import { apiVersionOf, qualifiedKind, type ResourceRow } from "../resources/row.ts";
 import type { Storage } from "../storage/storage.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import { askWebhook } from "../webhooks/call.ts";
 import { destinationOf } from "../webhooks/destination.ts";
-
-type Item = Stored<ApiObject>;
 
 /** As in Kubernetes. */
 const TIMEOUT_SECONDS = 30;
@@ -20,15 +19,15 @@ const MAX_PART_BYTES = 1 << 20;
 export async function convertByWebhook(
   storage: Storage,
   row: ResourceRow,
-  objects: readonly Item[],
-): Promise<readonly Item[]> {
-  const converted: (readonly Item[])[] = [];
+  objects: readonly StoredObject[],
+): Promise<readonly StoredObject[]> {
+  const converted: (readonly StoredObject[])[] = [];
   for (const part of partsOf(storage, objects)) converted.push(await convertPart(storage, row, part));
   return converted.flat();
 }
 
-function partsOf(storage: Storage, objects: readonly Item[]): readonly (readonly Item[])[] {
-  const parts: Item[][] = [];
+function partsOf(storage: Storage, objects: readonly StoredObject[]): readonly (readonly StoredObject[])[] {
+  const parts: StoredObject[][] = [];
   let sizeBytes = Number.POSITIVE_INFINITY;
   for (const object of objects) {
     const bytes = storage.json(object).length;
@@ -42,7 +41,11 @@ function partsOf(storage: Storage, objects: readonly Item[]): readonly (readonly
   return parts;
 }
 
-async function convertPart(storage: Storage, row: ResourceRow, objects: readonly Item[]): Promise<readonly Item[]> {
+async function convertPart(
+  storage: Storage,
+  row: ResourceRow,
+  objects: readonly StoredObject[],
+): Promise<readonly StoredObject[]> {
   const uid = randomUUID();
   const { clientConfig, conversionReviewVersions } = row.converter ?? {};
   const version = listOf(conversionReviewVersions).find((each) => reviewVersions.includes(String(each))) ?? "v1";
@@ -67,13 +70,13 @@ async function convertPart(storage: Storage, row: ResourceRow, objects: readonly
 }
 
 /** A webhook may only change the labels and annotations of the metadata. */
-function accept(row: ResourceRow, object: Item, converted: ApiObject): Item {
+function accept(row: ResourceRow, object: StoredObject, converted: ApiObject): StoredObject {
   if (converted.apiVersion !== apiVersionOf(row))
     throw refuse(row, `the webhook returned an object of ${converted.apiVersion}`);
   const { labels: _, annotations: __, ...kept } = object.metadata;
   const { labels, annotations } = converted.metadata ?? {};
   const metadata = { ...kept, ...(labels && { labels }), ...(annotations && { annotations }) };
-  return { ...converted, kind: object.kind, metadata } as Item;
+  return { ...converted, kind: object.kind, metadata } as StoredObject;
 }
 
 class ConversionError extends StatusError {}

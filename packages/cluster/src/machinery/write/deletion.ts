@@ -1,9 +1,10 @@
 /** Decides what a deletion does to an object. Pure. */
+
 import { jsonClone } from "../json.ts";
 import { conflict } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import { timestamp } from "../time.ts";
-import type { ApiObject, DeleteOptions, Stored } from "../types.ts";
+import type { ApiObject, DeleteOptions, StoredObject } from "../types.ts";
 
 export type Deletion =
   /** The object is removed at once. */
@@ -21,7 +22,7 @@ const ORPHAN_FINALIZER = "orphan";
 
 export function checkPreconditions(
   row: Pick<ResourceRow, "group" | "plural">,
-  object: Stored<ApiObject>,
+  object: StoredObject,
   options: DeleteOptions,
 ): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
@@ -49,7 +50,7 @@ export function isReleased(row: ResourceRow, object: ApiObject): boolean {
 
 export function decideDeletion(
   row: ResourceRow,
-  object: Stored<ApiObject>,
+  object: StoredObject,
   options: DeleteOptions & { readonly finalizers?: readonly string[] },
   now: number,
 ): Deletion {

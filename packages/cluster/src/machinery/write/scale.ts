@@ -5,7 +5,7 @@ import { isObject } from "../json.ts";
 import { badRequest } from "../resources/refusals.ts";
 import { keyOfResource, qualifiedKind } from "../resources/row.ts";
 import { formatSelector, selectorOf, selectorOfLabels } from "../selectors.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import { invalid, invalidObject } from "../validation/field-error.ts";
 
 type Scaled = Pick<ResourceDescriptor, "group" | "plural" | "scale">;
@@ -13,7 +13,7 @@ type Scaled = Pick<ResourceDescriptor, "group" | "plural" | "scale">;
 const builtIn: ScalePaths = { specReplicasPath: ".spec.replicas", statusReplicasPath: ".status.replicas" };
 
 /** The object's `autoscaling/v1` Scale. */
-export function scaleOf(resource: Scaled, object: Stored<ApiObject>): Stored<ApiObject> {
+export function scaleOf(resource: Scaled, object: StoredObject): StoredObject {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
   const { specReplicasPath, statusReplicasPath } = resource.scale ?? builtIn;
   const selector = selectorText(resource, object);
@@ -51,7 +51,7 @@ function withValue(object: ApiObject, [step = "", ...rest]: readonly string[], v
 }
 
 /** Returns the workload with the replicas of the Scale. Throws BadRequest or Invalid. */
-export function withScale(resource: Scaled, object: Stored<ApiObject>, scale: ApiObject): ApiObject {
+export function withScale(resource: Scaled, object: StoredObject, scale: ApiObject): ApiObject {
   if (scale.kind && scale.kind !== "Scale") throw badRequest(`${scale.kind} cannot be handled as a Scale`);
   const replicas = scale.spec?.replicas ?? 0;
   if (!Number.isInteger(replicas)) throw badRequest("spec.replicas is not an integer");

@@ -1,8 +1,9 @@
 /** Runs a kind's hooks (defaults, admission, validation, allocation) on a draft, the object about to be stored. */
+
 import { jsonClone, jsonEqual } from "../json.ts";
 import type { Strategy, WriteContext } from "../resources/kind.ts";
 import { qualifiedKind, type ResourceRow } from "../resources/row.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import { type FieldError, invalidObject } from "../validation/field-error.ts";
 import { validateMetadata } from "../validation/metadata.ts";
 import { decoding, undecodable } from "./decoding.ts";
@@ -20,7 +21,7 @@ export const applyDefaults = (row: ResourceRow, draft: ApiObject): void =>
  * Applies the rules of the kind to a new object, or to one that replaces `old`. The hooks run in the order in which
  * `Strategy` lists them. Throws BadRequest, Forbidden or Invalid.
  */
-export function applyStrategy(row: ResourceRow, draft: Draft, context: WriteContext, old?: Stored<ApiObject>): void {
+export function applyStrategy(row: ResourceRow, draft: Draft, context: WriteContext, old?: StoredObject): void {
   const { admit, prepare, validate, allocate } = row.strategy;
   applyDefaults(row, draft);
   admit?.(draft, context, old);
@@ -42,12 +43,7 @@ export function applyStrategy(row: ResourceRow, draft: Draft, context: WriteCont
  * An earlier version may have stored the object with other defaults, and they do not count as changes. So if a change
  * is not allowed, the stored object is compared once more, with the defaults of this version.
  */
-function changeErrors(
-  row: ResourceRow,
-  draft: Draft,
-  old: Stored<ApiObject>,
-  context: WriteContext,
-): readonly FieldError[] {
+function changeErrors(row: ResourceRow, draft: Draft, old: StoredObject, context: WriteContext): readonly FieldError[] {
   const errorsSince = (known: ApiObject) => row.strategy.validateUpdate?.(draft, known, context) ?? [];
   const errors = errorsSince(old);
   if (errors.length === 0) return errors;

@@ -1,10 +1,11 @@
 /** Which part of an object a write through a subresource may change. The rest is kept from the stored object. */
+
 import type { ResourceRow } from "../resources/row.ts";
-import type { ApiObject, Stored } from "../types.ts";
+import type { ApiObject, StoredObject } from "../types.ts";
 import type { Draft } from "./identity.ts";
 import { carryMetadata } from "./metadata.ts";
 
-type Merge = (draft: Draft, old: Stored<ApiObject>) => ApiObject;
+type Merge = (draft: Draft, old: StoredObject) => ApiObject;
 
 const withSpec = (old: ApiObject, spec: ApiObject): ApiObject => ({ ...old, spec: { ...old.spec, ...spec } });
 
@@ -28,7 +29,7 @@ export function mergeSubresource(
   { isCustom }: Pick<ResourceRow, "isCustom">,
   subresource: string,
   draft: Draft,
-  old: Stored<ApiObject>,
+  old: StoredObject,
 ): Draft | undefined {
   const merge = merges[subresource];
   if (!merge) return undefined;

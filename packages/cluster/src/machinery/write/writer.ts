@@ -2,6 +2,7 @@
  * Creates, replaces and deletes objects of every kind. Each operation runs without a pause from reading the latest
  * state to taking its place in the journal, so no other write can come between. Only then does it wait.
  */
+
 import type { AddressPlan } from "../address-plan.ts";
 import type { RequestOptions, WriteResult } from "../api-registry.ts";
 import { trackUpdate } from "../apply/track.ts";
@@ -19,7 +20,7 @@ import {
 } from "../resources/refusals.ts";
 import { qualifiedKind, type ResourceRow } from "../resources/row.ts";
 import type { Storage, Unversioned } from "../storage/storage.ts";
-import type { ApiObject, Clock, DeleteOptions, Stored } from "../types.ts";
+import type { ApiObject, Clock, DeleteOptions, StoredObject } from "../types.ts";
 import { invalid, invalidObject } from "../validation/field-error.ts";
 import { validateMetadata } from "../validation/metadata.ts";
 import { Unconverted } from "../versions/unconverted.ts";
@@ -32,8 +33,6 @@ import { checkName, type Draft, dropNullFields, identify } from "./identity.ts";
 import { beginMetadata, carryMetadata, differsInSpec } from "./metadata.ts";
 import { applyDefaults, applyStrategy, refuse } from "./strategy.ts";
 import { mergeSubresource } from "./subresources.ts";
-
-type Item = Stored<ApiObject>;
 
 export interface WriterParts {
   readonly storage: Storage;
@@ -126,7 +125,7 @@ export class Writer {
     row: ResourceRow,
     namespace: string,
     name: string,
-    change: (old: Item) => ApiObject,
+    change: (old: StoredObject) => ApiObject,
     intent: Intent,
   ): Promise<WriteResult> {
     const old = this.#require(row, namespace, name);
@@ -157,7 +156,7 @@ export class Writer {
     return { object: await this.#put(row, deletion.object as Unversioned), gone: false };
   }
 
-  #require(row: ResourceRow, namespace: string, name: string): Item {
+  #require(row: ResourceRow, namespace: string, name: string): StoredObject {
     const object = this.#versions.latest(row, namespace, name);
     if (!object) throw notFound(row, name);
     return object;
@@ -198,7 +197,7 @@ export class Writer {
     }
   }
 
-  #composeNext(row: ResourceRow, old: Item, body: Draft, intent: Intent, context: WriteContext): Draft {
+  #composeNext(row: ResourceRow, old: StoredObject, body: Draft, intent: Intent, context: WriteContext): Draft {
     checkName(body, old.metadata.name);
     checkVersion(row, body, old, context);
     const { subresource } = intent;
@@ -212,7 +211,13 @@ export class Writer {
     return body;
   }
 
-  #composeSubresource(row: ResourceRow, old: Item, body: Draft, subresource: string, context: WriteContext): Draft {
+  #composeSubresource(
+    row: ResourceRow,
+    old: StoredObject,
+    body: Draft,
+    subresource: string,
+    context: WriteContext,
+  ): Draft {
     const draft = mergeSubresource(row, subresource, body, old);
     if (!draft) throw badRequest(`${row.key} has no subresource ${subresource} that can be written`);
     refuse(row, draft, validateMetadata(row.strategy, draft, old));
@@ -230,32 +235,38 @@ export class Writer {
     return draft;
   }
 
-  #track(row: ResourceRow, old: Item | undefined, draft: Draft, intent: Intent, asked?: ApiObject): void {
+  #track(row: ResourceRow, old: StoredObject | undefined, draft: Draft, intent: Intent, asked?: ApiObject): void {
     const { fieldManager: manager, subresource, isApplied } = intent;
     // As in Kubernetes, nobody owns the fields that a binding sets.
     if (!isApplied && subresource !== "binding")
       trackUpdate(row, old, draft, { manager, subresource, now: this.#clock.now() }, asked);
   }
 
-  async #storeNext(row: ResourceRow, old: Item, draft: Draft, intent: Intent, transaction: Transaction): Promise<Item> {
+  async #storeNext(
+    row: ResourceRow,
+    old: StoredObject,
+    draft: Draft,
+    intent: Intent,
+    transaction: Transaction,
+  ): Promise<StoredObject> {
     if (jsonEqual(draft, old) && !this.#versions.mustMove(row, old)) {
       await this.#storage.settled(row.key, old.metadata.namespace ?? "", old.metadata.name);
       return old;
     }
-    if (isReleased(row, draft) && !intent.dryRun) return this.#drop(row, draft as Item);
+    if (isReleased(row, draft) && !intent.dryRun) return this.#drop(row, draft as StoredObject);
     const object = await this.#store(row, draft, intent, transaction);
     if (row.key === "services" && !intent.dryRun) this.#allocator.settle(old.metadata.uid, old, object);
     return object;
   }
 
-  async #store(row: ResourceRow, draft: Draft, intent: Intent, transaction: Transaction): Promise<Item> {
+  async #store(row: ResourceRow, draft: Draft, intent: Intent, transaction: Transaction): Promise<StoredObject> {
     if (!intent.dryRun) return this.#put(row, draft as Unversioned);
     transaction.abort();
-    return draft as Item;
+    return draft as StoredObject;
   }
 
   /** While a webhook converts the object, others may write. Then the draft is based on a state that has passed. */
-  #put(row: ResourceRow, draft: Unversioned): Promise<Item> {
+  #put(row: ResourceRow, draft: Unversioned): Promise<StoredObject> {
     const { namespace = "", name } = draft.metadata;
     const basis = this.#storage.latest(row.key, namespace, name);
     return this.#versions.put(row, draft, () => {
@@ -265,7 +276,7 @@ export class Writer {
     });
   }
 
-  async #drop(row: ResourceRow, object: Item): Promise<Item> {
+  async #drop(row: ResourceRow, object: StoredObject): Promise<StoredObject> {
     const gone = await this.#storage.drop(row.key, object);
     if (row.key === "services") this.#allocator.settle(object.metadata.uid, object, undefined);
     return gone;
@@ -304,12 +315,12 @@ export class Writer {
 
 const hasStatus = (row: ResourceRow) => row.subresources.includes("status");
 
-function carryStatus(draft: Draft, old: Item): void {
+function carryStatus(draft: Draft, old: StoredObject): void {
   if (old.status === undefined) delete draft.status;
   else draft.status = jsonClone(old.status); // defaults write into it, and the stored one is frozen
 }
 
-function checkVersion(row: ResourceRow, { metadata }: Draft, old: Item, { isInternal }: WriteContext): void {
+function checkVersion(row: ResourceRow, { metadata }: Draft, old: StoredObject, { isInternal }: WriteContext): void {
   const { uid, resourceVersion, name } = old.metadata;
   if (metadata.uid && metadata.uid !== uid)
     throw conflict(row, name, `Precondition failed: UID in precondition: ${metadata.uid}, UID in object meta: ${uid}`);

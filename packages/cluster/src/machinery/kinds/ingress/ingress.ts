@@ -1,10 +1,11 @@
 /** The Kubernetes kind Ingress: its validation, merge rules and columns in `kubectl get`. */
+
 import type { LoadBalancerStatus } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { ageColumn, column, firstThree, formatIngress, NONE, nameColumn, printer } from "../../print/columns.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { atomic } from "../../shape/shape.ts";
-import type { ApiObject, Stored } from "../../types.ts";
+import type { ApiObject, StoredObject } from "../../types.ts";
 import { beginStatus } from "../status.ts";
 import { validateIngress } from "./validation.ts";
 
@@ -48,7 +49,7 @@ function admit(object: ApiObject, context: WriteContext, old?: ApiObject): void 
   if (chosen) object.spec = { ...object.spec, ingressClassName: chosen.metadata.name };
 }
 
-const youngestFirst = ({ metadata: a }: Stored<ApiObject>, { metadata: b }: Stored<ApiObject>): number =>
+const youngestFirst = ({ metadata: a }: StoredObject, { metadata: b }: StoredObject): number =>
   b.creationTimestamp.localeCompare(a.creationTimestamp) || a.name.localeCompare(b.name);
 
 function warnings({ metadata }: ApiObject): string[] {

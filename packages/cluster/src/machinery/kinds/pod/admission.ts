@@ -22,7 +22,7 @@ export function admitPod(pod: ApiObject, context: WriteContext, old?: ApiObject)
   admitPodSecurity(pod, context);
 }
 
-const lostNodeTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+export const lostNodeTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 const TOLERATION_SECONDS = 300;
 
 /** Unless the pod says otherwise, it stays on a lost node for five minutes. */

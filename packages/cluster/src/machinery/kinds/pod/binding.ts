@@ -2,12 +2,12 @@
 
 import { badRequest, conflict } from "../../resources/refusals.ts";
 import { timestamp } from "../../time.ts";
-import type { ApiObject, Stored } from "../../types.ts";
+import type { ApiObject, StoredObject } from "../../types.ts";
 
 const pods = { group: "", plural: "pods" };
 
 /** Returns the pod with the node of a Binding, marked as scheduled. Throws BadRequest or Conflict. */
-export function withBinding(pod: Stored<ApiObject>, binding: ApiObject, now: number): ApiObject {
+export function withBinding(pod: StoredObject, binding: ApiObject, now: number): ApiObject {
   const { name, uid } = pod.metadata;
   const nodeName = binding.target?.name;
   if (typeof nodeName !== "string" || nodeName === "") throw badRequest("target.name: Required value");

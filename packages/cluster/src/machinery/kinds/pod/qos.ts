@@ -1,4 +1,5 @@
 /** Quality of service: how a pod is treated when memory runs out. */
+import type { Amounts } from "../../amounts.ts";
 import { items } from "../../fill.ts";
 import { compareQuantities, parseQuantity } from "../../quantity.ts";
 import type { ApiObject } from "../../types.ts";
@@ -6,8 +7,6 @@ import type { ApiObject } from "../../types.ts";
 const measured = ["cpu", "memory"];
 
 export type QosClass = "Guaranteed" | "Burstable" | "BestEffort";
-
-type Amounts = Readonly<Record<string, string>>;
 
 const isPositive = (amount: string | undefined) => amount !== undefined && (parseQuantity(amount) ?? 0n) > 0n;
 
