@@ -94,6 +94,24 @@ const refusals: [what: string, resource: string, object: ApiObject, message: str
     'Deployment.apps "x" is invalid: spec.template.metadata.labels: Invalid value: {"app":"y"}: `selector` does not match template `labels`',
   ],
   [
+    "a ReplicationController whose selector misses its template's labels",
+    "replicationcontrollers",
+    workload({ selector: { app: "x" } }, { app: "y" }),
+    'ReplicationController "x" is invalid: spec.template.metadata.labels: Invalid value: {"app":"y"}: `selector` does not match template `labels`',
+  ],
+  [
+    "a ReplicationController without selector and template",
+    "replicationcontrollers",
+    named({}),
+    'ReplicationController "x" is invalid: [spec.selector: Required value, spec.template: Required value]',
+  ],
+  [
+    "a PodTemplate without containers",
+    "podtemplates",
+    { metadata: { name: "x", namespace: "default" }, template: { spec: {} } },
+    'PodTemplate "x" is invalid: template.spec.containers: Required value',
+  ],
+  [
     "negative replicas",
     "deployments.apps",
     workload({ replicas: -1 }),

@@ -1,7 +1,9 @@
-/** The Kubernetes kind PodTemplate: its defaults, merge rules and columns in `kubectl get`. */
+/** The Kubernetes kind PodTemplate: its defaults, validation, merge rules and columns in `kubectl get`. */
+
 import type { PodTemplate } from "kubernetes-types/core/v1.js";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
 import { podTemplate as templateShape } from "../pod-spec/shape.ts";
+import { validateTemplate } from "../pod-spec/validation.ts";
 import { column, formatLabels, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 
@@ -13,6 +15,7 @@ export const podTemplate: Kind = {
   hasGeneration: true,
   shape: { template: templateShape },
   defaults: ({ template }) => defaultTemplate(template),
+  validate: ({ template }) => validateTemplate("template", template),
   printer: printer<PodTemplate>(
     nameColumn,
     column("Containers", (object) => joined(object, "name")),
