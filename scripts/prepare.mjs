@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { alone } from "./build/alone.mjs";
-import { current, renew } from "./build/programs.mjs";
+import { withBuildLock } from "./build/lock.mjs";
+import { CURRENT_LINK, publishBuild } from "./build/programs.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const minimum = [20, 19];
@@ -50,7 +50,7 @@ export async function prepare({ packages = true, pages = false, programs = true 
   );
   if (pages) for (const folder of pageFolders()) await preparePages(folder);
   if (programs)
-    await once("programs", programSources(), readFileSync, makePrograms, () => existsSync(join(builds, current)));
+    await once("programs", programSources(), readFileSync, makePrograms, () => existsSync(join(builds, CURRENT_LINK)));
 }
 
 /** The page of `coracle dashboard`. It takes little time to build, and every `up` shows its address. */
@@ -65,7 +65,7 @@ const programSources = () => [
     .map(recordOf)
     .filter(existsSync),
   ...["package-lock.json", "scripts/build/assemble.mjs"].map((name) => join(root, name)),
-  ...homes().flatMap((home) => [
+  ...workspaceDirs().flatMap((home) => [
     join(home, "package.json"),
     ...files(join(home, "bin")),
     ...files(join(home, "shell")),
@@ -73,7 +73,7 @@ const programSources = () => [
 ];
 
 const makePrograms = (run) =>
-  renew(builds, (folder) => make(run, process.execPath, [join(root, "scripts/build/assemble.mjs"), folder]));
+  publishBuild(builds, (folder) => make(run, process.execPath, [join(root, "scripts/build/assemble.mjs"), folder]));
 
 /** The EVM's core is written in AssemblyScript, which TypeScript's compiler cannot compile. */
 const assembly = join(root, "packages/evm/assembly");
@@ -147,7 +147,7 @@ async function once(what, files, read, work, isThere = () => true) {
     .digest("hex");
   const isDone = () => isThere() && existsSync(record) && readFileSync(record, "utf8") === digest;
   if (isDone()) return;
-  await alone(lock, async (run) => {
+  await withBuildLock(lock, async (run) => {
     if (isDone()) return;
     // Remove the record first, so that interrupted work does not count as done.
     rmSync(record, { force: true });
@@ -156,14 +156,14 @@ async function once(what, files, read, work, isThere = () => true) {
   });
 }
 
-const homes = () =>
+const workspaceDirs = () =>
   ["packages", "systems"]
     .flatMap((kind) => readdirSync(join(root, kind)).map((name) => join(root, kind, name)))
     .filter((home) => existsSync(join(home, "package.json")));
 
 const sources = () => [
   join(root, "tsconfig.base.json"),
-  ...homes().flatMap((home) => [join(home, "tsconfig.json"), ...files(join(home, "src"))]),
+  ...workspaceDirs().flatMap((home) => [join(home, "tsconfig.json"), ...files(join(home, "src"))]),
 ];
 
 function files(folder) {
@@ -179,12 +179,12 @@ function stamp(file) {
   return `${mtimeMs}:${size}`;
 }
 
-const told = new Set();
+const reported = new Set();
 
 /** Runs a command. If it fails, ends this process, since nothing works without its result. */
 async function make(run, command, args, what = command === "npm" ? "Installing packages (once)..." : "Compiling...") {
-  if (!told.has(what)) process.stderr.write(`${what}\n`);
-  told.add(what);
+  if (!reported.has(what)) process.stderr.write(`${what}\n`);
+  reported.add(what);
   // Send all output to stderr, since stdout belongs to the command that the user has called.
   const code = await run(command, args, { cwd: root, stdio: [2, 2] }).catch(({ message }) => message);
   if (code === 0) return;

@@ -11,7 +11,7 @@ import { rolldown } from "rolldown";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
-const homes = ["packages", "systems"].flatMap((kind) =>
+const workspaceDirs = ["packages", "systems"].flatMap((kind) =>
   readdirSync(join(root, kind))
     .map((name) => `${kind}/${name}`)
     .filter((home) => existsSync(join(root, home, "package.json"))),
@@ -42,7 +42,7 @@ const places = {
   transform(code, id) {
     const path = relative(root, id);
     if (path.includes("node_modules/")) return libraryFolders(code, path);
-    const isOurs = homes.some((home) => path.startsWith(`${home}/`));
+    const isOurs = workspaceDirs.some((home) => path.startsWith(`${home}/`));
     if (!isOurs || !/\bimport\.meta\.url\b/.test(code)) return null;
     const names = [...code.replace(imports, "").matchAll(moduleName)];
     const named = names.map(([, name]) => resolve(dirname(id), `${name}.js`)).filter(existsSync);
@@ -137,7 +137,7 @@ function copyLibraries(folder, modules) {
 /** Bundles the named systems, or everything, into `folder`; see the top of this file. */
 export async function assemble(folder, systems = []) {
   const isWhole = systems.length === 0;
-  const wanted = homes.filter((home) => isWhole || systems.includes(home.replace("systems/", "")));
+  const wanted = workspaceDirs.filter((home) => isWhole || systems.includes(home.replace("systems/", "")));
   // The commands that `coracle env` puts on the PATH run these programs.
   const commands = isWhole ? ["system-command", "stand-in"].map((name) => `packages/cli/dist/${name}/main.js`) : [];
   rmSync(folder, { recursive: true, force: true });
@@ -146,7 +146,7 @@ export async function assemble(folder, systems = []) {
   if (modules.some((id) => id.includes("/packages/evm/")))
     modules.push(join(root, "node_modules/mcl-wasm/package.json"));
   // Copy the files of every package whose code was included, since the code may read them.
-  for (const home of homes.filter((each) => modules.some((id) => id.startsWith(join(root, each, "/")))))
+  for (const home of workspaceDirs.filter((each) => modules.some((id) => id.startsWith(join(root, each, "/")))))
     copyParts(folder, home);
   for (const home of wanted) writeCommands(folder, home);
   if (isWhole) writeCommand(join(folder, "coracle"), "packages/cli/bin/coracle.js");

@@ -8,26 +8,26 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync,
 import { join } from "node:path";
 
 /** The name of the link to the newest build. */
-export const current = "current";
+export const CURRENT_LINK = "current";
 
 /**
- * Makes a new build by calling `build` with its folder, and points `current` to it. Then removes builds from which no
+ * Makes a new build by calling `build` with its folder, and points `CURRENT_LINK` to it. Then removes builds from which no
  * program is running.
  */
-export async function renew(folder, build) {
+export async function publishBuild(folder, build) {
   mkdirSync(folder, { recursive: true });
   const name = randomUUID();
   await build(join(folder, name));
   const before = newestIn(folder);
   symlinkSync(name, join(folder, `${name}.link`));
-  renameSync(join(folder, `${name}.link`), join(folder, current));
+  renameSync(join(folder, `${name}.link`), join(folder, CURRENT_LINK));
   // Keep the previous build too, since a command that has just started may need it.
-  removeUnused(folder, [current, name, before]);
+  removeUnused(folder, [CURRENT_LINK, name, before]);
 }
 
 function newestIn(folder) {
   try {
-    return readlinkSync(join(folder, current));
+    return readlinkSync(join(folder, CURRENT_LINK));
   } catch {
     return undefined;
   }

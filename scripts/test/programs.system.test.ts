@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { renew } from "../build/programs.mjs";
+import { publishBuild } from "../build/programs.mjs";
 
 let folder = "";
 beforeEach(() => {
@@ -14,7 +14,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Makes a build whose program prints `text` and keeps running. Returns the build's name. */
 async function build(text: string): Promise<string> {
-  await renew(folder, async (path: string) => {
+  await publishBuild(folder, async (path: string) => {
     mkdirSync(path);
     writeFileSync(join(path, "program.mjs"), `console.log(${JSON.stringify(text)}); setInterval(() => {}, 1000);`);
   });

@@ -3,11 +3,11 @@
  * `SIM_FROM`: `SIM_SEEDS=5000 npx vitest run packages/bft/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
 import { isQuickRun, seedCount } from "@coracle/testing";
-import { type Change, loadBroken } from "@coracle/testing/broken";
+import { loadBroken, type Mutation } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { type RunResult, run } from "./sim/world.ts";
 
-const change = (file: string, from: string, to: string): Change => ({ file: `src/core/${file}`, from, to });
+const change = (file: string, from: string, to: string): Mutation => ({ file: `src/core/${file}`, from, to });
 const FORGETS_LOCK = change(
   "rounds.ts",
   "const isFree = !node.locked || node.locked.hash === hash;",
@@ -55,7 +55,7 @@ describe("simulated consensus keeps its promises under faults and Byzantine vali
 
 describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus core", () => {
   // Each fault has a seed to begin at, because some only show in rare courses of events, which take long to find.
-  it.each<[string, number, Change[]]>([
+  it.each<[string, number, Mutation[]]>([
     ["votes against its lock", 1900, [FORGETS_LOCK]],
     ["signs before its sign state is on disk", 1, [change("signer.ts", "if (!node.signed) return;", "return;")]],
     [

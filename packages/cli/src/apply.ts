@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError } from "@coracle/kube";
 import { definedResource } from "./definitions.ts";
-import { type Deployment, type Item, itemName } from "./deployment.ts";
+import { type DeployedObject, itemName, type SystemDeployment } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import type { Manifest } from "./manifests.ts";
 
@@ -13,13 +13,13 @@ const FIELD_MANAGER = "coracle";
  * Applies all objects. Calls `report` with the name of each before it is sent. Rejects with the server's reason and a
  * list of what was already applied.
  */
-export async function applyAll(deployment: Deployment, report: (name: string) => void): Promise<void> {
+export async function applyAll(deployment: SystemDeployment, report: (name: string) => void): Promise<void> {
   await dryRun(deployment);
   for (const [position, item] of deployment.items.entries()) {
     report(itemName(item));
     await applyWhenServed(deployment, item).catch((cause) => {
       throw new CliError(
-        `${itemName(item)} was refused: ${(cause as Error).message}\n${applied(deployment, position, cause)}`,
+        `${itemName(item)} was refused: ${(cause as Error).message}\n${partialApplyMessage(deployment, position, cause)}`,
         { cause },
       );
     });
@@ -30,7 +30,7 @@ export async function applyAll(deployment: Deployment, report: (name: string) =>
  * Lets the server check every object whose namespace and kind don't depend on the others. So most mistakes are found before anything
  * changes.
  */
-async function dryRun(deployment: Deployment): Promise<void> {
+async function dryRun(deployment: SystemDeployment): Promise<void> {
   const created = new Set(
     deployment.items.filter(({ object }) => object.kind === "Namespace").map(({ object }) => object.metadata.name),
   );
@@ -43,7 +43,7 @@ async function dryRun(deployment: Deployment): Promise<void> {
     });
 }
 
-const isDefinedHere = ({ items }: Deployment, { object }: Item): boolean =>
+const isDefinedHere = ({ items }: SystemDeployment, { object }: DeployedObject): boolean =>
   definedResource(
     items.map((item) => item.object),
     object,
@@ -53,7 +53,7 @@ const isDefinedHere = ({ items }: Deployment, { object }: Item): boolean =>
 const SERVE_WITHIN_MS = 30_000;
 const RETRY_MS = 100;
 
-async function applyWhenServed(deployment: Deployment, item: Item): Promise<void> {
+async function applyWhenServed(deployment: SystemDeployment, item: DeployedObject): Promise<void> {
   const deadline = performance.now() + (isDefinedHere(deployment, item) ? SERVE_WITHIN_MS : 0);
   for (;;) {
     try {
@@ -65,7 +65,11 @@ async function applyWhenServed(deployment: Deployment, item: Item): Promise<void
   }
 }
 
-async function apply({ kube }: Deployment, { object, resource, namespace }: Item, dry: boolean): Promise<void> {
+async function apply(
+  { kube }: SystemDeployment,
+  { object, resource, namespace }: DeployedObject,
+  dry: boolean,
+): Promise<void> {
   // With strict field validation, a misspelt field causes an error that names it. `force` is set because `up` owns the
   // fields that it applies.
   const path = resourcePath(resource, namespace, object.metadata.name);
@@ -99,14 +103,14 @@ export function withLastApplied(object: Manifest): Manifest {
   return { ...object, metadata: { ...metadata, annotations: { ...annotations, [LAST_APPLIED]: `${note}\n` } } };
 }
 
-function resourcePath(resource: Item["resource"], namespace: string, name: string): string {
+function resourcePath(resource: DeployedObject["resource"], namespace: string, name: string): string {
   const { group, version, plural } = resource;
   const root = group ? `/apis/${group}/${version}` : `/api/${version}`;
   return `${root}${namespace && `/namespaces/${namespace}`}/${plural}/${name}`;
 }
 
 /** The manifest is to blame only if the server did not fail itself, for example because its disk is full. */
-function applied(deployment: Deployment, count: number, cause: unknown): string {
+function partialApplyMessage(deployment: SystemDeployment, count: number, cause: unknown): string {
   if (count === 0) return "Nothing was applied.";
   const isRefused = isKubeError(cause) && (cause.status ?? 500) < 500;
   const next = isRefused

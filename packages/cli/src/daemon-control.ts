@@ -104,7 +104,7 @@ async function end(child: ChildProcess, home: Home): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   child.kill("SIGKILL");
   await ended;
-  await endLeft(home);
+  await endLeftoverPods(home);
 }
 
 /** The last lines after the first `start` bytes. Earlier ones are about earlier runs. */
@@ -133,7 +133,7 @@ export async function stopDaemon(home: Home): Promise<boolean> {
       process.kill(running.pid, "SIGTERM");
       asked = running.pid;
     }
-    const left = running ? "in-use" : await endLeft(home);
+    const left = running ? "in-use" : await endLeftoverPods(home);
     if (left !== "in-use") return asked !== undefined || left > 0;
     if (performance.now() > deadline)
       throw new CliError(
@@ -144,5 +144,5 @@ export async function stopDaemon(home: Home): Promise<boolean> {
 }
 
 /** Only loaded when needed, since most commands don't use it. */
-const endLeft = async ({ clusterDir }: Home): Promise<number | "in-use"> =>
+const endLeftoverPods = async ({ clusterDir }: Home): Promise<number | "in-use"> =>
   (await import("@coracle/cluster/left-pods")).endLeftPods(clusterDir);

@@ -14,7 +14,7 @@ import { watchSettings } from "./settings-watch.ts";
 async function run(home: Home, options: StartOptions): Promise<void> {
   // Handle the signals from the beginning until the end. By default, a signal would end this process at once and leave
   // the pods running.
-  const isAsked = askedToEnd();
+  const terminated = terminationSignal();
   const settings = await readClusterConfig(home.configFile);
   const cluster = await startCluster({
     ...settings,
@@ -28,7 +28,7 @@ async function run(home: Home, options: StartOptions): Promise<void> {
     console.error("coracle: unexpected error; the cluster keeps running:", error),
   );
   const listener = new LazyListener();
-  const record = await announce(home, cluster, await listener.open());
+  const record = await publishDaemonRecord(home, cluster, await listener.open());
   const unwatch = watchSettings(home.configFile, settings, cluster, (note) => {
     if (note !== undefined) process.stderr.write(`${home.configFile}: ${note}\n`);
     // If the note can't be written, for example to a full disk, that is no reason to end the cluster.
@@ -36,7 +36,7 @@ async function run(home: Home, options: StartOptions): Promise<void> {
       ({ message }: Error) => process.stderr.write(`${message}\n`),
     );
   });
-  await isAsked;
+  await terminated;
   unwatch();
   // A drill that a page has started undoes its fault, for which it needs the cluster.
   await listener.close();
@@ -45,7 +45,7 @@ async function run(home: Home, options: StartOptions): Promise<void> {
 }
 
 /** Write the kubeconfig first, because commands that find the record may use it immediately. */
-async function announce(home: Home, cluster: Cluster, dashboard: string): Promise<SavedDaemon> {
+async function publishDaemonRecord(home: Home, cluster: Cluster, dashboard: string): Promise<SavedDaemon> {
   await replaceFile(home.kubeconfig, cluster.kubeconfig);
   const record: SavedDaemon = {
     identity: identityOf(process.pid),
@@ -63,7 +63,7 @@ async function announce(home: Home, cluster: Cluster, dashboard: string): Promis
   return record;
 }
 
-const askedToEnd = (): Promise<void> =>
+const terminationSignal = (): Promise<void> =>
   new Promise((resolve) => {
     for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => resolve());
   });

@@ -12,18 +12,18 @@ import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
 import type { System } from "./systems.ts";
 
-export interface Item {
+export interface DeployedObject {
   readonly object: Manifest;
   readonly resource: Resource;
   /** Empty for cluster-scoped resources. */
   readonly namespace: string;
 }
 
-export interface Deployment {
+export interface SystemDeployment {
   readonly system: System;
   readonly kube: KubeClient;
   /** In the order in which they are applied. */
-  readonly items: readonly Item[];
+  readonly items: readonly DeployedObject[];
   /** The namespaces that contain its objects. */
   readonly namespaces: readonly string[];
 }
@@ -36,7 +36,7 @@ export async function planDeployment(
   kube: KubeClient,
   system: System,
   others: readonly Manifest[] = [],
-): Promise<Deployment> {
+): Promise<SystemDeployment> {
   const find = resourceFinder(kube);
   const objects = inApplyOrder([...(await readManifests(system.manifests)), ...others]);
   const items = await Promise.all(
@@ -47,17 +47,17 @@ export async function planDeployment(
   return { system, kube, items, namespaces: [...new Set(items.map(({ namespace }) => namespace))].filter(Boolean) };
 }
 
-function item(object: Manifest, resource: Resource, defaultNamespace: string): Item {
+function item(object: Manifest, resource: Resource, defaultNamespace: string): DeployedObject {
   return { object, resource, namespace: resource.namespaced ? (object.metadata.namespace ?? defaultNamespace) : "" };
 }
 
-export const itemName = ({ object }: Item): string => `${object.kind.toLowerCase()}/${object.metadata.name}`;
+export const itemName = ({ object }: DeployedObject): string => `${object.kind.toLowerCase()}/${object.metadata.name}`;
 
-export const ofKind = (deployment: Deployment, ...kindNames: readonly string[]): Item[] =>
+export const ofKind = (deployment: SystemDeployment, ...kindNames: readonly string[]): DeployedObject[] =>
   deployment.items.filter(({ object }) => kindNames.includes(object.kind));
 
 /** The pods that the deployment names or that its workloads select, sorted by name. */
-export async function podsOf(deployment: Deployment): Promise<Pod[]> {
+export async function podsOf(deployment: SystemDeployment): Promise<Pod[]> {
   const workloads = ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet");
   const lists = await Promise.all(
     workloads.map(({ object, namespace }) =>

@@ -23,7 +23,7 @@ interface CommandRule {
 }
 
 /** How pods are asked. `config` is only called for commands. */
-export interface Line {
+export interface ClusterAccess {
   readonly kube: KubeClient;
   readonly config: () => Promise<OfficialConfig>;
 }
@@ -40,7 +40,7 @@ const firstOf = ({ spec }: Pod): string => spec?.containers[0]?.name ?? "";
 export async function detailsOf(
   rule: DetailsRule | undefined,
   pods: readonly Pod[],
-  { kube, config }: Line,
+  { kube, config }: ClusterAccess,
 ): Promise<ReadonlyMap<string, Details>> {
   if (!rule) return new Map();
   if ("metricsPort" in rule) return metricsOf(rule, Object.values(rule.columns), pods, kube);
@@ -60,7 +60,7 @@ export async function detailsOf(
 }
 
 /** The cells for the details of one pod. */
-export const cellsOf = (rule: DetailsRule, details: Details | undefined): string[] =>
+export const detailCellsOf = (rule: DetailsRule, details: Details | undefined): string[] =>
   Object.values(rule.columns).map((field) => {
     const value = details?.[field];
     return value === undefined ? "" : String(value);

@@ -2,7 +2,7 @@
 
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Deployment, podsOf } from "./deployment.ts";
+import { podsOf, type SystemDeployment } from "./deployment.ts";
 import { podsOfJobs } from "./jobs.ts";
 import { podPending } from "./readiness.ts";
 import { ADDRESS_ADVICE } from "./shared-socket.ts";
@@ -11,7 +11,7 @@ const EVENTS_PER_POD = 5;
 const LOG_LINES = 8;
 const PODS_SHOWN = 3;
 
-export async function diagnose(deployment: Deployment): Promise<string> {
+export async function diagnose(deployment: SystemDeployment): Promise<string> {
   const all = [...(await podsOf(deployment)), ...(await podsOfJobs(deployment))];
   const pods = all.filter((pod) => podPending(pod) !== undefined);
   if (pods.length === 0) return "No pod is unready. Look at: kubectl get events -A --sort-by=.lastTimestamp";
@@ -21,7 +21,7 @@ export async function diagnose(deployment: Deployment): Promise<string> {
   return [...shown, ...more, ...advice].join("\n");
 }
 
-async function diagnosePod(deployment: Deployment, pod: Pod): Promise<string> {
+async function diagnosePod(deployment: SystemDeployment, pod: Pod): Promise<string> {
   const { name = "", namespace = "" } = pod.metadata ?? {};
   const events = await podEvents(deployment, name, namespace);
   const logs = await Promise.all(
@@ -30,7 +30,7 @@ async function diagnosePod(deployment: Deployment, pod: Pod): Promise<string> {
   return [`Pod ${namespace}/${name} (${pod.status?.phase ?? "no phase"})`, ...events, ...logs.flat()].join("\n");
 }
 
-async function podEvents({ kube }: Deployment, name: string, namespace: string): Promise<string[]> {
+async function podEvents({ kube }: SystemDeployment, name: string, namespace: string): Promise<string[]> {
   const { items } = await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${name}` });
   return items.slice(-EVENTS_PER_POD).map((event) => `  event  ${event.type} ${event.reason}: ${event.message}`);
 }
@@ -40,7 +40,7 @@ function startedContainers(pod: Pod): string[] {
   return statuses.filter(({ state, lastState }) => !state?.waiting || lastState?.terminated).map(({ name }) => name);
 }
 
-async function tail({ kube }: Deployment, pod: string, namespace: string, container: string): Promise<string[]> {
+async function tail({ kube }: SystemDeployment, pod: string, namespace: string, container: string): Promise<string[]> {
   try {
     const chunks: Uint8Array[] = [];
     for await (const chunk of await kube.logs(pod, { namespace, container, tailLines: LOG_LINES })) chunks.push(chunk);

@@ -5,7 +5,7 @@ import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill"
 import { isKubeError } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { officialConfig } from "./connect.ts";
-import { type Deployment, type Item, ofKind, podsOf } from "./deployment.ts";
+import { type DeployedObject, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, quoted, sameCluster } from "./hints.ts";
@@ -22,7 +22,7 @@ export interface OpenDrillContext extends DrillContext {
  * with CliError if the system is not up.
  */
 export async function openDrillContext(
-  deployment: Deployment,
+  deployment: SystemDeployment,
   clusterRef: ClusterRef,
   ports: readonly number[],
 ): Promise<OpenDrillContext> {
@@ -53,14 +53,15 @@ export async function openDrillContext(
 
 /** The members' workload as it runs. */
 async function membersOf(
-  deployment: Deployment,
+  deployment: SystemDeployment,
   { context }: ClusterRef,
   port: number | undefined,
 ): Promise<StatefulSet> {
   const { kube, system, items } = deployment;
   const objects = items.map(({ object }) => object);
   const [first] = system.folder === undefined ? ofKind(deployment, "StatefulSet") : [];
-  const { object, resource, namespace } = first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as Item);
+  const { object, resource, namespace } =
+    first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as DeployedObject);
   try {
     return (await kube.get(resource, object.metadata.name, { namespace })) as StatefulSet;
   } catch (error) {
@@ -75,18 +76,18 @@ const roleOf = (leads: boolean | undefined): string =>
   leads === undefined ? "unknown" : leads ? "leader" : "follower";
 
 /** The roles in a user's own service, found as its drill would find them. Pods that are not members have none. */
-export async function serviceRoles(deployment: Deployment, clusterRef: ClusterRef): Promise<Roles> {
+export async function serviceRoles(deployment: SystemDeployment, clusterRef: ClusterRef): Promise<Roles> {
   const { system } = deployment;
   const leader = system.service?.leader;
   const plugin =
     system.drill === undefined && leader ? { ...(await serverOf(system)), leader } : await drillPluginOf(system);
   if (isScenarioPlugin(plugin)) return new Map();
   const { port = 0 } = plugin;
-  const site = await openDrillContext(deployment, clusterRef, [port]);
+  const context = await openDrillContext(deployment, clusterRef, [port]);
   try {
-    const found = await findLeader(site, { ...plugin, port });
+    const found = await findLeader(context, { ...plugin, port });
     return new Map([...found.leads].map(([name, leads]) => [name, roleOf(leads)]));
   } finally {
-    site.close();
+    context.close();
   }
 }

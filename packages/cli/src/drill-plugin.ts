@@ -44,7 +44,7 @@ export async function drillPluginOf(system: System): Promise<Plugin> {
 }
 
 /** What to check if a user's own service does not serve before the first fault. */
-export function startRemedy(system: System): string {
+export function startupAdvice(system: System): string {
   const { drill = "" } = system;
   const own = drill === "http" ? ', "path"' : drill === "redis" ? ', "password"' : "";
   const module = isProtocol(drill)

@@ -20,7 +20,7 @@ export const reportOf = ({ metadata, spec, status }: FaultObject): FaultReport =
 });
 
 /** A name that no fault has: the kind and a number. */
-export async function freeName(kube: KubeClient, kind: string): Promise<string> {
+export async function unusedFaultName(kube: KubeClient, kind: string): Promise<string> {
   const taken = new Set((await kube.list(faults)).items.map(({ metadata }) => metadata?.name));
   let number = 1;
   while (taken.has(`${kind}-${number}`)) number++;

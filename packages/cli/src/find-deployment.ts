@@ -4,13 +4,13 @@
  */
 import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { type Deployment, type Item, ofKind, planDeployment } from "./deployment.ts";
+import { type DeployedObject, ofKind, planDeployment, type SystemDeployment } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import type { Manifest } from "./manifests.ts";
 import type { System } from "./systems.ts";
 
 /** For commands that act on a running system. If it does not run, returns the plan of its manifests. */
-export async function findDeployment(kube: KubeClient, system: System): Promise<Deployment> {
+export async function findDeployment(kube: KubeClient, system: System): Promise<SystemDeployment> {
   const planned = await planDeployment(kube, system);
   const [first] = ofKind(planned, "StatefulSet");
   // A user's own manifests mean what they say.
@@ -18,7 +18,7 @@ export async function findDeployment(kube: KubeClient, system: System): Promise<
   const search = async (namespace: string) =>
     (await statefulSetsIn(kube, namespace)).filter((set) => planned.items.some((item) => isInstanceOf(item, set)));
   const atHome = await search(first.namespace);
-  return asFound(planned, atHome.length > 0 ? atHome : await search("*"));
+  return withFoundStatefulSets(planned, atHome.length > 0 ? atHome : await search("*"));
 }
 
 /** None if the user may not list them. */
@@ -32,18 +32,18 @@ async function statefulSetsIn(kube: KubeClient, namespace: string): Promise<read
 }
 
 const NUMBER = /-\d+$/;
-const familyOf = (name = ""): string => name.replace(NUMBER, "-N");
+const namePatternOf = (name = ""): string => name.replace(NUMBER, "-N");
 const appOf = ({ spec }: StatefulSet): string | undefined => spec?.selector.matchLabels?.app;
 
-const isInstanceOf = ({ object }: Item, set: StatefulSet): boolean =>
+const isInstanceOf = ({ object }: DeployedObject, set: StatefulSet): boolean =>
   object.kind === "StatefulSet" &&
-  familyOf(object.metadata.name) === familyOf(set.metadata?.name) &&
+  namePatternOf(object.metadata.name) === namePatternOf(set.metadata?.name) &&
   appOf(object as StatefulSet) === appOf(set);
 
-function asFound(planned: Deployment, found: readonly StatefulSet[]): Deployment {
+function withFoundStatefulSets(planned: SystemDeployment, found: readonly StatefulSet[]): SystemDeployment {
   const namespace = chooseNamespace(planned, [...new Set(found.map(({ metadata }) => metadata?.namespace ?? ""))]);
   if (namespace === undefined) return planned;
-  const isNumbered = ({ object }: Item) => object.kind === "StatefulSet" && NUMBER.test(object.metadata.name);
+  const isNumbered = ({ object }: DeployedObject) => object.kind === "StatefulSet" && NUMBER.test(object.metadata.name);
   const numbered = found
     .filter(({ metadata }) => metadata?.namespace === namespace && NUMBER.test(metadata.name ?? ""))
     .map((set) => ({
@@ -56,7 +56,7 @@ function asFound(planned: Deployment, found: readonly StatefulSet[]): Deployment
   return { ...planned, items, namespaces: [namespace] };
 }
 
-function chooseNamespace({ kube, system }: Deployment, found: readonly string[]): string | undefined {
+function chooseNamespace({ kube, system }: SystemDeployment, found: readonly string[]): string | undefined {
   if (found.length <= 1) return found[0];
   if (found.includes(kube.namespace)) return kube.namespace;
   throw new CliError(

@@ -15,7 +15,7 @@ import type { System } from "./systems.ts";
  * The exports of the module that `coracle.makes` names. `dir` is kept: once the objects were created in it, the same
  * ones are returned every time.
  */
-interface Maker {
+interface ManifestGenerator {
   makeObjects(dir: string): Promise<readonly Manifest[]>;
   /** Runs after those, and before the manifests are applied. Creates objects that depend on what the cluster has. */
   createDependent?(kube: KubeClient): Promise<void>;
@@ -42,21 +42,23 @@ export async function createMissing(
   report: (name: string) => void,
 ): Promise<void> {
   const find = resourceFinder(kube);
-  for (const object of await madeBy(system, identity)) {
+  for (const object of await generate(system, identity)) {
     report(`${object.kind.toLowerCase()}/${object.metadata.name}`);
     await kube.create(await find(object), object).catch((error) => {
       if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
     });
   }
-  await (await makerOf(system))?.createDependent?.(kube);
+  await (await generatorOf(system))?.createDependent?.(kube);
 }
 
 /** The objects that were already created on this machine. Does not create new ones. */
-export const generatedHere = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
-  existsSync(folderOf(system, identity)) ? madeBy(system, identity) : [];
+export const existingGeneratedObjects = async (
+  system: System,
+  identity: ClusterIdentity,
+): Promise<readonly Manifest[]> => (existsSync(folderOf(system, identity)) ? generate(system, identity) : []);
 
-const makerOf = async ({ makes }: System): Promise<Maker | undefined> =>
-  makes === undefined ? undefined : ((await import(pathToFileURL(makes).href)) as Maker);
+const generatorOf = async ({ makes }: System): Promise<ManifestGenerator | undefined> =>
+  makes === undefined ? undefined : ((await import(pathToFileURL(makes).href)) as ManifestGenerator);
 
-const madeBy = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
-  (await makerOf(system))?.makeObjects(folderOf(system, identity)) ?? [];
+const generate = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
+  (await generatorOf(system))?.makeObjects(folderOf(system, identity)) ?? [];

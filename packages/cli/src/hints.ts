@@ -18,7 +18,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 /** How the user can call `coracle`. Includes `$CORACLE_HOME`, since it may only have been set for a single command. */
 export function coracleCommand({ dir }: Home, env: Variables = process.env, cwd = process.cwd()): string {
-  const command = isOnPath(env) ? "coracle" : (nearby(cwd) ?? quoted(join(workspaceRoot, "coracle")));
+  const command = isOnPath(env) ? "coracle" : (localCommand(cwd) ?? quoted(join(workspaceRoot, "coracle")));
   return env.CORACLE_HOME && dir !== join(homedir(), ".coracle") ? `CORACLE_HOME=${quoted(dir)} ${command}` : command;
 }
 
@@ -46,7 +46,7 @@ function isOurs(link: string): boolean {
  * How to call the command from the current folder, if that is a checkout or belongs to a project that has the package
  * installed.
  */
-function nearby(cwd: string): string | undefined {
+function localCommand(cwd: string): string | undefined {
   if (cwd === workspaceRoot) return "./coracle";
   const [project] = /^.*(?=\/node_modules\/coracle\/)/.exec(workspaceRoot) ?? [];
   return project !== undefined && isWithin(cwd, project) ? "npx coracle" : undefined;

@@ -2,7 +2,7 @@
 import { isKubeError, resources } from "@coracle/kube";
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Deployment, type Item, itemName, ofKind } from "./deployment.ts";
+import { type DeployedObject, itemName, ofKind, type SystemDeployment } from "./deployment.ts";
 
 export interface JobsState {
   /** A Job that is still running. */
@@ -15,7 +15,7 @@ export interface JobsState {
  * Returns a function that looks at the Jobs. It remembers those that have succeeded, since `ttlSecondsAfterFinished` may
  * delete them. If one is gone before its result was seen, `report` is told.
  */
-export function followJobs(deployment: Deployment, report: (text: string) => void): () => Promise<JobsState> {
+export function followJobs(deployment: SystemDeployment, report: (text: string) => void): () => Promise<JobsState> {
   const open = new Set(ofKind(deployment, "Job"));
   return async () => {
     for (const item of open) {
@@ -33,7 +33,7 @@ export function followJobs(deployment: Deployment, report: (text: string) => voi
 const conditionOf = ({ status }: Job, type: string) =>
   status?.conditions?.find((each) => each.type === type && each.status === "True");
 
-const read = ({ kube }: Deployment, { object, resource, namespace }: Item): Promise<Job | undefined> =>
+const read = ({ kube }: SystemDeployment, { object, resource, namespace }: DeployedObject): Promise<Job | undefined> =>
   kube.get(resource, object.metadata.name, { namespace }).then(
     (job) => job as Job,
     (error: unknown) => {
@@ -42,7 +42,7 @@ const read = ({ kube }: Deployment, { object, resource, namespace }: Item): Prom
     },
   );
 
-export async function podsOfJobs(deployment: Deployment): Promise<Pod[]> {
+export async function podsOfJobs(deployment: SystemDeployment): Promise<Pod[]> {
   const lists = ofKind(deployment, "Job").map(({ object, namespace }) =>
     deployment.kube.list(resources.pods, { namespace, labelSelector: `job-name=${object.metadata.name}` }),
   );

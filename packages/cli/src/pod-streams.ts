@@ -133,7 +133,7 @@ export function resultOf(status: V1Status, output: string): ExecResult {
     : { code: NOT_EXECUTED, output: output + (status.message ?? "") };
 }
 
-export interface Forwards {
+export interface PortForwarder {
   /**
    * A loopback address that is forwarded to the pod's port. Each connection is forwarded separately, so it still works
    * if the pod is replaced.
@@ -148,7 +148,7 @@ export async function forwardPorts(
   namespace: string,
   pods: readonly string[],
   port: number,
-): Promise<Forwards> {
+): Promise<PortForwarder> {
   const listeners = new Map<string, Server>();
   const sockets = new Set<Socket>();
   const accept = (pod: string) => (socket: Socket) => {
@@ -184,14 +184,14 @@ function portOf(server: Server | undefined): number {
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-interface Forwarding {
+interface ForwardedConnection {
   readonly namespace: string;
   readonly pod: string;
   readonly port: number;
   readonly socket: Socket;
 }
 
-async function forward(config: OfficialConfig, { namespace, pod, port, socket }: Forwarding): Promise<void> {
+async function forward(config: OfficialConfig, { namespace, pod, port, socket }: ForwardedConnection): Promise<void> {
   const { PortForward } = await import("@kubernetes/client-node/dist/portforward.js");
   socket.on("error", () => socket.destroy());
   try {

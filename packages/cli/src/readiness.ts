@@ -55,7 +55,7 @@ const selectorText = (selector: Readonly<Record<string, string>>): string =>
     .map(([key, value]) => `${key}=${value}`)
     .join(",");
 
-const hopeless = new Set([
+const fatalWaitingReasons = new Set([
   "ErrImagePull",
   "ImagePullBackOff",
   "InvalidImageName",
@@ -65,14 +65,14 @@ const hopeless = new Set([
 const MAX_RESTARTS = 3;
 
 /** Why waiting for this pod is pointless. Undefined if it may still start. */
-export function podHopeless(pod: Pod): string | undefined {
+export function podFatalReason(pod: Pod): string | undefined {
   // A controller would replace it.
   if (pod.status?.phase === "Failed" && !pod.metadata?.ownerReferences?.length)
     return `pod ${pod.metadata?.name} has failed`;
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { name, state, restartCount } of statuses) {
     const { reason = "", message } = state?.waiting ?? {};
-    const isStuck = hopeless.has(reason) || (reason === "CrashLoopBackOff" && restartCount >= MAX_RESTARTS);
+    const isStuck = fatalWaitingReasons.has(reason) || (reason === "CrashLoopBackOff" && restartCount >= MAX_RESTARTS);
     if (isStuck) return `container ${name} of pod ${pod.metadata?.name}: ${reason}${message ? `: ${message}` : ""}`;
   }
   return undefined;
@@ -82,7 +82,7 @@ export function podHopeless(pod: Pod): string | undefined {
 export const containerStates = (pod: Pod): string[] => statesOf(pod, pod.status?.containerStatuses);
 
 /** The same for the containers without a readiness probe. */
-export function unprobed(pod: Pod): string[] {
+export function statesWithoutProbe(pod: Pod): string[] {
   const probed = new Set(pod.spec?.containers.filter((each) => each.readinessProbe).map(({ name }) => name));
   return statesOf(
     pod,

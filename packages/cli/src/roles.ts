@@ -5,7 +5,7 @@
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type OfficialConfig, officialConfig } from "./connect.ts";
-import type { Deployment } from "./deployment.ts";
+import type { SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { execInPod } from "./pod-streams.ts";
 
@@ -31,7 +31,11 @@ export type Roles = ReadonlyMap<string, string>;
 const MAX_ASKED = 3;
 
 /** The roles by pod name. If no pod responds, all have the role `otherwise`. */
-export async function rolesOf(deployment: Deployment, pods: readonly Pod[], clusterRef: ClusterRef): Promise<Roles> {
+export async function rolesOf(
+  deployment: SystemDeployment,
+  pods: readonly Pod[],
+  clusterRef: ClusterRef,
+): Promise<Roles> {
   const rule = deployment.system.role;
   if (!rule || pods.length === 0) return new Map();
   const reported = await reportedRoles(rule, deployment, pods, clusterRef);
@@ -42,12 +46,13 @@ export async function rolesOf(deployment: Deployment, pods: readonly Pod[], clus
 
 async function reportedRoles(
   rule: RoleRule,
-  deployment: Deployment,
+  deployment: SystemDeployment,
   pods: readonly Pod[],
   clusterRef: ClusterRef,
 ): Promise<Roles> {
   if ("label" in rule) return labels(rule.label, pods);
-  if ("command" in rule) return asked(rule.command, pods, () => officialConfig(clusterRef.home, clusterRef.context));
+  if ("command" in rule)
+    return rolesByCommand(rule.command, pods, () => officialConfig(clusterRef.home, clusterRef.context));
   return (await import("./drill-context.ts")).serviceRoles(deployment, clusterRef);
 }
 
@@ -62,7 +67,7 @@ const labels = (label: string, pods: readonly Pod[]): Roles =>
     }),
   );
 
-async function asked(
+async function rolesByCommand(
   command: readonly string[],
   pods: readonly Pod[],
   config: () => Promise<OfficialConfig>,

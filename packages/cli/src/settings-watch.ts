@@ -23,7 +23,7 @@ export function watchSettings(
   note: (text: string | undefined) => void,
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
-  const apply = async () => note(await applied(path, first, cluster));
+  const apply = async () => note(await applySettings(path, first, cluster));
   const unwatch = watchOrPoll(path, () => {
     clearTimeout(timer);
     timer = setTimeout(() => void apply(), SETTLE_MS).unref();
@@ -49,7 +49,7 @@ function watchOrPoll(path: string, changed: () => void): () => void {
   }
 }
 
-async function applied(path: string, first: ClusterOptions, cluster: Pick<Cluster, "mapImages">) {
+async function applySettings(path: string, first: ClusterOptions, cluster: Pick<Cluster, "mapImages">) {
   try {
     const { images = {}, ...rest } = await readClusterConfig(path);
     cluster.mapImages(images);

@@ -3,12 +3,15 @@ import { readShards, type ShardsReport, shardOfPod } from "@coracle/drill/shards
 import { isKubeError, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
-import { type Deployment, ofKind } from "./deployment.ts";
+import { ofKind, type SystemDeployment } from "./deployment.ts";
 import { table } from "./format-table.ts";
 import type { Manifest } from "./manifests.ts";
 
 /** Undefined if there are no shards, and nothing is wrong with the settings for them. */
-export async function shardsOf({ kube, system }: Deployment, pods: readonly Pod[]): Promise<ShardsReport | undefined> {
+export async function shardsOf(
+  { kube, system }: SystemDeployment,
+  pods: readonly Pod[],
+): Promise<ShardsReport | undefined> {
   const report = system.shards && (await readShards(kube, system.shards, pods));
   if (!report || (report.layout === null && report.problems.length === 0)) return undefined;
   return { ...report, problems: [...report.problems, ...crowdedShards(pods)] };
@@ -52,7 +55,7 @@ export function shardsState({ layout, isBalanced, slotsLeft, slotsUnavailable, s
  * Sets the replicas in the manifests to what the shards need. Otherwise applying them again would scale shards away.
  * The Lease tells the number, because it is still there after `coracle down`.
  */
-export async function withShards(deployment: Deployment): Promise<Deployment> {
+export async function withShards(deployment: SystemDeployment): Promise<SystemDeployment> {
   const { kube, system, items } = deployment;
   const [set] = ofKind(deployment, "StatefulSet");
   if (!system.shards || !set) return deployment;

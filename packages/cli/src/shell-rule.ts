@@ -30,13 +30,13 @@ export interface InPod {
 }
 
 /** Whether the rule applies to these arguments and variables. */
-export const isWanted = (
+export const ruleApplies = (
   { unless, ...rule }: ShellRule,
   words: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): boolean =>
   words.length > 0 &&
-  !words.some((word) => helpful.has(word) || unless.includes(word.replace(/=.*/s, ""))) &&
+  !words.some((word) => helpArguments.has(word) || unless.includes(word.replace(/=.*/s, ""))) &&
   !("variables" in rule && Object.keys(rule.variables).some((name) => env[name] !== undefined));
 
-const helpful = new Set(["--help", "-h", "--version", "-V", "help"]);
+const helpArguments = new Set(["--help", "-h", "--version", "-V", "help"]);

@@ -9,8 +9,8 @@ import { isKubeError, isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { OfficialConfig } from "./connect.ts";
-import { type Deployment, type Item, ofKind, podsOf } from "./deployment.ts";
-import { cellsOf, type Details, type DetailsRule, detailsOf } from "./details.ts";
+import { type DeployedObject, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
 import { openAddress } from "./listeners.ts";
@@ -18,7 +18,7 @@ import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { missingParts } from "./wait.ts";
 
-export interface PodLine {
+export interface PodSummary {
   readonly name: string;
   readonly namespace: string;
   readonly ready: boolean;
@@ -37,7 +37,7 @@ export interface PodLine {
   readonly details?: Details;
 }
 
-export interface AddressLine {
+export interface ServiceAddress {
   readonly service: string;
   readonly host: string;
   readonly port: number;
@@ -49,8 +49,8 @@ export interface Summary {
   readonly system: string;
   readonly namespaces: readonly string[];
   readonly ready: number;
-  readonly pods: readonly PodLine[];
-  readonly addresses: readonly AddressLine[];
+  readonly pods: readonly PodSummary[];
+  readonly addresses: readonly ServiceAddress[];
   readonly tryNext: readonly string[];
   /** Which details of the pods are shown as columns. */
   readonly details?: DetailsRule;
@@ -64,7 +64,7 @@ export interface Summary {
 
 /** `config` is only called for systems whose pods must be asked. */
 export async function summarize(
-  deployment: Deployment,
+  deployment: SystemDeployment,
   clusterRef: ClusterRef,
   config: () => Promise<OfficialConfig>,
 ): Promise<Summary> {
@@ -73,11 +73,14 @@ export async function summarize(
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config });
   const shards = await shardsOf(deployment, found);
-  const pods = found.map((pod) => ({ ...podLine(roles, details, pod), ...(shards && { shard: shardOfPod(pod) }) }));
+  const pods = found.map((pod) => ({
+    ...summarizePod(roles, details, pod),
+    ...(shards && { shard: shardOfPod(pod) }),
+  }));
   const isServing = pods.some(({ ready }) => ready);
   const addresses = await serviceAddresses(deployment, isServing && clusterRef.context === undefined);
   const { tryNext, tryElsewhere, role, switchover } = deployment.system;
-  const bridge = worstBridge(pods);
+  const bridge = worstBridgeHealth(pods);
   // The hints for a prepared shell require the embedded cluster. If they contain an address, the cluster must also have
   // been able to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
@@ -88,7 +91,7 @@ export async function summarize(
     ready: pods.filter(({ ready }) => ready).length,
     pods,
     addresses,
-    tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, place: clusterRef }))),
+    tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, clusterRef }))),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
     ...(role &&
@@ -101,7 +104,7 @@ export async function summarize(
 }
 
 /** Each pod has its own view of the bridge. Good news from one must not hide bad news from another. */
-export function worstBridge(pods: readonly Pick<PodLine, "details">[]): BridgeHealth | undefined {
+export function worstBridgeHealth(pods: readonly Pick<PodSummary, "details">[]): BridgeHealth | undefined {
   const views = pods.flatMap(({ details }) => (details?.bridge as BridgeHealth | undefined) ?? []);
   const [busiest] = views.toSorted((a, b) => b.waiting - a.waiting);
   const shortfalls = views.flatMap(({ shortfall }) => (shortfall === undefined ? [] : BigInt(shortfall)));
@@ -114,7 +117,7 @@ export function worstBridge(pods: readonly Pick<PodLine, "details">[]): BridgeHe
   );
 }
 
-export function podLine(roles: Roles, details: ReadonlyMap<string, Details>, pod: Pod): PodLine {
+export function summarizePod(roles: Roles, details: ReadonlyMap<string, Details>, pod: Pod): PodSummary {
   const own = details.get(pod.metadata?.name ?? "");
   return {
     name: pod.metadata?.name ?? "",
@@ -141,15 +144,15 @@ function firstOpenPort({ spec, status }: Pod): string {
  * listen there. With `onThisMachine`, addresses that the cluster could not open are omitted, and a system with neither
  * load balancer nor Ingress shows the cluster addresses of its Services, which this machine reaches too.
  */
-async function serviceAddresses(deployment: Deployment, onThisMachine: boolean): Promise<AddressLine[]> {
+async function serviceAddresses(deployment: SystemDeployment, onThisMachine: boolean): Promise<ServiceAddress[]> {
   const all = ofKind(deployment, "Service");
   const balancers = all.filter(({ object }) => (object as Service).spec?.type === "LoadBalancer");
   const isInternal = onThisMachine && balancers.length + ofKind(deployment, "Ingress").length === 0;
   // A Service that also leads to unready pods is meant for peers.
   const forClients = all.filter(({ object }) => !(object as Service).spec?.publishNotReadyAddresses);
-  const services = await thoseThatExist<Service>(deployment, isInternal ? forClients : balancers);
+  const services = await getExisting<Service>(deployment, isInternal ? forClients : balancers);
   const lines = [...(await ingressAddresses(deployment)), ...services.flatMap(addressesOf)];
-  const open = lines.map(async (line): Promise<AddressLine[]> => {
+  const open = lines.map(async (line): Promise<ServiceAddress[]> => {
     const isName = isTranslated(line.host);
     const actual = onThisMachine || isName ? await openAddress(line.host, line.port) : line;
     return actual ? [{ ...line, ...actual, ...(isName && { servicePort: line.port }) }] : [];
@@ -158,8 +161,8 @@ async function serviceAddresses(deployment: Deployment, onThisMachine: boolean):
 }
 
 /** Ingresses are listed first, because people open them in a browser. */
-async function ingressAddresses(deployment: Deployment): Promise<AddressLine[]> {
-  const found = await thoseThatExist<Ingress>(deployment, ofKind(deployment, "Ingress"));
+async function ingressAddresses(deployment: SystemDeployment): Promise<ServiceAddress[]> {
+  const found = await getExisting<Ingress>(deployment, ofKind(deployment, "Ingress"));
   return found.flatMap(({ metadata, status }) => {
     const [address] = status?.loadBalancer?.ingress ?? [];
     const host = address?.ip ?? address?.hostname;
@@ -168,7 +171,7 @@ async function ingressAddresses(deployment: Deployment): Promise<AddressLine[]> 
 }
 
 /** Operators delete objects of the manifests, such as the Service of a validator that has left. */
-async function thoseThatExist<T>({ kube }: Deployment, items: readonly Item[]): Promise<T[]> {
+async function getExisting<T>({ kube }: SystemDeployment, items: readonly DeployedObject[]): Promise<T[]> {
   const found = items.map(({ object, resource, namespace }) =>
     kube.get(resource, object.metadata.name, { namespace }).then(
       (current) => [current as T],
@@ -178,21 +181,21 @@ async function thoseThatExist<T>({ kube }: Deployment, items: readonly Item[]): 
   return (await Promise.all(found)).flat();
 }
 
-function addressesOf(service: Service): AddressLine[] {
+function addressesOf(service: Service): ServiceAddress[] {
   const [ingress] = service.status?.loadBalancer?.ingress ?? [];
   const host = service.spec?.type === "LoadBalancer" ? (ingress?.ip ?? ingress?.hostname) : service.spec?.clusterIP;
   if (!host || host === "None") return [];
   return (service.spec?.ports ?? []).map(({ port }) => ({ service: service.metadata?.name ?? "", host, port }));
 }
 
-interface Known {
-  readonly deployment: Deployment;
-  readonly pods: readonly PodLine[];
-  readonly addresses: readonly AddressLine[];
-  readonly place: ClusterRef;
+interface SummaryInputs {
+  readonly deployment: SystemDeployment;
+  readonly pods: readonly PodSummary[];
+  readonly addresses: readonly ServiceAddress[];
+  readonly clusterRef: ClusterRef;
 }
 
-function fillIn(line: string, { deployment, pods, addresses, place: clusterRef }: Known): string {
+function fillIn(line: string, { deployment, pods, addresses, clusterRef }: SummaryInputs): string {
   const { role } = deployment.system;
   const values: Record<string, string> = {
     coracle: coracleCommand(clusterRef.home),
@@ -222,7 +225,7 @@ export function summaryText(summary: Summary): string {
     pod.phase,
     ...(withShard ? [String(pod.shard ?? "")] : []),
     ...(withRole ? [pod.role] : []),
-    ...(details ? cellsOf(details, pod.details) : []),
+    ...(details ? detailCellsOf(details, pod.details) : []),
     String(pod.restarts),
     pod.reachedAt ?? pod.address,
     pod.node,
@@ -242,8 +245,8 @@ export function summaryText(summary: Summary): string {
 }
 
 /** One line for each Service, with its address, ports and name, and its own ports if they are reached at others. */
-function connectLines(addresses: readonly AddressLine[]): string[] {
-  const found = new Map<string, [AddressLine, ...AddressLine[]]>();
+function connectLines(addresses: readonly ServiceAddress[]): string[] {
+  const found = new Map<string, [ServiceAddress, ...ServiceAddress[]]>();
   for (const line of addresses) {
     const key = `${line.service} ${line.host}`;
     found.set(key, [...(found.get(key) ?? []), line]);

@@ -4,23 +4,23 @@ import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
-import { type Deployment, type Item, ofKind, podsOf } from "./deployment.ts";
+import { type DeployedObject, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { diagnose } from "./diagnose.ts";
 import { CliError } from "./errors.ts";
 import { followJobs, podsOfJobs } from "./jobs.ts";
 import {
   containerStates,
   optionalNote,
-  podHopeless,
+  podFatalReason,
   podPending,
   servicePending,
-  unprobed,
+  statesWithoutProbe,
   workloadPending,
 } from "./readiness.ts";
 import { sharedSocket, socketTable } from "./shared-socket.ts";
 
 /** The pauses between checks. They get longer, since each check asks for every workload. */
-const pauses = { firstMs: 100, growth: 1.15, longestMs: 500 };
+const pollBackoff = { firstMs: 100, growth: 1.15, longestMs: 500 };
 /**
  * How long a container without a readiness probe must run until it counts as ready. Kubernetes considers it ready as
  * soon as it starts, even if it ends immediately afterwards. In a user's own manifests this holds for all containers: on
@@ -43,7 +43,7 @@ export interface WaitOptions {
  * Rejects with CliError if the time is over or a pod can't start. The message contains the pods' events and last log
  * lines.
  */
-export async function waitUntilServing(deployment: Deployment, options: WaitOptions): Promise<void> {
+export async function waitUntilServing(deployment: SystemDeployment, options: WaitOptions): Promise<void> {
   const { timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
   const required = deployment.items.filter(({ object }) => optionalNote(object) === undefined);
@@ -55,7 +55,7 @@ export async function waitUntilServing(deployment: Deployment, options: WaitOpti
 }
 
 /** Only the objects that the system does not strictly need. */
-const optionalPart = (deployment: Deployment): Deployment => ({
+const optionalPart = (deployment: SystemDeployment): SystemDeployment => ({
   ...deployment,
   items: deployment.items.filter(({ object }) => optionalNote(object) !== undefined),
 });
@@ -64,7 +64,7 @@ const optionalPart = (deployment: Deployment): Deployment => ({
  * Returns when everything is ready. If waiting is pointless or the time is over, calls `giveUp` with the reason first.
  */
 async function waitFor(
-  deployment: Deployment,
+  deployment: SystemDeployment,
   deadline: number,
   { report, isEmbedded }: WaitOptions,
   giveUp: (reason: string) => Promise<void>,
@@ -73,8 +73,8 @@ async function waitFor(
   let settling = { containers: "", since: 0 };
   const jobsNow = followJobs(deployment, report);
   const isUsersOwn = deployment.system.bin === undefined;
-  const mustSettle = isUsersOwn ? containerStates : unprobed;
-  for (let pauseMs = pauses.firstMs; ; pauseMs = Math.min(pauseMs * pauses.growth, pauses.longestMs)) {
+  const mustSettle = isUsersOwn ? containerStates : statesWithoutProbe;
+  for (let pauseMs = pollBackoff.firstMs; ; pauseMs = Math.min(pauseMs * pollBackoff.growth, pollBackoff.longestMs)) {
     const jobs = await jobsNow();
     if (jobs.failure) return giveUp(jobs.failure);
     const unready = (await firstPending(deployment)) ?? jobs.pending;
@@ -89,7 +89,7 @@ async function waitFor(
     if (pending !== last) report(pending);
     last = pending;
     const reason =
-      stuck([...pods, ...(await podsOfJobs(deployment))]) ??
+      firstFatalReason([...pods, ...(await podsOfJobs(deployment))]) ??
       (performance.now() > deadline ? `still waiting for ${pending}` : undefined);
     if (reason) return giveUp(reason);
     await delay(pauseMs);
@@ -97,24 +97,24 @@ async function waitFor(
 }
 
 /** The optional parts that are missing now, each with the consequence from its manifest. */
-export async function missingParts(deployment: Deployment): Promise<string[]> {
+export async function missingParts(deployment: SystemDeployment): Promise<string[]> {
   const optional = optionalPart(deployment);
   const lines = ofKind(optional, "StatefulSet", "Deployment", "DaemonSet").map(async (item) => {
     const one = { ...optional, items: [item] };
     const pending = await firstPending(one);
     if (pending === undefined) return [];
-    return [`${stuck(await podsOf(one)) ?? `waiting for ${pending}`}; ${optionalNote(item.object)}`];
+    return [`${firstFatalReason(await podsOf(one)) ?? `waiting for ${pending}`}; ${optionalNote(item.object)}`];
   });
   return (await Promise.all(lines)).flat();
 }
 
-async function firstPending(deployment: Deployment): Promise<string | undefined> {
+async function firstPending(deployment: SystemDeployment): Promise<string | undefined> {
   for (const item of ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet")) {
-    const pending = workloadPending(await current<StatefulSet>(deployment, item));
+    const pending = workloadPending(await getCurrent<StatefulSet>(deployment, item));
     if (pending) return pending;
   }
   for (const item of ofKind(deployment, "Pod")) {
-    const pending = podPending(await current<Pod>(deployment, item));
+    const pending = podPending(await getCurrent<Pod>(deployment, item));
     if (pending) return pending;
   }
   for (const item of ofKind(deployment, "Service")) {
@@ -124,7 +124,7 @@ async function firstPending(deployment: Deployment): Promise<string | undefined>
   return undefined;
 }
 
-async function servicePendingNow(deployment: Deployment, item: Item): Promise<string | undefined> {
+async function servicePendingNow(deployment: SystemDeployment, item: DeployedObject): Promise<string | undefined> {
   const { items } = await deployment.kube.list(resources.endpointSlices, {
     namespace: item.namespace,
     labelSelector: `kubernetes.io/service-name=${item.object.metadata.name}`,
@@ -132,13 +132,13 @@ async function servicePendingNow(deployment: Deployment, item: Item): Promise<st
   return servicePending(item.object as Service, items);
 }
 
-const current = <T>({ kube }: Deployment, { object, resource, namespace }: Item): Promise<T> =>
+const getCurrent = <T>({ kube }: SystemDeployment, { object, resource, namespace }: DeployedObject): Promise<T> =>
   kube.get(resource, object.metadata.name, { namespace }) as Promise<T>;
 
 /** The reason why one of the pods can't start, if there is one. */
-function stuck(pods: readonly Pod[]): string | undefined {
+function firstFatalReason(pods: readonly Pod[]): string | undefined {
   for (const pod of pods) {
-    const reason = podHopeless(pod);
+    const reason = podFatalReason(pod);
     if (reason) return reason;
   }
   return undefined;

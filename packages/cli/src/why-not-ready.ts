@@ -3,7 +3,7 @@ import { isPodReady } from "@coracle/kube";
 import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
 
 /** Every container waits for these at first. */
-const ordinary = new Set(["ContainerCreating", "PodInitializing"]);
+const normalWaitingReasons = new Set(["ContainerCreating", "PodInitializing"]);
 
 /** Undefined if the pod is ready. */
 export function whyNotReady(pod: Pod): string | undefined {
@@ -20,7 +20,7 @@ export function whyNotReady(pod: Pod): string | undefined {
 
 function problemOf({ state }: ContainerStatus): string | undefined {
   const { waiting, terminated } = state ?? {};
-  if (waiting?.reason && !ordinary.has(waiting.reason))
+  if (waiting?.reason && !normalWaitingReasons.has(waiting.reason))
     return `waits: ${waiting.reason}${waiting.message ? `, ${waiting.message}` : ""}`;
   if (terminated && terminated.exitCode !== 0)
     return `ended with ${terminated.exitCode} (${terminated.reason ?? "Error"})`;

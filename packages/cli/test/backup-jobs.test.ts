@@ -1,4 +1,4 @@
-import type { BackupSite } from "@coracle/drill";
+import type { BackupContext } from "@coracle/drill";
 import { expect, it } from "vitest";
 import { jobBackups } from "../src/commands/backup-jobs.ts";
 import type { System } from "../src/systems.ts";
@@ -13,7 +13,7 @@ it.each([
     create: (_: unknown, job: unknown) => Promise.reject(job),
   };
   const { save } = jobBackups({ name: "kvstore", restore: { cronJob: "c", args: [] } } as unknown as System, options);
-  await expect(save({ kube } as unknown as BackupSite)).rejects.toMatchObject({
+  await expect(save({ kube } as unknown as BackupContext)).rejects.toMatchObject({
     spec: { template: { spec: { containers: [{ args }] } } },
   });
 });

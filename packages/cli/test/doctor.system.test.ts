@@ -3,18 +3,22 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { judge } from "../src/commands/doctor.ts";
-import type { Item } from "../src/deployment.ts";
+import { applyRules } from "../src/commands/doctor.ts";
+import type { DeployedObject } from "../src/deployment.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import { quantity } from "../src/doctor/quantity.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
-import { roomFor } from "../src/doctor/workload-rules.ts";
+import { fitsResources } from "../src/doctor/workload-rules.ts";
 import { readManifests } from "../src/manifests.ts";
 import { findSystem, systemNames } from "../src/systems.ts";
 
-const item = (kind: string, spec: object): Item =>
-  ({ object: { kind, metadata: { name: "db" }, spec }, resource: { plural: "x" }, namespace: "db" }) as unknown as Item;
+const item = (kind: string, spec: object): DeployedObject =>
+  ({
+    object: { kind, metadata: { name: "db" }, spec },
+    resource: { plural: "x" },
+    namespace: "db",
+  }) as unknown as DeployedObject;
 const requests = { cpu: "500m", memory: "1Gi" };
 const system: SystemFacts = {
   name: "db",
@@ -60,9 +64,11 @@ const good: ClusterFacts = {
 };
 
 it("doctor reports nothing for a healthy cluster, nor for what it may not read", () => {
-  expect(judge(clusterRules, good)).toEqual([]);
+  expect(applyRules(clusterRules, good)).toEqual([]);
   const unread = { storageClasses: undefined, nodes: undefined, controllers: undefined, hasLoadBalancer: undefined };
-  expect(judge(clusterRules, { ...good, ...unread, ingressClasses: undefined, dnsEndpoints: undefined })).toEqual([]);
+  expect(applyRules(clusterRules, { ...good, ...unread, ingressClasses: undefined, dnsEndpoints: undefined })).toEqual(
+    [],
+  );
 });
 
 const running = (image: string, imagePullPolicy?: string) => {
@@ -75,15 +81,15 @@ it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/
   (image) => {
     const systems = running(image);
     const warning = { level: "warning", means: expect.stringContaining("Docker Hub") };
-    expect(judge(clusterRules, { ...good, systems })).toMatchObject([
+    expect(applyRules(clusterRules, { ...good, systems })).toMatchObject([
       { ...warning, level: "fault", what: `node n does not list the image ${image.replace("docker.io/", "")}` },
     ]);
     const [hasIt, listsNotAll] = [[image], Array.from({ length: 50 }, String)].map((images) => ({ ...node, images }));
-    expect(judge(clusterRules, { ...good, systems, nodes: [node, hasIt] })).toMatchObject([warning]);
-    expect(judge(clusterRules, { ...good, systems, nodes: [listsNotAll] })).toMatchObject([warning]);
-    expect(judge(clusterRules, { ...good, systems, nodes: undefined })).toMatchObject([warning]);
-    expect(judge(clusterRules, { ...good, systems, isEmbedded: true })).toEqual([]);
-    expect(judge(clusterRules, { ...good, systems: running(image, "Never") })).toMatchObject([
+    expect(applyRules(clusterRules, { ...good, systems, nodes: [node, hasIt] })).toMatchObject([warning]);
+    expect(applyRules(clusterRules, { ...good, systems, nodes: [listsNotAll] })).toMatchObject([warning]);
+    expect(applyRules(clusterRules, { ...good, systems, nodes: undefined })).toMatchObject([warning]);
+    expect(applyRules(clusterRules, { ...good, systems, isEmbedded: true })).toEqual([]);
+    expect(applyRules(clusterRules, { ...good, systems: running(image, "Never") })).toMatchObject([
       { level: "fault", means: expect.stringContaining("imagePullPolicy is Never") },
     ]);
   },
@@ -91,7 +97,7 @@ it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/
 
 it.each(["whitewater:1", "coracle/kvstore:0.1.0", "registry.example/coracle/mezo:0.1.0", "redis:7-alpine"])(
   "doctor accepts the image %s, which the nodes have or which comes from its owner",
-  (image) => expect(judge(clusterRules, { ...good, systems: running(image) })).toEqual([]),
+  (image) => expect(applyRules(clusterRules, { ...good, systems: running(image) })).toEqual([]),
 );
 
 const refused = (message: string) => [
@@ -137,7 +143,7 @@ it.each<[string, Partial<ClusterFacts>, RegExp, RegExp]>([
     /events/,
   ],
 ])("doctor reports a %s for a cluster with %j", (level, change, what, fix) => {
-  expect(judge(clusterRules, { ...good, ...change })).toEqual([
+  expect(applyRules(clusterRules, { ...good, ...change })).toEqual([
     { level, what: expect.stringMatching(what), means: expect.any(String), fix: expect.stringMatching(fix) },
   ]);
 });
@@ -168,8 +174,8 @@ it.each<[Partial<MachineFacts>, RegExp]>([
   [{ hasNamespaces: false }, /namespaces/],
   [{ takenPorts: [5555] }, /127\.0\.0\.1:5555/],
 ])("doctor reports one finding for a machine with %j", (change, what) => {
-  expect(judge(machineRules, machine)).toEqual([]);
-  expect(judge(machineRules, { ...machine, ...change })).toMatchObject([{ what: expect.stringMatching(what) }]);
+  expect(applyRules(machineRules, machine)).toEqual([]);
+  expect(applyRules(machineRules, { ...machine, ...change })).toMatchObject([{ what: expect.stringMatching(what) }]);
 });
 
 it.each([
@@ -183,7 +189,7 @@ it.each([
 
 it.each(await systemNames())("the guide gives the CPU and memory that %s requests", async (name) => {
   const objects = await readManifests((await findSystem(name)).manifests);
-  const { cpu, memoryBytes } = roomFor({ items: objects.map((object) => ({ object }) as Item) });
+  const { cpu, memoryBytes } = fitsResources({ items: objects.map((object) => ({ object }) as DeployedObject) });
   const guide = readFileSync(join(root, "docs/guides/real-cluster.md"), "utf8");
   const [, cores, gib] = new RegExp(`^\\| ${name} \\| \\d+ \\| (\\S+) \\| (\\S+) GiB`, "m").exec(guide) ?? [];
   expect(Number(cores)).toBeCloseTo(cpu / 1000, 1);

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { drillPluginOf, startRemedy } from "../src/drill-plugin.ts";
+import { drillPluginOf, startupAdvice } from "../src/drill-plugin.ts";
 import { findSystem, type System } from "../src/systems.ts";
 
 const workload = (kind: string, name: string, ...ports: number[]) => {
@@ -63,5 +63,5 @@ it.each([
   ["redis", /"password" in notes.package.json/],
   ["/notes/drill.mjs", /"port" in notes.package.json. Check .notes.drill.mjs/],
 ])("names what to check if a service drilled by %s does not serve", (drill, remedy) => {
-  expect(startRemedy({ name: "notes", drill } as System)).toMatch(remedy);
+  expect(startupAdvice({ name: "notes", drill } as System)).toMatch(remedy);
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { aligned, coracleCommand, kubectlCommand } from "../src/hints.ts";
 import { coracleHome, workspaceRoot } from "../src/home.ts";
 import { listens } from "../src/listeners.ts";
-import { isWanted } from "../src/shell-rule.ts";
+import { ruleApplies } from "../src/shell-rule.ts";
 
 const own = coracleHome({});
 const other = coracleHome({ CORACLE_HOME: "/my data/c" });
@@ -76,6 +76,6 @@ describe("a system's command after coracle env", () => {
     ["--help", {}, false],
     ["", {}, false],
   ])("%s with %o looks for the system: %s", (line, env, expected) =>
-    expect(isWanted(rule, line.split(" ").filter(Boolean), env)).toBe(expected),
+    expect(ruleApplies(rule, line.split(" ").filter(Boolean), env)).toBe(expected),
   );
 });

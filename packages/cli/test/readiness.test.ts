@@ -2,7 +2,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { describe, expect, it } from "vitest";
-import { optionalNote, podHopeless, servicePending, unprobed, workloadPending } from "../src/readiness.ts";
+import { optionalNote, podFatalReason, servicePending, statesWithoutProbe, workloadPending } from "../src/readiness.ts";
 
 const set = (status: object, replicas = 3): StatefulSet =>
   ({ kind: "StatefulSet", metadata: { name: "db", generation: 2 }, spec: { replicas }, status }) as StatefulSet;
@@ -60,10 +60,10 @@ describe("podHopeless", () => {
     }) as Pod;
 
   it("gives up at once on an image that can't be pulled, and on a crash loop after three restarts", () => {
-    expect(podHopeless(pod("ErrImagePull"))).toBe("container c of pod p: ErrImagePull: why");
-    expect(podHopeless(pod("CrashLoopBackOff", 1))).toBeUndefined();
-    expect(podHopeless(pod("CrashLoopBackOff", 3))).toContain("CrashLoopBackOff");
-    expect(podHopeless(pod("ContainerCreating"))).toBeUndefined();
+    expect(podFatalReason(pod("ErrImagePull"))).toBe("container c of pod p: ErrImagePull: why");
+    expect(podFatalReason(pod("CrashLoopBackOff", 1))).toBeUndefined();
+    expect(podFatalReason(pod("CrashLoopBackOff", 3))).toContain("CrashLoopBackOff");
+    expect(podFatalReason(pod("ContainerCreating"))).toBeUndefined();
   });
 });
 
@@ -78,8 +78,8 @@ describe("unprobed", () => {
     }) as unknown as Pod;
 
   it("lists containers without a readiness probe, under a key that changes with each start and exit", () => {
-    expect(unprobed(pod("running"))).toEqual(["u/main/0/running"]);
-    expect(unprobed(pod("terminated"))).toEqual(["u/main/0/terminated"]);
-    expect(unprobed(pod("running", 1))).toEqual(["u/main/1/running"]);
+    expect(statesWithoutProbe(pod("running"))).toEqual(["u/main/0/running"]);
+    expect(statesWithoutProbe(pod("terminated"))).toEqual(["u/main/0/terminated"]);
+    expect(statesWithoutProbe(pod("running", 1))).toEqual(["u/main/1/running"]);
   });
 });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { coracleHome } from "../src/home.ts";
-import { nameContext } from "../src/stand-in/context.ts";
+import { addContextName } from "../src/stand-in/context.ts";
 import { standInFolder } from "../src/stand-in/folders.ts";
 import { runStandIn } from "../src/stand-in/run.ts";
 import { standIns } from "../src/stand-in/stand-ins.ts";
@@ -47,7 +47,7 @@ it("minikube delete removes the cluster only if it has no other context name", a
   const state = join(dir, "cluster");
   mkdirSync(state);
   expect(await run("minikube delete")).toMatch(/nothing was deleted/);
-  await nameContext(coracleHome({ CORACLE_HOME: dir }), "minikube", true);
+  await addContextName(coracleHome({ CORACLE_HOME: dir }), "minikube", true);
   // kubectl writes YAML when it changes its current context.
   writeFileSync(join(dir, "contexts"), stringify(JSON.parse(readFileSync(join(dir, "contexts"), "utf8"))));
   await run("minikube update-context -p other");

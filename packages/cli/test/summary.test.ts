@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { summaryText, worstBridge } from "../src/summary.ts";
+import { summaryText, worstBridgeHealth } from "../src/summary.ts";
 
 const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
 
@@ -26,9 +26,9 @@ it("the status summary shows the worst bridge health that any pod reports", () =
     { waiting: 2, problems: ["the sidecar can't pay"] },
     { waiting: 1, shortfall: "500000000000000000", problems: ["the sidecar can't pay"] },
   ];
-  const bridge = worstBridge([{}, ...views.map((view) => ({ details: { bridge: view } }))]);
+  const bridge = worstBridgeHealth([{}, ...views.map((view) => ({ details: { bridge: view } }))]);
   expect(summaryText({ ...EMPTY, bridge })).toContain(
     "Bridge\n  2 transfers wait\n  it lacks 0.5 BTC\n  the sidecar can't pay",
   );
-  expect(worstBridge([{ details: { height: 1 } }])).toBeUndefined();
+  expect(worstBridgeHealth([{ details: { height: 1 } }])).toBeUndefined();
 });

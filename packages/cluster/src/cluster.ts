@@ -26,7 +26,7 @@ import { startDns } from "./network/dns/server.ts";
 import { startIngress } from "./network/ingress/ingress.ts";
 import { startNetworkPolicies } from "./network/policy/network-policies.ts";
 import { isSingleAddress } from "./network/ports/detect.ts";
-import { keepPortMap } from "./network/ports/keeper.ts";
+import { maintainPortMap } from "./network/ports/maintain.ts";
 import { preloadEnvironment } from "./network/preload/environment.ts";
 import { startServiceProxy } from "./network/proxy/service-proxy.ts";
 import { type ClusterOptions, checkImages, type ResolvedOptions, resolveOptions } from "./options.ts";
@@ -99,7 +99,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
 }
 
 /** What all parts of a cluster use. */
-interface Base {
+interface ClusterCore {
   /** The folder of the cluster. */
   readonly dir: string;
   readonly clock: Clock;
@@ -109,7 +109,7 @@ interface Base {
   readonly recordEvent: EventRecorder;
 }
 
-async function openBase({ dir: wantedDir, net, isolation }: ResolvedOptions, undo: UndoStack): Promise<Base> {
+async function openCore({ dir: wantedDir, net, isolation }: ResolvedOptions, undo: UndoStack): Promise<ClusterCore> {
   const clock = systemClock;
   // The reaper is dismissed last, so that it also finishes a stop that is interrupted.
   let dismissReaper: (() => Promise<void>) | undefined;
@@ -127,20 +127,20 @@ async function openBase({ dir: wantedDir, net, isolation }: ResolvedOptions, und
   const schemas = schemasOfModels(openModels());
   const registry = await openRegistry({ ...(dir.isKept && { dir: join(dir.path, "state") }), plan, clock, schemas });
   undo.push(() => registry.close());
-  if (ports) undo.push(await keepPortMap(ports, plan, registry));
+  if (ports) undo.push(await maintainPortMap(ports, plan, registry));
   return { dir: dir.path, clock, plan, pki, registry, recordEvent: createEventRecorder({ registry, clock }) };
 }
 
 async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Cluster> {
-  const base = await openBase(options, undo);
-  const { dir, clock, plan, pki, registry } = base;
+  const core = await openCore(options, undo);
+  const { dir, clock, plan, pki, registry } = core;
   const tokens = openTokens({ pki, registry, clock });
   const injection = openFaultInjection({ registry, clock, plan, dir: join(dir, "live/faults") });
   const images = { system: workspacePrograms(options.workspace), extra: options.images };
   const apiServer = { host: plan.apiServer, port: API_PORT };
   const apiForPods = { ...apiServer };
   const { issueToken } = tokens;
-  const kubelet = openKubelet(options, base, { images, injection, issueToken, apiServer: apiForPods }, undo);
+  const kubelet = openKubelet(options, core, { images, injection, issueToken, apiServer: apiForPods }, undo);
   const api = await startApiServer({
     registry,
     kubelet,
@@ -155,7 +155,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   });
   undo.push(() => api.stop());
   if (api.hasSecondPort) apiForPods.port = HTTPS_PORT;
-  await startNetwork(options, base, injection, undo);
+  await startNetwork(options, core, injection, undo);
   // Pods must end while the API still responds, so that leaders can release their Leases. This is registered before the
   // start, because the start may fail after it has started some pods.
   undo.push(() => kubelet.stop());
@@ -203,13 +203,18 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
 const nodeNames = ({ nodes }: ResolvedOptions): readonly string[] =>
   Array.from({ length: nodes }, (_, index) => `node-${index + 1}`);
 
-type KubeletParts = Pick<KubeletOptions, "images" | "issueToken" | "apiServer"> & {
+type KubeletDependencies = Pick<KubeletOptions, "images" | "issueToken" | "apiServer"> & {
   readonly injection: FaultInjection;
 };
 
 /** The kubelet of all nodes. Its pods get their network policies and faults from files that it names to them. */
-function openKubelet(options: ResolvedOptions, base: Base, parts: KubeletParts, undo: UndoStack): LocalKubelet {
-  const { registry, clock, plan, pki, dir, recordEvent } = base;
+function openKubelet(
+  options: ResolvedOptions,
+  core: ClusterCore,
+  parts: KubeletDependencies,
+  undo: UndoStack,
+): LocalKubelet {
+  const { registry, clock, plan, pki, dir, recordEvent } = core;
   const { injection, ...rest } = parts;
   const liveDir = join(dir, "live");
   const policies = startNetworkPolicies({ registry, dir: join(liveDir, "policies") });
@@ -240,8 +245,8 @@ function openKubelet(options: ResolvedOptions, base: Base, parts: KubeletParts, 
 }
 
 /** Starts DNS, Services and Ingress. */
-async function startNetwork(options: ResolvedOptions, base: Base, injection: FaultInjection, undo: UndoStack) {
-  const { registry, plan, pki, recordEvent } = base;
+async function startNetwork(options: ResolvedOptions, core: ClusterCore, injection: FaultInjection, undo: UndoStack) {
+  const { registry, plan, pki, recordEvent } = core;
   const { dnsCacheSeconds: cacheSeconds, loopbackLoadBalancers } = options;
   const dns = await startDns({
     registry,

@@ -1,7 +1,7 @@
 /** Tells which program pods run for an image, without a running cluster. */
 import { parseImage } from "./kubelet/images/reference.ts";
 import type { Program } from "./kubelet/images/types.ts";
-import { wellKnown } from "./kubelet/images/well-known.ts";
+import { wellKnownImages } from "./kubelet/images/well-known.ts";
 import { workspacePrograms } from "./workspace-images.ts";
 
 /**
@@ -16,6 +16,6 @@ export function programOf(
   const reference = parseImage(image);
   if (reference === undefined) return undefined;
   const { repository, name } = reference;
-  const known = Object.hasOwn(wellKnown, name) ? wellKnown[name] : undefined;
+  const known = Object.hasOwn(wellKnownImages, name) ? wellKnownImages[name] : undefined;
   return images[image] ?? images[repository] ?? workspacePrograms(workspace)(name) ?? known;
 }

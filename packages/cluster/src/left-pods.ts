@@ -2,7 +2,7 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { WalError } from "@coracle/wal";
-import { endPodsIn } from "./kubelet/pod/left-pods.ts";
+import { endPodsIn } from "./kubelet/pod/leftover-pods.ts";
 import { openStateDir } from "./state-dir.ts";
 
 /**

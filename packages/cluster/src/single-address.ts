@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ClusterError } from "./errors.ts";
-import { endPodsIn } from "./kubelet/pod/left-pods.ts";
+import { endPodsIn } from "./kubelet/pod/leftover-pods.ts";
 import type { PortMapLocation } from "./machinery/address-plan.ts";
 import { portsFolder } from "./network/ports/port-map.ts";
 import type { ResolvedOptions } from "./options.ts";

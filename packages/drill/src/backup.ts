@@ -86,5 +86,5 @@ export async function copyOutput(
 }
 
 /** Waits for a step of a restore. Rejects with `not-settled` after five minutes. */
-export const until = (what: string, isSo: () => Promise<boolean>): Promise<void> =>
-  waitUntilNone(async () => ((await isSo()) ? undefined : what), { timeoutMs: 300_000, pollMs: 250 });
+export const until = (what: string, condition: () => Promise<boolean>): Promise<void> =>
+  waitUntilNone(async () => ((await condition()) ? undefined : what), { timeoutMs: 300_000, pollMs: 250 });

@@ -46,10 +46,10 @@ export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace"
   /** All pods of the system, except those that are stopping. */
   pods(): Promise<readonly Pod[]>;
   /**
-   * Calls `isSo` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
-   * long. `isSo` may reject with `unreachable(member)`; if it does so to the end, the drill has no verdict.
+   * Calls `condition` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
+   * long. `condition` may reject with `unreachable(member)`; if it does so to the end, the drill has no verdict.
    */
-  waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
+  waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void>;
   pause(forMs: number): Promise<void>;
   log(line: string): void;
   /** @deprecated Use `log`. */

@@ -13,10 +13,16 @@ import { followMembers } from "./members.ts";
 import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
 import { type DrillProgress, followProgress } from "./progress.ts";
-import { Recorder } from "./recorder.ts";
-import { brokenPromises, type DowntimeReport, type DrillReport, NOTHING_SHOWN, outOfReach } from "./report.ts";
+import { HistoryRecorder } from "./recorder.ts";
+import {
+  type DowntimeReport,
+  type DrillReport,
+  NOTHING_SHOWN,
+  unreachableMessage,
+  violatedGuarantees,
+} from "./report.ts";
 import { followTerms } from "./terms.ts";
-import { judge } from "./verdict.ts";
+import { checkHistory } from "./verdict.ts";
 
 export interface DrillOptions {
   readonly system: string;
@@ -57,7 +63,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   if (options.faults.includes("reshard") && !options.plugin.shards)
     throw new DrillError("bad-plan", `There is no fault reshard for ${options.system}: it has no shards.`);
   const startedAt = new Date().toISOString();
-  const recorder = new Recorder<unknown, unknown>();
+  const recorder = new HistoryRecorder<unknown, unknown>();
   const members = await followMembers(options.site, options.plugin.port);
   const terms = await followTerms(options.site, options.plugin, members, () => recorder.now());
   members.leader = terms.leader;
@@ -91,13 +97,13 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       skipped: run.skipped,
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,
-      ...judge(recorder.history, options.plugin, recorder.lastWrites),
+      ...checkHistory(recorder.history, options.plugin, recorder.lastWrites),
       unread,
       slices,
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
       ...early,
     };
-    return { ...facts, broken: brokenPromises(facts) };
+    return { ...facts, broken: violatedGuarantees(facts) };
   } finally {
     members.stop();
     terms.stop();
@@ -109,14 +115,14 @@ type EarlyEnd = Pick<DrillReport, "gaveUp" | "noVerdict">;
 /** Returns why the drill ended early. What was done until then still gets a report. */
 function earlyEndOf(error: unknown): EarlyEnd {
   if (isDrillError(error, "not-settled")) return { gaveUp: error.message };
-  if (isDrillError(error, "unreachable")) return { noVerdict: outOfReach(error.message) };
+  if (isDrillError(error, "unreachable")) return { noVerdict: unreachableMessage(error.message) };
   throw error;
 }
 
 function loadOf(
   { plugin, clients, seed, mix, signal }: DrillOptions,
   access: Access,
-  recorder: Recorder<unknown, unknown>,
+  recorder: HistoryRecorder<unknown, unknown>,
   prefix: string,
 ): LoadOptions<unknown, unknown, unknown> {
   const shares = Object.entries(plugin.operations).map(([name, { weight }]) => [name, weight] as const);

@@ -8,14 +8,14 @@ import type { DrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import { hasRestarted } from "./faults/signals.ts";
-import type { FaultReport, Injection, Strike } from "./faults/types.ts";
+import type { FaultReport, Injection, FaultInput } from "./faults/types.ts";
 import type { Members } from "./members.ts";
-import type { Recorder } from "./recorder.ts";
-import { outOfReach, type SkippedFault, skippedText } from "./report.ts";
-import type { Terms } from "./terms.ts";
-import { unready } from "./unready.ts";
-import { goesOn, longestGap } from "./verdict.ts";
-import { type Missing, waitUntilNone } from "./wait.ts";
+import { missingReadyPods } from "./readiness.ts";
+import type { HistoryRecorder } from "./recorder.ts";
+import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
+import type { TermTracker } from "./terms.ts";
+import { longestGap, writesContinue } from "./verdict.ts";
+import { type PendingReason, waitUntilNone } from "./wait.ts";
 
 /** The options that a run of faults uses. */
 export type FaultRunOptions = Pick<
@@ -33,18 +33,18 @@ export type FaultRunOptions = Pick<
 >;
 
 /**
- * CALM_MS is the quiet time before the first fault and after the last. HOLD_MS is how long a fault that takes the
+ * QUIET_MS is the quiet time before the first fault and after the last. HOLD_MS is how long a fault that takes the
  * leader away stays in force after another member leads.
  */
-const CALM_MS = 1000;
+const QUIET_MS = 1000;
 const HOLD_MS = 500;
 const POLL_MS = 25;
 
 export class FaultRun {
   readonly #options: FaultRunOptions;
-  readonly #recorder: Recorder<unknown, unknown>;
+  readonly #recorder: HistoryRecorder<unknown, unknown>;
   readonly #members: Members;
-  readonly #terms: Terms;
+  readonly #terms: TermTracker;
   readonly #reports: FaultReport[] = [];
   readonly #skipped: SkippedFault[] = [];
   /** Number of pods when the system was last settled. */
@@ -54,7 +54,12 @@ export class FaultRun {
   /** Reports on the fault that is in force. */
   #current: (() => FaultReport) | undefined;
 
-  constructor(options: FaultRunOptions, recorder: Recorder<unknown, unknown>, members: Members, terms: Terms) {
+  constructor(
+    options: FaultRunOptions,
+    recorder: HistoryRecorder<unknown, unknown>,
+    members: Members,
+    terms: TermTracker,
+  ) {
     this.#options = options;
     this.#recorder = recorder;
     this.#members = members;
@@ -65,32 +70,32 @@ export class FaultRun {
   /** Injects all faults in a random order that the seed determines. */
   async injectAll(): Promise<void> {
     const { faults: names, seed, report } = this.#options;
-    await this.#pause(CALM_MS);
+    await this.#pause(QUIET_MS);
     for (const [n, name] of shuffled(names, new Random(seed)).entries()) {
       const title = `${name} ${n + 1}/${names.length}`;
       report(title);
       this.#log = (line) => report(`${title}: ${line}`);
-      await this.#one(name, this.#log);
+      await this.#runFault(name, this.#log);
     }
-    await this.#pause(CALM_MS);
+    await this.#pause(QUIET_MS);
   }
 
   /** Waits until the system is ready for the first fault. */
   async begin(): Promise<void> {
-    await this.#wait(() => unready(this.#members.pods(), 1));
-    await this.#settled(this.#options.startTimeoutMs).catch((error: unknown) => {
+    await this.#wait(() => missingReadyPods(this.#members.pods(), 1));
+    await this.#waitUntilSettled(this.#options.startTimeoutMs).catch((error: unknown) => {
       if (!(error instanceof DrillError)) throw error;
-      const reason = error.code === "unreachable" ? outOfReach(error.message) : error.message;
+      const reason = error.code === "unreachable" ? unreachableMessage(error.message) : error.message;
       throw new DrillError(error.code, `${reason} No fault was injected.`, { cause: error });
     });
   }
 
   /** Waits until every member is ready and holds everything, and one of them leads. */
-  async #settled(timeoutMs?: number): Promise<void> {
+  async #waitUntilSettled(timeoutMs?: number): Promise<void> {
     const members = this.#members;
     await this.#wait(async () => {
       const pods = members.pods();
-      const missing = unready(pods, this.#size);
+      const missing = missingReadyPods(pods, this.#size);
       if (missing !== undefined) return missing;
       // The plug-in may check the leader. So its answer counts only if that was known before.
       const before = this.#terms.missing();
@@ -113,35 +118,41 @@ export class FaultRun {
     return this.#skipped;
   }
 
-  async #one(name: FaultName, report: (line: string) => void): Promise<void> {
+  async #runFault(name: FaultName, report: (line: string) => void): Promise<void> {
     const before = this.#terms.newest();
-    const strike = this.#strike(before, report);
+    const input = this.#inputOf(before, report);
     const atMs = this.#recorder.now();
     let injection: Injection;
-    this.#current = () => this.#reportOf(name, strike, { how: "" }, atMs, before);
+    this.#current = () => this.#reportOf(name, input, { how: "" }, atMs, before);
     try {
-      injection = await this.#injected(name, strike, before, report);
+      injection = await this.#injectAndHeal(name, input, before, report);
     } catch (error) {
       if (!isDrillError(error, "impossible")) throw error;
       this.#current = undefined;
       this.#skipped.push({ fault: name, reason: error.message });
       report(skippedText("it", error.message));
-      return this.#settled();
+      return this.#waitUntilSettled();
     }
-    await this.#settled();
-    const done = this.#reportOf(name, strike, injection, atMs, before);
+    await this.#waitUntilSettled();
+    const done = this.#reportOf(name, input, injection, atMs, before);
     this.#current = undefined;
     this.#reports.push(done);
     report(`${done.newLeader ?? "no other"} leads; ${Math.round(done.downtimeMs)} ms without a write`);
   }
 
   /** Injects a fault and undoes it. Rejects with `impossible` if the cluster does not support what the fault needs. */
-  async #injected(name: FaultName, strike: Strike, before: number, report: (line: string) => void): Promise<Injection> {
-    const injection = await faults[name].inject(strike);
+  async #injectAndHeal(
+    name: FaultName,
+    input: FaultInput,
+    before: number,
+    report: (line: string) => void,
+  ): Promise<Injection> {
+    const injection = await faults[name].inject(input);
     report(injection.how);
     const since = this.#recorder.now();
     try {
-      if (faults[name].endsTerm) await this.#elected(strike, before, () => injection.isCut && this.#checkCut(since));
+      if (faults[name].endsTerm)
+        await this.#waitForElection(input, before, () => injection.isCut && this.#checkPartition(since));
       await injection.completed?.();
       if (injection.heal) await this.#pause(injection.lasts ? this.#options.holdMs : HOLD_MS);
     } finally {
@@ -150,15 +161,15 @@ export class FaultRun {
     return injection;
   }
 
-  #checkCut(since: number): void {
-    if (goesOn(this.#recorder.writeTimes, since, this.#recorder.now()))
+  #checkPartition(since: number): void {
+    if (writesContinue(this.#recorder.writeTimes, since, this.#recorder.now()))
       throw new DrillError(
         "impossible",
         "this cluster's network plug-in leaves open connections alone when a NetworkPolicy forbids them, so the leader was not cut off; use pause instead",
       );
   }
 
-  #strike(before: number, log: Strike["log"]): Strike {
+  #inputOf(before: number, log: FaultInput["log"]): FaultInput {
     const { site: context, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
@@ -175,7 +186,7 @@ export class FaultRun {
       pod,
       holdMs,
       timeoutMs,
-      waitFor: (what, isSo) => this.#wait(async () => ((await isSo()) ? undefined : what)),
+      waitFor: (what, condition) => this.#wait(async () => ((await condition()) ? undefined : what)),
       wait: (missing) => this.#wait(missing),
       shardCounts,
       pods: () => this.#members.pods(),
@@ -189,7 +200,13 @@ export class FaultRun {
     return term ? [term.holder, ...this.#leadersAfter(term.transitions)] : [];
   }
 
-  #reportOf(fault: FaultName, { leader }: Strike, injection: Injection, atMs: number, before: number): FaultReport {
+  #reportOf(
+    fault: FaultName,
+    { leader }: FaultInput,
+    injection: Injection,
+    atMs: number,
+    before: number,
+  ): FaultReport {
     const { failureTimes, writeTimes } = this.#recorder;
     const term = this.#terms.after(before);
     const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
@@ -216,7 +233,7 @@ export class FaultRun {
    * Waits for a write in the next term. A leader that is back before anybody has missed it may go on without an
    * election, so a write after its restart counts too.
    */
-  #elected({ pod, leader, plugin }: Strike, before: number, check: () => void): Promise<void> {
+  #waitForElection({ pod, leader, plugin }: FaultInput, before: number, check: () => void): Promise<void> {
     let restartedAt: number | undefined;
     return this.#wait(() => {
       check();
@@ -228,7 +245,7 @@ export class FaultRun {
     });
   }
 
-  #wait(missing: Missing, timeoutMs = this.#options.timeoutMs): Promise<void> {
+  #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs): Promise<void> {
     return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, log: this.#log });
   }
 

@@ -18,12 +18,12 @@
 export type { Model } from "@coracle/sim";
 export { type BackupContext, type BackupModule, type BackupResult, copyOutput, saveFolder, until } from "./backup.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
-export { faults, type ScenarioSite, type Site } from "./deprecated.ts";
+export { amongThemselves, behind, faults, insisting, recovery, type ScenarioSite, type Site } from "./deprecated.ts";
 export { type DrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
 export { type FaultName, faultNames } from "./faults/faults.ts";
 export { injectedNames, injectedSpec, injectFault } from "./faults/injected.ts";
-export { amongThemselves, cutOff, selects } from "./faults/partition.ts";
+export { cutOff, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";
 export type { HeavyRequest, HeavyResult } from "./heavy.ts";
 export { pageOf } from "./page.ts";
@@ -47,14 +47,14 @@ export { heavyVerdict } from "./scenarios/heavy.ts";
 export { crashPod, type PodFault, podScenarios, replacePods, wipePod } from "./scenarios/pods.ts";
 export { runScenarios, type ScenarioOptions, scenarioSummary, scenarioVerdict } from "./scenarios/run.ts";
 export {
-  behind,
   blocksDuring,
+  findLaggingMember,
   type Heal,
-  insisting,
+  measureRecovery,
   pausePod,
-  recovery,
   restartWorkloads,
   stopWorkload,
+  withRetries,
 } from "./scenarios/steps.ts";
 export {
   isScenarioPlugin,

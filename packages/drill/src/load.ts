@@ -4,7 +4,7 @@ import type { Random } from "@coracle/sim";
 import { DrillError } from "./errors.ts";
 import { createNames } from "./names.ts";
 import type { Access, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
-import type { Recorder } from "./recorder.ts";
+import type { HistoryRecorder } from "./recorder.ts";
 
 /**
  * Pause between a client's operations. It leaves the machine some time, and keeps histories short enough to be checked.
@@ -17,7 +17,7 @@ const MAX_READ_BACK_TRIES = 400;
 export interface LoadOptions<State, In, Out> {
   readonly plugin: DrillPlugin<State, In, Out>;
   readonly access: Access;
-  readonly recorder: Recorder<In, Out>;
+  readonly recorder: HistoryRecorder<In, Out>;
   readonly random: Random;
   readonly clients: number;
   /** Shares of the operations, by name. */
@@ -34,7 +34,7 @@ export interface Load {
 export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>): Load {
   const { plugin, recorder, random, clients, prefix } = options;
   const names = createNames(prefix, random.fork());
-  const pick = picker(plugin.operations, options.mix);
+  const pick = operationPicker(plugin.operations, options.mix);
   let isStopping = false;
   const run = async (id: string, own: Random): Promise<void> => {
     const client = plugin.connect(options.access);
@@ -61,7 +61,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
  * Returns a function that draws operations by their shares. Throws `bad-plan` for an operation that the system does not
  * have, and for a mix without writes.
  */
-export function picker<In>(
+export function operationPicker<In>(
   operations: Readonly<Record<string, OperationKind<In>>>,
   mix: Readonly<Record<string, number>>,
 ): (random: Random) => OperationKind<In> {
@@ -103,7 +103,7 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
     const client = plugin.connect(access, "read-back");
     for (let key = keys.pop(); key !== undefined && !signal?.aborted; key = keys.pop()) {
       const calledAt = recorder.now();
-      const outcome = await insist(() => client.perform(key as string, plugin.readBack), signal);
+      const outcome = await retryUntilAnswered(() => client.perform(key as string, plugin.readBack), signal);
       if (outcome.kind !== "done") unread.push(key);
       else
         recorder.history.push({
@@ -125,7 +125,10 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
 /** Name of the client that reads everything back. */
 export const READER = "reader";
 
-async function insist<Out>(call: () => Promise<Outcome<Out>>, signal: AbortSignal | undefined): Promise<Outcome<Out>> {
+async function retryUntilAnswered<Out>(
+  call: () => Promise<Outcome<Out>>,
+  signal: AbortSignal | undefined,
+): Promise<Outcome<Out>> {
   for (let left = MAX_READ_BACK_TRIES; ; left--) {
     const outcome = await call();
     if (outcome.kind === "done" || left === 0 || signal?.aborted) return outcome;

@@ -2,7 +2,7 @@
  * Draws throughput over time as inline SVG: writes and reads stacked, failures and lost writes as ticks below, and each fault as a line
  * from its injection to the first write after it.
  */
-import type { Slice } from "./recorder.ts";
+import type { TimeSlice } from "./recorder.ts";
 import { SLICE_MS } from "./recorder.ts";
 import type { DrillReport } from "./report.ts";
 
@@ -25,18 +25,18 @@ export function plot({
   faults,
   lostWrites = [],
 }: Pick<DrillReport, "slices" | "faults" | "lostWrites">): string {
-  const { points, widthMs } = thinned(slices);
+  const { points, widthMs } = downsample(slices);
   const perSecond = 1000 / widthMs;
   const top = roundUp(Math.max(1, ...points.map(({ reads, writes }) => (reads + writes) * perSecond)));
   const endMs = Math.max(widthMs, points.length * widthMs);
   const scale = scaleOf(endMs, top);
-  const area = (value: (slice: Slice) => number, colour: string): string => {
+  const area = (value: (slice: TimeSlice) => number, colour: string): string => {
     const line = points.map((slice) => `${scale.x(slice.atMs + widthMs / 2)},${scale.y(value(slice) * perSecond)}`);
     return `<polygon fill="var(${colour})" points="${scale.x(0)},${scale.y(0)} ${line.join(" ")} ${scale.x(endMs)},${scale.y(0)}"/>`;
   };
   const losses = new Set(lostWrites.map(({ acknowledgedAtMs: ms }) => ms - (ms % widthMs)).map(Math.round));
   const lostKey = losses.size === 0 ? "" : '<span><i style="background:var(--lost)"></i>acknowledged, and lost</span>';
-  const named = withRoom(scale, faults);
+  const named = faultsWithLabelSpace(scale, faults);
   return `<div class="scroll"><svg viewBox="0 0 ${SIZE.width} ${SIZE.height}" role="img" aria-label="operations per second over time">
 ${grid(scale, endMs, top)}
 ${area(({ reads, writes }) => reads + writes, "--read")}
@@ -67,9 +67,9 @@ function scaleOf(endMs: number, top: number): Scale {
 }
 
 /** Joins neighbouring slices until there are few enough for a screen. */
-function thinned(slices: readonly Slice[]): { points: Slice[]; widthMs: number } {
+function downsample(slices: readonly TimeSlice[]): { points: TimeSlice[]; widthMs: number } {
   const step = Math.max(1, Math.ceil(slices.length / MAX_POINTS));
-  const points: Slice[] = [];
+  const points: TimeSlice[] = [];
   for (let at = 0; at < slices.length; at += step) {
     const part = slices.slice(at, at + step);
     const sum = (field: "reads" | "writes" | "failures"): number =>
@@ -104,7 +104,7 @@ type Fault = DrillReport["faults"][number];
 /**
  * The faults whose names fit. Names that would overlap the previous one are left out, and only shown under the pointer.
  */
-function withRoom(scale: Scale, faults: readonly Fault[]): ReadonlySet<Fault> {
+function faultsWithLabelSpace(scale: Scale, faults: readonly Fault[]): ReadonlySet<Fault> {
   const named = new Set<Fault>();
   let takenTo = 0;
   for (const fault of faults) {

@@ -1,14 +1,14 @@
 /** Reports the progress of a running drill. */
 import type { FaultRun } from "./fault-run.ts";
 import type { FaultReport } from "./faults/types.ts";
-import type { Recorder, Slice } from "./recorder.ts";
-import type { Terms } from "./terms.ts";
+import type { HistoryRecorder, TimeSlice } from "./recorder.ts";
+import type { TermTracker } from "./terms.ts";
 
 export interface DrillProgress {
   /** Milliseconds since the start of the drill. */
   readonly atMs: number;
   /** The slices since the last call. The last one is not complete, and comes again with the next call. */
-  readonly slices: readonly Slice[];
+  readonly slices: readonly TimeSlice[];
   /** All faults so far. The last one may still be in force. */
   readonly faults: readonly FaultReport[];
   readonly leader: string | undefined;
@@ -19,9 +19,9 @@ const PERIOD_MS = 250;
 /** Calls `notify` several times a second. Returns the function that ends this, after a last call. */
 export function followProgress(
   notify: ((progress: DrillProgress) => void) | undefined,
-  recorder: Recorder<unknown, unknown>,
+  recorder: HistoryRecorder<unknown, unknown>,
   run: FaultRun,
-  terms: Terms,
+  terms: TermTracker,
 ): () => void {
   if (!notify) return () => {};
   let next = 0;

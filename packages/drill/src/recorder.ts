@@ -3,7 +3,7 @@ import type { Operation } from "@coracle/sim";
 import type { Outcome } from "./plugin.ts";
 
 /** One slice of the plot. */
-export interface Slice {
+export interface TimeSlice {
   /** Its start, in milliseconds since the start of the drill. */
   readonly atMs: number;
   readonly reads: number;
@@ -11,7 +11,7 @@ export interface Slice {
   readonly failures: number;
 }
 
-export interface Counts {
+export interface OperationCounts {
   reads: number;
   writes: number;
   refused: number;
@@ -21,11 +21,11 @@ export interface Counts {
 export const SLICE_MS = 100;
 
 /** Records operations. Times are milliseconds since `startedAt` on one monotonic clock. */
-export class Recorder<In, Out> {
+export class HistoryRecorder<In, Out> {
   readonly history: Operation<In, Out>[] = [];
   /** The last acknowledged write of each key. */
   readonly lastWrites = new Map<string, Operation<In, Out>>();
-  readonly counts: Counts = { reads: 0, writes: 0, refused: 0, unknown: 0 };
+  readonly counts: OperationCounts = { reads: 0, writes: 0, refused: 0, unknown: 0 };
   /** When writes were acknowledged, in ascending order. With shards, only those of shard 0. */
   readonly writeTimes: number[] = [];
   /** When operations failed, in ascending order. */
@@ -67,7 +67,7 @@ export class Recorder<In, Out> {
   }
 
   /** All slices from the one with that number until now, without gaps. */
-  slices(from = 0): Slice[] {
+  slices(from = 0): TimeSlice[] {
     this.#slice(this.now());
     return this.#slices.slice(from).map((slice, n) => ({ atMs: (from + n) * SLICE_MS, ...slice }));
   }

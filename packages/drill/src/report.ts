@@ -5,7 +5,7 @@
 import type { Operation } from "@coracle/sim";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
-import type { Counts, Slice } from "./recorder.ts";
+import type { OperationCounts, TimeSlice } from "./recorder.ts";
 
 export interface SkippedFault {
   readonly fault: FaultName;
@@ -40,7 +40,7 @@ export interface DrillReport {
   readonly faults: readonly FaultReport[];
   readonly skipped: readonly SkippedFault[];
   readonly downtime: readonly DowntimeReport[];
-  readonly operations: Readonly<Counts>;
+  readonly operations: Readonly<OperationCounts>;
   /** Keys that have lost an acknowledged write. */
   readonly lost: readonly string[];
   /** Those writes, in the order in which they were acknowledged. Older reports lack them. */
@@ -53,7 +53,7 @@ export interface DrillReport {
    * never returned.
    */
   readonly badHistory: readonly Operation<unknown, unknown>[];
-  readonly slices: readonly Slice[];
+  readonly slices: readonly TimeSlice[];
   /** Why the drill ended before its last fault, if it did. Keys were not read back then. */
   readonly gaveUp?: string;
   /** Why the drill could not tell whether the promises held, if it could not. */
@@ -63,7 +63,7 @@ export interface DrillReport {
 }
 
 /** Checks what must hold in every drill. */
-export function brokenPromises(report: Omit<DrillReport, "broken">): string[] {
+export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[] {
   const { lost, unread, isLinearizable, badHistory, faults, gaveUp } = report;
   const electionMissing = faults.filter(({ firstWriteMs }) => firstWriteMs === undefined);
   return [
@@ -83,7 +83,7 @@ export function brokenPromises(report: Omit<DrillReport, "broken">): string[] {
 export const NOTHING_SHOWN = "No fault could take effect here, so nothing was shown.";
 
 /** The reason for a `noVerdict` after a wait has ended with `unreachable`. */
-export const outOfReach = (waited: string): string =>
+export const unreachableMessage = (waited: string): string =>
   `${waited} Kubernetes calls it ready: check the port, and the connection from this machine.`;
 
 export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type KubeWatch, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
-import { Claims } from "./claims.ts";
 import type { DrillContext } from "./context.ts";
 import { DrillError } from "./errors.ts";
+import { LeaderClaims } from "./leader-claims.ts";
 import { followMembers, type Members } from "./members.ts";
 import type { Access, DrillPlugin, Leader, LeaderRule, Member } from "./plugin.ts";
 import { reasonOf } from "./wait.ts";
@@ -15,7 +15,7 @@ export interface Term {
   readonly atMs: number;
 }
 
-export interface Terms {
+export interface TermTracker {
   /** The member that leads now; undefined while nobody does. */
   leader(): string | undefined;
   /** Whether this member is said to lead, which may be true of several. Undefined if it has not answered. */
@@ -30,7 +30,7 @@ export interface Terms {
 }
 
 /** What the sources of leaders write to. */
-class TermLog implements Terms {
+class TermLog implements TermTracker {
   readonly #terms: Term[] = [];
   readonly #now: () => number;
   readonly #end = new AbortController();
@@ -66,25 +66,25 @@ class TermLog implements Terms {
   }
 }
 
-type Leadership = Pick<DrillPlugin, "leader" | "container">;
+type LeaderSource = Pick<DrillPlugin, "leader" | "container">;
 
 /** Resolves once it is known which member leads, or that none does. */
 export async function followTerms(
   context: DrillContext,
-  plugin: Leadership,
+  plugin: LeaderSource,
   members: Members,
   now: () => number,
-): Promise<Terms> {
+): Promise<TermTracker> {
   const log = new TermLog(now);
   const { leader } = plugin;
   if (typeof leader === "function") await followNumbered(log, () => leader(members));
   else if (typeof leader === "string") await followLease(log, context, leader, members);
   else if ("lease" in leader) await followLease(log, context, leader.lease, members);
-  else await followClaims(log, members, questionOf(leader, context, plugin.container, members));
+  else await followClaims(log, members, leaderQueryOf(leader, context, plugin.container, members));
   return log;
 }
 
-export interface Leaders {
+export interface LeaderStatus {
   readonly members: readonly string[];
   /** The member that clients would go to. */
   readonly leader: string | undefined;
@@ -95,8 +95,8 @@ export interface Leaders {
 /** The members' names, and which of them leads now. */
 export async function findLeader(
   context: DrillContext,
-  plugin: Leadership & Pick<DrillPlugin, "port">,
-): Promise<Leaders> {
+  plugin: LeaderSource & Pick<DrillPlugin, "port">,
+): Promise<LeaderStatus> {
   const members = await followMembers(context, plugin.port);
   try {
     const terms = await followTerms(context, plugin, members, () => 0);
@@ -153,7 +153,7 @@ async function follow(watch: KubeWatch<Lease>, see: (lease: Lease) => void, onKn
   }
 }
 
-interface Question {
+interface LeaderQuery {
   /** What a leader does, in words that follow "a member". */
   readonly sign: string;
   readonly everyMs: number;
@@ -164,12 +164,12 @@ interface Question {
 /** The exit codes for a program that can't be executed, or is not found. */
 const NOT_RUN = [126, 127];
 
-function questionOf(
+function leaderQueryOf(
   rule: Exclude<LeaderRule, { lease: string }>,
   context: DrillContext,
   container: string,
   members: Members,
-): Question {
+): LeaderQuery {
   if ("ask" in rule) return { sign: "to say that it leads", everyMs: 100, isLeader: (each) => rule.ask(members, each) };
   if ("command" in rule) {
     const isLeader = async ({ name }: Member) => {
@@ -192,8 +192,8 @@ function questionOf(
 const FIRST_ANSWERS_MS = 3000;
 
 /** Asks each member by itself, so that one that hangs does not delay the news from the others. */
-async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLeader }: Question): Promise<void> {
-  const claims = new Claims();
+async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLeader }: LeaderQuery): Promise<void> {
+  const claims = new LeaderClaims();
   const asked = new Set<string>();
   let failure = "";
   const note = (name: string, isClaiming: boolean): void => {

@@ -7,7 +7,7 @@ import { READER } from "./load.ts";
 import type { DrillPlugin } from "./plugin.ts";
 import type { LostWrite } from "./report.ts";
 
-export interface Verdict<In = unknown, Out = unknown> {
+export interface HistoryVerdict<In = unknown, Out = unknown> {
   /**
    * Keys that have lost an acknowledged write: the value read at the end can't result from the acknowledged operations.
    */
@@ -19,14 +19,14 @@ export interface Verdict<In = unknown, Out = unknown> {
   readonly badHistory: readonly Operation<In, Out>[];
 }
 
-type Rules<State, In, Out> = Pick<DrillPlugin<State, In, Out>, "model" | "simplify" | "lostWrites">;
+type HistoryRules<State, In, Out> = Pick<DrillPlugin<State, In, Out>, "model" | "simplify" | "lostWrites">;
 
 /** `lastWrites` has the last acknowledged write of each key. */
-export function judge<State, In, Out>(
+export function checkHistory<State, In, Out>(
   history: readonly Operation<In, Out>[],
-  rules: Rules<State, In, Out>,
+  rules: HistoryRules<State, In, Out>,
   lastWrites: ReadonlyMap<string, Operation<In, Out>>,
-): Verdict<In, Out> {
+): HistoryVerdict<In, Out> {
   const lostWrites: LostWrite[] = [];
   let badHistory: readonly Operation<In, Out>[] = [];
   for (const [key, all] of operationsByKey(history)) {
@@ -73,5 +73,5 @@ const RECENT_MS = 1_000;
  * Whether writes are still acknowledged long after the leader should have been cut off at `since`. `times` must be
  * ascending.
  */
-export const goesOn = (times: readonly number[], since: number, now: number): boolean =>
+export const writesContinue = (times: readonly number[], since: number, now: number): boolean =>
   now - since > CUT_MS && now - (times.at(-1) ?? 0) < RECENT_MS && longestGap(times, since, now) < CUT_MS / 10;

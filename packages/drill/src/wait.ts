@@ -11,7 +11,7 @@ export interface WaitLimits {
 }
 
 /** Returns what is still missing, in words that follow "waiting for"; undefined if nothing is. */
-export type Missing = () => string | undefined | Promise<string | undefined>;
+export type PendingReason = () => string | undefined | Promise<string | undefined>;
 
 const LOG_EVERY_MS = 5000;
 
@@ -19,7 +19,10 @@ const LOG_EVERY_MS = 5000;
  * Calls `missing` until nothing is. It may reject with `unreachable`, and is then called again. When the time is over,
  * its last result decides: the wait rejects with that error, or with `not-settled`.
  */
-export async function waitUntilNone(missing: Missing, { timeoutMs, pollMs, signal, log }: WaitLimits): Promise<void> {
+export async function waitUntilNone(
+  missing: PendingReason,
+  { timeoutMs, pollMs, signal, log }: WaitLimits,
+): Promise<void> {
   const begun = performance.now();
   let loggedAt = begun;
   for (;;) {

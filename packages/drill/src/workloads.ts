@@ -7,7 +7,7 @@ import { DrillError } from "./errors.ts";
 export interface WorkloadContext {
   readonly kube: KubeClient;
   readonly namespace: string;
-  waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
+  waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void>;
 }
 
 export interface Workload {

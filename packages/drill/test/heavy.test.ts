@@ -2,7 +2,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { expect, it } from "vitest";
 import { type DrillOptions, runDrill } from "../src/drill.ts";
 import { heavy } from "../src/faults/heavy.ts";
-import type { Strike } from "../src/faults/types.ts";
+import type { FaultInput } from "../src/faults/types.ts";
 
 const podOf = (uid: string, container: object = {}): Pod =>
   ({
@@ -32,7 +32,7 @@ async function findingsOf({ pod = podOf("a"), leaders = [], error }: Effect) {
     newLeaders: () => leaders,
     waitFor: async () => {},
     log: () => {},
-  } as unknown as Strike);
+  } as unknown as FaultInput);
   await injection.completed?.();
   await injection.heal?.();
   return { calls, ...injection.findings?.() };

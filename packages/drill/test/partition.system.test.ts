@@ -7,7 +7,7 @@ import { type KubeClient, KubeError } from "@coracle/kube";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { DrillContext } from "../src/context.ts";
 import { partitionFaults } from "../src/faults/partition.ts";
-import type { Strike } from "../src/faults/types.ts";
+import type { FaultInput } from "../src/faults/types.ts";
 
 const podOf = (name: string, containerPort: number) => ({
   metadata: { name, labels: { "statefulset.kubernetes.io/pod-name": name } },
@@ -24,12 +24,12 @@ function clusterOf(port: number, exec: DrillContext["exec"], onPolicy = () => {}
     create: async () => void (changes.push("cut") && onPolicy()),
     delete: async () => void changes.push("healed"),
   } as unknown as KubeClient;
-  const strike = {
+  const input = {
     context: { kube, namespace: "n", exec },
     leader: { name: "a-0" },
     pod: pods[0],
-  } as unknown as Strike;
-  return { changes, inject: () => partitionFaults["one-way"].inject(strike) };
+  } as unknown as FaultInput;
+  return { changes, inject: () => partitionFaults["one-way"].inject(input) };
 }
 
 it("a one-way partition counts as injected once another pod's connection fails", async () => {

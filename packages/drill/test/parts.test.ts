@@ -3,15 +3,15 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { selects } from "../src/faults/partition.ts";
-import { picker, readBack, startLoad } from "../src/load.ts";
+import { operationPicker, readBack, startLoad } from "../src/load.ts";
 import { createNames } from "../src/names.ts";
 import { pageOf } from "../src/page.ts";
 import type { Access, DrillPlugin, Outcome } from "../src/plugin.ts";
-import { Recorder } from "../src/recorder.ts";
-import { brokenPromises, type DrillReport } from "../src/report.ts";
+import { missingReadyPods } from "../src/readiness.ts";
+import { HistoryRecorder } from "../src/recorder.ts";
+import { type DrillReport, violatedGuarantees } from "../src/report.ts";
 import { summaryOf } from "../src/summary.ts";
-import { unready } from "../src/unready.ts";
-import { judge } from "../src/verdict.ts";
+import { checkHistory } from "../src/verdict.ts";
 import { isRolledOut } from "../src/workloads.ts";
 
 type Input = { readonly op: "get" } | { readonly op: "set"; readonly value: string };
@@ -55,14 +55,14 @@ const access: Access = { members: () => [], secret: async () => undefined };
 
 async function drilled(forgets: number) {
   const plugin = registers(forgets);
-  const recorder = new Recorder<Input, string | null>();
+  const recorder = new HistoryRecorder<Input, string | null>();
   const load = { plugin, access, recorder, random: new Random(7), clients: 4, mix: { get: 1, set: 1 }, prefix: "p" };
   const running = startLoad(load);
   await expect.poll(() => recorder.counts.writes, { timeout: 10_000 }).toBeGreaterThan(50);
   await running.stop();
   await expect(readBack({ ...load, signal: AbortSignal.abort() })).rejects.toMatchObject({ name: "AbortError" });
   expect(await readBack(load)).toEqual([]);
-  return judge(recorder.history, plugin, recorder.lastWrites);
+  return checkHistory(recorder.history, plugin, recorder.lastWrites);
 }
 
 describe("the load generator", () => {
@@ -79,14 +79,14 @@ describe("the load generator", () => {
 
   it("picks operations by their weights, and refuses unknown operation names", () => {
     const { operations } = registers(1);
-    const pick = picker(operations, { get: 3, set: 1 });
+    const pick = operationPicker(operations, { get: 3, set: 1 });
     const random = new Random(1);
     const drawn = Array.from({ length: 400 }, () => pick(random).isWrite).filter(Boolean).length;
     expect(drawn).toBeGreaterThan(60);
     expect(drawn).toBeLessThan(140);
-    expect(() => picker(operations, { push: 1 })).toThrow(/no operation push.*get, set/);
-    expect(() => picker(operations, {})).toThrow(/empty/);
-    expect(() => picker(operations, { get: 1, set: 0 })).toThrow(/no write. Add one of: set/);
+    expect(() => operationPicker(operations, { push: 1 })).toThrow(/no operation push.*get, set/);
+    expect(() => operationPicker(operations, {})).toThrow(/empty/);
+    expect(() => operationPicker(operations, { get: 1, set: 0 })).toThrow(/no write. Add one of: set/);
   });
 
   it("generates the same keys for the same seed, and rotates shared keys after a while", () => {
@@ -102,7 +102,7 @@ describe("the load generator", () => {
 
 it("the recorder counts writes and failures per time slice, including empty slices", () => {
   let now = 0;
-  const recorder = new Recorder<string, string>(() => now);
+  const recorder = new HistoryRecorder<string, string>(() => now);
   const call = { client: "c", key: "k", input: "i", calledAt: 0 };
   now = 50;
   recorder.note(call, true, { kind: "done", output: "o" });
@@ -185,13 +185,17 @@ const report: DrillReport = {
 describe("a drill's report", () => {
   it("lists each violated guarantee, and none if all held", () => {
     const badHistory = [{ client: "c", key: "k9", input: "i", output: "o", calledAt: 0, returnedAt: 1 }];
-    expect(brokenPromises(report)).toEqual([]);
-    expect(brokenPromises({ ...report, lost: ["k1"] })).toEqual([expect.stringContaining("k1")]);
-    expect(brokenPromises({ ...report, unread: ["k2"] })).toEqual([expect.stringContaining("k2")]);
-    expect(brokenPromises({ ...report, isLinearizable: false, badHistory })).toEqual([expect.stringContaining("k9")]);
+    expect(violatedGuarantees(report)).toEqual([]);
+    expect(violatedGuarantees({ ...report, lost: ["k1"] })).toEqual([expect.stringContaining("k1")]);
+    expect(violatedGuarantees({ ...report, unread: ["k2"] })).toEqual([expect.stringContaining("k2")]);
+    expect(violatedGuarantees({ ...report, isLinearizable: false, badHistory })).toEqual([
+      expect.stringContaining("k9"),
+    ]);
     const faults = report.faults.map((fault) => ({ ...fault, broken: ["kv-1 restarted."] }));
-    expect(brokenPromises({ ...report, faults })).toEqual(["Under kill: kv-1 restarted."]);
-    expect(brokenPromises({ ...report, gaveUp: "Waited in vain." })).toEqual(["The drill gave up: Waited in vain."]);
+    expect(violatedGuarantees({ ...report, faults })).toEqual(["Under kill: kv-1 restarted."]);
+    expect(violatedGuarantees({ ...report, gaveUp: "Waited in vain." })).toEqual([
+      "The drill gave up: Waited in vain.",
+    ]);
   });
 
   it("renders as a self-contained HTML page with escaped text", () => {
@@ -248,12 +252,12 @@ describe("the wait for pods after a fault", () => {
   });
 
   it("counts a pod that is gone and not replaced yet", () => {
-    expect(unready([pod("a", "True"), pod("b", "True")], 3)).toBe("1 of 3 pods to come back");
-    expect(unready([pod("a", "True"), pod("b", "True")], 2)).toBeUndefined();
+    expect(missingReadyPods([pod("a", "True"), pod("b", "True")], 3)).toBe("1 of 3 pods to come back");
+    expect(missingReadyPods([pod("a", "True"), pod("b", "True")], 2)).toBeUndefined();
   });
 
   it("names a pod that is not ready or is terminating", () => {
-    expect(unready([pod("a", "True"), pod("b", "False")], 2)).toBe("b to be ready");
-    expect(unready([pod("a", "True", "2026-01-01T00:00:00Z")], 1)).toBe("a to be ready");
+    expect(missingReadyPods([pod("a", "True"), pod("b", "False")], 2)).toBe("b to be ready");
+    expect(missingReadyPods([pod("a", "True", "2026-01-01T00:00:00Z")], 1)).toBe("a to be ready");
   });
 });

@@ -1,9 +1,9 @@
 import type { KubeClient } from "@coracle/kube";
 import { describe, expect, it } from "vitest";
 import {
-  behind,
   DrillError,
-  recovery,
+  findLaggingMember,
+  measureRecovery,
   replacePods,
   runScenarios,
   type Scenario,
@@ -15,7 +15,7 @@ const scenario = (run: Scenario["run"]): Scenario => ({ summary: "s", run });
 /** Waits for a member that answers like this to have block 55. */
 const catchingUp = (call: () => Promise<never>) =>
   scenario(async (site) => {
-    await recovery(site, "the chain", () => behind([{ name: "node-0", call }], 55));
+    await measureRecovery(site, "the chain", () => findLaggingMember([{ name: "node-0", call }], 55));
     return { facts: {}, broken: [] };
   });
 const scenarios = {

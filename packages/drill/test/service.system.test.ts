@@ -3,15 +3,15 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Operation } from "@coracle/sim";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { Claims } from "../src/claims.ts";
 import type { DrillContext } from "../src/context.ts";
 import { serviceDrill } from "../src/index.ts";
+import { LeaderClaims } from "../src/leader-claims.ts";
 import { READER } from "../src/load.ts";
 import type { Members } from "../src/members.ts";
 import { counter, type ServiceInput, store } from "../src/service/models.ts";
 import { replyOf } from "../src/service/redis.ts";
 import { followTerms } from "../src/terms.ts";
-import { judge } from "../src/verdict.ts";
+import { checkHistory } from "../src/verdict.ts";
 
 async function serving(listener: RequestListener) {
   const server = createServer(listener);
@@ -87,7 +87,7 @@ it("the RESP parser returns only complete replies, and rejects errors and other 
 });
 
 it("the member that began to claim leadership last is the leader, even if a deposed one still claims it", () => {
-  const claims = new Claims();
+  const claims = new LeaderClaims();
   const after = (member: string, isClaiming: boolean) => {
     claims.note(member, isClaiming);
     return claims.leader;
@@ -128,14 +128,14 @@ describe("a history with a thousand failed writes", () => {
     const first = op({ op: "set", value: "first" }, "OK", 0);
     const history = [first, ...failed((n) => ({ op: "set", value: `v${n}` }))];
     const verdictFor = (last: string | null) =>
-      judge([...history, op({ op: "get" }, last, 5000, READER)], store, new Map([["k", first]]));
+      checkHistory([...history, op({ op: "get" }, last, 5000, READER)], store, new Map([["k", first]]));
     expect(["first", "v7", "other"].map((last) => verdictFor(last).isLinearizable)).toEqual([true, true, false]);
     expect(verdictFor(null).lostWrites).toEqual([{ key: "k", input: first.input, acknowledgedAtMs: 1, found: null }]);
   });
 
   it("of a counter may count any number of them, but no more, and never go back", () => {
     const history = [op({ op: "add" }, 6, 0), op({ op: "add" }, 7, 2), ...failed(() => ({ op: "add" }))];
-    const verdictFor = (last: number) => judge([...history, op({ op: "get" }, last, 5000)], counter, new Map());
+    const verdictFor = (last: number) => checkHistory([...history, op({ op: "get" }, last, 5000)], counter, new Map());
     expect([7, 500, 1007, 1008].map((last) => verdictFor(last).isLinearizable)).toEqual([true, true, true, false]);
     expect(verdictFor(1008).lostWrites).toEqual([]);
     expect(verdictFor(6).lostWrites).toMatchObject([{ acknowledgedAtMs: 3, found: 6 }]);

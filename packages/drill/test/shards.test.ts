@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { choose } from "../src/faults/reshard.ts";
-import { judgeOwners } from "../src/shards/owners.ts";
+import { checkOwners } from "../src/shards/owners.ts";
 import type { ShardsReport, ShardsRule } from "../src/shards/report.ts";
 import { membersPerShardOf, type ScaleContext, scaleShards, unfinished } from "../src/shards/scale.ts";
 
@@ -13,15 +13,15 @@ const increment = (shard: number, value: number, calledAt: number) => ({
 });
 
 it("a slot handover lasts from the last call to the old owner to the first answer of the new one", () => {
-  const verdict = judgeOwners([increment(0, 1, 0), increment(1, 4, 50), increment(0, 2, 10), increment(1, 5, 60)]);
+  const verdict = checkOwners([increment(0, 1, 0), increment(1, 4, 50), increment(0, 2, 10), increment(1, 5, 60)]);
   expect(verdict).toEqual({ broken: [], handovers: [{ from: 10, to: 55 }] });
 });
 
 it("two owners of a slot are detected by a duplicate or stale counter value", () => {
-  expect(judgeOwners([increment(0, 1, 0), increment(0, 2, 10), increment(1, 2, 10)]).broken).toEqual([
+  expect(checkOwners([increment(0, 1, 0), increment(0, 2, 10), increment(1, 2, 10)]).broken).toEqual([
     "Shards 0 and 1 both counted k up to 2.",
   ]);
-  expect(judgeOwners([increment(1, 7, 0), increment(0, 3, 10)]).broken).toEqual([
+  expect(checkOwners([increment(1, 7, 0), increment(0, 3, 10)]).broken).toEqual([
     "Shard 0 counted k up to 3 after shard 1 had reached 7.",
   ]);
 });

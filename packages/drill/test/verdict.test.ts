@@ -3,7 +3,7 @@ import { type RegisterInput, registerModel } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { READER } from "../src/load.ts";
 import { percentile } from "../src/percentile.ts";
-import { goesOn, judge, longestGap } from "../src/verdict.ts";
+import { checkHistory, longestGap, writesContinue } from "../src/verdict.ts";
 
 type Op = Operation<RegisterInput, string | undefined>;
 
@@ -27,7 +27,7 @@ const last = (key: string, output: string | undefined): Op => read(key, output, 
 
 function verdictOf(history: readonly Op[]) {
   const writes = history.filter(({ output }) => output === "ok");
-  return judge(history, { model: registerModel }, new Map(writes.map((each) => [each.key, each])));
+  return checkHistory(history, { model: registerModel }, new Map(writes.map((each) => [each.key, each])));
 }
 
 describe("the verdict", () => {
@@ -87,9 +87,9 @@ it("percentiles use the nearest-rank method", () => {
 
 it("uninterrupted writes show that a partitioned leader still serves; short or broken runs don't", () => {
   const writes = (from: number, to: number) => Array.from({ length: (to - from) / 100 }, (_, n) => from + n * 100);
-  expect(goesOn(writes(0, 31_000), 1000, 31_000)).toBe(true);
+  expect(writesContinue(writes(0, 31_000), 1000, 31_000)).toBe(true);
   // It is too early to tell; writes have stopped; or another member led for a while.
-  expect(goesOn(writes(0, 11_000), 1000, 11_000)).toBe(false);
-  expect(goesOn(writes(0, 5000), 1000, 31_000)).toBe(false);
-  expect(goesOn([...writes(0, 5000), ...writes(20_000, 31_000)], 1000, 31_000)).toBe(false);
+  expect(writesContinue(writes(0, 11_000), 1000, 11_000)).toBe(false);
+  expect(writesContinue(writes(0, 5000), 1000, 31_000)).toBe(false);
+  expect(writesContinue([...writes(0, 5000), ...writes(20_000, 31_000)], 1000, 31_000)).toBe(false);
 });

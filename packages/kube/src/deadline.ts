@@ -1,7 +1,7 @@
 /** Combines a request's timeout and the caller's AbortSignal into one signal. */
 import { KubeError } from "./errors.ts";
 
-interface Bound {
+interface DeadlineOptions {
   /** What is being done; used in the error's message. */
   readonly what: string;
   readonly timeoutMs: number;
@@ -17,7 +17,7 @@ export interface Deadline {
   lift(): void;
 }
 
-export function deadline({ what, timeoutMs, signal }: Bound): Deadline {
+export function deadline({ what, timeoutMs, signal }: DeadlineOptions): Deadline {
   const controller = new AbortController();
   const timer = setTimeout(
     () => controller.abort(new KubeError("timeout", `${what}: no answer within ${Math.round(timeoutMs)} ms`)),

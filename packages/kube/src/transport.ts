@@ -16,7 +16,7 @@ export interface WireRequest {
 }
 
 /** An answer that is still arriving. Its owner must read it to the end or destroy it. */
-export interface OpenAnswer {
+export interface StreamingResponse {
   readonly chunks: AsyncIterable<Uint8Array>;
   cut(reason: KubeError): void;
 }
@@ -29,7 +29,7 @@ export interface Transport {
   /** Resolves with the whole body. */
   exchange(request: WireRequest): Promise<Buffer>;
   /** Resolves as soon as the server accepts the request. The deadline ends then, but the signal still counts. */
-  open(request: WireRequest): Promise<OpenAnswer>;
+  open(request: WireRequest): Promise<StreamingResponse>;
   close(): void;
 }
 
@@ -66,12 +66,12 @@ class HttpTransport implements Transport {
     }
   }
 
-  async open(request: WireRequest): Promise<OpenAnswer> {
+  async open(request: WireRequest): Promise<StreamingResponse> {
     const limit = this.#limit(request);
     try {
       const message = await this.#accepted(request, limit);
       limit.lift();
-      return openAnswer(message, request, limit);
+      return streamingResponse(message, request, limit);
     } catch (error) {
       limit.clear();
       throw explain(request, limit, error);
@@ -134,7 +134,7 @@ class HttpTransport implements Transport {
   }
 }
 
-interface Sent {
+interface SendResult {
   readonly message?: IncomingMessage;
   readonly error?: unknown;
   readonly wasStale: boolean;
@@ -144,7 +144,11 @@ interface Sent {
  * Aborts by hand. With Node's own `signal` option, aborting causes an uncaught error if the answer has arrived but is
  * not read yet.
  */
-function sendOnce(options: RequestOptions, body: string | Uint8Array | undefined, signal: AbortSignal): Promise<Sent> {
+function sendOnce(
+  options: RequestOptions,
+  body: string | Uint8Array | undefined,
+  signal: AbortSignal,
+): Promise<SendResult> {
   return new Promise((resolve) => {
     const send = options.protocol === "https:" ? httpsRequest : httpRequest;
     let abort = () => void request.destroy(signal.reason);
@@ -165,7 +169,7 @@ function sendOnce(options: RequestOptions, body: string | Uint8Array | undefined
   });
 }
 
-function openAnswer(message: IncomingMessage, request: WireRequest, limit: Deadline): OpenAnswer {
+function streamingResponse(message: IncomingMessage, request: WireRequest, limit: Deadline): StreamingResponse {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     try {
       yield* message;

@@ -11,13 +11,13 @@ import { pause } from "@coracle/base/async";
 import type { Backoff } from "./backoff.ts";
 import { errorFromStatus, isKubeError, KubeError } from "./errors.ts";
 import { jsonLines } from "./lines.ts";
-import type { OpenAnswer } from "./transport.ts";
+import type { StreamingResponse } from "./transport.ts";
 import type { KubeList, KubeObject, KubeWatch, WatchEvent, WatchOptions } from "./types.ts";
 
 /** The two requests that make up a watch. */
 export interface WatchSource<T> {
   list(signal: AbortSignal): Promise<KubeList<T>>;
-  open(resourceVersion: string, signal: AbortSignal): Promise<OpenAnswer>;
+  open(resourceVersion: string, signal: AbortSignal): Promise<StreamingResponse>;
 }
 
 type Timing = Required<Pick<WatchOptions, "idleMs">> & Pick<WatchOptions, "onInterrupt">;
@@ -58,7 +58,7 @@ class Watch<T extends KubeObject> {
   readonly #signal: AbortSignal;
   /** Undefined if the collection must be listed first. */
   #position: string | undefined;
-  #heardAt = Number.NEGATIVE_INFINITY;
+  #lastAliveAt = Number.NEGATIVE_INFINITY;
 
   constructor(source: WatchSource<T>, backoff: Backoff, timing: Timing, signal: AbortSignal) {
     this.#source = source;
@@ -68,7 +68,7 @@ class Watch<T extends KubeObject> {
   }
 
   silentMs(): number {
-    return performance.now() - this.#heardAt;
+    return performance.now() - this.#lastAliveAt;
   }
 
   async *events(stop: () => void): AsyncGenerator<WatchEvent<T>> {
@@ -89,7 +89,7 @@ class Watch<T extends KubeObject> {
   async #relist(): Promise<WatchEvent<T>> {
     const { items, resourceVersion } = await this.#source.list(this.#signal);
     this.#position = resourceVersion;
-    this.#heard();
+    this.#markAlive();
     return { type: "replaced", objects: items };
   }
 
@@ -103,7 +103,7 @@ class Watch<T extends KubeObject> {
     try {
       for await (const line of jsonLines(answer.chunks)) {
         idle.refresh();
-        const event = this.#take(line as RawEvent<T>);
+        const event = this.#applyEvent(line as RawEvent<T>);
         heardAny = true;
         if (event) yield event;
         idle.refresh();
@@ -116,16 +116,16 @@ class Watch<T extends KubeObject> {
   }
 
   /** Moves the position. Returns undefined for a bookmark. */
-  #take({ type, object }: RawEvent<T>): WatchEvent<T> | undefined {
+  #applyEvent({ type, object }: RawEvent<T>): WatchEvent<T> | undefined {
     if (type === "ERROR") throw errorFromStatus("watch", object);
-    this.#heard();
+    this.#markAlive();
     this.#position = object?.metadata?.resourceVersion ?? this.#position;
     const known = eventTypes[type];
     return known && { type: known, object };
   }
 
-  #heard(): void {
-    this.#heardAt = performance.now();
+  #markAlive(): void {
+    this.#lastAliveAt = performance.now();
     this.#backoff.reset();
   }
 

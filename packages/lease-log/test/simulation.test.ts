@@ -3,7 +3,7 @@
  * run packages/lease-log/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
 import { isQuickRun, seedCount } from "@coracle/testing";
-import { type Change, loadBroken } from "@coracle/testing/broken";
+import { loadBroken, type Mutation } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 
 import {
@@ -52,13 +52,13 @@ describe("the log's guarantees hold under simulated faults", () => {
   });
 });
 
-const change = (file: string, from: string, to: string): Change => ({ file: `src/core/${file}`, from, to });
-const load = (changes: readonly Change[]) =>
+const change = (file: string, from: string, to: string): Mutation => ({ file: `src/core/${file}`, from, to });
+const load = (changes: readonly Mutation[]) =>
   loadBroken<{ run: typeof run }>(new URL("./sim/world.ts", import.meta.url), changes);
 
 describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
-  it.each<[string, Change[], number?]>([
+  it.each<[string, Mutation[], number?]>([
     ["commits without waiting for the others", [change("leader.ts", 'node.config.mode === "sync"', "false")]],
     [
       "lets anyone lead",
@@ -113,7 +113,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     expect(failovers(run)).toBeLessThan(failovers(impatient.run) / 2);
   });
 
-  it.each<[string, Change]>([
+  it.each<[string, Mutation]>([
     ["takes a busy primary for a dead one", change("busy.ts", "now - following.busyAt <", "Infinity <")],
     ["takes a busy replica for a dead one", change("busy.ts", "Math.max(heardAt, busyAt)", "heardAt")],
     [
@@ -139,9 +139,9 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     expect(found, "a seed that breaks a promise").toBeDefined();
   });
 
-  const inApplier = (from: string, to: string): Change => ({ file: "src/driver/applier.ts", from, to });
+  const inApplier = (from: string, to: string): Mutation => ({ file: "src/driver/applier.ts", from, to });
 
-  it.each<[string, Omit<RunOptions, "seed">, Change, RegExp]>([
+  it.each<[string, Omit<RunOptions, "seed">, Mutation, RegExp]>([
     [
       "leads after a member was given up, before all others have answered",
       LOST_MEMBER,

@@ -42,7 +42,7 @@ export { describeConfig } from "./config/describe.ts";
 export { loadConfig } from "./config/load.ts";
 export { setting } from "./config/settings.ts";
 export type { ConfigOf, ConfigSources, ConfigSpec, Setting } from "./config/types.ts";
-export { handToAnnotation, incarnationAnnotation, oneByOne } from "./deprecated.ts";
+export { handToAnnotation, incarnationAnnotation, type KeptSecretOptions, keptSecret, oneByOne } from "./deprecated.ts";
 export { type DiscoverOptions, discover } from "./discovery/discover.ts";
 export type { SrvResolver } from "./discovery/dns.ts";
 export type { Discovery, DiscoverySource, Peer } from "./discovery/types.ts";
@@ -62,11 +62,11 @@ export type {
   LeaseRecord,
   Term,
 } from "./election/types.ts";
+export { type EnsureSecretOptions, ensureSecret } from "./ensure-secret.ts";
 export { ElectionError, PodError, type PodErrorCode } from "./errors.ts";
 export { createHealth, serveHealth } from "./health/server.ts";
 export type { HealthCheck, HealthOptions, HealthReport, HealthServer } from "./health/types.ts";
 export { type PodIdentity, podIdentity } from "./identity.ts";
-export { type KeptSecretOptions, keptSecret } from "./kept-secret.ts";
 export { runPod } from "./lifecycle/run-pod.ts";
 export type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./lifecycle/types.ts";
 export { listenHost } from "./listen-host.ts";

@@ -148,10 +148,10 @@ class RoleLabel {
       timeoutMs: 3_000,
     });
     this.#logger.debug("role label written", { [label]: value });
-    if (this.#isLeading && value === this.#wanted) await this.#relieveOthers();
+    if (this.#isLeading && value === this.#wanted) await this.#unlabelOthers();
   }
 
-  async #relieveOthers(): Promise<void> {
+  async #unlabelOthers(): Promise<void> {
     const { kube, identity, among, isInGroup, word, idle, followerWord = null, label = "role" } = this.#options;
     if (among === undefined) return;
     const access = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };

@@ -3,13 +3,13 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "@coracle/base";
 import type { KubeClient } from "@coracle/kube";
+import { ensureSecret } from "./ensure-secret.ts";
 import { PodError } from "./errors.ts";
-import { keptSecret } from "./kept-secret.ts";
 import type { Logger } from "./logging/types.ts";
 
 export interface SharedSecretOptions {
   readonly kube: Pick<KubeClient, "get" | "replace">;
-  /** Name of the Secret, see `keptSecret`. The text is under its key `secret`. */
+  /** Name of the Secret, see `ensureSecret`. The text is under its key `secret`. */
   readonly name: string;
   readonly namespace: string;
   /** Parses the text into values. If it throws, the last valid values stay in use. */
@@ -54,7 +54,7 @@ export function followSharedSecret(options: SharedSecretOptions): SharedSecret {
 
   const check = async (): Promise<void> => {
     try {
-      const { secret = "" } = await keptSecret({ kube, name, namespace, make, isUnset, signal });
+      const { secret = "" } = await ensureSecret({ kube, name, namespace, make, isUnset, signal });
       values = parse(secret);
       state = "known";
       lastProblem = "";

@@ -3,7 +3,7 @@
  * run packages/raft/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
 import { isQuickRun, seedCount } from "@coracle/testing";
-import { type Change, loadBroken } from "@coracle/testing/broken";
+import { loadBroken, type Mutation } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { type RunResult, run } from "./sim/world.ts";
 
@@ -39,11 +39,11 @@ describe("Raft's promises hold under simulated faults", () => {
   });
 });
 
-const change = (file: string, from: string, to: string): Change => ({ file: `src/core/${file}`, from, to });
+const change = (file: string, from: string, to: string): Mutation => ({ file: `src/core/${file}`, from, to });
 
 describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpose", () => {
   // Each fault has a seed to begin at, because some only show in rare courses of events, which take long to find.
-  it.each<[string, number, Change[]]>([
+  it.each<[string, number, Mutation[]]>([
     [
       "votes before its vote is on disk",
       2300,

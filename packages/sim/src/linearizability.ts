@@ -43,8 +43,8 @@ export function checkLinearizable<State, In, Out>(
   model: Model<State, In, Out>,
 ): Verdict<In, Out> {
   for (const [key, operations] of operationsByKey(history)) {
-    if (isExplained(operations, model)) continue;
-    return { isLinearizable: false, key, operations: shortestBad(operations, model) };
+    if (hasLinearization(operations, model)) continue;
+    return { isLinearizable: false, key, operations: shortestBadPrefix(operations, model) };
   }
   return { isLinearizable: true };
 }
@@ -64,7 +64,7 @@ export function operationsByKey<In, Out>(history: readonly Operation<In, Out>[])
  * Finds the first wrong beginning by bisection. That works because every beginning of a linearizable history is
  * linearizable.
  */
-function shortestBad<State, In, Out>(operations: readonly Operation<In, Out>[], model: Model<State, In, Out>) {
+function shortestBadPrefix<State, In, Out>(operations: readonly Operation<In, Out>[], model: Model<State, In, Out>) {
   const ends = operations
     .map((operation) => operation.returnedAt)
     .filter(Number.isFinite)
@@ -73,13 +73,13 @@ function shortestBad<State, In, Out>(operations: readonly Operation<In, Out>[], 
   let high = ends.length - 1;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (isExplained(beginning(operations, ends[middle] as number), model)) low = middle + 1;
+    if (hasLinearization(prefixOf(operations, ends[middle] as number), model)) low = middle + 1;
     else high = middle;
   }
-  return beginning(operations, ends[low] as number);
+  return prefixOf(operations, ends[low] as number);
 }
 
-function beginning<In, Out>(operations: readonly Operation<In, Out>[], end: number): Operation<In, Out>[] {
+function prefixOf<In, Out>(operations: readonly Operation<In, Out>[], end: number): Operation<In, Out>[] {
   return operations
     .filter((operation) => operation.calledAt <= end)
     .map((operation) =>
@@ -100,7 +100,10 @@ interface Event<In, Out> {
   next: Event<In, Out> | undefined;
 }
 
-function isExplained<State, In, Out>(operations: readonly Operation<In, Out>[], model: Model<State, In, Out>): boolean {
+function hasLinearization<State, In, Out>(
+  operations: readonly Operation<In, Out>[],
+  model: Model<State, In, Out>,
+): boolean {
   const head = listOf(operations);
   const taken = new Uint32Array(Math.ceil(operations.length / 32));
   const seen = new Set<string>();

@@ -13,7 +13,7 @@ import { root } from "./sources.ts";
 const CACHE = join(root, "node_modules/.cache/coracle");
 
 /** Replaces `from` by `to` in a source file. `from` must occur exactly once. */
-export interface Change {
+export interface Mutation {
   /** Relative to the module's package, such as `src/core/election.ts`. */
   readonly file: string;
   readonly from: string;
@@ -21,7 +21,7 @@ export interface Change {
 }
 
 /** Loads the module at `url`, which is in the folder `test` or `src` of a package, with all changes made. */
-export async function loadBroken<Module>(url: URL, changes: readonly Change[]): Promise<Module> {
+export async function loadBroken<Module>(url: URL, changes: readonly Mutation[]): Promise<Module> {
   const input = fileURLToPath(url);
   const home = input.replace(/\/(?:test|src)\/.*$/, "");
   const left = new Set(changes);
@@ -48,7 +48,7 @@ export async function loadBroken<Module>(url: URL, changes: readonly Change[]): 
   }
 }
 
-function changed(text: string, { file, from, to }: Change): string {
+function changed(text: string, { file, from, to }: Mutation): string {
   const parts = text.split(from);
   if (parts.length !== 2) throw new TypeError(`${file} has ${parts.length - 1} places with: ${from}`);
   return parts.join(to);

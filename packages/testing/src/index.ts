@@ -10,7 +10,7 @@ export { makeCertificate } from "./certificates.ts";
 export { ManualClock } from "./clock.ts";
 export { type HeldWrites, holdWrites } from "./disk.ts";
 export { compileExample } from "./example.ts";
-export { openToOthers } from "./modes.ts";
+export { pathsOpenToOthers } from "./modes.ts";
 export { freePort, freePorts } from "./ports.ts";
 export { libraries, ownProgram, program, programIn } from "./programs.ts";
 export { type Relay, startRelay } from "./relay.ts";

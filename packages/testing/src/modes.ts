@@ -5,7 +5,7 @@
 import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 
-export async function openToOthers(dir: string): Promise<string[]> {
+export async function pathsOpenToOthers(dir: string): Promise<string[]> {
   const names = await readdir(dir, { recursive: true });
   const modes = await Promise.all(
     ["", ...names].map(async (name) => ({ name, mode: (await lstat(join(dir, name))).mode })),

@@ -13,11 +13,13 @@ export interface SourceFile {
   readonly text: string;
 }
 
-const homes = ["packages", "systems"].flatMap((kind) => readdirSync(join(root, kind)).map((name) => join(kind, name)));
+const workspaceDirs = ["packages", "systems"].flatMap((kind) =>
+  readdirSync(join(root, kind)).map((name) => join(kind, name)),
+);
 
 /** Reads all TypeScript files below `src` of every package and system. */
 export const readSources = (): readonly SourceFile[] =>
-  homes.flatMap((home) =>
+  workspaceDirs.flatMap((home) =>
     readdirSync(join(root, home, "src"), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && /\.(ts|tsx|cts|mts)$/.test(entry.name))
       .map((entry) => join(entry.parentPath, entry.name))

@@ -9,20 +9,20 @@ const DEFAULT_TIMEOUT_MS = 50_000;
 const MIN_PAUSE_MS = 2;
 const MAX_PAUSE_MS = 1_000;
 
-type Ask<T> = () => T | Promise<T>;
+type Poll<T> = () => T | Promise<T>;
 
 /** Waits until the condition holds. `what` names it in the error. */
-export async function until(condition: Ask<unknown>, what = String(condition), timeoutMs?: number): Promise<void> {
+export async function until(condition: Poll<unknown>, what = String(condition), timeoutMs?: number): Promise<void> {
   await repeat(condition, Boolean, () => `waiting for ${what}`, timeoutMs);
 }
 
 /** Asks until the answer is the wanted one, and returns it. Rejects as soon as `call` does. */
-export const poll = <T>(call: Ask<T>, isWanted: (answer: T) => boolean, timeoutMs?: number): Promise<T> =>
+export const poll = <T>(call: Poll<T>, isWanted: (answer: T) => boolean, timeoutMs?: number): Promise<T> =>
   repeat(call, isWanted, (last) => `the last answer was ${show(last)}`, timeoutMs);
 
 /** Like `poll`, but an error means "not yet". Without `isWanted`, it waits until `call` throws nothing. */
 export async function eventually<T>(
-  call: Ask<T>,
+  call: Poll<T>,
   isWanted: (answer: T) => boolean = () => true,
   timeoutMs?: number,
 ): Promise<T> {
@@ -42,7 +42,7 @@ export async function eventually<T>(
 }
 
 async function repeat<T>(
-  call: Ask<T>,
+  call: Poll<T>,
   isWanted: (answer: T) => boolean,
   explain: (last: T) => string,
   timeoutMs = DEFAULT_TIMEOUT_MS,

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openToOthers } from "@coracle/testing";
+import { pathsOpenToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Client, callOnce } from "../src/client/client.ts";
 import { cleanEnv, PROGRAM, type ServerProcess, startProcess } from "./support/server-process.ts";
@@ -81,8 +81,8 @@ describe("a server", () => {
     const { port } = await start();
     const backups = join(dir, "backups");
     expect(kvstore("backup", backups, "--port", String(port)).status).toBe(0);
-    expect(await openToOthers(data)).toEqual([]);
-    expect(await openToOthers(backups)).toEqual([]);
+    expect(await pathsOpenToOthers(data)).toEqual([]);
+    expect(await pathsOpenToOthers(backups)).toEqual([]);
   });
 
   it("refuses a folder that another process uses", async () => {

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openToOthers, program } from "@coracle/testing";
+import { pathsOpenToOthers, program } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest, type Target } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
@@ -73,7 +73,7 @@ it("a member's data folder is inaccessible to other users", async () => {
   const group = groupIn("a", { size: 1 });
   await group.startAll();
   await put(group, "secret", "x");
-  expect(await openToOthers(group.dirOf("w-0"))).toEqual([]);
+  expect(await pathsOpenToOthers(group.dirOf("w-0"))).toEqual([]);
 }, 60_000);
 
 it("a leader that is told to stop transfers leadership, and the cluster continues", async () => {

@@ -25,7 +25,7 @@ export interface Mark {
   readonly label?: string;
 }
 
-export interface Drawing {
+export interface ChartGeometry {
   /** Outlines of areas, for the attribute `d` of a path: writes, and reads on top of them. */
   readonly writes: string;
   readonly reads: string;
@@ -47,12 +47,12 @@ const PIXELS_PER_POINT = 2;
 const PIXELS_PER_TIME = 70;
 const steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
 
-export function drawingOf(
+export function geometryOf(
   seconds: readonly (readonly [string, readonly Counts[]])[],
   faults: readonly MarkRow[],
   size: Size,
   isFinished = false,
-): Drawing {
+): ChartGeometry {
   const slices = seconds.flatMap(([, counts]) => counts);
   const startMs = Number(seconds[0]?.[0] ?? 0) * 1_000;
   const lengthMs = Math.max(isFinished ? SLICE_MS : MIN_MS, slices.length * SLICE_MS);

@@ -1,7 +1,7 @@
 /** Draws the chart of a drill (a fault-injection run) that `axis-model.ts` computes. */
 import type { Counts, MarkRow } from "../../src/dashboard/protocol.ts";
-import { type Drawing, drawingOf, markLines, type Size } from "./axis-model.ts";
-import { h, type Part, svg } from "./dom.ts";
+import { type ChartGeometry, geometryOf, markLines, type Size } from "./axis-model.ts";
+import { type Component, h, svg } from "./dom.ts";
 
 export interface AxisValue {
   readonly seconds: readonly (readonly [string, readonly Counts[]])[];
@@ -12,14 +12,14 @@ export interface AxisValue {
 const LINE_HEIGHT = 18;
 const layout = { height: 240, left: 72, top: markLines.length * LINE_HEIGHT + 10, bottom: 20 } as const;
 
-export function axis(): Part<AxisValue> {
+export function axis(): Component<AxisValue> {
   const element = h("div", { class: "axis" });
   let last: AxisValue | undefined;
   const draw = (): void => {
     const width = element.clientWidth;
     if (!last || width === 0) return;
     const size = { ...layout, width };
-    element.replaceChildren(drawn(drawingOf(last.seconds, last.faults, size, last.isFinished), size));
+    element.replaceChildren(drawn(geometryOf(last.seconds, last.faults, size, last.isFinished), size));
   };
   new ResizeObserver(draw).observe(element);
   return {
@@ -31,7 +31,7 @@ export function axis(): Part<AxisValue> {
   };
 }
 
-function drawn(drawing: Drawing, size: Size): SVGElement {
+function drawn(drawing: ChartGeometry, size: Size): SVGElement {
   const { width, height, left, top } = size;
   const bottom = height - size.bottom;
   const yOf = (line: number): number => (line + 0.5) * LINE_HEIGHT;
@@ -71,7 +71,7 @@ const LETTER_WIDTH = 6.6;
 const GAP = 8;
 
 /** The names of the faults, where there is room for them. */
-function labels({ marks }: Drawing, { width }: Size) {
+function labels({ marks }: ChartGeometry, { width }: Size) {
   const faults = marks.filter(({ label }) => label !== undefined);
   return faults.flatMap(({ x, label = "" }, n) => {
     const wide = label.length * LETTER_WIDTH + 2 * GAP;

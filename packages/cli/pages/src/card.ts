@@ -1,7 +1,7 @@
 /** The dashboard's card for one pod. */
 import type { ActionRow, FaultRow, PodRow } from "../../src/dashboard/protocol.ts";
-import { attribute, h, type Part, Parts, text } from "./dom.ts";
-import { capital, left } from "./format.ts";
+import { attribute, type Component, h, KeyedList, text } from "./dom.ts";
+import { capital, timeLeft } from "./format.ts";
 
 export interface CardValue {
   readonly pod: PodRow;
@@ -16,18 +16,18 @@ export interface CardCalls {
   end(fault: string): void;
 }
 
-export function card(calls: CardCalls): Part<CardValue> {
+export function card(calls: CardCalls): Component<CardValue> {
   let pod: PodRow | undefined;
   const choose = (action?: string): void => pod && calls.choose(pod, action);
   const name = h("button", { type: "button", class: "name", click: () => choose() });
   const role = h("span", { class: "role" });
   const state = h("p", { class: "state" });
   const facts = h("dl");
-  const factParts = new Parts<string>(facts, fact);
+  const factParts = new KeyedList<string>(facts, detailField);
   const faults = h("ul", { class: "faults" });
-  const faultParts = new Parts<FaultRow>(faults, (key) => force(() => calls.end(key)));
+  const faultParts = new KeyedList<FaultRow>(faults, (key) => activeFault(() => calls.end(key)));
   const actions = h("div", { class: "actions" });
-  const actionParts = new Parts<ActionRow>(actions, (id) => action(() => choose(id)));
+  const actionParts = new KeyedList<ActionRow>(actions, (id) => action(() => choose(id)));
   const element = h(
     "li",
     { class: "slot" },
@@ -56,26 +56,26 @@ function stateText({ pod: { ready, why, restarts, isCut }, faults }: CardValue):
   return `${state}${times}${isCut && faults.length === 0 ? ", cut off from others" : ""}`;
 }
 
-function fact(title: string): Part<string> {
+function detailField(title: string): Component<string> {
   const value = h("dd");
   const element = h("div", {}, h("dt", {}, capital(title.toLowerCase())), value);
   return { element, show: (next) => text(value, next) };
 }
 
 /** A fault that is in force, with the button that ends it. */
-function force(end: () => void): Part<FaultRow> {
+function activeFault(end: () => void): Component<FaultRow> {
   const label = h("span");
   const button = h("button", { type: "button", class: "quiet", click: end }, "End");
   return {
     element: h("li", {}, label, button),
     show({ title, until }) {
-      text(label, `${capital(title)}${until === undefined ? "" : `, ${left(until, Date.now())}`}`);
+      text(label, `${capital(title)}${until === undefined ? "" : `, ${timeLeft(until, Date.now())}`}`);
       attribute(button, "aria-label", `End: ${title}`);
     },
   };
 }
 
-function action(choose: () => void): Part<ActionRow> {
+function action(choose: () => void): Component<ActionRow> {
   const element = h("button", { type: "button", click: choose });
   return { element, show: ({ title }) => text(element, title) };
 }

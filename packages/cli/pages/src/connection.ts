@@ -2,7 +2,7 @@
 import type { Message } from "../../src/dashboard/protocol.ts";
 
 const RETRY_MS = 1_000;
-const SLOT = "coracle-key";
+const STORAGE_KEY = "coracle-key";
 
 /**
  * The key is in the address that the command prints, after the `#`. It is kept for this tab only, and removed from the
@@ -11,10 +11,10 @@ const SLOT = "coracle-key";
 export function takeKey(): string {
   const given = location.hash.slice(1);
   if (given) {
-    sessionStorage.setItem(SLOT, given);
+    sessionStorage.setItem(STORAGE_KEY, given);
     history.replaceState(null, "", location.pathname + location.search);
   }
-  return sessionStorage.getItem(SLOT) ?? "";
+  return sessionStorage.getItem(STORAGE_KEY) ?? "";
 }
 
 export interface Listener {

@@ -1,9 +1,9 @@
 /** A command with a button that copies it. */
-import { h, type Part, text } from "./dom.ts";
+import { type Component, h, text } from "./dom.ts";
 
 const CONFIRMATION_MS = 1_500;
 
-export function command(): Part<string> {
+export function command(): Component<string> {
   const code = h("code");
   const copy = h(
     "button",

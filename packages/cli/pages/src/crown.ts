@@ -2,9 +2,9 @@
 import { svg } from "./dom.ts";
 
 const MOVE_MS = 500;
-const stillness = matchMedia("(prefers-reduced-motion: reduce)");
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-export class Crown {
+export class LeaderCrown {
   readonly #element = svg(
     "svg",
     { class: "crown", viewBox: "0 0 20 16", role: "img", "aria-label": "leads" },
@@ -19,7 +19,7 @@ export class Crown {
     if (!place || place === this.#element.parentElement) return;
     place.prepend(this.#element);
     const now = this.#element.getBoundingClientRect();
-    if (!this.#last || stillness.matches) return;
+    if (!this.#last || reducedMotion.matches) return;
     const from = `translate(${this.#last.x - now.x}px, ${this.#last.y - now.y}px)`;
     this.#element.animate([{ transform: from }, { transform: "none" }], { duration: MOVE_MS, easing: "ease-in-out" });
   }

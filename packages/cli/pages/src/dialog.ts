@@ -2,7 +2,7 @@
 import type { ActionRow, PodRow } from "../../src/dashboard/protocol.ts";
 import { command } from "./copy.ts";
 import { h, text } from "./dom.ts";
-import { filled } from "./format.ts";
+import { fillTemplate } from "./format.ts";
 
 type InjectFault = (pod: PodRow, action: string, seconds: number) => Promise<void>;
 
@@ -71,7 +71,7 @@ export class FaultDialog {
     this.#duration.hidden = !action.lasts;
     this.#seconds.disabled = !action.lasts;
     const values = { namespace: pod.namespace, pod: pod.name, seconds: this.#seconds.value };
-    this.#command.show(filled(action.command, values));
+    this.#command.show(fillTemplate(action.command, values));
     text(this.#button, `${action.title} ${pod.name}`);
   }
 

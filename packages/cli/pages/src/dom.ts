@@ -42,40 +42,40 @@ export function text(element: Element, value: string): void {
 }
 
 /** Something on the page that shows a value, and can show a newer one. */
-export interface Part<T> {
+export interface Component<T> {
   readonly element: HTMLElement;
   show(value: T): void;
 }
 
 /** Children for a list of values. Each keeps its element, and with it focus and open menus, as long as its key exists. */
-export class Parts<T> {
+export class KeyedList<T> {
   readonly #parent: HTMLElement;
-  readonly #make: (key: string) => Part<T>;
-  readonly #parts = new Map<string, Part<T>>();
+  readonly #make: (key: string) => Component<T>;
+  readonly #components = new Map<string, Component<T>>();
 
-  constructor(parent: HTMLElement, make: (key: string) => Part<T>) {
+  constructor(parent: HTMLElement, make: (key: string) => Component<T>) {
     this.#parent = parent;
     this.#make = make;
   }
 
   show(values: readonly (readonly [string, T])[]): void {
     const keys = new Set(values.map(([key]) => key));
-    for (const [key, part] of this.#parts)
+    for (const [key, part] of this.#components)
       if (!keys.has(key)) {
         part.element.remove();
-        this.#parts.delete(key);
+        this.#components.delete(key);
       }
     let next = this.#parent.firstElementChild;
     for (const [key, value] of values) {
-      const part = this.#parts.get(key) ?? this.#make(key);
-      this.#parts.set(key, part);
+      const part = this.#components.get(key) ?? this.#make(key);
+      this.#components.set(key, part);
       part.show(value);
       if (part.element === next) next = next.nextElementSibling;
       else this.#parent.insertBefore(part.element, next);
     }
   }
 
-  get(key: string): Part<T> | undefined {
-    return this.#parts.get(key);
+  get(key: string): Component<T> | undefined {
+    return this.#components.get(key);
   }
 }

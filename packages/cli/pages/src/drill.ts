@@ -2,8 +2,8 @@
 import type { DrillChoice, DrillRow, MarkRow } from "../../src/dashboard/protocol.ts";
 import { axis } from "./axis.ts";
 import { command } from "./copy.ts";
-import { attribute, h, type Part, Parts, text } from "./dom.ts";
-import { capital, duration, filled } from "./format.ts";
+import { attribute, type Component, h, KeyedList, text } from "./dom.ts";
+import { capital, duration, fillTemplate } from "./format.ts";
 import type { State } from "./state.ts";
 
 export interface DrillCalls {
@@ -15,7 +15,7 @@ export interface DrillCalls {
 const EXPLANATION =
   "Clients read and write while a fault is injected. Then the drill checks that nothing acknowledged was lost.";
 
-export function drill(calls: DrillCalls): Part<State> {
+export function drill(calls: DrillCalls): Component<State> {
   const select = h("select", { "aria-label": "Fault", change: () => showChoice() });
   const words = command();
   const summary = h("p", { class: "muted" });
@@ -34,7 +34,7 @@ export function drill(calls: DrillCalls): Part<State> {
     const fault = choice?.faults.find(({ name }) => name === select.value);
     // The rest is about special cases.
     text(summary, fault ? `${capital(fault.summary.split(";", 1)[0] ?? "")}.` : "");
-    words.show(filled(choice?.command ?? "", { fault: select.value }));
+    words.show(fillTemplate(choice?.command ?? "", { fault: select.value }));
   };
   const press = async (): Promise<void> => {
     button.disabled = true;
@@ -95,7 +95,7 @@ const columns: readonly (readonly [string, (mark: MarkRow) => string])[] = [
 /** The same as the marks of the axis, in numbers. */
 function faultTable(): { readonly element: HTMLElement; show(faults: readonly MarkRow[]): void } {
   const body = h("tbody");
-  const rows = new Parts<MarkRow>(body, () => {
+  const rows = new KeyedList<MarkRow>(body, () => {
     const cells = columns.map(([name]) => h("td", { "data-name": name }));
     return {
       element: h("tr", {}, ...cells),

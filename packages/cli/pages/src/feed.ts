@@ -1,15 +1,15 @@
 /** Events and logs of all pods together, newest last. */
 import type { FeedLine } from "../../src/dashboard/protocol.ts";
-import { attribute, h, type Part, Parts, text } from "./dom.ts";
+import { attribute, type Component, h, KeyedList, text } from "./dom.ts";
 import { clock } from "./format.ts";
 import type { State } from "./state.ts";
 
 /** How close to the end the reader must be for the list to follow new lines. */
 const NEAR_PIXELS = 40;
 
-export function feed(): Part<State> {
+export function feed(): Component<State> {
   const list = h("ol", { tabindex: "0", "aria-label": "Events and logs" });
-  const lines = new Parts<FeedLine>(list, line);
+  const lines = new KeyedList<FeedLine>(list, line);
   const search = h("input", { type: "search", placeholder: "Filter", "aria-label": "Filter", input: () => draw() });
   const events = h("input", { type: "checkbox", change: () => draw() });
   const empty = h("p", { class: "muted" }, "Nothing yet.");
@@ -36,7 +36,7 @@ export function feed(): Part<State> {
   };
 }
 
-function line(): Part<FeedLine> {
+function line(): Component<FeedLine> {
   const time = h("time");
   const from = h("b");
   const said = h("span");

@@ -1,7 +1,7 @@
 /** Formats durations and commands for the dashboard. Pure. */
 
 /** Replaces the placeholders of a command, such as {pod}. */
-export const filled = (template: string, values: Readonly<Record<string, string>>): string =>
+export const fillTemplate = (template: string, values: Readonly<Record<string, string>>): string =>
   template.replace(/\{(\w+)\}/g, (whole, name: string) => values[name] ?? whole);
 
 /** A duration with two or three digits that mean something. */
@@ -12,7 +12,7 @@ export function duration(ms: number | undefined): string {
 }
 
 /** What is left until a time, in whole seconds. */
-export function left(until: number, now: number): string {
+export function timeLeft(until: number, now: number): string {
   const seconds = Math.max(0, Math.ceil((until - now) / 1_000));
   return seconds < 120 ? `${seconds} s left` : `${Math.ceil(seconds / 60)} min left`;
 }

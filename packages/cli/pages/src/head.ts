@@ -1,14 +1,14 @@
 /** The dashboard's header: a tab for each system, and a one-line health summary of the chosen one. */
 import type { GroupRow } from "../../src/dashboard/protocol.ts";
-import { attribute, h, type Part, Parts, text } from "./dom.ts";
+import { attribute, type Component, h, KeyedList, text } from "./dom.ts";
 import type { State } from "./state.ts";
 
 const WELCOME = "Nothing runs on this cluster yet. Bring a system up: coracle up kvstore";
 
-export function head(choose: (group: string) => void): Part<State> {
+export function head(choose: (group: string) => void): Component<State> {
   const tabs = h("nav", { "aria-label": "Systems" });
   let view = "";
-  const parts = new Parts<GroupRow>(tabs, (id) =>
+  const parts = new KeyedList<GroupRow>(tabs, (id) =>
     tab(
       () => choose(id),
       () => id === view,
@@ -32,7 +32,7 @@ export function head(choose: (group: string) => void): Part<State> {
   };
 }
 
-function tab(choose: () => void, isChosen: () => boolean): Part<GroupRow> {
+function tab(choose: () => void, isChosen: () => boolean): Component<GroupRow> {
   const name = h("span");
   const count = h("small");
   const element = h("button", { type: "button", class: "tab", click: choose }, name, count);

@@ -16,14 +16,14 @@ const connection = new Connection(takeKey(), {
   },
   message: (message) => {
     state.take(message);
-    plan();
+    scheduleRender();
   },
   lost: showNotice,
 });
 
 function showNotice(notice: string): void {
   state.notice = notice;
-  plan();
+  scheduleRender();
 }
 
 const dialog = new FaultDialog((pod, action, seconds) =>
@@ -52,12 +52,12 @@ function choose(group: string): void {
   connection.open(group);
 }
 
-let planned = false;
-function plan(): void {
-  if (planned) return;
-  planned = true;
+let isScheduled = false;
+function scheduleRender(): void {
+  if (isScheduled) return;
+  isScheduled = true;
   requestAnimationFrame(() => {
-    planned = false;
+    isScheduled = false;
     for (const part of parts) part.show(state);
     // An empty cluster has no group that could be shown. Show the first one that appears.
     if (state.one("view") === "" && (state.one("groups")?.length ?? 0) > 0) choose(state.one("groups")?.[0]?.id ?? "");
@@ -65,5 +65,5 @@ function plan(): void {
 }
 
 // Faults in force show how much time is left.
-setInterval(() => state.many("fault").some(([, { until }]) => until !== undefined) && plan(), 1_000);
+setInterval(() => state.many("fault").some(([, { until }]) => until !== undefined) && scheduleRender(), 1_000);
 connection.open(new URLSearchParams(location.search).get("view") ?? "");

@@ -1,8 +1,8 @@
 /** The dashboard's cards of all pods, grouped by node. */
 import type { PodRow } from "../../src/dashboard/protocol.ts";
 import { type CardCalls, type CardValue, card } from "./card.ts";
-import { Crown } from "./crown.ts";
-import { attribute, h, type Part, Parts, text } from "./dom.ts";
+import { LeaderCrown } from "./crown.ts";
+import { attribute, type Component, h, KeyedList, text } from "./dom.ts";
 import type { State } from "./state.ts";
 
 /** If there are more pods, their cards only show names and trouble. */
@@ -10,10 +10,10 @@ const MAX_LARGE_CARDS = 12;
 
 type Cards = readonly (readonly [string, CardValue])[];
 
-export function pods(calls: CardCalls): Part<State> {
+export function pods(calls: CardCalls): Component<State> {
   const element = h("section", { class: "pods", "aria-label": "Pods", keydown: moveFocus });
-  const nodes = new Parts<Cards>(element, (name) => node(name, calls));
-  const crown = new Crown();
+  const nodes = new KeyedList<Cards>(element, (name) => node(name, calls));
+  const crown = new LeaderCrown();
   return {
     element,
     show(state) {
@@ -22,7 +22,7 @@ export function pods(calls: CardCalls): Part<State> {
       attribute(element, "data-dense", isDense);
       nodes.show([...byNode(all)]);
       crown.show(element.querySelector("[data-leads] h3"));
-      if (isDense) keepOneStop(element);
+      if (isDense) keepOneTabStop(element);
     },
   };
 }
@@ -48,10 +48,10 @@ function byNode(cards: Cards): ReadonlyMap<string, Cards> {
 const byName = (a: PodRow["node"], b: PodRow["node"]): number =>
   Number(a === "") - Number(b === "") || a.localeCompare(b, "en", { numeric: true });
 
-function node(name: string, calls: CardCalls): Part<Cards> {
+function node(name: string, calls: CardCalls): Component<Cards> {
   const count = h("span");
   const list = h("ul", { class: "cards" });
-  const cards = new Parts<CardValue>(list, () => card(calls));
+  const cards = new KeyedList<CardValue>(list, () => card(calls));
   return {
     element: h("section", { class: "node" }, h("h2", {}, name || "No node yet", count), list),
     show(values) {
@@ -75,7 +75,7 @@ function moveFocus(event: KeyboardEvent): void {
 }
 
 /** With hundreds of pods, the Tab key stops at one of them only. Arrow keys reach the others. */
-function keepOneStop(element: Element): void {
+function keepOneTabStop(element: Element): void {
   const names = [...element.querySelectorAll<HTMLElement>(".name")];
   const current = names.find((name) => name === document.activeElement) ?? names[0];
   for (const name of names) attribute(name, "tabindex", name === current ? "0" : "-1");

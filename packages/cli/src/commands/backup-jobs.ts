@@ -16,7 +16,7 @@ const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");
 const POLL_MS = 200;
 
-interface Work {
+interface BackupTask {
   readonly title: string;
   readonly verb: "backup" | "restore";
   /** Only for a restore: the name of the backup. */
@@ -29,14 +29,14 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
   if (options.only !== undefined)
     throw new CliError(`${name} can only be restored as a whole. Nothing was changed.`, { exitCode: 2 });
   const backupArgs = options.allowMissingSlots === true ? ["--allow-missing-slots"] : [];
-  const run = async ({ kube, namespace, log: logLine }: BackupContext, work: Work) => {
+  const run = async ({ kube, namespace, log: logLine }: BackupContext, task: BackupTask) => {
     const cronJob = await kube.get(cronJobs, rules.cronJob, { namespace });
-    const created = await kube.create(jobs, jobFrom(cronJob, work, { backup: backupArgs, restore: rules.args }), {
+    const created = await kube.create(jobs, jobFrom(cronJob, task, { backup: backupArgs, restore: rules.args }), {
       namespace,
     });
     logLine(`job/${created.metadata?.name}`);
     const log = await outcomeOf(kube, namespace, created.metadata?.name ?? "", timeoutMs);
-    return { system: name, ...work, log, text: log };
+    return { system: name, ...task, log, text: log };
   };
   return {
     save: (context) => run(context, { title: `Back up ${name}`, verb: "backup" }),
@@ -51,8 +51,8 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
 /** The job makes a single attempt. If a restore fails, it reports why, and the user decides what to do next. */
 function jobFrom(
   { metadata, spec }: CronJob,
-  { verb, from }: Work,
-  words: Record<Work["verb"], readonly string[]>,
+  { verb, from }: BackupTask,
+  words: Record<BackupTask["verb"], readonly string[]>,
 ): Job {
   const { template, ...rest } = spec?.jobTemplate.spec ?? {};
   const pod = template?.spec;

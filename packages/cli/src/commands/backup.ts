@@ -21,7 +21,7 @@ export interface Backups {
   find(from: string): Promise<{ readonly name: string; restore(context: BackupContext): Promise<BackupResult> }>;
 }
 
-interface Work {
+interface BackupTask {
   readonly title: string;
   readonly run: (context: BackupContext) => Promise<BackupResult>;
 }
@@ -50,7 +50,7 @@ async function perform(
   { home, output }: CommandContext,
   name: string,
   options: OptionValues,
-  plan: (backups: Backups, where: string) => Promise<Work>,
+  plan: (backups: Backups, where: string) => Promise<BackupTask>,
 ): Promise<void> {
   const context = options.context as string | undefined;
   const system = await findSystem(name);

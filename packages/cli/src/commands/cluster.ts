@@ -73,9 +73,13 @@ export async function status({ home, output }: CommandContext): Promise<void> {
   }
 }
 
-type Report = DaemonRecord & { readonly memoryBytes: number | undefined; readonly pods: number; readonly home: string };
+type ClusterReport = DaemonRecord & {
+  readonly memoryBytes: number | undefined;
+  readonly pods: number;
+  readonly home: string;
+};
 
-function statusText(report: Report): string {
+function statusText(report: ClusterReport): string {
   const { url, pid, startedAt, nodes, isolation, settings, memoryBytes, pods, home, dashboard } = report;
   const memory = memoryBytes === undefined ? "" : `, ${Math.round(memoryBytes / 1e6)} MB`;
   return [

@@ -31,12 +31,14 @@ export async function doctor(
   if (context === undefined) {
     const machine = await inspectMachine(home, running ? [] : shownPorts(objects), running);
     const lowestPort = machine.hasLoopbackRange ? await lowestPortOf(running ?? { pid: process.pid }) : 0;
-    findings.push(...judge(machineRules, machine), ...lowPorts(objects, lowestPort));
+    findings.push(...applyRules(machineRules, machine), ...lowPorts(objects, lowestPort));
   }
   if (context !== undefined || running) {
     const kube = await connect(home, context);
     try {
-      findings.push(...judge(clusterRules, await inspectCluster(kube, systems, kubectlCommand({ home, context }))));
+      findings.push(
+        ...applyRules(clusterRules, await inspectCluster(kube, systems, kubectlCommand({ home, context }))),
+      );
     } finally {
       kube.close();
     }
@@ -48,7 +50,7 @@ export async function doctor(
   if (findings.some(({ level }) => level === "fault")) process.exitCode = 1;
 }
 
-export const judge = <Facts>(rules: Readonly<Record<string, Rule<Facts>>>, facts: Facts): readonly Finding[] =>
+export const applyRules = <Facts>(rules: Readonly<Record<string, Rule<Facts>>>, facts: Facts): readonly Finding[] =>
   Object.values(rules)
     .flatMap((rule) => rule(facts))
     .sort((a, b) => Number(b.level === "fault") - Number(a.level === "fault"));

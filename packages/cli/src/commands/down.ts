@@ -6,9 +6,9 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
-import { type Deployment, type Item, itemName, ofKind, planDeployment, podsOf } from "../deployment.ts";
+import { type DeployedObject, itemName, ofKind, planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { generatedHere } from "../generated-manifests.ts";
+import { existingGeneratedObjects } from "../generated-manifests.ts";
 import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
@@ -39,19 +39,19 @@ export async function down(
     const deployment = await planDeployment(
       kube,
       system,
-      deletesData ? await generatedHere(system, { home, context }) : [],
+      deletesData ? await existingGeneratedObjects(system, { home, context }) : [],
     );
     const listed = deployment.items.filter(({ object }) => deletesData || !holdsData.has(object.kind)).reverse();
-    const doomed = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
-    await warnOfLoss(system, doomed, options);
+    const toDelete = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
+    await warnOfLoss(system, toDelete, options);
     await runSteps([
-      { title: `Delete ${deployment.system.name}`, run: (report) => deleteAll(kube, doomed, report) },
+      { title: `Delete ${deployment.system.name}`, run: (report) => deleteAll(kube, toDelete, report) },
       {
         title: "Wait until its pods have ended",
-        run: (report) => waitUntilGone(deployment, doomed, timeoutMs, report),
+        run: (report) => waitUntilGone(deployment, toDelete, timeoutMs, report),
       },
     ]);
-    output.result({ system: deployment.system.name, deleted: doomed.map(itemName), dataDeleted: deletesData }, () =>
+    output.result({ system: deployment.system.name, deleted: toDelete.map(itemName), dataDeleted: deletesData }, () =>
       deletesData
         ? `${name} and its data are gone.`
         : `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`,
@@ -62,8 +62,8 @@ export async function down(
 }
 
 /** Asks only on a terminal: a script has said what it wants with `--delete-data`. */
-async function warnOfLoss({ name, irreplaceable }: System, doomed: readonly Item[], { yes }: OptionValues) {
-  if (!irreplaceable || !doomed.some(({ object }) => object.metadata.name.startsWith(irreplaceable.claims))) return;
+async function warnOfLoss({ name, irreplaceable }: System, toDelete: readonly DeployedObject[], { yes }: OptionValues) {
+  if (!irreplaceable || !toDelete.some(({ object }) => object.metadata.name.startsWith(irreplaceable.claims))) return;
   process.stderr.write(`${irreplaceable.warning}\n`);
   if (yes === true || !process.stdin.isTTY || (await isConfirmed(`Delete ${name} with all its data?`))) return;
   throw new CliError("Nothing was deleted. Without --delete-data, the keys and the data stay.", { exitCode: 2 });
@@ -73,7 +73,7 @@ async function warnOfLoss({ name, irreplaceable }: System, doomed: readonly Item
  * The claims that StatefulSets created from their templates. They are not in any manifest, and remain when the set is
  * deleted.
  */
-async function claimsOf(deployment: Deployment): Promise<Item[]> {
+async function claimsOf(deployment: SystemDeployment): Promise<DeployedObject[]> {
   const found = ofKind(deployment, "StatefulSet").map(async ({ object, namespace }) => {
     const { spec } = object as StatefulSet;
     const names = (spec?.volumeClaimTemplates ?? []).map((claim) => `${claim.metadata?.name}-${object.metadata.name}-`);
@@ -86,7 +86,11 @@ async function claimsOf(deployment: Deployment): Promise<Item[]> {
   return (await Promise.all(found)).flat();
 }
 
-async function deleteAll(kube: KubeClient, items: readonly Item[], report: (detail: string) => void): Promise<void> {
+async function deleteAll(
+  kube: KubeClient,
+  items: readonly DeployedObject[],
+  report: (detail: string) => void,
+): Promise<void> {
   for (const item of items) {
     report(itemName(item));
     await kube
@@ -98,8 +102,8 @@ async function deleteAll(kube: KubeClient, items: readonly Item[], report: (deta
 }
 
 async function waitUntilGone(
-  deployment: Deployment,
-  doomed: readonly Item[],
+  deployment: SystemDeployment,
+  toDelete: readonly DeployedObject[],
   timeoutMs: number,
   report: (detail: string) => void,
 ): Promise<void> {
@@ -108,7 +112,7 @@ async function waitUntilGone(
   for (;;) {
     const left = [
       ...(await podsOf(deployment)).map((pod) => `pod/${pod.metadata?.name}`),
-      ...(await remaining(deployment.kube, doomed)),
+      ...(await remaining(deployment.kube, toDelete)),
     ];
     if (left.length === 0) return;
     if (left.join() !== last) report(left.join(", "));
@@ -118,8 +122,8 @@ async function waitUntilGone(
   }
 }
 
-async function remaining(kube: KubeClient, doomed: readonly Item[]): Promise<string[]> {
-  const lasting = doomed.filter(({ object }) => ["Namespace", "PersistentVolumeClaim"].includes(object.kind));
+async function remaining(kube: KubeClient, toDelete: readonly DeployedObject[]): Promise<string[]> {
+  const lasting = toDelete.filter(({ object }) => ["Namespace", "PersistentVolumeClaim"].includes(object.kind));
   const left = await Promise.all(
     lasting.map((item) =>
       kube.get(item.resource, item.object.metadata.name, { namespace: item.namespace }).then(

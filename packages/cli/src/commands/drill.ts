@@ -22,8 +22,8 @@ import {
 import { connect } from "../connect.ts";
 import { recordFile } from "../dashboard/record-file.ts";
 import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
-import { drillLine } from "../drill-line.ts";
-import { drillPluginOf, startRemedy } from "../drill-plugin.ts";
+import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
+import { createProgressFormatter } from "../drill-progress.ts";
 import { DrillRecord } from "../drill-record.ts";
 import { CliError } from "../errors.ts";
 import { NO_VERDICT } from "../exit-codes.ts";
@@ -82,7 +82,7 @@ export async function drill(
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
     // After the first fault, a wait in vain is in the report instead.
     if (isDrillError(error, "not-settled") && system.folder !== undefined && !isScenarioPlugin(plugin))
-      throw new CliError(`${error.message}\n${startRemedy(system)}`);
+      throw new CliError(`${error.message}\n${startupAdvice(system)}`);
     throw error;
   } finally {
     for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
@@ -107,16 +107,16 @@ const shortName = ({ name, folder }: System): string => basename(folder ?? name)
 const titleOf = ({ system, site }: DrillRun, faults: readonly string[], seed: number): string =>
   `Drill ${shortName(system)} in namespace ${site.namespace}: ${faults.join(", ")} (seed ${seed})`;
 
-interface Done {
+interface DrillResult {
   readonly report: DrillReport | ScenarioReport;
   readonly summary: string;
   readonly verdict: string;
   readonly page?: string;
 }
 
-type Run = (drillRun: DrillRun) => Promise<Done>;
+type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
-function loadDrill(plugin: DrillPlugin, options: OptionValues): Run {
+function loadDrill(plugin: DrillPlugin, options: OptionValues): DrillRunner {
   const settings = drillSettings(options);
   return (drillRun) => runLoad(drillRun, plugin, settings);
 }
@@ -125,12 +125,12 @@ async function runLoad(
   drillRun: DrillRun,
   plugin: DrillPlugin,
   settings: ReturnType<typeof drillSettings>,
-): Promise<Done> {
+): Promise<DrillResult> {
   const { site, system, cluster, signal, record } = drillRun;
   const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
   const options = { system: shortName(system), cluster, plugin, site, ...settings, ...start, signal };
-  const lineOf = drillLine();
-  const report = await unlessBrokenOff(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
+  const lineOf = createProgressFormatter();
+  const report = await runInterruptibly(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
     const progress = (now: DrillProgress): void => {
       record.progress(now);
       show(lineOf(now));
@@ -140,7 +140,7 @@ async function runLoad(
   return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
 }
 
-function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): Run {
+function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
   const { repeat, ...times } = timesOf(options);
   const named = options.fault === undefined ? plugin.usual : listOf(options.fault);
   const unknown = named.find((each) => !Object.hasOwn(plugin.scenarios, each));
@@ -157,10 +157,10 @@ async function runNamed(
   plugin: ScenarioPlugin<unknown>,
   scenarios: readonly string[],
   times: Omit<ReturnType<typeof timesOf>, "repeat">,
-): Promise<Done> {
+): Promise<DrillResult> {
   const { system, cluster, signal } = drillRun;
   const site = { ...drillRun.site, ownFolder: folderOf(system, drillRun) };
-  const report = await unlessBrokenOff(drillRun, titleOf(drillRun, scenarios, times.seed), (log) =>
+  const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, times.seed), (log) =>
     runScenarios({ system: shortName(system), cluster, plugin, site, scenarios, ...times, signal, report: log }),
   );
   return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
@@ -170,7 +170,7 @@ async function runNamed(
  * Runs `run` as a single step. If the user interrupts it, the error says so. `show` adds details to the last line, on
  * terminals only.
  */
-async function unlessBrokenOff<T>(
+async function runInterruptibly<T>(
   { signal, record }: DrillRun,
   title: string,
   run: (log: (line: string) => void, show: (details: string) => void) => Promise<T>,
@@ -243,7 +243,7 @@ function mixOf(shares: readonly string[]): Record<string, number> {
   return Object.fromEntries(entries);
 }
 
-async function writeReport({ report, page }: Done, folder: string): Promise<string[]> {
+async function writeReport({ report, page }: DrillResult, folder: string): Promise<string[]> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const base = join(folder, `${report.system}-${report.startedAt.replaceAll(/[-:]|\.\d+/g, "")}`);
   const files = [`${base}.json`];

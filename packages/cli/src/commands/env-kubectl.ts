@@ -22,12 +22,12 @@ export function kubectlAdvice(homeDir: string, machine: Machine = thisMachine())
   const folders = [...machine.path.split(delimiter), programFolder(homeDir)];
   const has = (name: string): boolean => folders.some((folder) => isProgram(join(folder, name)));
   if (has("kubectl")) return undefined;
-  const lines = has("brew") ? ["brew install kubectl"] : fromItsMakers(programFolder(homeDir), machine);
+  const lines = has("brew") ? ["brew install kubectl"] : officialInstallSteps(programFolder(homeDir), machine);
   return ["# kubectl is not on the PATH. To get it, run this and then `coracle env` again:", ...lines].join("\n#   ");
 }
 
 /** The instructions of https://kubernetes.io/docs/tasks/tools/ for an installation without root. */
-function fromItsMakers(folder: string, { platform, arch }: Machine): string[] {
+function officialInstallSteps(folder: string, { platform, arch }: Machine): string[] {
   const file = `https://dl.k8s.io/release/${KUBECTL_RELEASE}/bin/${platform}/${arch === "x64" ? "amd64" : arch}/kubectl`;
   const check = platform === "darwin" ? "shasum -a 256 -c" : "sha256sum -c";
   return [

@@ -4,7 +4,7 @@ import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { kindOf } from "../fault-names.ts";
 import { parametersOf, readSettings } from "../fault-settings.ts";
-import { type FaultReport, faults, freeName, inject, removeFault, reportOf } from "../faults.ts";
+import { type FaultReport, faults, inject, removeFault, reportOf, unusedFaultName } from "../faults.ts";
 import { table } from "../format-table.ts";
 import { sameCluster } from "../hints.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
@@ -22,7 +22,7 @@ export async function add(
   const spec = { kind, ...settings, ...readSettings(kind, words), ...durationOf(options.for) };
   const kube = await connectEmbedded(home);
   try {
-    const id = (options.name as string | undefined) ?? (await freeName(kube, kind));
+    const id = (options.name as string | undefined) ?? (await unusedFaultName(kube, kind));
     const report = await inject(kube, id, spec);
     output.result(report, () => addedText(report));
   } finally {

@@ -35,9 +35,9 @@ export async function scale(
     const { namespace, object } = set;
     let result: ShardsReport | undefined;
     const run = async (log: (line: string) => void): Promise<void> => {
-      const site = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
+      const target = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
       const request = { shards, membersPerShard: members || undefined };
-      result = await scaleShards({ ...site, wait: waiting(timeoutMs, log) }, rule, request);
+      result = await scaleShards({ ...target, wait: waitAndLog(timeoutMs, log) }, rule, request);
     };
     await runSteps([
       { title: `Scale ${name} in namespace ${namespace} to ${shards} shard${shards > 1 ? "s" : ""}`, run },
@@ -58,15 +58,15 @@ export async function scale(
 }
 
 /** Says what it waits for whenever that changes. */
-const waiting =
+const waitAndLog =
   (timeoutMs: number, log: (line: string) => void) =>
   (missing: Parameters<typeof waitUntilNone>[0]): Promise<void> => {
     let last: string | undefined;
-    const telling = async (): Promise<string | undefined> => {
+    const logged = async (): Promise<string | undefined> => {
       const what = await missing();
       if (what !== undefined && what !== last) log(`waiting for ${what}`);
       last = what;
       return what;
     };
-    return waitUntilNone(telling, { timeoutMs, pollMs: POLL_MS });
+    return waitUntilNone(logged, { timeoutMs, pollMs: POLL_MS });
   };

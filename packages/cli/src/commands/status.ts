@@ -30,11 +30,11 @@ export async function status(
       const clusterRef = { home, context };
       const summaries =
         name === undefined ? await allSummaries(kube, clusterRef) : await summariesOf(kube, name, clusterRef);
-      const inForce = isWatching && context === undefined ? await faultsInForce(kube) : "";
+      const activeFaults = isWatching && context === undefined ? await activeFaultsText(kube) : "";
       const start = isWatching && process.stdout.isTTY ? CLEAR : "";
       output.result(
         name === undefined ? summaries : summaries[0],
-        () => `${start}${text(summaries, name, sameCluster(context))}${inForce}`,
+        () => `${start}${statusText(summaries, name, sameCluster(context))}${activeFaults}`,
       );
       if (isWatching) await delay(PAUSE_MS);
     } while (isWatching);
@@ -43,7 +43,7 @@ export async function status(
   }
 }
 
-async function faultsInForce(kube: KubeClient): Promise<string> {
+async function activeFaultsText(kube: KubeClient): Promise<string> {
   const reports = (await kube.list(faults)).items.map(reportOf).filter(({ status: now }) => now?.phase === "Active");
   const lines = reports.map(({ id, status: now }) => `  ${id}: ${now?.affected?.join(", ") || "everybody"}`);
   return lines.length === 0 ? "" : `\n\nFaults in force\n${lines.join("\n")}`;
@@ -81,7 +81,7 @@ async function summariesOf(kube: KubeClient, name: string, clusterRef: ClusterRe
   }
 }
 
-function text(summaries: readonly Summary[], name: string | undefined, cluster: string): string {
+function statusText(summaries: readonly Summary[], name: string | undefined, cluster: string): string {
   if (summaries.some(({ pods }) => pods.length > 0)) return summaries.map(summaryText).join("\n\n");
   return name === undefined
     ? `No system is up. Bring one up: coracle up kvstore${cluster}`

@@ -2,7 +2,7 @@ import type { KubeClient } from "@coracle/kube";
 import { applyAll } from "../apply.ts";
 import { connect, officialConfig } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";
-import { type Deployment, planDeployment } from "../deployment.ts";
+import { planDeployment, type SystemDeployment } from "../deployment.ts";
 import { inspectImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
@@ -29,7 +29,7 @@ export async function up(
   const timeoutMs = numberOption("--timeout", options.timeout, { min: 1, max: 86_400, otherwise: 300 }) * 1000;
   const system = await findSystem(name, options.variant as string | undefined);
   let kube: KubeClient | undefined;
-  let deployment: Deployment | undefined;
+  let deployment: SystemDeployment | undefined;
   let page: string | undefined;
   let lowestPort = 0;
   const startedAt = performance.now();
@@ -50,13 +50,13 @@ export async function up(
       title: `Apply ${system.name}`,
       run: async (report) => {
         await createMissing(kube as KubeClient, system, { home, context }, report);
-        await applyAll(deployment as Deployment, report);
+        await applyAll(deployment as SystemDeployment, report);
       },
     },
     {
       title: "Wait until it serves",
       run: (report) =>
-        waitUntilServing(deployment as Deployment, { timeoutMs, report, isEmbedded: context === undefined }),
+        waitUntilServing(deployment as SystemDeployment, { timeoutMs, report, isEmbedded: context === undefined }),
     },
   ];
   try {

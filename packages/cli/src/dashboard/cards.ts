@@ -3,10 +3,10 @@ import { selects } from "@coracle/drill";
 import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
-import { cellsOf, type Details } from "../details.ts";
+import { type Details, detailCellsOf } from "../details.ts";
 import type { FaultReport } from "../faults.ts";
 import type { Roles } from "../roles.ts";
-import { podLine } from "../summary.ts";
+import { summarizePod } from "../summary.ts";
 import type { System } from "../systems.ts";
 import { whyNotReady } from "../why-not-ready.ts";
 import { actions } from "./actions.ts";
@@ -25,10 +25,10 @@ export function podRow(
   reports: PodReports,
   cuts: readonly NetworkPolicy[],
 ): PodRow {
-  const { phase, details, ...line } = podLine(reports.roles, reports.details, pod);
+  const { phase, details, ...line } = summarizePod(reports.roles, reports.details, pod);
   const { role, details: rule } = system ?? {};
   const titles = Object.keys(rule?.columns ?? {});
-  const cells = rule ? cellsOf(rule, details) : [];
+  const cells = rule ? detailCellsOf(rule, details) : [];
   const why = whyNotReady(pod) ?? (line.ready ? undefined : phase);
   return {
     ...line,
@@ -38,7 +38,7 @@ export function podRow(
       ...shardFacts(pod, reports.shards),
       ...titles.map((title, n) => [title, cells[n] ?? ""] as const).filter(([, value]) => value !== ""),
     ],
-    isCut: cuts.some((policy) => isCutBy(policy, pod)),
+    isCut: cuts.some((policy) => isIsolatedBy(policy, pod)),
   };
 }
 
@@ -48,10 +48,10 @@ function shardFacts(pod: Pod, report: ShardsReport | undefined): PodRow["facts"]
 }
 
 /** The NetworkPolicies of faults and drills. They select the pods that are cut off. */
-export const isCut = ({ metadata }: NetworkPolicy): boolean =>
+export const isPartitionPolicy = ({ metadata }: NetworkPolicy): boolean =>
   /^(fault-|coracle-drill-isolation$)/.test(metadata?.name ?? "");
 
-const isCutBy = ({ metadata, spec }: NetworkPolicy, pod: Pod): boolean =>
+const isIsolatedBy = ({ metadata, spec }: NetworkPolicy, pod: Pod): boolean =>
   metadata?.namespace === pod.metadata?.namespace && selects(spec?.podSelector ?? {}, pod);
 
 /** Undefined for a fault that is over. */

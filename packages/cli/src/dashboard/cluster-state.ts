@@ -5,8 +5,8 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { faults } from "../faults.ts";
-import { isCut } from "./cards.ts";
-import { Followed } from "./followed.ts";
+import { isPartitionPolicy } from "./cards.ts";
+import { Informer } from "./informer.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
 const RETRY_MS = 1_000;
@@ -18,11 +18,11 @@ interface Listener {
 
 export class ClusterState {
   readonly #kube: KubeClient;
-  readonly #pods: Followed<Pod>;
-  readonly #sets: Followed<StatefulSet>;
-  readonly #events: Followed<Event>;
-  readonly #policies: Followed<NetworkPolicy>;
-  readonly #faults: Followed<Readonly<Fault>> | undefined;
+  readonly #pods: Informer<Pod>;
+  readonly #sets: Informer<StatefulSet>;
+  readonly #events: Informer<Event>;
+  readonly #policies: Informer<NetworkPolicy>;
+  readonly #faults: Informer<Readonly<Fault>> | undefined;
   readonly #changed: () => void;
   /** Resolves when the pods are known, or when it is known why they can't be. */
   readonly known: Promise<void>;
@@ -43,11 +43,11 @@ export class ClusterState {
       this.#begun();
       changed();
     };
-    this.#pods = new Followed(kube, resources.pods, { changed: pods, interrupted: () => void this.#doubt() });
-    this.#sets = new Followed(kube, resources.statefulSets, { changed });
-    this.#events = new Followed(kube, resources.events, { changed: (each) => each && event(each) });
-    this.#policies = new Followed(kube, policies, { changed });
-    this.#faults = isEmbedded ? new Followed(kube, faults, { changed }) : undefined;
+    this.#pods = new Informer(kube, resources.pods, { changed: pods, interrupted: () => void this.#checkConnection() });
+    this.#sets = new Informer(kube, resources.statefulSets, { changed });
+    this.#events = new Informer(kube, resources.events, { changed: (each) => each && event(each) });
+    this.#policies = new Informer(kube, policies, { changed });
+    this.#faults = isEmbedded ? new Informer(kube, faults, { changed }) : undefined;
   }
 
   get pods(): readonly Pod[] {
@@ -64,7 +64,7 @@ export class ClusterState {
 
   /** The policies with which faults and drills separate pods from others. */
   get cuts(): readonly NetworkPolicy[] {
-    return this.#policies.all().filter(isCut);
+    return this.#policies.all().filter(isPartitionPolicy);
   }
 
   get faults(): readonly Readonly<Fault>[] {
@@ -83,7 +83,7 @@ export class ClusterState {
   }
 
   /** A watch may have been interrupted for a moment only. So ask for a pod, until the server answers. */
-  async #doubt(): Promise<void> {
+  async #checkConnection(): Promise<void> {
     if (this.#isAsking || this.#isStopped) return;
     this.#isAsking = true;
     clearTimeout(this.#timer);
@@ -96,7 +96,7 @@ export class ClusterState {
       this.#begun();
       this.#changed();
     }
-    if (problem !== undefined) this.#timer = setTimeout(() => void this.#doubt(), RETRY_MS);
+    if (problem !== undefined) this.#timer = setTimeout(() => void this.#checkConnection(), RETRY_MS);
   }
 }
 

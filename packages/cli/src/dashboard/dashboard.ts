@@ -3,12 +3,12 @@ import type { Writable } from "node:stream";
 import { isPodReady, type KubeClient, resources } from "@coracle/kube";
 import { connect, officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
-import { freeName, inject, removeFault } from "../faults.ts";
+import { inject, removeFault, unusedFaultName } from "../faults.ts";
 import type { ClusterRef } from "../hints.ts";
 import { actions } from "./actions.ts";
 import { ClusterState } from "./cluster-state.ts";
-import { DrillStart } from "./drill-start.ts";
-import { folderGroups, type Group, type Members, membersOf, systemGroups, wantedPods } from "./groups.ts";
+import { DrillLauncher } from "./drill-launcher.ts";
+import { folderGroups, type Group, type GroupPods, membersOf, systemGroups, wantedPods } from "./groups.ts";
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
 
@@ -24,7 +24,7 @@ export class Dashboard {
   #systems: readonly Group[];
   readonly #state: ClusterState;
   readonly #views = new Map<string, View>();
-  readonly #drill: DrillStart;
+  readonly #drill: DrillLauncher;
   #timer: NodeJS.Timeout | undefined;
 
   /** Rejects with CliError or KubeError if the cluster can't be reached. */
@@ -42,7 +42,7 @@ export class Dashboard {
     this.#logKube = logKube;
     this.#builtIn = systems;
     this.#systems = systems;
-    this.#drill = new DrillStart(clusterRef);
+    this.#drill = new DrillLauncher(clusterRef);
     this.#state = new ClusterState(kube, clusterRef.context === undefined, {
       changed: () => {
         this.#timer ??= setTimeout(() => this.#update(), COLLECT_MS);
@@ -65,11 +65,11 @@ export class Dashboard {
     if (folders) this.#systems = [...this.#builtIn, ...folders];
     if (page.destroyed) return;
     const all = membersOf(this.#state.pods, this.#systems);
-    const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: nothing, pods: [] };
-    const line = { kube: this.#kube, config: () => officialConfig(this.#clusterRef.home, this.#clusterRef.context) };
+    const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: emptyGroup, pods: [] };
+    const access = { kube: this.#kube, config: () => officialConfig(this.#clusterRef.home, this.#clusterRef.context) };
     const view =
       this.#views.get(group.id) ??
-      new View({ group, state: this.#state, place: this.#clusterRef, logKube: this.#logKube, ...line });
+      new View({ group, state: this.#state, clusterRef: this.#clusterRef, logKube: this.#logKube, ...access });
     this.#views.set(group.id, view);
     view.join(page, pods, this.#rowsOf(all));
   }
@@ -83,7 +83,7 @@ export class Dashboard {
       throw new CliError(`A fault lasts from 1 to ${MAX_SECONDS} seconds.`);
     const { kind, settings, lasts } = action;
     const end = lasts && { durationMs: Math.round(seconds * 1000) };
-    const name = await freeName(this.#kube, kind);
+    const name = await unusedFaultName(this.#kube, kind);
     return (await inject(this.#kube, name, { kind, namespace, pods: [pod], ...settings, ...end })).id;
   }
 
@@ -129,7 +129,7 @@ export class Dashboard {
     for (const view of open) view.update(all.get(view.group.id)?.pods ?? [], this.#rowsOf(all));
   }
 
-  #rowsOf(all: ReadonlyMap<string, Members>): GroupRow[] {
+  #rowsOf(all: ReadonlyMap<string, GroupPods>): GroupRow[] {
     return [...all.values()].map((members) => ({
       id: members.group.id,
       title: members.group.title,
@@ -140,4 +140,4 @@ export class Dashboard {
 }
 
 /** What pages show while the cluster has no pods. */
-const nothing: Group = { id: "", title: "", workloads: [] };
+const emptyGroup: Group = { id: "", title: "", workloads: [] };

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { KubeClient } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { byName, type Deployment, ofKind, planDeployment } from "../deployment.ts";
+import { byName, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import { knownFolders } from "../known-folders.ts";
@@ -21,7 +21,7 @@ export interface Group {
   readonly id: string;
   readonly title: string;
   /** Undefined for the other pods of a namespace. */
-  readonly deployment?: Deployment;
+  readonly deployment?: SystemDeployment;
   readonly workloads: readonly Workload[];
 }
 
@@ -60,13 +60,13 @@ const othersIn = (namespace: string): Group => ({
   workloads: [],
 });
 
-export interface Members {
+export interface GroupPods {
   readonly group: Group;
   readonly pods: readonly Pod[];
 }
 
 /** The groups that have pods, by id. Systems come first. Pods whose work is done are left out. */
-export function membersOf(pods: readonly Pod[], systems: readonly Group[]): ReadonlyMap<string, Members> {
+export function membersOf(pods: readonly Pod[], systems: readonly Group[]): ReadonlyMap<string, GroupPods> {
   const found = new Map<string, { readonly group: Group; readonly pods: Pod[] }>();
   for (const group of systems) found.set(group.id, { group, pods: [] });
   for (const pod of pods.filter(({ status }) => status?.phase !== "Succeeded").sort(byName)) {
@@ -79,7 +79,7 @@ export function membersOf(pods: readonly Pod[], systems: readonly Group[]): Read
 }
 
 /** How many pods the group should have. Those that were deleted and do not exist again yet count too. */
-export function wantedPods({ group, pods }: Members, sets: readonly StatefulSet[]): number {
+export function wantedPods({ group, pods }: GroupPods, sets: readonly StatefulSet[]): number {
   const isOf = (pod: Pod, set: StatefulSet) =>
     pod.metadata?.ownerReferences?.some(({ uid }) => uid === set.metadata?.uid) ?? false;
   const missing = sets

@@ -16,11 +16,11 @@ const OWN_NAME = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
 export const createToken = (): string => randomBytes(24).toString("base64url");
 
 /** Why a request under this name is not served at all. */
-export const strangeName = ({ host = "" }: IncomingHttpHeaders): Refusal | undefined =>
+export const checkHost = ({ host = "" }: IncomingHttpHeaders): Refusal | undefined =>
   OWN_NAME.test(host) ? undefined : { status: 421, message: "The dashboard only answers to 127.0.0.1 and localhost." };
 
 /** Why a request may not read or change anything. */
-export function stranger(headers: IncomingHttpHeaders, token: string): Refusal | undefined {
+export function checkOriginAndToken(headers: IncomingHttpHeaders, token: string): Refusal | undefined {
   const { origin, host, authorization = "", "sec-fetch-site": site = "same-origin" } = headers;
   if (site !== "same-origin" || (origin !== undefined && origin !== `http://${host}`))
     return { status: 403, message: "Only the dashboard's own page may do this." };

@@ -6,7 +6,7 @@ const MAX_LENGTH = 1_000;
 const known = new Set(["time", "level", "msg", "message", "pod", "hostname", "pid"]);
 
 /** Lines of JSON become a sentence with its fields behind it. Others are left as they are. */
-export function readable(line: string): Pick<FeedLine, "text" | "kind"> {
+export function formatLogLine(line: string): Pick<FeedLine, "text" | "kind"> {
   const fields = fieldsOf(line);
   const message = fields?.msg ?? fields?.message;
   if (!fields || typeof message !== "string") return { kind: "log", text: line.slice(0, MAX_LENGTH) };

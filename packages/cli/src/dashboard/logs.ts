@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { mainContainer } from "../main-container.ts";
-import { readable } from "./log-line.ts";
+import { formatLogLine } from "./log-line.ts";
 import type { FeedLine } from "./protocol.ts";
 
 /** Each pod needs a connection to the API server. If there are more pods, the logs of the others are left out. */
@@ -57,7 +57,7 @@ export class Logs {
         for await (const { at, text } of this.#lines(pod, signal)) {
           if (at <= known) continue;
           this.#last.set(uid, at);
-          this.#notify({ at, from: pod.metadata?.name ?? "", ...readable(text) });
+          this.#notify({ at, from: pod.metadata?.name ?? "", ...formatLogLine(text) });
         }
       } catch {
         // The container does not run at the moment.

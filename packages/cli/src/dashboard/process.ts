@@ -13,11 +13,11 @@ const [token] = await once(process, "message");
 const dashboard = await Dashboard.open({ home: coracleHome(), context: undefined });
 const server = new DashboardServer(dashboard, String(token));
 process.send?.(Number(new URL(await server.listen()).port));
-await Promise.race([ends, disuse()]);
+await Promise.race([ends, untilUnused()]);
 await server.stop();
 process.exit(0);
 
-function disuse(): Promise<void> {
+function untilUnused(): Promise<void> {
   let usedAt = performance.now();
   return new Promise((resolve) => {
     setInterval(() => {

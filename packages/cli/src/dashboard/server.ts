@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { CliError } from "../errors.ts";
 import type { Dashboard } from "./dashboard.ts";
 import { type PageFile, pageFiles, pageHeaders } from "./files.ts";
-import { strangeName, stranger } from "./guard.ts";
+import { checkHost, checkOriginAndToken } from "./guard.ts";
 
 const MAX_CONNECTIONS = 64;
 /** For a request to arrive completely. */
@@ -12,7 +12,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_BODY_BYTES = 4_096;
 
 /** What the server needs of the dashboard. */
-export type Served = Pick<Dashboard, "show" | "act" | "endFault" | "startDrill" | "endDrill" | "stop">;
+export type DashboardApi = Pick<Dashboard, "show" | "act" | "endFault" | "startDrill" | "endDrill" | "stop">;
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -23,7 +23,7 @@ function nameIn(value: unknown): string {
 }
 
 /** What pages can ask for. Each row gets the request's body and resolves with the answer. */
-const calls: Readonly<Record<string, (dashboard: Served, body: Body) => unknown>> = {
+const calls: Readonly<Record<string, (dashboard: DashboardApi, body: Body) => unknown>> = {
   "/api/faults": async (dashboard, { action, namespace, pod, seconds }) => ({
     name: await dashboard.act(String(action), nameIn(namespace), nameIn(pod), Number(seconds)),
   }),
@@ -33,13 +33,13 @@ const calls: Readonly<Record<string, (dashboard: Served, body: Body) => unknown>
 };
 
 export class DashboardServer {
-  readonly #dashboard: Served;
+  readonly #dashboard: DashboardApi;
   readonly #token: string;
   readonly #files: ReadonlyMap<string, PageFile>;
   readonly #server: Server;
 
   /** Throws CliError if the page has not been built. */
-  constructor(dashboard: Served, token: string) {
+  constructor(dashboard: DashboardApi, token: string) {
     this.#dashboard = dashboard;
     this.#token = token;
     this.#files = pageFiles();
@@ -69,7 +69,7 @@ export class DashboardServer {
     const { method = "", headers, url = "" } = request;
     const [pathname = "", query] = url.split("?", 2);
     const file = this.#files.get(pathname);
-    const refusal = strangeName(headers) ?? (file ? undefined : stranger(headers, this.#token));
+    const refusal = checkHost(headers) ?? (file ? undefined : checkOriginAndToken(headers, this.#token));
     if (refusal) return reply(response, refusal.status, { message: refusal.message });
     if (file && method === "GET")
       return void response.writeHead(200, { ...pageHeaders, "content-type": file.type }).end(file.content);

@@ -2,30 +2,30 @@
 import type { Writable } from "node:stream";
 import type { KubeClient } from "@coracle/kube";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";
-import type { Line } from "../details.ts";
+import type { ClusterAccess } from "../details.ts";
 import { reportOf } from "../faults.ts";
 import type { ClusterRef } from "../hints.ts";
 import { rolesOf } from "../roles.ts";
 import { actionsFor } from "./actions.ts";
 import { faultRow, type PodReports, podRow } from "./cards.ts";
-import { Channel } from "./channel.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { drillChoice } from "./drill-start.ts";
-import { DrillWatch } from "./drill-watch.ts";
+import { drillChoice } from "./drill-launcher.ts";
+import { DrillRecordWatcher } from "./drill-record-watcher.ts";
 import { eventLine, isAbout, timeOf } from "./events.ts";
 import type { Group } from "./groups.ts";
 import { healthOf } from "./health.ts";
 import { Logs } from "./logs.ts";
-import { Probe } from "./probe.ts";
+import { PageFeed } from "./page-feed.ts";
+import { PodPoller } from "./pod-poller.ts";
 import type { GroupRow } from "./protocol.ts";
 import { recordFile } from "./record-file.ts";
 
 const EARLIER_EVENTS = 50;
 
-export interface ViewOptions extends Line {
+export interface ViewOptions extends ClusterAccess {
   readonly group: Group;
   readonly state: ClusterState;
-  readonly place: ClusterRef;
+  readonly clusterRef: ClusterRef;
   /** Another client, because logs need many connections. */
   readonly logKube: KubeClient;
 }
@@ -34,10 +34,10 @@ export class View {
   readonly group: Group;
   readonly #state: ClusterState;
   readonly #clusterRef: ClusterRef;
-  readonly #channel = new Channel();
+  readonly #channel = new PageFeed();
   readonly #logs: Logs;
-  readonly #probe: Probe | undefined;
-  readonly #drills: DrillWatch | undefined;
+  readonly #poller: PodPoller | undefined;
+  readonly #drills: DrillRecordWatcher | undefined;
   #pages = 0;
   #hasPublishedEarlier = false;
   #pods: readonly Pod[] = [];
@@ -45,7 +45,7 @@ export class View {
   #reports: PodReports = { roles: new Map(), details: new Map() };
   #keys: readonly string[] = [];
 
-  constructor({ group, state, place: clusterRef, logKube, ...line }: ViewOptions) {
+  constructor({ group, state, clusterRef, logKube, ...access }: ViewOptions) {
     this.group = group;
     this.#state = state;
     this.#clusterRef = clusterRef;
@@ -53,16 +53,18 @@ export class View {
     const system = deployment?.system;
     this.#logs = new Logs(logKube, (each) => this.#channel.publish(each));
     if (deployment) {
-      this.#probe = new Probe(
+      this.#poller = new PodPoller(
         deployment,
-        { ...line, ...clusterRef },
+        { ...access, ...clusterRef },
         () => this.#pods,
         (reports) => {
           this.#reports = reports;
           void this.#show();
         },
       );
-      this.#drills = new DrillWatch(recordFile(clusterRef, deployment.system), (rows) => this.#channel.put(rows));
+      this.#drills = new DrillRecordWatcher(recordFile(clusterRef, deployment.system), (rows) =>
+        this.#channel.put(rows),
+      );
     }
     this.#channel.put({ actions: actionsFor(clusterRef) });
     if (system?.drill)
@@ -81,7 +83,7 @@ export class View {
     this.update(pods, groups);
     if (!this.#hasPublishedEarlier) this.#publishEarlierEvents();
     if (this.#pages === 1) {
-      this.#probe?.start();
+      this.#poller?.start();
       this.#drills?.start();
     }
     this.#channel.join(page);
@@ -96,7 +98,7 @@ export class View {
     this.#wanted = groups.find(({ id }) => id === this.group.id)?.pods ?? 0;
     this.#channel.put({ view: this.group.id, groups });
     this.#logs.follow(pods);
-    this.#probe?.hurry();
+    this.#poller?.pollSoon();
     void this.#show();
   }
 
@@ -111,7 +113,7 @@ export class View {
 
   #rest(): void {
     this.#logs.stop();
-    this.#probe?.stop();
+    this.#poller?.stop();
     this.#drills?.stop();
   }
 

@@ -2,7 +2,7 @@
 
 import { isKubeError, type KubeClient, type KubeObject, resource, resources } from "@coracle/kube";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
-import { type Deployment, planDeployment } from "../deployment.ts";
+import { planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { System } from "../systems.ts";
 import { publicImages } from "./public-images.ts";
@@ -66,7 +66,7 @@ export async function inspectCluster(
 }
 
 /** The warnings about images alone, for `coracle up`. The embedded cluster pulls no images. */
-export async function inspectImages({ kube, items }: Deployment): Promise<readonly Finding[]> {
+export async function inspectImages({ kube, items }: SystemDeployment): Promise<readonly Finding[]> {
   if (await isServed(kube, EMBEDDED_API)) return [];
   const nodes = (await ifAllowed(kube.list(kinds.nodes)))?.items.map((node) => nodeFacts(node, []));
   return publicImages(items, nodes);

@@ -7,7 +7,7 @@ import type { KubeObject } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { Ingress, NetworkPolicy } from "kubernetes-types/networking/v1.js";
-import type { Item } from "../deployment.ts";
+import type { DeployedObject } from "../deployment.ts";
 import { publicImages } from "./public-images.ts";
 import type { ClusterFacts, Finding, Rule, SystemFacts } from "./types.ts";
 import { workloadRules } from "./workload-rules.ts";
@@ -21,11 +21,15 @@ const ARCHITECTURES = ["amd64", "arm64"];
 const ENFORCERS = /calico|canal|cilium|antrea|weave-net|kube-router|ovn|azure-npm|aws-node|netd|romana/;
 const BALANCERS = /metallb|svclb|kube-vip|cloud-controller|load-balancer-controller|cilium-operator|purelb|openelb/;
 
-const ofKindIn = ({ items }: Pick<SystemFacts, "items">, kind: string): readonly Item[] =>
+const ofKindIn = ({ items }: Pick<SystemFacts, "items">, kind: string): readonly DeployedObject[] =>
   items.filter(({ object }) => object.kind === kind);
 
 /** The names of the systems that have such an object. */
-const systemsWith = ({ systems }: ClusterFacts, kind: string, fits: (item: Item) => boolean = () => true): string =>
+const systemsWith = (
+  { systems }: ClusterFacts,
+  kind: string,
+  fits: (item: DeployedObject) => boolean = () => true,
+): string =>
   systems
     .filter((system) => ofKindIn(system, kind).some(fits))
     .map(({ name }) => name)
@@ -36,7 +40,7 @@ const one = (finding: Finding): readonly Finding[] => [finding];
 const isDefault = ({ metadata }: KubeObject): boolean =>
   metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true";
 
-const needsDefaultClass = ({ object }: Item): boolean =>
+const needsDefaultClass = ({ object }: DeployedObject): boolean =>
   ((object as StatefulSet).spec?.volumeClaimTemplates ?? []).some(({ spec }) => spec?.storageClassName === undefined);
 
 export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
@@ -91,7 +95,7 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
           fix: "install one that does, such as Calico or Cilium",
         }),
   apiPort(facts) {
-    const isShut = ({ object }: Item): boolean =>
+    const isShut = ({ object }: DeployedObject): boolean =>
       facts.apiPorts.some((port) => !reachesApi(object as NetworkPolicy, port)) &&
       reachesApi(object as NetworkPolicy, 6443);
     const systems = systemsWith(facts, "NetworkPolicy", isShut);
@@ -119,7 +123,7 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
   },
   ingress(facts) {
     const classes = facts.ingressClasses?.map(({ metadata }) => metadata?.name);
-    const isServed = ({ object }: Item): boolean => {
+    const isServed = ({ object }: DeployedObject): boolean => {
       const wanted = (object as Ingress).spec?.ingressClassName;
       return wanted === undefined ? (classes ?? []).length > 0 : (classes ?? []).includes(wanted);
     };

@@ -3,7 +3,7 @@
  * lacks such an image pulls it from Docker Hub, where these names are not the user's. Whoever owns them there would get
  * the pods' secrets and volumes.
  */
-import type { Item } from "../deployment.ts";
+import type { DeployedObject } from "../deployment.ts";
 import { podSpecOf } from "./pod-spec.ts";
 import type { Finding, NodeFacts } from "./types.ts";
 
@@ -17,7 +17,7 @@ const MAX_LISTED_IMAGES = 50;
  * Finds each such image, and each that may not be pulled, that a node lacks which takes pods. It is a fault if no node
  * has it for certain. `nodes` is undefined if the user may not read them.
  */
-export function publicImages(items: readonly Item[], nodes: readonly NodeFacts[] | undefined): Finding[] {
+export function publicImages(items: readonly DeployedObject[], nodes: readonly NodeFacts[] | undefined): Finding[] {
   const containers = items
     .flatMap(({ object }) => podSpecOf(object) ?? [])
     .flatMap((pod) => [...(pod.initContainers ?? []), ...pod.containers])

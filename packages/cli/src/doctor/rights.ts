@@ -3,22 +3,25 @@
  * nothing.
  */
 import type { KubeClient, Resource } from "@coracle/kube";
-import type { Deployment } from "../deployment.ts";
+import type { SystemDeployment } from "../deployment.ts";
 
-interface Right {
+interface Permission {
   readonly verb: string;
   readonly resource: Pick<Resource, "group" | "plural">;
   readonly namespace: string;
 }
 
 const VERBS = ["get", "create", "patch"];
-const EVERYTHING: Right = { verb: "*", resource: { group: "*", plural: "*" }, namespace: "" };
+const EVERYTHING: Permission = { verb: "*", resource: { group: "*", plural: "*" }, namespace: "" };
 const AT_ONCE = 10;
 
 /** Returns phrases such as `create statefulsets in kvstore`. */
-export async function missingRights(kube: KubeClient, deployments: readonly Deployment[]): Promise<readonly string[]> {
+export async function missingRights(
+  kube: KubeClient,
+  deployments: readonly SystemDeployment[],
+): Promise<readonly string[]> {
   if (await isAllowed(kube, EVERYTHING)) return [];
-  const rights = new Map<string, Right>();
+  const rights = new Map<string, Permission>();
   for (const { resource, namespace } of deployments.flatMap(({ items }) => items))
     for (const verb of VERBS)
       rights.set(`${verb} ${resource.plural}${namespace && ` in ${namespace}`}`, { verb, resource, namespace });
@@ -32,7 +35,7 @@ export async function missingRights(kube: KubeClient, deployments: readonly Depl
   return missing.sort();
 }
 
-async function isAllowed(kube: KubeClient, { verb, resource, namespace }: Right): Promise<boolean> {
+async function isAllowed(kube: KubeClient, { verb, resource, namespace }: Permission): Promise<boolean> {
   const resourceAttributes = { verb, group: resource.group, resource: resource.plural, namespace };
   const review = await kube.raw<{ readonly status?: { readonly allowed?: boolean } }>({
     method: "POST",

@@ -2,11 +2,11 @@
 import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Deployment, type Item, itemName, ofKind, podsOf } from "../deployment.ts";
-import { podHopeless } from "../readiness.ts";
+import { type DeployedObject, itemName, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
+import { podFatalReason } from "../readiness.ts";
 import type { SystemFacts } from "./types.ts";
 
-export async function inspectSystem(deployment: Deployment): Promise<SystemFacts> {
+export async function inspectSystem(deployment: SystemDeployment): Promise<SystemFacts> {
   const { system, items } = deployment;
   const pods = await podsOf(deployment).catch((error: unknown) => {
     if (isKubeError(error, "forbidden")) return [];
@@ -16,14 +16,14 @@ export async function inspectSystem(deployment: Deployment): Promise<SystemFacts
   // Skip the dry run if pods are running: they already use the quota, so there may be no room for others like them.
   const tried = isUp
     ? []
-    : await Promise.all(ofKind(deployment, "StatefulSet", "Deployment").map((item) => tryOut(deployment, item)));
+    : await Promise.all(ofKind(deployment, "StatefulSet", "Deployment").map((item) => dryRunPod(deployment, item)));
   return { name: system.name, items, isUp, unready: pods.flatMap(unreadyReason), refusals: tried.flat() };
 }
 
 function unreadyReason(pod: Pod): readonly string[] {
   if (isPodReady(pod) || pod.status?.phase === "Succeeded") return [];
   const unmet = pod.status?.conditions?.find(({ status, message }) => status !== "True" && message);
-  const reason = podHopeless(pod) ?? unmet?.message ?? `its phase is ${pod.status?.phase ?? "unknown"}`;
+  const reason = podFatalReason(pod) ?? unmet?.message ?? `its phase is ${pod.status?.phase ?? "unknown"}`;
   return [`pod ${pod.metadata?.namespace}/${pod.metadata?.name} is not ready: ${reason}`];
 }
 
@@ -31,7 +31,7 @@ function unreadyReason(pod: Pod): readonly string[] {
  * Creates one pod as a dry run. Admission (Pod Security, quotas, limits, policies) checks it like the real one, but
  * nothing is stored.
  */
-async function tryOut({ kube }: Deployment, item: Item): Promise<SystemFacts["refusals"]> {
+async function dryRunPod({ kube }: SystemDeployment, item: DeployedObject): Promise<SystemFacts["refusals"]> {
   const { spec } = item.object as StatefulSet;
   const { serviceAccountName: _, serviceAccount: __, ...pod } = spec?.template.spec ?? { containers: [] };
   const claims = (spec?.volumeClaimTemplates ?? []).map(({ metadata }) => ({

@@ -1,6 +1,6 @@
 /** The facts that `coracle doctor` collects, and its findings. */
 import type { KubeObject } from "@coracle/kube";
-import type { Item } from "../deployment.ts";
+import type { DeployedObject } from "../deployment.ts";
 
 export interface Finding {
   /** `fault`: something will not work. `warning`: it works, but with limitations. */
@@ -22,11 +22,11 @@ export interface NodeFacts {
   /** A kubelet lists only its 50 largest images. */
   readonly images: readonly string[];
   /** The resources that no pod has requested yet. */
-  readonly free: Room;
+  readonly free: ResourceAmounts;
 }
 
 /** `cpu` is in thousandths of a core. */
-export interface Room {
+export interface ResourceAmounts {
   readonly cpu: number;
   readonly memoryBytes: number;
 }
@@ -34,7 +34,7 @@ export interface Room {
 /** A system's manifests and its state on the cluster. */
 export interface SystemFacts {
   readonly name: string;
-  readonly items: readonly Item[];
+  readonly items: readonly DeployedObject[];
   /** Whether any of its pods exist. */
   readonly isUp: boolean;
   /** Why existing pods are not ready. */

@@ -1,7 +1,7 @@
 /** Checks whether the systems' pods are accepted, have enough resources, and are ready. */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { quantity } from "./quantity.ts";
-import type { ClusterFacts, Finding, Room, Rule, SystemFacts } from "./types.ts";
+import type { ClusterFacts, Finding, ResourceAmounts, Rule, SystemFacts } from "./types.ts";
 
 /** How to solve the problem if the server refuses a pod with a matching message. */
 const REMEDIES: readonly (readonly [pattern: RegExp, fix: (namespace: string) => string])[] = [
@@ -34,7 +34,7 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
     return systems
       .filter(({ isUp }) => !isUp)
       .flatMap((system): Finding[] => {
-        const wanted = roomFor(system);
+        const wanted = fitsResources(system);
         if (wanted.cpu <= free.cpu && wanted.memoryBytes <= free.memoryBytes) return [];
         return [
           {
@@ -57,12 +57,15 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
     ),
 };
 
-const add = (a: Room, b: Room): Room => ({ cpu: a.cpu + b.cpu, memoryBytes: a.memoryBytes + b.memoryBytes });
-const format = ({ cpu, memoryBytes }: Room): string =>
+const add = (a: ResourceAmounts, b: ResourceAmounts): ResourceAmounts => ({
+  cpu: a.cpu + b.cpu,
+  memoryBytes: a.memoryBytes + b.memoryBytes,
+});
+const format = ({ cpu, memoryBytes }: ResourceAmounts): string =>
   `${(cpu / 1000).toFixed(1)} cores and ${Math.round(memoryBytes / 2 ** 20)} MiB`;
 
 /** The sum of what all its pods request. */
-export function roomFor({ items }: Pick<SystemFacts, "items">): Room {
+export function fitsResources({ items }: Pick<SystemFacts, "items">): ResourceAmounts {
   return items
     .filter(({ object }) => ["StatefulSet", "Deployment"].includes(object.kind))
     .map(({ object }) => {
@@ -75,7 +78,7 @@ export function roomFor({ items }: Pick<SystemFacts, "items">): Room {
 
 type Containers = readonly { readonly resources?: { readonly requests?: Readonly<Record<string, string>> } }[];
 
-export const requestedBy = (containers: Containers): Room =>
+export const requestedBy = (containers: Containers): ResourceAmounts =>
   containers
     .map(({ resources }) => ({
       cpu: quantity(resources?.requests?.cpu) * 1000,

@@ -8,20 +8,24 @@ import type { DaemonRecord } from "../daemon-record.ts";
 import { deleteCluster } from "../delete-cluster.ts";
 import type { Home } from "../home.ts";
 import { numberOption } from "../options.ts";
-import { keepNames, nameContext, namesOf } from "./context.ts";
-import type { Call, Values } from "./types.ts";
+import { addContextName, keepContextNames, namesOf } from "./context.ts";
+import type { Invocation, Values } from "./types.ts";
 
 /** The value of an option for the number of nodes. Undefined if it is not given. */
 export const nodeCount = (flag: string, value: Values[string]): number | undefined =>
   value === undefined ? undefined : numberOption(flag, String(value), { min: 1, max: 100, otherwise: 1 });
 
 /** Starts the cluster unless it runs, and lets kubectl call it `context`. */
-export async function startAs({ home, note }: Call, context: string, nodes?: number): Promise<DaemonRecord> {
+export async function startWithContext(
+  { home, note }: Invocation,
+  context: string,
+  nodes?: number,
+): Promise<DaemonRecord> {
   const isMadeByGuide = !existsSync(home.clusterDir);
   const { started, ...record } = await ensureDaemon(home, nodes === undefined ? {} : { nodes });
   if (!started && nodes !== undefined && nodes !== record.nodes.length)
     note(`the cluster runs already, with ${record.nodes.length} nodes`);
-  await nameContext(home, context, isMadeByGuide);
+  await addContextName(home, context, isMadeByGuide);
   return record;
 }
 
@@ -31,8 +35,8 @@ const ADVICE = "To delete the embedded cluster: coracle cluster delete --yes";
  * Deletes the cluster if guides call it by this name only. Otherwise its objects may belong to another guide, or to
  * whoever started it without one. Returns what was done.
  */
-export async function deleteAs(
-  { home }: Call,
+export async function deleteWithContext(
+  { home }: Invocation,
   context: string,
   isMeant = (name: string): boolean => name === context,
 ): Promise<string> {
@@ -40,7 +44,7 @@ export async function deleteAs(
   const others = names.filter((name) => !isMeant(name));
   if (others.length === names.length) return `No cluster is called ${context} here, so nothing was deleted. ${ADVICE}`;
   if (others.length > 0) {
-    await keepNames(home, others);
+    await keepContextNames(home, others);
     return `Only the name ${context} was deleted, because the same cluster is also called ${others.join(", ")}. ${ADVICE}`;
   }
   await deleteCluster(home);
@@ -48,7 +52,7 @@ export async function deleteAs(
 }
 
 /** Connects to the cluster for one question. */
-export async function call<T>(
+export async function withKubeClient<T>(
   home: Home,
   question: (kube: Awaited<ReturnType<typeof connectEmbedded>>) => Promise<T>,
 ): Promise<T> {

@@ -28,7 +28,7 @@ export const namesOf = async (home: Home): Promise<readonly string[]> =>
  * Makes kubectl call the embedded cluster by this name. Its other names stay, and so does its usual one unless a guide
  * made the cluster.
  */
-export async function nameContext(home: Home, name: string, isMadeByGuide = false): Promise<void> {
+export async function addContextName(home: Home, name: string, isMadeByGuide = false): Promise<void> {
   const contexts = await contextsIn(home);
   const names = new Set([...(contexts.length > 0 || isMadeByGuide ? [] : [EMBEDDED_CONTEXT]), name]);
   const added = [...names]
@@ -38,7 +38,7 @@ export async function nameContext(home: Home, name: string, isMadeByGuide = fals
 }
 
 /** Forgets all names but these. */
-export async function keepNames(home: Home, names: readonly string[]): Promise<void> {
+export async function keepContextNames(home: Home, names: readonly string[]): Promise<void> {
   const kept = (await contextsIn(home)).filter(({ name }) => names.includes(name));
   await save(home, kept, kept.at(-1)?.name);
 }

@@ -1,9 +1,9 @@
 /** Imitates `docker build`, `tag` and `push`, which guides run before they apply manifests. */
 import { CliError } from "../errors.ts";
 import { describeImages } from "./images.ts";
-import type { Call, StandIn } from "./types.ts";
+import type { Invocation, StandIn } from "./types.ts";
 
-const listed = (value: Call["options"][string]): readonly string[] =>
+const listed = (value: Invocation["options"][string]): readonly string[] =>
   (Array.isArray(value) ? value : value === undefined ? [] : [value]).map(String);
 
 const text = { type: "string" } as const;

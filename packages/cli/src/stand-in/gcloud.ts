@@ -1,15 +1,15 @@
 /** Imitates `gcloud` on the embedded cluster, as far as guides for GKE need it to reach a cluster. */
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
-import { deleteAs, nodeCount, startAs } from "./cluster.ts";
-import { nameContext } from "./context.ts";
-import type { Call, StandIn } from "./types.ts";
+import { deleteWithContext, nodeCount, startWithContext } from "./cluster.ts";
+import { addContextName } from "./context.ts";
+import type { Invocation, StandIn } from "./types.ts";
 
 const text = { type: "string" } as const;
 const locationOptions = ["project", "zone", "region", "location"];
 
 /** As gcloud names it. */
-function contextOf({ words, options }: Call): string {
+function contextOf({ words, options }: Invocation): string {
   const [name] = words;
   if (!name) throw new CliError("argument NAME: Must be specified.", { exitCode: 2 });
   const location = options.location ?? options.zone ?? options.region ?? "local";
@@ -17,7 +17,7 @@ function contextOf({ words, options }: Call): string {
 }
 
 /** Commands that prepare an account or a project. There is neither here. */
-const idle = ["auth login", "auth configure-docker", "config set", "services enable", "components install"].map(
+const noOpCommands = ["auth login", "auth configure-docker", "config set", "services enable", "components install"].map(
   (words) => ({ words, run: async () => "Nothing to do: the embedded cluster needs no account and no project." }),
 );
 
@@ -42,7 +42,7 @@ export const gcloud: StandIn = {
         const context = contextOf(call);
         if (!(await runningDaemon(call.home)))
           throw new CliError("no cluster runs here. Start one: coracle cluster start");
-        await nameContext(call.home, context);
+        await addContextName(call.home, context);
         return `kubeconfig entry generated for ${call.words[0]}: kubectl uses the embedded cluster, as ${context}.`;
       },
     },
@@ -51,7 +51,7 @@ export const gcloud: StandIn = {
       uses: [...locationOptions, "num-nodes"],
       async run(call) {
         const context = contextOf(call);
-        const { url } = await startAs(call, context, nodeCount("--num-nodes", call.options["num-nodes"]));
+        const { url } = await startWithContext(call, context, nodeCount("--num-nodes", call.options["num-nodes"]));
         return `The embedded cluster runs at ${url}, and kubectl uses it as ${context}.`;
       },
     },
@@ -63,9 +63,13 @@ export const gcloud: StandIn = {
         if (call.options.quiet !== true)
           throw new CliError("this would delete all objects and volumes. To do that without a question, add --quiet.");
         // A guide may name the zone or region in one command and leave it out in another.
-        return deleteAs(call, context, (name) => name.startsWith("gke_") && name.endsWith(`_${call.words[0]}`));
+        return deleteWithContext(
+          call,
+          context,
+          (name) => name.startsWith("gke_") && name.endsWith(`_${call.words[0]}`),
+        );
       },
     },
-    ...idle,
+    ...noOpCommands,
   ],
 };

@@ -2,14 +2,14 @@
 import { readFile } from "node:fs/promises";
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
-import { deleteAs, startAs } from "./cluster.ts";
-import { nameContext, namesOf } from "./context.ts";
+import { deleteWithContext, startWithContext } from "./cluster.ts";
+import { addContextName, namesOf } from "./context.ts";
 import { describeImages } from "./images.ts";
-import type { Call, StandIn } from "./types.ts";
+import type { Invocation, StandIn } from "./types.ts";
 
 const text = { type: "string" } as const;
 const PREFIX = "kind-";
-const contextOf = ({ options }: Call): string => `${PREFIX}${options.name ?? "kind"}`;
+const contextOf = ({ options }: Invocation): string => `${PREFIX}${options.name ?? "kind"}`;
 
 /** The number of nodes in a kind configuration. */
 async function nodesIn(path: string): Promise<number | undefined> {
@@ -20,14 +20,14 @@ async function nodesIn(path: string): Promise<number | undefined> {
   return Array.isArray(config?.nodes) ? config.nodes.length || undefined : undefined;
 }
 
-async function create(call: Call): Promise<string> {
+async function create(call: Invocation): Promise<string> {
   const { config } = call.options;
   const context = contextOf(call);
-  const { url } = await startAs(call, context, typeof config === "string" ? await nodesIn(config) : undefined);
+  const { url } = await startWithContext(call, context, typeof config === "string" ? await nodesIn(config) : undefined);
   return `The cluster runs at ${url}. You can now use it with:\n\nkubectl cluster-info --context ${context}`;
 }
 
-async function requireRunning({ home }: Call): Promise<void> {
+async function requireRunning({ home }: Invocation): Promise<void> {
   if (!(await runningDaemon(home))) throw new CliError("no cluster runs here. Start one: kind create cluster");
 }
 
@@ -42,7 +42,7 @@ export const kind: StandIn = {
   },
   commands: [
     { words: "create cluster", uses: ["name", "config", "wait"], run: create },
-    { words: "delete cluster", uses: ["name"], run: (call) => deleteAs(call, contextOf(call)) },
+    { words: "delete cluster", uses: ["name"], run: (call) => deleteWithContext(call, contextOf(call)) },
     {
       words: "get clusters",
       async run({ home, note }) {
@@ -70,7 +70,7 @@ export const kind: StandIn = {
       uses: ["name"],
       async run(call) {
         await requireRunning(call);
-        await nameContext(call.home, contextOf(call));
+        await addContextName(call.home, contextOf(call));
         return `Set kubectl context to "${contextOf(call)}"`;
       },
     },

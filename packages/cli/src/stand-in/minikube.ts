@@ -5,12 +5,12 @@ import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { quoted } from "../hints.ts";
 import { disableAddon, enableAddon, listAddons } from "./addons.ts";
-import { call, deleteAs, nodeCount, startAs } from "./cluster.ts";
-import { nameContext } from "./context.ts";
+import { deleteWithContext, nodeCount, startWithContext, withKubeClient } from "./cluster.ts";
+import { addContextName } from "./context.ts";
 import { standInFolder } from "./folders.ts";
 import { describeImages } from "./images.ts";
 import { nodeAddress, urlsOf } from "./services.ts";
-import type { Call, StandIn } from "./types.ts";
+import type { Invocation, StandIn } from "./types.ts";
 
 /** The exit codes of `minikube status`: if the cluster is stopped, and if there is none. */
 const STOPPED = 7;
@@ -19,12 +19,12 @@ const MISSING = 85;
 const text = { type: "string" } as const;
 
 /** minikube calls the context like the profile. */
-const contextOf = ({ options }: Call): string => String(options.profile ?? "minikube");
+const contextOf = ({ options }: Invocation): string => String(options.profile ?? "minikube");
 
-async function start(call: Call): Promise<string> {
+async function start(call: Invocation): Promise<string> {
   const { addons, nodes } = call.options;
   const context = contextOf(call);
-  const { url } = await startAs(call, context, nodeCount("--nodes", nodes));
+  const { url } = await startWithContext(call, context, nodeCount("--nodes", nodes));
   const names = (Array.isArray(addons) ? addons : []).flatMap((each) => String(each).split(","));
   for (const name of names)
     try {
@@ -36,14 +36,14 @@ async function start(call: Call): Promise<string> {
 }
 
 /** With `--all`, every name counts that no other guide gave. */
-const remove = (call: Call): Promise<string> =>
-  deleteAs(
+const remove = (call: Invocation): Promise<string> =>
+  deleteWithContext(
     call,
     contextOf(call),
     call.options.all === true ? (name) => !/^(?:kind-|gke_|coracle$)/.test(name) : undefined,
   );
 
-async function status({ home, options }: Call): Promise<string> {
+async function status({ home, options }: Invocation): Promise<string> {
   const isRunning = (await runningDaemon(home)) !== undefined;
   if (!isRunning && !existsSync(home.clusterDir))
     throw new CliError('Profile "minikube" not found. To start a cluster, run: "minikube start"', {
@@ -66,7 +66,7 @@ async function status({ home, options }: Call): Promise<string> {
 }
 
 /** Puts the stand-in for docker on the PATH, or takes it away. Guides evaluate this without quotes, so as one line. */
-function dockerEnv({ options }: Call): string {
+function dockerEnv({ options }: Invocation): string {
   const folder = quoted(standInFolder("docker"));
   const others = `PATH="$(printf %s "$PATH" | tr : '\\n' | grep -vxF ${folder} | paste -sd: -)"`;
   return options.unset === true
@@ -74,17 +74,17 @@ function dockerEnv({ options }: Call): string {
     : `export PATH=${folder}:"$PATH"; export MINIKUBE_ACTIVE_DOCKERD=minikube; # eval $(minikube docker-env)`;
 }
 
-async function service({ home, words, options }: Call): Promise<string> {
+async function service({ home, words, options }: Invocation): Promise<string> {
   const [name] = words;
   if (!name) throw new CliError("You must specify a service name", { exitCode: 14 });
   const scheme = options.https === true ? "https" : "http";
   // `-n` is the namespace here, but the number of nodes for `start`.
   const namespace = String(options.namespace ?? options.nodes ?? "default");
-  const urls = await call(home, (kube) => urlsOf(kube, namespace, name, scheme));
+  const urls = await withKubeClient(home, (kube) => urlsOf(kube, namespace, name, scheme));
   return urls.join("\n");
 }
 
-async function dashboard({ home }: Call): Promise<string> {
+async function dashboard({ home }: Invocation): Promise<string> {
   const address = (await runningDaemon(home))?.dashboard;
   if (address === undefined) throw new CliError('no cluster runs here. Start one: "minikube start"');
   return address;
@@ -123,7 +123,8 @@ export const minikube: StandIn = {
     {
       words: "ip",
       uses: ["node", "nodes"],
-      run: ({ home, options }) => call(home, (kube) => nodeAddress(kube, named(options.node ?? options.nodes))),
+      run: ({ home, options }) =>
+        withKubeClient(home, (kube) => nodeAddress(kube, named(options.node ?? options.nodes))),
     },
     { words: "addons list", uses: ["output"], run: async ({ options }) => listAddons(options.output) },
     { words: "addons enable", run: async ({ words }) => enableAddon(words[0]) },
@@ -142,7 +143,7 @@ export const minikube: StandIn = {
       words: "update-context",
       uses: ["profile"],
       async run(call) {
-        await nameContext(call.home, contextOf(call));
+        await addContextName(call.home, contextOf(call));
         return `"${contextOf(call)}" context is current.`;
       },
     },

@@ -4,7 +4,7 @@ import type { Home } from "../home.ts";
 
 export type Values = Readonly<Record<string, string | boolean | readonly (string | boolean)[] | undefined>>;
 
-export interface Call {
+export interface Invocation {
   readonly home: Home;
   /** The arguments after the command. */
   readonly words: readonly string[];
@@ -19,7 +19,7 @@ export interface StandInCommand {
   /** The options that have an effect. The others are named as having none. */
   readonly uses?: readonly string[];
   /** Returns what to print. Rejects with CliError if the command failed. */
-  readonly run: (call: Call) => Promise<string | undefined>;
+  readonly run: (call: Invocation) => Promise<string | undefined>;
 }
 
 export interface StandIn {

@@ -8,10 +8,10 @@ import { pathToFileURL } from "node:url";
 import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
-import { type ByAddress, type InPod, isWanted, type ShellRule } from "../shell-rule.ts";
+import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shell-rule.ts";
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
-import { filled, variablesOf } from "./variables.ts";
+import { fillAddresses, variablesOf } from "./variables.ts";
 
 /** The exit code that all systems' commands use if no server could be reached. */
 const NO_SERVER = 3;
@@ -19,7 +19,7 @@ const NO_SERVER = 3;
 const [name = "", ...words] = process.argv.slice(2);
 try {
   const system = await findSystem(name);
-  if (system.shell === undefined || !isWanted(system.shell, words, process.env)) await runHere(system);
+  if (system.shell === undefined || !ruleApplies(system.shell, words, process.env)) await runHere(system);
   else await runFor(system, system.shell);
 } catch (error) {
   const { message, stack } = error as Error;
@@ -34,7 +34,7 @@ async function runHere({ bin }: System): Promise<void> {
 }
 
 async function runFor(system: System, rule: ShellRule): Promise<void> {
-  const problem = await prepared(rule, basename(system.bin ?? name, ".js"));
+  const problem = await prepareCommand(rule, basename(system.bin ?? name, ".js"));
   if (problem === "done") return;
   await runHere(system);
   // Some commands don't need a server. So a missing one is only reported if the command failed because of it.
@@ -45,7 +45,7 @@ async function runFor(system: System, rule: ShellRule): Promise<void> {
  * Sets the variables for the command, or runs the command in a pod and returns "done". Otherwise returns the problem,
  * or undefined if there is none.
  */
-async function prepared({ namespace, ...rule }: ShellRule, command: string): Promise<string | undefined> {
+async function prepareCommand({ namespace, ...rule }: ShellRule, command: string): Promise<string | undefined> {
   const home = coracleHome();
   const kube = await connectEmbedded(home).catch((error: Error) => error);
   if (kube instanceof Error) return refuse(rule, kube.message);
@@ -84,5 +84,5 @@ function refuse(rule: ByAddress | InPod, problem: string): string {
  * program may be listening.
  */
 function unreachable(variables: ByAddress["variables"]): Record<string, string> {
-  return filled(variables, [{ host: `${name}.invalid`, port: 1 }]);
+  return fillAddresses(variables, [{ host: `${name}.invalid`, port: 1 }]);
 }

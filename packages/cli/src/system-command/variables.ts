@@ -28,7 +28,7 @@ export async function variablesOf(
     const value = await secretValue(kube, namespace, name, key);
     return value === undefined ? [] : [[variable, value] as const];
   });
-  return { ...filled(rule.variables, addresses), ...Object.fromEntries((await Promise.all(found)).flat()) };
+  return { ...fillAddresses(rule.variables, addresses), ...Object.fromEntries((await Promise.all(found)).flat()) };
 }
 
 const readyAddresses = ({ endpoints, ports }: EndpointSlice): Address[] =>
@@ -37,7 +37,10 @@ const readyAddresses = ({ endpoints, ports }: EndpointSlice): Address[] =>
     .flatMap(({ addresses: [host] }) => (host ? [{ host, port: ports?.[0]?.port ?? 0 }] : []));
 
 /** Fills the addresses into the variables. */
-export function filled(variables: ByAddress["variables"], addresses: readonly Address[]): Record<string, string> {
+export function fillAddresses(
+  variables: ByAddress["variables"],
+  addresses: readonly Address[],
+): Record<string, string> {
   const [first] = addresses;
   const values: Record<string, string> = {
     host: first?.host ?? "",

@@ -1,5 +1,5 @@
 /** A dashboard without a cluster, for tests of its server and page. */
-import { Channel } from "../../src/dashboard/channel.ts";
+import { PageFeed } from "../../src/dashboard/page-feed.ts";
 import { DashboardServer } from "../../src/dashboard/server.ts";
 
 export const key = "secret-key";
@@ -26,7 +26,7 @@ export const actions = [
 
 /** Records the calls of pages. Change what they show through `channel`. */
 export async function startFake(rows = {}) {
-  const channel = new Channel();
+  const channel = new PageFeed();
   const calls = [];
   channel.put({ view: "store", groups: [{ id: "store", title: "store", ready: 1, pods: 1 }], actions, ...rows });
   const dashboard = {

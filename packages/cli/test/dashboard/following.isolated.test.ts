@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { KubeError } from "@coracle/kube";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Channel } from "../../src/dashboard/channel.ts";
 import { ClusterState } from "../../src/dashboard/cluster-state.ts";
-import { DrillWatch } from "../../src/dashboard/drill-watch.ts";
+import { DrillRecordWatcher } from "../../src/dashboard/drill-record-watcher.ts";
 import { Logs } from "../../src/dashboard/logs.ts";
+import { PageFeed } from "../../src/dashboard/page-feed.ts";
 
 function stopClock() {
   vi.useFakeTimers();
@@ -34,7 +34,7 @@ it("the dashboard reads a later drill's record from its start, even if the file 
   const folder = await mkdtemp(join(tmpdir(), "coracle-drills-"));
   const file = join(folder, "store.jsonl");
   const rows = {};
-  const watch = new DrillWatch(file, (changes) => Object.assign(rows, changes));
+  const watch = new DrillRecordWatcher(file, (changes) => Object.assign(rows, changes));
   onTestFinished(async () => {
     watch.stop();
     await rm(folder, { recursive: true });
@@ -77,7 +77,7 @@ it("the dashboard writes nothing to a page's stream after it has stopped", async
   const page = new PassThrough();
   const failed = vi.fn();
   page.on("error", failed);
-  const channel = new Channel();
+  const channel = new PageFeed();
   channel.join(page);
   channel.stop();
   channel.publish({ at: "", from: "store-0", text: "late", kind: "log" });

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { DrillStart } from "../../src/dashboard/drill-start.ts";
+import { DrillLauncher } from "../../src/dashboard/drill-launcher.ts";
 import { LazyListener } from "../../src/dashboard/lazy-listener.ts";
 
 /** Until the test ends, new processes run this program instead of Node.js. */
@@ -48,7 +48,7 @@ it("a drill started from the dashboard gets exactly one SIGINT, so that it can u
       () => [],
     );
 
-  const drills = new DrillStart({ home: { dir }, context: undefined });
+  const drills = new DrillLauncher({ home: { dir }, context: undefined });
   drills.start("kvstore", "kill");
   await expect.poll(notes).toHaveLength(1);
   const [pid] = await notes();

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { faultRow, podRow } from "../../src/dashboard/cards.ts";
 import { membersOf, wantedPods } from "../../src/dashboard/groups.ts";
 import { healthOf } from "../../src/dashboard/health.ts";
-import { readable } from "../../src/dashboard/log-line.ts";
+import { formatLogLine } from "../../src/dashboard/log-line.ts";
 import { Rows } from "../../src/dashboard/rows.ts";
 import { samplesOf } from "../../src/metrics.ts";
 import { whyNotReady } from "../../src/why-not-ready.ts";
@@ -147,9 +147,9 @@ describe("a fault's row", () => {
 
 it("JSON log lines are reformatted for reading, and others stay as they are", () => {
   const line = JSON.stringify({ time: "t", level: "warn", msg: "no leader", pod: "a-0", epoch: 3, peers: ["b"] });
-  expect(readable(line)).toEqual({ kind: "warning", text: 'no leader epoch=3 peers=["b"]' });
-  expect(readable("{ not JSON")).toEqual({ kind: "log", text: "{ not JSON" });
-  expect(readable("x".repeat(5_000)).text).toHaveLength(1_000);
+  expect(formatLogLine(line)).toEqual({ kind: "warning", text: 'no leader epoch=3 peers=["b"]' });
+  expect(formatLogLine("{ not JSON")).toEqual({ kind: "log", text: "{ not JSON" });
+  expect(formatLogLine("x".repeat(5_000)).text).toHaveLength(1_000);
 });
 
 it("metrics are read by name, with their labels", () => {

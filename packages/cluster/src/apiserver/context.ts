@@ -33,7 +33,7 @@ export interface ApiContext {
 }
 
 /** One authenticated and authorized request. */
-export interface Call {
+export interface ApiCall {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly info: RequestInfo;
@@ -46,7 +46,7 @@ export interface RequestFaults {
    * Undefined if the request is not affected. Otherwise resolves with whether to continue, or rejects with the
    * StatusError to send.
    */
-  meet(call: Call): Promise<boolean> | undefined;
+  intercept(call: ApiCall): Promise<boolean> | undefined;
 }
 
 /** A request to switch from HTTP to a stream into a pod. The handler owns the socket. */
@@ -76,7 +76,7 @@ export interface RemoteApis {
   /** Whether that server answered when it was last asked. */
   isAvailable(api: RemoteApi): boolean;
   /** Passes the request on, and the response back. Rejects with ServiceUnavailable. */
-  forward(call: Call, api: RemoteApi): Promise<void>;
+  forward(call: ApiCall, api: RemoteApi): Promise<void>;
   /** Does the same for a request that switches protocols. */
   upgrade(call: UpgradeCall, api: RemoteApi): Promise<void>;
   /** Asks the server of an APIService which resources it has. Rejects with the reason if it does not answer. */

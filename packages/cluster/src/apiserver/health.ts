@@ -3,8 +3,8 @@
  * without some checks (`?exclude=`). The names of the checks are those of Kubernetes. Parts that this cluster does not
  * have are not listed.
  */
-import type { ApiContext, Call } from "./context.ts";
-import { noSuchRoute } from "./http/refusals.ts";
+import type { ApiCall, ApiContext } from "./context.ts";
+import { noSuchRoute } from "./http/errors.ts";
 import { sendText } from "./http/respond.ts";
 
 type Check = (context: ApiContext) => boolean;
@@ -36,7 +36,7 @@ export const isHealthPath = (first: string | undefined): first is string =>
 /** The handler for all checks of an endpoint, or for a single check. Throws NotFound if that check does not exist. */
 export const health =
   (endpoint: string, only = "") =>
-  (context: ApiContext, { response, info: { query } }: Call): void => {
+  (context: ApiContext, { response, info: { query } }: ApiCall): void => {
     const all = checksOf[endpoint] ?? {};
     if (only !== "" && !Object.hasOwn(all, only)) throw noSuchRoute();
     const excluded = new Set(query.getAll("exclude"));

@@ -1,15 +1,15 @@
 /** Paths that are not resources: discovery, version, health, metrics, OpenAPI. */
 
-import type { ApiContext, Call } from "./context.ts";
+import type { ApiCall, ApiContext } from "./context.ts";
 import { KEYS_PATH, serveIssuer, serveKeys } from "./discovery/issuer.ts";
 import { serveOpenApi } from "./discovery/openapi.ts";
 import { serveCoreVersions, serveGroup, serveGroups, serveVersion as serveGroupVersion } from "./discovery/serve.ts";
 import { health, isHealthPath } from "./health.ts";
-import { methodNotAllowed, NoSuchPage } from "./http/refusals.ts";
+import { methodNotAllowed, PathNotFoundError } from "./http/errors.ts";
 import { sendBytes, sendJson } from "./http/respond.ts";
 import { serverVersion } from "./version.ts";
 
-type PathHandler = (context: ApiContext, call: Call) => Promise<void> | void;
+type PathHandler = (context: ApiContext, call: ApiCall) => Promise<void> | void;
 
 const rootPaths = [
   "/.well-known/openid-configuration",
@@ -38,7 +38,7 @@ const exact: Readonly<Record<string, PathHandler>> = {
   [KEYS_PATH]: serveKeys,
 };
 
-export function servePath(context: ApiContext, call: Call): Promise<void> | void {
+export function servePath(context: ApiContext, call: ApiCall): Promise<void> | void {
   const { method, path } = call.info;
   if (method !== "GET" && method !== "HEAD") throw methodNotAllowed();
   const trimmed = path.length > 1 && path.endsWith("/") ? path.slice(0, -1) : path;
@@ -54,5 +54,5 @@ function nested(path: string): PathHandler {
     return (context, call) => serveGroupVersion(context, call, "", rest[0] ?? "");
   if (first === "openapi") return serveOpenApi;
   if (isHealthPath(first)) return health(first, rest.join("/"));
-  throw new NoSuchPage();
+  throw new PathNotFoundError();
 }

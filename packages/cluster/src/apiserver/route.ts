@@ -1,10 +1,10 @@
 /** Routes an API request to its handler. */
 import type { ResourceDescriptor } from "../machinery/descriptor.ts";
-import { keyOfResource } from "../machinery/resources/row.ts";
+import { keyOfResource } from "../machinery/resources/resource-info.ts";
 import { whenConverted } from "../machinery/versions/unconverted.ts";
-import type { ApiContext, Call } from "./context.ts";
+import type { ApiCall, ApiContext } from "./context.ts";
 import type { ResourceHandler } from "./handler.ts";
-import { methodNotAllowed, noSuchRoute, notServed } from "./http/refusals.ts";
+import { methodNotAllowed, noSuchRoute, notServed } from "./http/errors.ts";
 import { addWarnings } from "./http/respond.ts";
 import { servePath } from "./paths.ts";
 import { findSubresource } from "./resources/subresources.ts";
@@ -12,7 +12,7 @@ import { resourceVerbs } from "./resources/verbs.ts";
 import { findVirtual } from "./resources/virtual.ts";
 
 /** Handles `call`. Throws a StatusError or rejects with one. */
-export function route(context: ApiContext, call: Call): Promise<void> | void {
+export function route(context: ApiContext, call: ApiCall): Promise<void> | void {
   const { info } = call;
   if (!info.isResource) return servePath(context, call);
   const resource = context.registry.find(info.group, info.version, info.resource);
@@ -31,7 +31,7 @@ const deprecations: Readonly<Record<string, readonly string[]>> = {
   "/v1/componentstatuses": ["v1 ComponentStatus is deprecated in v1.19+"],
 };
 
-function routeVirtual(context: ApiContext, call: Call): Promise<void> | void {
+function routeVirtual(context: ApiContext, call: ApiCall): Promise<void> | void {
   const { info } = call;
   const { remoteApis } = context;
   const virtual = findVirtual(info.group, info.version, info.resource);
@@ -43,10 +43,10 @@ function routeVirtual(context: ApiContext, call: Call): Promise<void> | void {
   return virtual.serve(context, call);
 }
 
-const isAcrossNamespaces = ({ verb, name }: Call["info"]): boolean =>
+const isAcrossNamespaces = ({ verb, name }: ApiCall["info"]): boolean =>
   name === "" && (verb === "list" || verb === "watch");
 
-function handlerFor({ info }: Call, resource: ResourceDescriptor): ResourceHandler {
+function handlerFor({ info }: ApiCall, resource: ResourceDescriptor): ResourceHandler {
   if (info.subresource === "") {
     const handler = resource.verbs.includes(info.verb) ? resourceVerbs[info.verb] : undefined;
     if (handler === undefined) throw methodNotAllowed();

@@ -20,7 +20,7 @@ import { authorize } from "./auth/authorize.ts";
 import { aggregateClusterRoles, bootstrapRbac } from "./auth/bootstrap.ts";
 import { openRbac } from "./auth/rbac.ts";
 import type { Tokens } from "./auth/tokens.ts";
-import type { ApiContext, Call, PodStreamHandler, RequestFaults } from "./context.ts";
+import type { ApiCall, ApiContext, PodStreamHandler, RequestFaults } from "./context.ts";
 import { type ConnectionLimits, defaultLimits, refuseConnection, serverOptions } from "./http/limits.ts";
 import { parseRequest } from "./http/request-info.ts";
 import { sendError } from "./http/respond.ts";
@@ -115,7 +115,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   server.on("connection", (socket: Duplex) => track(connected, socket));
   const host = options.host ?? plan.apiServer;
   const port = await listen(server, host, options.port ?? DEFAULT_PORT);
-  const second = options.secondPort === undefined ? undefined : await listenToo(server, host, options.secondPort);
+  const second =
+    options.secondPort === undefined ? undefined : await listenOnSecondPort(server, host, options.secondPort);
 
   const end = async () => {
     stopping.abort();
@@ -147,8 +148,8 @@ async function serve(context: ApiContext, request: IncomingMessage, response: Se
     resource = info.resource;
     const user = authenticate(request, info.path, context.tokens, context.rbac);
     authorize(context.rbac, user, info);
-    const call: Call = { request, response, info, user };
-    const fault = context.faults?.meet(call);
+    const call: ApiCall = { request, response, info, user };
+    const fault = context.faults?.intercept(call);
     if (fault === undefined || (await fault)) await route(context, call);
   } catch (error) {
     if (!(error instanceof StatusError)) context.report(error);
@@ -174,7 +175,7 @@ function listen(server: Server, host: string, port: number): Promise<number> {
 }
 
 /** Undefined if the port can't be used. The connections are those of `server`. */
-function listenToo(server: Server, host: string, port: number): Promise<NetServer | undefined> {
+function listenOnSecondPort(server: Server, host: string, port: number): Promise<NetServer | undefined> {
   const second = createNetServer((socket) => server.emit("connection", socket));
   second.maxConnections = server.maxConnections;
   return new Promise((resolve) => {

@@ -41,9 +41,9 @@ export interface ControllerOptions {
   /** How often the autoscaler checks its targets; default 15 s. */
   readonly autoscalerPeriodMs: number;
   /**
-   * How long a StatefulSet waits before it replaces a pod that is gone; default 250 ms. See `statefulset/vacancies.ts`.
+   * How long a StatefulSet waits before it replaces a pod that is gone; default 250 ms. See `statefulset/replacement-delay.ts`.
    */
-  readonly vacancyMs: number;
+  readonly replacementDelayMs: number;
   /** Called for reconciles that failed. By default, writes a line to standard error. */
   readonly logFailure: FailureLog;
 }
@@ -60,7 +60,7 @@ const defaults = {
   evictionTolerationMs: 300_000,
   maxTerminatedPods: 12_500,
   autoscalerPeriodMs: 15_000,
-  vacancyMs: 250,
+  replacementDelayMs: 250,
   logFailure: warn,
 } as const;
 

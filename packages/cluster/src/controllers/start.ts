@@ -3,10 +3,10 @@ import { createEventRecorder } from "../machinery/events.ts";
 import type { Clock } from "../machinery/types.ts";
 import { controllers } from "./controllers.ts";
 import { type RunningController, runController } from "./harness/controller.ts";
-import { signWrites } from "./harness/program.ts";
+import { withFieldManager } from "./harness/field-manager.ts";
 import { type ControllerSettings, resolveOptions } from "./options.ts";
 
-export interface ControllersParts {
+export interface ControllerDependencies {
   readonly registry: ApiRegistry;
   readonly clock: Clock;
   /** The cluster's root certificates in PEM. They are published in every namespace. */
@@ -22,9 +22,9 @@ export interface RunningControllers {
 }
 
 /** Starts every controller. They only rely on the stored objects, so a restart is the same as a first start. */
-export function startControllers(parts: ControllersParts): RunningControllers {
-  const { clock, caPem, options } = parts;
-  const registry = signWrites(parts.registry);
+export function startControllers(dependencies: ControllerDependencies): RunningControllers {
+  const { clock, caPem, options } = dependencies;
+  const registry = withFieldManager(dependencies.registry);
   const record = createEventRecorder({ registry, clock });
   const context = { registry, clock, caPem, record, options: resolveOptions(options) };
   const running = controllers.map((create) => runController(create(context), context));

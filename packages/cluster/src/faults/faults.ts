@@ -34,12 +34,12 @@ export interface Faults {
 }
 
 /** Tells when the injector has handled a fault. */
-export interface Settled {
+export interface InjectorProgress {
   /** Resolves when everything that was requested for the fault has been done. */
   settled(uid: string): Promise<void>;
 }
 
-export function openFaults(registry: Registry, injector: Settled): Faults {
+export function openFaults(registry: Registry, injector: InjectorProgress): Faults {
   const clear = async (fault: Stored<Fault>): Promise<void> => {
     await registry.delete(FAULT_RESOURCE, "", fault.metadata.name).catch((error: unknown) => {
       if (!(error instanceof StatusError && error.reason === "NotFound")) throw error; // Already ended.

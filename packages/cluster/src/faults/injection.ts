@@ -1,19 +1,19 @@
 /** Connects the fault injector with the parts of the cluster in which it causes faults. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { RequestFaults } from "../apiserver/context.ts";
-import type { Machines } from "../kubelet/types.ts";
+import type { ProcessControl } from "../kubelet/types.ts";
 import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { Clock } from "../machinery/types.ts";
 import type { DnsIntercept } from "../network/dns/responder.ts";
 import { ApiFaults } from "./api-faults.ts";
 import { DnsFaults } from "./dns-faults.ts";
 import { type Faults, openFaults } from "./faults.ts";
+import { InProcessFaults } from "./in-process-faults.ts";
 import { FaultInjector } from "./injector.ts";
-import { LiveFaults } from "./live-faults.ts";
-import type { FaultWorld } from "./types.ts";
+import type { FaultEnvironment } from "./types.ts";
 
 export interface FaultInjectionOptions {
-  readonly registry: FaultWorld["registry"];
+  readonly registry: FaultEnvironment["registry"];
   readonly clock: Clock;
   readonly plan: AddressPlan;
   /** The folder of the files that pods follow. */
@@ -31,7 +31,7 @@ export interface FaultInjection {
    * Begins to follow the fault objects, and removes those of an earlier run. Call this once, when the kubelet is
    * running.
    */
-  start(machines: Machines): Promise<Faults>;
+  start(processes: ProcessControl): Promise<Faults>;
   /** Undoes and removes all faults. Idempotent. */
   stop(): Promise<void>;
 }
@@ -39,14 +39,14 @@ export interface FaultInjection {
 export function openFaultInjection({ registry, clock, plan, dir }: FaultInjectionOptions): FaultInjection {
   const api = new ApiFaults();
   const dns = new DnsFaults();
-  const live = new LiveFaults(registry, dir);
+  const live = new InProcessFaults(registry, dir);
   let injector: FaultInjector | undefined;
   return {
     api,
     dns: dns.intercept,
     fileFor: (pod) => live.fileFor(pod),
-    async start(machines) {
-      injector = new FaultInjector({ registry, clock, plan, machines, api, dns, live });
+    async start(processes) {
+      injector = new FaultInjector({ registry, clock, plan, processes, api, dns, live });
       await injector.start();
       return openFaults(registry, injector);
     },

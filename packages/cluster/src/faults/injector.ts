@@ -10,33 +10,33 @@ import { timestamp } from "../machinery/time.ts";
 import type { Change, Fault, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
 import { findFaultRow } from "./kinds.ts";
-import { objectionTo } from "./objections.ts";
-import type { FaultWorld, Injected } from "./types.ts";
+import { whyIneffective } from "./preflight.ts";
+import type { ActiveFault, FaultEnvironment } from "./types.ts";
 
 /** How long a fault stays listed after its end. */
 const KEEP_MS = 60_000;
 const MAX_LISTED = 100;
 
 export class FaultInjector {
-  readonly #world: FaultWorld;
+  readonly #environment: FaultEnvironment;
   readonly #report: (error: unknown) => void;
   /**
    * Pending work for each fault, by uid. It is done one after the other, so that a fault can't be undone before it is
    * injected.
    */
-  readonly #turns = new Map<string, Promise<void>>();
-  readonly #active = new Map<string, Injected>();
+  readonly #workByFault = new Map<string, Promise<void>>();
+  readonly #active = new Map<string, ActiveFault>();
   readonly #timers = new Map<string, () => void>();
   #unsubscribe: (() => void) | undefined;
 
-  constructor(world: FaultWorld, report: (error: unknown) => void = console.error) {
-    this.#world = world;
+  constructor(environment: FaultEnvironment, report: (error: unknown) => void = console.error) {
+    this.#environment = environment;
     this.#report = report;
   }
 
   /** Removes the faults of an earlier run of the cluster, then begins to follow new ones. */
   async start(): Promise<void> {
-    const { registry } = this.#world;
+    const { registry } = this.#environment;
     for (const fault of registry.list(FAULT_RESOURCE)) {
       if (fault.spec?.kind === "pause") this.#thaw(fault);
       await registry.delete(FAULT_RESOURCE, "", fault.metadata.name);
@@ -48,22 +48,22 @@ export class FaultInjector {
   #thaw({ status }: Fault): void {
     for (const pod of status?.affected ?? []) {
       const [namespace = "", name = ""] = pod.split("/");
-      this.#world.machines.thawPod({ namespace, name });
+      this.#environment.processes.thawPod({ namespace, name });
     }
   }
 
   /** Resolves when everything that was requested for the fault so far has been done. */
   async settled(uid: string): Promise<void> {
-    await this.#turns.get(uid);
+    await this.#workByFault.get(uid);
   }
 
   /** Undoes and removes all faults. */
   async stop(): Promise<void> {
-    const { registry } = this.#world;
+    const { registry } = this.#environment;
     await Promise.all(
       registry.list(FAULT_RESOURCE).map(({ metadata }) => registry.delete(FAULT_RESOURCE, "", metadata.name)),
     );
-    await Promise.all(this.#turns.values());
+    await Promise.all(this.#workByFault.values());
     this.#unsubscribe?.();
   }
 
@@ -74,11 +74,11 @@ export class FaultInjector {
   }
 
   #queue(uid: string, work: () => Promise<void>): void {
-    const before = this.#turns.get(uid) ?? Promise.resolve();
+    const before = this.#workByFault.get(uid) ?? Promise.resolve();
     const turn = before.then(work).catch((error) => this.#report(error));
-    this.#turns.set(uid, turn);
+    this.#workByFault.set(uid, turn);
     void turn.then(() => {
-      if (this.#turns.get(uid) === turn) this.#turns.delete(uid);
+      if (this.#workByFault.get(uid) === turn) this.#workByFault.delete(uid);
     });
   }
 
@@ -86,11 +86,11 @@ export class FaultInjector {
     const { uid, name } = fault.metadata;
     const spec = fault.spec as FaultSpec;
     const { kind, durationMs, force, ...values } = spec;
-    const startTime = timestamp(this.#world.clock.now());
+    const startTime = timestamp(this.#environment.clock.now());
     try {
-      const message = objectionTo(spec, this.#world);
+      const message = whyIneffective(spec, this.#environment);
       if (message !== undefined && !force) throw new FaultError("no-target", message);
-      const injected = await findFaultRow(kind)?.inject(values, this.#world, { name, uid });
+      const injected = await findFaultRow(kind)?.inject(values, this.#environment, { name, uid });
       const affected = (injected?.affected ?? []).slice(0, MAX_LISTED);
       const phase = injected?.undo ? "Active" : "Over";
       await this.#write(fault, { phase, affected, startTime, ...(message && { message }) });
@@ -103,20 +103,20 @@ export class FaultInjector {
     }
   }
 
-  #hold(fault: Stored<Fault>, injected: Injected, durationMs: number | undefined): void {
+  #hold(fault: Stored<Fault>, injected: ActiveFault, durationMs: number | undefined): void {
     const { uid } = fault.metadata;
     this.#active.set(uid, injected);
     if (durationMs === undefined) return;
     this.#timers.set(
       uid,
-      this.#world.clock.after(durationMs, () => this.#queue(uid, () => this.#end(fault))),
+      this.#environment.clock.after(durationMs, () => this.#queue(uid, () => this.#end(fault))),
     );
   }
 
   /** Ends a fault whose time is over. */
   async #end(fault: Stored<Fault>): Promise<void> {
     await this.#undo(fault.metadata.uid);
-    const endTime = timestamp(this.#world.clock.now());
+    const endTime = timestamp(this.#environment.clock.now());
     await this.#write(fault, { phase: "Over", endTime });
     this.#forgetLater(fault);
   }
@@ -130,7 +130,7 @@ export class FaultInjector {
   }
 
   #forgetLater({ metadata }: Stored<Fault>): void {
-    const { registry, clock } = this.#world;
+    const { registry, clock } = this.#environment;
     const preconditions = { uid: metadata.uid };
     const forget = () =>
       void registry.delete(FAULT_RESOURCE, "", metadata.name, { preconditions }).catch(() => undefined);
@@ -143,7 +143,7 @@ export class FaultInjector {
       draft.status = { ...draft.status, ...status };
       return undefined;
     };
-    await this.#world.registry.modify(FAULT_RESOURCE, "", name, change, {
+    await this.#environment.registry.modify(FAULT_RESOURCE, "", name, change, {
       subresource: "status",
       fieldManager: "fault-injector",
     });

@@ -6,14 +6,18 @@ import type { Parameters, ValuesOf } from "../machinery/fault-spec/parameter.ts"
 import { type FaultDescription, type FaultKind, faultDescriptions, faultKinds } from "../machinery/fault-spec/table.ts";
 import * as api from "./effects/api.ts";
 import * as dns from "./effects/dns.ts";
-import * as live from "./effects/live.ts";
-import { kill, pause, stopNode } from "./effects/machines.ts";
+import * as live from "./effects/in-process.ts";
 import { partition } from "./effects/partition.ts";
-import type { FaultWorld, Injected, Named } from "./types.ts";
+import { kill, pause, stopNode } from "./effects/processes.ts";
+import type { ActiveFault, FaultEnvironment, FaultRef } from "./types.ts";
 
 export interface FaultRow<P extends Parameters> extends FaultDescription<P> {
   /** Throws or rejects with FaultError if there is nothing to affect. */
-  readonly inject: (values: ValuesOf<P>, world: FaultWorld, fault: Named) => Promise<Injected> | Injected;
+  readonly inject: (
+    values: ValuesOf<P>,
+    environment: FaultEnvironment,
+    fault: FaultRef,
+  ) => Promise<ActiveFault> | ActiveFault;
 }
 
 type FaultTable = { [K in FaultKind]: FaultRow<(typeof faultDescriptions)[K]["parameters"]> };

@@ -11,7 +11,7 @@ export interface PodTarget {
 
 export const namespaceOf = ({ namespace = "default" }: PodTarget): string => namespace;
 
-export const isAimedAtPods = ({ pods, selector }: PodTarget): boolean => pods !== undefined || selector !== undefined;
+export const targetsPods = ({ pods, selector }: PodTarget): boolean => pods !== undefined || selector !== undefined;
 
 /** Tests whether a pod matches the target. Without names and selector, no pod does. */
 export function podFilter(target: PodTarget): (pod: Pod) => boolean {
@@ -31,7 +31,7 @@ export const refOf = ({ metadata }: Stored<Pod>) => ({ namespace: metadata.names
 export const labelOf = ({ metadata }: Stored<Pod>): string => `${metadata.namespace}/${metadata.name}`;
 
 /** Says that none of the pods runs, and where they are if another namespace has them. */
-export function noneRuns(target: PodTarget, registry: Pick<Registry, "list">, which = "these pods"): string {
+export function noRunningPodMessage(target: PodTarget, registry: Pick<Registry, "list">, which = "these pods"): string {
   const isElsewhere = (pod: Stored<Pod>) =>
     pod.metadata.namespace !== namespaceOf(target) && podFilter({ ...target, namespace: pod.metadata.namespace })(pod);
   const elsewhere = registry.list("pods").find(isElsewhere);

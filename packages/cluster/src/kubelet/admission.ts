@@ -8,22 +8,26 @@ import { hasTakenPort } from "../controllers/scheduler/filters.ts";
 import { toleratesAll } from "../controllers/scheduler/taints.ts";
 import {
   allocatableOf,
+  extendedAllocatable,
+  extendedRequest,
+  extendedRequests,
   type NodeView,
-  otherOffer,
-  otherRequest,
-  otherRequests,
   podRequests,
-  usedOn,
+  requestedOn,
 } from "../controllers/scheduler/view.ts";
 import type { Registry } from "../machinery/types.ts";
 
-export interface Refusal {
+export interface AdmissionFailure {
   readonly reason: string;
   readonly message: string;
 }
 
 /** Why the pod's node refuses it. `hasAccepted` tells which other pods it must make room for. */
-export function refusalOf(pod: Pod, registry: Registry, hasAccepted: (uid: string) => boolean): Refusal | undefined {
+export function admissionFailureOf(
+  pod: Pod,
+  registry: Registry,
+  hasAccepted: (uid: string) => boolean,
+): AdmissionFailure | undefined {
   const node: Node | undefined = registry.get("nodes", "", pod.spec?.nodeName ?? "");
   if (node === undefined) return undefined;
   const isOther = ({ spec, status, metadata }: Pod) =>
@@ -35,7 +39,7 @@ export function refusalOf(pod: Pod, registry: Registry, hasAccepted: (uid: strin
   return reasonFor(pod, { node, pods: registry.list("pods").filter(isOther) });
 }
 
-export function reasonFor(pod: Pod, nodeView: NodeView): Refusal | undefined {
+export function reasonFor(pod: Pod, nodeView: NodeView): AdmissionFailure | undefined {
   const lacking = demands(pod, nodeView).find(({ wanted, used, offered }) => wanted > 0 && used + wanted > offered);
   if (lacking !== undefined) {
     const { resource, wanted, used, offered } = lacking;
@@ -46,7 +50,10 @@ export function reasonFor(pod: Pod, nodeView: NodeView): Refusal | undefined {
   return name === undefined ? undefined : refuse(name, `Predicate ${name} failed: ${why}`);
 }
 
-const refuse = (reason: string, message: string): Refusal => ({ reason, message: `Pod was rejected: ${message}` });
+const refuse = (reason: string, message: string): AdmissionFailure => ({
+  reason,
+  message: `Pod was rejected: ${message}`,
+});
 
 const predicates: readonly (readonly [string, string, (pod: Pod, nodeView: NodeView) => boolean])[] = [
   [
@@ -62,23 +69,23 @@ const predicates: readonly (readonly [string, string, (pod: Pod, nodeView: NodeV
   ],
 ];
 
-interface Demand {
+interface ResourceDemand {
   readonly resource: string;
   readonly wanted: number;
   readonly used: number;
   readonly offered: number;
 }
 
-function demands(pod: Pod, nodeView: NodeView): readonly Demand[] {
-  const [wanted, used, offered] = [podRequests(pod), usedOn(nodeView), allocatableOf(nodeView.node)];
-  const others = otherRequests(pod)
+function demands(pod: Pod, nodeView: NodeView): readonly ResourceDemand[] {
+  const [wanted, used, offered] = [podRequests(pod), requestedOn(nodeView), allocatableOf(nodeView.node)];
+  const others = extendedRequests(pod)
     // As in Kubernetes, extended resources that the node doesn't know are the business of others.
     .filter(([resource]) => nodeView.node.status?.allocatable?.[resource] !== undefined)
     .map(([resource, amount]) => ({
       resource,
       wanted: amount,
-      used: nodeView.pods.reduce((sum, other) => sum + otherRequest(other, resource), 0),
-      offered: otherOffer(nodeView.node, resource),
+      used: nodeView.pods.reduce((sum, other) => sum + extendedRequest(other, resource), 0),
+      offered: extendedAllocatable(nodeView.node, resource),
     }));
   return [
     { resource: "pods", wanted: 1, used: nodeView.pods.length, offered: offered.pods },

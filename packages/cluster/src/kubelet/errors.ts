@@ -4,7 +4,7 @@ import { StatusError } from "../machinery/errors.ts";
 /**
  * Why a container can't be started. Kubernetes uses these words in `state.waiting.reason` or as the reason of an event.
  */
-export type ContainerFault =
+export type ContainerErrorReason =
   | "CreateContainerConfigError"
   | "CreateContainerError"
   | "ErrImagePull"
@@ -20,9 +20,9 @@ export type ContainerFault =
  */
 export class ContainerError extends Error {
   override readonly name = "ContainerError";
-  readonly reason: ContainerFault;
+  readonly reason: ContainerErrorReason;
 
-  constructor(reason: ContainerFault, message: string, options?: ErrorOptions) {
+  constructor(reason: ContainerErrorReason, message: string, options?: ErrorOptions) {
     super(message, options);
     this.reason = reason;
   }

@@ -8,13 +8,13 @@ import type { EnvFiles } from "./env/env-file.ts";
 import type { EnvironmentSources } from "./env/environment.ts";
 import { filesOfImage, type ImageOptions } from "./images/resolve.ts";
 import type { Isolation } from "./isolation/types.ts";
-import type { KubeletOptions, Timing } from "./options.ts";
+import type { KubeletOptions, KubeletTiming } from "./options.ts";
 import type { PodAddressPool } from "./pod-addresses.ts";
 import type { VolumeSources } from "./volumes/types.ts";
 
-export interface Host {
+export interface KubeletHost {
   readonly options: KubeletOptions;
-  readonly timing: Timing;
+  readonly timing: KubeletTiming;
   readonly isolation: Isolation;
   readonly images: ImageOptions;
   readonly addresses: PodAddressPool;

@@ -8,11 +8,11 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ContainerUsage } from "../controllers/metrics-source.ts";
 import { StatusError } from "../machinery/errors.ts";
 import type { Change, Stored } from "../machinery/types.ts";
-import { refusalOf } from "./admission.ts";
+import { admissionFailureOf } from "./admission.ts";
 import { attachTo, attachToEnded } from "./attach.ts";
 import { containerNamed, containersOf } from "./containers.ts";
 import { ContainerNotRunningError, podNotFound } from "./errors.ts";
-import type { Host } from "./host.ts";
+import type { KubeletHost } from "./host.ts";
 import { imageOptions } from "./images/prepare.ts";
 import { chooseIsolation } from "./isolation/choose.ts";
 import { watchLimits } from "./limits.ts";
@@ -20,7 +20,7 @@ import { readLog } from "./logs/read-log.ts";
 import { type RegisteredNodes, startNodes } from "./nodes.ts";
 import { defaultTiming, type IsolationLevel, type KubeletOptions } from "./options.ts";
 import { removeFolder } from "./pod/folders.ts";
-import { endRuns } from "./pod/left-pods.ts";
+import { killSavedPod } from "./pod/leftover-pods.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import { readSavedPods, type SavedPod } from "./pod/run-record.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
@@ -29,14 +29,14 @@ import { programsOfContainer } from "./process/container-programs.ts";
 import { spawnExec } from "./process/exec.ts";
 import { freeze, thaw } from "./process/freeze.ts";
 import { bareID, hasProc } from "./process/proc.ts";
-import type { ExecOptions, ExecSession, Kubelet, LogOptions, Machines, PodRef, RunningProgram } from "./types.ts";
+import type { ExecOptions, ExecSession, Kubelet, LogOptions, PodRef, ProcessControl, RunningProgram } from "./types.ts";
 import { UsageMeter } from "./usage.ts";
 
 /**
  * The kubelet with two additions: the isolation, which `coracle cluster status` shows, and the methods that faults
  * need.
  */
-export interface LocalKubelet extends Kubelet, Machines {
+export interface LocalKubelet extends Kubelet, ProcessControl {
   /** The chosen isolation. Throws ServiceUnavailable before `start`. */
   readonly isolation: IsolationLevel;
 }
@@ -56,8 +56,8 @@ class PodRunner implements LocalKubelet {
   readonly #unsubscribe: (() => void)[] = [];
   readonly #saved = new Map<string, SavedPod>();
   /** The pods that were running on a node when it was stopped, by node. */
-  readonly #lost = new Map<string, ReadonlySet<string>>();
-  #host: Host | undefined;
+  readonly #podsOfStoppedNodes = new Map<string, ReadonlySet<string>>();
+  #host: KubeletHost | undefined;
   #nodes: RegisteredNodes | undefined;
   #starting: Promise<void> | undefined;
 
@@ -92,7 +92,7 @@ class PodRunner implements LocalKubelet {
     this.#saved.clear();
   }
 
-  async #prepareHost(): Promise<Host> {
+  async #prepareHost(): Promise<KubeletHost> {
     const { dir, plan, isolation, images, nodes, timing } = this.#options;
     const podsFolder = join(dir, "pods");
     await mkdir(podsFolder, { recursive: true });
@@ -112,13 +112,13 @@ class PodRunner implements LocalKubelet {
    * Keeps the saved pods that still exist for their workers. Ends the processes of all others and removes their
    * folders.
    */
-  async #loadSaved(host: Host): Promise<void> {
+  async #loadSaved(host: KubeletHost): Promise<void> {
     const { saved, broken } = readSavedPods(host.podsFolder);
-    for (const each of saved) await this.#sort(each, host);
+    for (const each of saved) await this.#keepOrEndSaved(each, host);
     for (const folder of broken) await removeFolder(folder);
   }
 
-  async #sort(saved: SavedPod, { addresses }: Host): Promise<void> {
+  async #keepOrEndSaved(saved: SavedPod, { addresses }: KubeletHost): Promise<void> {
     const { namespace, name, uid, podIP } = saved.pod;
     const isWanted = this.#options.registry.get("pods", namespace, name)?.metadata.uid === uid;
     if (isWanted) this.#saved.set(uid, saved);
@@ -131,14 +131,14 @@ class PodRunner implements LocalKubelet {
   #podChanged({ type, object }: Change<Pod>): void {
     const { uid } = object.metadata;
     const nodeName = object.spec?.nodeName ?? "";
-    if (!this.#options.nodes.includes(nodeName) || this.#lost.has(nodeName)) return;
+    if (!this.#options.nodes.includes(nodeName) || this.#podsOfStoppedNodes.has(nodeName)) return;
     const worker = this.#workers.get(uid);
     if (type === "DELETED") worker?.vanish();
     else if (worker !== undefined) worker.update(object);
-    else this.#takeUp(object);
+    else this.#startWorker(object);
   }
 
-  #takeUp(pod: Stored<Pod>): void {
+  #startWorker(pod: Stored<Pod>): void {
     const { uid } = pod.metadata;
     const saved = this.#saved.get(uid);
     if (this.#host === undefined || (saved === undefined && isOver(pod))) return;
@@ -159,7 +159,7 @@ class PodRunner implements LocalKubelet {
       const other = this.#workers.get(uid);
       return other !== undefined && other.state.failed === undefined;
     };
-    const refusal = refusalOf(worker.pod, this.#options.registry, accepted);
+    const refusal = admissionFailureOf(worker.pod, this.#options.registry, accepted);
     if (refusal !== undefined) worker.refuse(refusal);
   }
 
@@ -181,7 +181,7 @@ class PodRunner implements LocalKubelet {
     // are not children, would do that.
     const hold = setInterval(() => undefined, 60_000);
     const ended = [...this.#workers.values()].map((worker) => worker.stop(graceMs));
-    await Promise.all([...ended, ...[...this.#saved.values()].map(endRuns)]);
+    await Promise.all([...ended, ...[...this.#saved.values()].map(killSavedPod)]);
     clearInterval(hold);
     this.#workers.clear();
     this.#saved.clear();
@@ -190,10 +190,10 @@ class PodRunner implements LocalKubelet {
   }
 
   async stopNode(name: string): Promise<void> {
-    if (this.#lost.has(name)) return;
+    if (this.#podsOfStoppedNodes.has(name)) return;
     const workers = [...this.#workers.values()].filter(({ pod }) => pod.spec?.nodeName === name);
     const uids = workers.map(({ pod }) => pod.metadata?.uid ?? "");
-    this.#lost.set(name, new Set(uids));
+    this.#podsOfStoppedNodes.set(name, new Set(uids));
     this.#nodes?.silence(name);
     await Promise.all(workers.map((worker) => worker.lose()));
     for (const uid of uids) this.#workers.delete(uid);
@@ -204,12 +204,12 @@ class PodRunner implements LocalKubelet {
    * removed.
    */
   async startNode(name: string): Promise<void> {
-    const lost = this.#lost.get(name);
+    const lost = this.#podsOfStoppedNodes.get(name);
     const host = this.#host;
     if (lost === undefined || host === undefined) return;
     const { saved } = readSavedPods(host.podsFolder);
-    for (const each of saved.filter(({ pod }) => lost.has(pod.uid))) await this.#sort(each, host);
-    this.#lost.delete(name);
+    for (const each of saved.filter(({ pod }) => lost.has(pod.uid))) await this.#keepOrEndSaved(each, host);
+    this.#podsOfStoppedNodes.delete(name);
     for (const object of this.#options.registry.list("pods"))
       if (object.spec?.nodeName === name) this.#podChanged({ type: "ADDED", object });
     await this.#nodes?.wake(name);
@@ -288,7 +288,7 @@ class PodRunner implements LocalKubelet {
     return this.#meter.measure(worker.runtime.containers.values());
   }
 
-  #requireHost(): Host {
+  #requireHost(): KubeletHost {
     if (this.#host === undefined) throw new StatusError("ServiceUnavailable", "the kubelet is not running");
     return this.#host;
   }
@@ -324,7 +324,7 @@ function containerNameOf(pod: Pod, wanted: string | undefined): string {
 }
 
 /** How the kubelet words the most common waiting reasons when somebody asks for logs. */
-const waitingWords: Readonly<Record<string, string>> = {
+const waitingMessages: Readonly<Record<string, string>> = {
   ErrImagePull: "image can't be pulled",
   ImagePullBackOff: "trying and failing to pull image",
 };
@@ -339,7 +339,7 @@ function noLog(worker: PodWorker, name: string, previous: boolean): StatusError 
     ...(worker.pod.status?.ephemeralContainerStatuses ?? []),
   ];
   const reason = statuses.find((each) => each.name === name)?.state?.waiting?.reason ?? "ContainerCreating";
-  const why = waitingWords[reason] ?? reason;
+  const why = waitingMessages[reason] ?? reason;
   return new StatusError("BadRequest", `container "${name}" in pod "${pod}" is waiting to start: ${why}`);
 }
 
@@ -347,6 +347,6 @@ const isOver = ({ status, metadata }: Pod): boolean =>
   !metadata?.deletionTimestamp && (status?.phase === "Succeeded" || status?.phase === "Failed");
 
 async function endSaved(saved: SavedPod): Promise<void> {
-  await endRuns(saved);
+  await killSavedPod(saved);
   await removeFolder(saved.folder);
 }

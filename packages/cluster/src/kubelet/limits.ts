@@ -9,11 +9,11 @@ import { join } from "node:path";
 import type { Pod, Volume } from "kubernetes-types/core/v1.js";
 import { quantityValue } from "../machinery/quantity.ts";
 import type { Clock } from "../machinery/types.ts";
-import { containerLimitOf, type Limited, limitIn } from "./pod/memory-limit.ts";
+import { containerLimitOf, limitIn, type WithMemoryLimit } from "./pod/memory-limit.ts";
 import type { PodWorker } from "./pod/pod-worker.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
-import { Members } from "./process/members.ts";
 import { pageBytes } from "./process/proc.ts";
+import { ContainerProcessIndex } from "./process/process-index.ts";
 
 export interface LimitTiming {
   readonly memoryCheckMs: number;
@@ -63,7 +63,7 @@ const CHECKS_PER_LIST = 5;
 /** Returns the function that checks the memory of all containers once. */
 function memoryCheck(): (workers: readonly PodWorker[]) => void {
   const listed = new WeakMap<RunningContainer, readonly number[]>();
-  const members = new Members();
+  const members = new ContainerProcessIndex();
   let count = 0;
 
   function usedBy(running: RunningContainer, isFresh: boolean): number {
@@ -89,7 +89,7 @@ function overLimit(
   containers: readonly RunningContainer[],
   usedBy: (running: RunningContainer) => number,
 ): readonly RunningContainer[] {
-  const whole = limitIn(pod.spec as Limited | undefined);
+  const whole = limitIn(pod.spec as WithMemoryLimit | undefined);
   const measured = containers
     .map((running) => ({ running, limit: containerLimitOf(pod, running.name) }))
     .filter(({ limit }) => limit !== undefined || whole !== undefined)

@@ -8,7 +8,7 @@ import type { Node, NodeCondition } from "kubernetes-types/core/v1.js";
 import { ignoreAlreadyExists } from "../machinery/errors.ts";
 import { microTimestamp, timestamp } from "../machinery/time.ts";
 import type { Stored } from "../machinery/types.ts";
-import type { KubeletOptions, Timing } from "./options.ts";
+import type { KubeletOptions, KubeletTiming } from "./options.ts";
 
 export interface RegisteredNodes {
   /** Stops renewing the node's Lease. */
@@ -25,7 +25,7 @@ const PODS_PER_NODE = "110";
 type NodeOptions = Pick<KubeletOptions, "registry" | "plan" | "clock" | "nodes" | "recordEvent">;
 
 /** Creates or updates all Nodes, and renews their Leases until stopped. */
-export async function startNodes(options: NodeOptions, timing: Timing): Promise<RegisteredNodes> {
+export async function startNodes(options: NodeOptions, timing: KubeletTiming): Promise<RegisteredNodes> {
   const { clock, nodes } = options;
   let cancel: (() => void) | undefined;
   let isStopped = false;
@@ -33,13 +33,14 @@ export async function startNodes(options: NodeOptions, timing: Timing): Promise<
   const registerNode = (name: string) => register(options, name, options.plan.node(nodes.indexOf(name)));
   await Promise.all(nodes.map(registerNode));
   const renew = async (): Promise<void> => {
-    const heard = nodes.filter((name) => !silent.has(name));
-    await Promise.all(heard.map((name) => renewLease(options, name).catch(() => undefined)));
+    const responsive = nodes.filter((name) => !silent.has(name));
+    await Promise.all(responsive.map((name) => renewLease(options, name).catch(() => undefined)));
     if (!isStopped) cancel = clock.after(timing.nodeLeaseMs, renew);
   };
   await renew();
   const unsubscribe = options.registry.subscribe("nodes", ({ type, object }) => {
-    if (type !== "DELETED" && nodes.includes(object.metadata.name)) void offerExtended(options.registry, object);
+    if (type !== "DELETED" && nodes.includes(object.metadata.name))
+      void syncExtendedResources(options.registry, object);
   });
   return {
     silence: (name) => void silent.add(name),
@@ -60,7 +61,10 @@ const isExtended = ([name]: readonly [string, unknown]): boolean =>
   name.includes("/") && !name.includes("kubernetes.io/");
 
 /** Pods can use the extended resources that somebody adds to a node's capacity. */
-async function offerExtended(registry: NodeOptions["registry"], { status, metadata }: Stored<Node>): Promise<void> {
+async function syncExtendedResources(
+  registry: NodeOptions["registry"],
+  { status, metadata }: Stored<Node>,
+): Promise<void> {
   const extended = (amounts: object = {}) => Object.fromEntries(Object.entries(amounts).filter(isExtended));
   if (isDeepStrictEqual(extended(status?.allocatable), extended(status?.capacity))) return;
   // The node may have changed since, so only its present state counts.
@@ -101,12 +105,12 @@ async function register({ registry, clock, recordEvent }: NodeOptions, name: str
   };
   const node = await registry.modify("nodes", "", name, fill, { fieldManager: "kubelet", subresource: "status" });
   const uid = node?.metadata.uid ?? "";
-  await noteDrivers(registry, name, uid);
-  announce(recordEvent, name);
+  await createCsiNode(registry, name, uid);
+  recordStartEvents(recordEvent, name);
 }
 
 /** Records the events of a starting kubelet. As in Kubernetes, events about a node use its name as the uid. */
-function announce(recordEvent: NodeOptions["recordEvent"], name: string): void {
+function recordStartEvents(recordEvent: NodeOptions["recordEvent"], name: string): void {
   const about = { kind: "Node", name, uid: name };
   recordEvent(about, "Normal", "Starting", "Starting kubelet.", "kubelet");
   for (const [, , reason] of conditionRows.slice(0, -1)) {
@@ -117,7 +121,7 @@ function announce(recordEvent: NodeOptions["recordEvent"], name: string): void {
 }
 
 /** Kubelets report the storage drivers of their node. Here there are none. */
-async function noteDrivers(registry: NodeOptions["registry"], name: string, uid: string): Promise<void> {
+async function createCsiNode(registry: NodeOptions["registry"], name: string, uid: string): Promise<void> {
   const ownerReferences = [{ apiVersion: "v1", kind: "Node", name, uid }];
   await registry
     .create("csinodes.storage.k8s.io", { metadata: { name, ownerReferences }, spec: { drivers: [] } })

@@ -29,11 +29,11 @@ export interface KubeletOptions {
     /** A host folder that every container sees at its own path, including later changes. */
     readonly liveDir?: string;
   };
-  readonly timing?: Partial<Timing>;
+  readonly timing?: Partial<KubeletTiming>;
 }
 
 /** All values are in milliseconds. */
-export interface Timing {
+export interface KubeletTiming {
   /** The first delay of the back-off for restarts and images. It doubles up to `backoffMaxMs`. */
   readonly backoffBaseMs: number;
   readonly backoffMaxMs: number;
@@ -55,7 +55,7 @@ export interface Timing {
   readonly volumeCheckMs: number;
 }
 
-export const defaultTiming: Timing = {
+export const defaultTiming: KubeletTiming = {
   backoffBaseMs: 10_000,
   backoffMaxMs: 300_000,
   backoffResetMs: 600_000,

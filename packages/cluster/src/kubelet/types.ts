@@ -66,7 +66,7 @@ export interface Kubelet {
 }
 
 /** The kubelet's functions for faults. They return false if the pod is not running here. */
-export interface Machines {
+export interface ProcessControl {
   /** Sends SIGKILL to the programs of one or all containers of the pod. */
   killPod(pod: PodRef, container?: string): boolean;
   /** Sends SIGSTOP to every process of the pod. */

@@ -3,8 +3,8 @@
 import type { ContainerUsage } from "../controllers/metrics-source.ts";
 import type { Clock } from "../machinery/types.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
-import { Members } from "./process/members.ts";
 import { statOf, TICKS_PER_SECOND } from "./process/proc.ts";
+import { ContainerProcessIndex } from "./process/process-index.ts";
 
 interface Sample {
   readonly at: number;
@@ -20,7 +20,7 @@ const MIN_SPAN_MS = 1_000;
 
 export class UsageMeter {
   readonly #clock: Clock;
-  readonly #members = new Members();
+  readonly #members = new ContainerProcessIndex();
   readonly #samples = new WeakMap<RunningContainer, Sample>();
 
   constructor(clock: Clock) {

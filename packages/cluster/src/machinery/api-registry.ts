@@ -38,18 +38,18 @@ export interface RequestOptions {
   readonly force?: boolean;
   readonly subresource?: string;
   /** The user who makes the request, for webhooks and policies. Absent if a part of the cluster itself writes. */
-  readonly user?: Author;
+  readonly user?: RequestUser;
 }
 
 /** The authenticated user who makes a request. */
-export interface Author {
+export interface RequestUser {
   readonly username: string;
   readonly uid?: string;
   readonly groups: readonly string[];
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
-export interface Connection extends Required<Pick<RequestOptions, "subresource" | "user">> {
+export interface ConnectRequest extends Required<Pick<RequestOptions, "subresource" | "user">> {
   /** The options of the connection, such as PodExecOptions. */
   readonly object: ApiObject;
 }
@@ -127,7 +127,7 @@ export interface ApiRegistry extends Registry {
     resource: ResourceDescriptor,
     namespace: string,
     name: string,
-    connection: Connection,
+    connection: ConnectRequest,
   ): Promise<void> | undefined;
   /**
    * If asked for, first delivers the present objects. Then delivers every change, in order and synchronously with the

@@ -49,7 +49,7 @@ function referenceTo(about: ObjectReference | Stored<object>): ObjectReference {
 }
 
 /** A map that drops the least recently used entry. */
-class Recent<V> {
+class LruMap<V> {
   readonly #entries = new Map<string, V>();
 
   get(key: string): V | undefined {
@@ -67,7 +67,7 @@ class Recent<V> {
   }
 }
 
-interface Sighting {
+interface Occurrence {
   readonly about: ObjectReference;
   readonly type: EventType;
   readonly reason: string;
@@ -76,18 +76,18 @@ interface Sighting {
   readonly host?: string;
 }
 
-/** Kubernetes' event correlation: decides under which message to record a sighting, or to drop it. */
-class Correlator {
-  readonly #tokens = new Recent<{ left: number; sinceMs: number }>();
-  readonly #similar = new Recent<{ readonly messages: Set<string>; sinceMs: number }>();
+/** Kubernetes' event correlation: decides under which message to record an occurrence, or to drop it. */
+class EventCorrelator {
+  readonly #tokens = new LruMap<{ left: number; sinceMs: number }>();
+  readonly #similar = new LruMap<{ readonly messages: Set<string>; sinceMs: number }>();
 
   /** The message to record, or undefined if the object has used up its events. */
-  admit(sighting: Sighting, now: number): string | undefined {
-    const message = this.#combine(sighting, now);
-    return this.#takeToken(`${sighting.component} ${objectKey(sighting.about)}`, now) ? message : undefined;
+  admit(occurrence: Occurrence, now: number): string | undefined {
+    const message = this.#combine(occurrence, now);
+    return this.#takeToken(`${occurrence.component} ${objectKey(occurrence.about)}`, now) ? message : undefined;
   }
 
-  #combine({ about, type, reason, message, component }: Sighting, now: number): string {
+  #combine({ about, type, reason, message, component }: Occurrence, now: number): string {
     const key = JSON.stringify([component, objectKey(about), type, reason]);
     const seen = this.#similar.get(key);
     const group = seen && now - seen.sinceMs < SIMILAR_WITHIN_MS ? seen : { messages: new Set<string>(), sinceMs: now };
@@ -115,12 +115,12 @@ const objectKey = ({ kind, namespace, name, uid, fieldPath }: ObjectReference) =
 const COMBINED = "(combined from similar events)";
 
 /** Sightings with the same key are counted as one event. */
-function eventKey({ about, type, reason, message, component, host }: Sighting): string {
+function eventKey({ about, type, reason, message, component, host }: Occurrence): string {
   const text = message.startsWith(COMBINED) ? COMBINED : message;
   return JSON.stringify([component, host, objectKey(about), type, reason, text]);
 }
 
-function newEvent({ about, type, reason, message, component, host }: Sighting, name: string, now: number): Event {
+function newEvent({ about, type, reason, message, component, host }: Occurrence, name: string, now: number): Event {
   const time = timestamp(now);
   return {
     apiVersion: "v1",
@@ -140,11 +140,16 @@ function newEvent({ about, type, reason, message, component, host }: Sighting, n
 }
 
 /** Increments the event's count. Returns false if the event has expired. */
-async function countAgain(registry: EventRecorderOptions["registry"], name: string, sighting: Sighting, now: number) {
-  const counted = await registry.modify("events", sighting.about.namespace || "default", name, (event) => {
+async function incrementCount(
+  registry: EventRecorderOptions["registry"],
+  name: string,
+  occurrence: Occurrence,
+  now: number,
+) {
+  const counted = await registry.modify("events", occurrence.about.namespace || "default", name, (event) => {
     event.count = (event.count ?? 1) + 1;
     event.lastTimestamp = timestamp(now);
-    event.message = sighting.message;
+    event.message = occurrence.message;
   });
   return counted !== undefined;
 }
@@ -154,26 +159,26 @@ async function countAgain(registry: EventRecorderOptions["registry"], name: stri
  * finds the event to count. At most 1000 sightings wait; further ones are dropped.
  */
 export function createEventRecorder({ registry, clock }: EventRecorderOptions): EventRecorder {
-  const correlator = new Correlator();
-  const names = new Recent<string>();
+  const correlator = new EventCorrelator();
+  const names = new LruMap<string>();
   let waiting = 0;
   const chains = new Map<string, Promise<void>>();
   let sequence = 0n;
 
-  async function write(key: string, sighting: Sighting, now: number): Promise<void> {
+  async function write(key: string, occurrence: Occurrence, now: number): Promise<void> {
     const known = names.get(key);
-    if (known && (await countAgain(registry, known, sighting, now))) return;
+    if (known && (await incrementCount(registry, known, occurrence, now))) return;
     sequence += 1n;
-    const name = `${sighting.about.name}.${(BigInt(now) * 1_000_000n + (sequence % 1_000_000n)).toString(16)}`;
+    const name = `${occurrence.about.name}.${(BigInt(now) * 1_000_000n + (sequence % 1_000_000n)).toString(16)}`;
     names.set(key, name);
-    await registry.create("events", newEvent(sighting, name, now));
+    await registry.create("events", newEvent(occurrence, name, now));
   }
 
   /** Waits for the earlier sightings of the same event. */
-  function lineUp(sighting: Sighting, now: number): Promise<void> {
-    const key = eventKey(sighting);
+  function lineUp(occurrence: Occurrence, now: number): Promise<void> {
+    const key = eventKey(occurrence);
     const turn = (chains.get(key) ?? Promise.resolve())
-      .then(() => write(key, sighting, now))
+      .then(() => write(key, occurrence, now))
       // Ignore errors: a namespace that is being deleted, or a full disk, must not fail the operation that was
       // reported.
       .catch(() => undefined)
@@ -186,11 +191,18 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
 
   return (object, type, reason, message, component, host) => {
     const now = clock.now();
-    const sighting: Sighting = { about: referenceTo(object), type, reason, message, component, ...(host && { host }) };
-    const admitted = correlator.admit(sighting, now);
+    const occurrence: Occurrence = {
+      about: referenceTo(object),
+      type,
+      reason,
+      message,
+      component,
+      ...(host && { host }),
+    };
+    const admitted = correlator.admit(occurrence, now);
     if (admitted === undefined || waiting >= MAX_WAITING) return;
     waiting += 1;
-    void lineUp({ ...sighting, message: admitted }, now).then(() => {
+    void lineUp({ ...occurrence, message: admitted }, now).then(() => {
       waiting -= 1;
     });
   };

@@ -3,9 +3,11 @@
  * from controllers and the kubelet, and requests that came over HTTP.
  */
 
+import type { FindKind } from "./admission/bound-policies.ts";
+import { AdmissionChain } from "./admission/chain.ts";
 import type {
   ApiRegistry,
-  Connection,
+  ConnectRequest,
   PageOptions,
   PatchType,
   RequestOptions,
@@ -19,25 +21,23 @@ import { Catalogue } from "./catalogue/catalogue.ts";
 import type { ResourceDescriptor } from "./descriptor.ts";
 import { isStatus } from "./errors.ts";
 import type { FieldSchema } from "./fields/schema.ts";
-import { Gate } from "./gate/gate.ts";
-import type { FindKind } from "./gate/in-force.ts";
 import { jsonClone, jsonEqual } from "./json.ts";
 import { awaitAccount } from "./kinds/pod/await-account.ts";
 import { withBinding } from "./kinds/pod/binding.ts";
 import { patched, quotePatch } from "./patch/patch.ts";
 import { readPage } from "./read/page.ts";
 import { startWatch } from "./read/watch.ts";
-import { notFound } from "./resources/refusals.ts";
-import { apiVersionOf, keyOfResource, type ResourceRow } from "./resources/row.ts";
+import { notFound } from "./resources/errors.ts";
+import { apiVersionOf, keyOfResource, type ResourceInfo } from "./resources/resource-info.ts";
 import { matchesSelector, parseSelector, selectorOfLabels } from "./selectors.ts";
 import type { Storage } from "./storage/storage.ts";
 import type { ApiObject, Change, Clock, DeleteOptions, ListOptions, StoredObject, WriteOptions } from "./types.ts";
 import { invalidObject, required } from "./validation/field-error.ts";
 import { whenConverted } from "./versions/unconverted.ts";
-import { Versions } from "./versions/versions.ts";
+import { VersionConverter } from "./versions/versions.ts";
 import { checkName } from "./write/identity.ts";
 import { scaleOf, withScale } from "./write/scale.ts";
-import { type Intent, Writer, type WriterParts } from "./write/writer.ts";
+import { ObjectWriter, type WriteRequestOptions, type WriterDependencies } from "./write/writer.ts";
 
 const MAX_MODIFY_TRIES = 10;
 
@@ -45,19 +45,25 @@ export class StorageRegistry implements ApiRegistry {
   readonly #storage: Storage;
   readonly #clock: Clock;
   readonly #catalogue: Catalogue;
-  readonly #versions: Versions;
-  readonly #writer: Gate;
-  readonly #schemas: WriterParts["schemas"];
+  readonly #versions: VersionConverter;
+  readonly #admission: AdmissionChain;
+  readonly #schemas: WriterDependencies["schemas"];
 
-  constructor(parts: WriterParts) {
+  constructor(parts: WriterDependencies) {
     this.#storage = parts.storage;
     this.#clock = parts.clock;
     this.#schemas = parts.schemas;
     this.#catalogue = new Catalogue();
     const findKind: FindKind = (apiVersion, kind) =>
-      this.#catalogue.rows().find((row) => row.kind === kind && apiVersionOf(row) === apiVersion)?.key;
-    this.#versions = new Versions(parts.storage);
-    this.#writer = new Gate(new Writer(parts, this.#versions), parts.storage, this.#versions, findKind);
+      this.#catalogue.resources().find((resource) => resource.kind === kind && apiVersionOf(resource) === apiVersion)
+        ?.key;
+    this.#versions = new VersionConverter(parts.storage);
+    this.#admission = new AdmissionChain(
+      new ObjectWriter(parts, this.#versions),
+      parts.storage,
+      this.#versions,
+      findKind,
+    );
     this.#followDefinitions();
   }
 
@@ -77,11 +83,11 @@ export class StorageRegistry implements ApiRegistry {
   }
 
   descriptors(): readonly ResourceDescriptor[] {
-    return this.#catalogue.rows();
+    return this.#catalogue.resources();
   }
 
   fieldsOf(resource: ResourceDescriptor): FieldSchema | undefined {
-    return this.#catalogue.rowOf(resource).fields ?? this.#schemas?.schemaOf(resource);
+    return this.#catalogue.infoOf(resource).fields ?? this.#schemas?.schemaOf(resource);
   }
 
   json(object: StoredObject): Buffer {
@@ -90,23 +96,23 @@ export class StorageRegistry implements ApiRegistry {
 
   read(resource: ResourceDescriptor, namespace: string, name: string): StoredObject | undefined {
     const item = this.#storage.collection(keyOfResource(resource)).get(namespace, name);
-    return item && resource.isCustom ? this.#versions.one(this.#catalogue.rowOf(resource), item) : item;
+    return item && resource.isCustom ? this.#versions.one(this.#catalogue.infoOf(resource), item) : item;
   }
 
   page(resource: ResourceDescriptor, options: PageOptions) {
-    return readPage(this.#storage, this.#versions, this.#catalogue.rowOf(resource), options);
+    return readPage(this.#storage, this.#versions, this.#catalogue.infoOf(resource), options);
   }
 
   watch(resource: ResourceDescriptor, options: WatchOptions, listener: (message: WatchMessage) => void): () => void {
     const sources = { storage: this.#storage, clock: this.#clock, versions: this.#versions };
-    return startWatch(sources, this.#catalogue.rowOf(resource), options, listener);
+    return startWatch(sources, this.#catalogue.infoOf(resource), options, listener);
   }
 
   async post(resource: ResourceDescriptor, namespace: string, body: ApiObject, options: RequestOptions) {
-    const row = this.#catalogue.rowOf(resource);
-    if (options.subresource === "binding") return this.#bind(row, namespace, body, options);
-    if (row.key === "pods") await this.#awaitDefaultAccount(namespace, body);
-    return this.#writer.create(row, namespace, body, options);
+    const info = this.#catalogue.infoOf(resource);
+    if (options.subresource === "binding") return this.#bind(info, namespace, body, options);
+    if (info.key === "pods") await this.#awaitDefaultAccount(namespace, body);
+    return this.#admission.create(info, namespace, body, options);
   }
 
   /** Waits only for the default account, and only if the namespace exists. */
@@ -116,15 +122,15 @@ export class StorageRegistry implements ApiRegistry {
       await awaitAccount(this.#storage, this.#clock, namespace, wanted);
   }
 
-  #bind(row: ResourceRow, namespace: string, body: ApiObject, options: RequestOptions): Promise<WriteResult> {
+  #bind(resource: ResourceInfo, namespace: string, body: ApiObject, options: RequestOptions): Promise<WriteResult> {
     const bind = (pod: StoredObject) => withBinding(pod, body, this.#clock.now());
-    return this.#writer.replace(row, namespace, body.metadata?.name ?? "", bind, options);
+    return this.#admission.replace(resource, namespace, body.metadata?.name ?? "", bind, options);
   }
 
   async put(resource: ResourceDescriptor, namespace: string, name: string, body: ApiObject, options: RequestOptions) {
-    const row = this.#catalogue.rowOf(resource);
-    if (options.subresource) return this.#replace(row, namespace, name, () => body, options);
-    return this.#writer.createOrReplace(row, namespace, name, body, options);
+    const info = this.#catalogue.infoOf(resource);
+    if (options.subresource) return this.#replace(info, namespace, name, () => body, options);
+    return this.#admission.createOrReplace(info, namespace, name, body, options);
   }
 
   async patch(
@@ -135,46 +141,46 @@ export class StorageRegistry implements ApiRegistry {
     body: unknown,
     options: RequestOptions,
   ): Promise<WriteResult> {
-    const row = this.#catalogue.rowOf(resource);
-    if (type === "apply") return this.#apply(row, namespace, name, readConfig(row, body), options);
-    const intent = { ...options, quotePatch: quotePatch(type, body) };
-    return this.#replace(row, namespace, name, (old) => patched(row, old, type, body), intent);
+    const info = this.#catalogue.infoOf(resource);
+    if (type === "apply") return this.#apply(info, namespace, name, readConfig(info, body), options);
+    const writeOptions = { ...options, quotePatch: quotePatch(type, body) };
+    return this.#replace(info, namespace, name, (old) => patched(info, old, type, body), writeOptions);
   }
 
-  async #apply(row: ResourceRow, namespace: string, name: string, config: ApiObject, options: RequestOptions) {
+  async #apply(resource: ResourceInfo, namespace: string, name: string, config: ApiObject, options: RequestOptions) {
     const { fieldManager: manager, force = false, subresource } = options;
     if (!manager) throw invalidObject("PatchOptions.meta.k8s.io", "", [managerMissing]);
-    const schema = row.fields ?? this.#schemas?.schemaOf(row);
-    if (schema) checkTyped(row, config, schema, `${namespace}/${name}`);
+    const schema = resource.fields ?? this.#schemas?.schemaOf(resource);
+    if (schema) checkTyped(resource, config, schema, `${namespace}/${name}`);
     const apply = (live?: StoredObject) =>
-      applyConfig(row, live, config, { manager, force, subresource, now: this.#clock.now() });
-    const intent = { ...options, isApplied: true };
-    if (this.#storage.latest(row.key, namespace, name))
-      return this.#writer.replace(row, namespace, name, apply, intent);
-    if (subresource) throw notFound(row, name);
-    return this.#writer.create(row, namespace, named(apply(), name), intent);
+      applyConfig(resource, live, config, { manager, force, subresource, now: this.#clock.now() });
+    const writeOptions = { ...options, isApplied: true };
+    if (this.#storage.latest(resource.key, namespace, name))
+      return this.#admission.replace(resource, namespace, name, apply, writeOptions);
+    if (subresource) throw notFound(resource, name);
+    return this.#admission.create(resource, namespace, named(apply(), name), writeOptions);
   }
 
   /** Through the scale subresource, requests read and write a Scale instead of the object. */
   async #replace(
-    row: ResourceRow,
+    resource: ResourceInfo,
     namespace: string,
     name: string,
     change: (old: StoredObject) => ApiObject,
-    options: Intent,
+    options: WriteRequestOptions,
   ) {
-    if (options.subresource !== "scale") return this.#writer.replace(row, namespace, name, change, options);
-    const rescale = (old: StoredObject) => withScale(row, old, change(scaleOf(row, old)));
-    const result = await this.#writer.replace(row, namespace, name, rescale, options);
-    return { ...result, object: scaleOf(row, result.object) };
+    if (options.subresource !== "scale") return this.#admission.replace(resource, namespace, name, change, options);
+    const rescale = (old: StoredObject) => withScale(resource, old, change(scaleOf(resource, old)));
+    const result = await this.#admission.replace(resource, namespace, name, rescale, options);
+    return { ...result, object: scaleOf(resource, result.object) };
   }
 
   async remove(resource: ResourceDescriptor, namespace: string, name: string, options: DeleteOptions) {
-    return this.#writer.remove(this.#catalogue.rowOf(resource), namespace, name, options);
+    return this.#admission.remove(this.#catalogue.infoOf(resource), namespace, name, options);
   }
 
-  connect(resource: ResourceDescriptor, namespace: string, name: string, connection: Connection) {
-    return this.#writer.connect(this.#catalogue.rowOf(resource), namespace, name, connection);
+  connect(resource: ResourceDescriptor, namespace: string, name: string, connection: ConnectRequest) {
+    return this.#admission.connect(this.#catalogue.infoOf(resource), namespace, name, connection);
   }
 
   get<T>(resource: string, namespace: string, name: string): T | undefined {
@@ -191,17 +197,18 @@ export class StorageRegistry implements ApiRegistry {
   }
 
   async create<T>(resource: string, object: ApiObject, options: WriteOptions = {}): Promise<T> {
-    const row = this.#catalogue.require(resource);
+    const info = this.#catalogue.require(resource);
     const body = jsonClone(object);
-    const namespace = namespaceOf(row, body);
-    return (await this.#writer.create(row, namespace, body, internal(options))).object as T;
+    const namespace = namespaceOf(info, body);
+    return (await this.#admission.create(info, namespace, body, internal(options))).object as T;
   }
 
   async update<T>(resource: string, object: ApiObject, options: WriteOptions = {}): Promise<T> {
-    const row = this.#catalogue.require(resource);
+    const info = this.#catalogue.require(resource);
     const body = jsonClone(object);
     const name = body.metadata?.name ?? "";
-    return (await this.#writer.replace(row, namespaceOf(row, body), name, () => body, internal(options))).object as T;
+    return (await this.#admission.replace(info, namespaceOf(info, body), name, () => body, internal(options)))
+      .object as T;
   }
 
   /** A conflict is only possible if webhooks or policies are consulted between reading and storing. */
@@ -230,28 +237,30 @@ export class StorageRegistry implements ApiRegistry {
     change: (draft: never) => false | void,
     options: WriteOptions,
   ): Promise<T | undefined> {
-    const row = this.#catalogue.require(resource);
-    const old = this.#versions.latest(row, namespace, name);
+    const info = this.#catalogue.require(resource);
+    const old = this.#versions.latest(info, namespace, name);
     if (!old) return undefined;
     const draft = jsonClone<ApiObject>(old);
     if (change(draft as never) === false) return undefined;
     if (jsonEqual(draft, old)) {
-      await this.#storage.settled(row.key, namespace, name);
+      await this.#storage.settled(info.key, namespace, name);
       return old as T;
     }
-    return (await this.#writer.replace(row, namespace, name, () => draft, internal(options))).object as T;
+    return (await this.#admission.replace(info, namespace, name, () => draft, internal(options))).object as T;
   }
 
   async delete(resource: string, namespace: string, name: string, options: DeleteOptions = {}): Promise<void> {
-    await this.#writer.remove(this.#rowToDelete(resource, namespace, name), namespace, name, options);
+    await this.#admission.remove(this.#resourceToDelete(resource, namespace, name), namespace, name, options);
   }
 
   /** The version in which the object is stored. Its conversion webhook may be gone already. */
-  #rowToDelete(key: string, namespace: string, name: string): ResourceRow {
-    const row = this.#catalogue.require(key);
-    if (!row.converter) return row;
+  #resourceToDelete(key: string, namespace: string, name: string): ResourceInfo {
+    const resource = this.#catalogue.require(key);
+    if (!resource.converter) return resource;
     const { apiVersion = "" } = this.#storage.latest(key, namespace, name) ?? {};
-    return this.#catalogue.find(row.group, apiVersion.slice(row.group.length + 1), row.plural) ?? row;
+    return (
+      this.#catalogue.find(resource.group, apiVersion.slice(resource.group.length + 1), resource.plural) ?? resource
+    );
   }
 
   subscribe<T>(resource: string, listener: (change: Change<T>) => void): () => void {
@@ -276,6 +285,6 @@ function named(config: ApiObject, name: string): ApiObject {
 
 const internal = (options: WriteOptions) => ({ ...options, isInternal: true });
 
-function namespaceOf(row: ResourceRow, body: ApiObject): string {
-  return row.namespaced ? (body.metadata?.namespace ?? "default") : "";
+function namespaceOf(resource: ResourceInfo, body: ApiObject): string {
+  return resource.namespaced ? (body.metadata?.namespace ?? "default") : "";
 }

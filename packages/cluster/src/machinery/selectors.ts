@@ -18,7 +18,7 @@ export interface Requirement {
 export type Selector = readonly Requirement[];
 
 /** Selects nothing. This is what an absent LabelSelector means to most controllers. */
-export const nothing: Selector = [{ key: "", operator: "In", values: [] }];
+export const selectNothing: Selector = [{ key: "", operator: "In", values: [] }];
 
 /** With more values than this, a requirement uses a set instead of comparing them one by one for each object. */
 const MAX_COMPARED = 16;
@@ -54,7 +54,7 @@ export const selectorOfLabels = (labels: Labels): Selector =>
 
 /** `{}` selects everything. An absent selector selects nothing. */
 export function selectorOf(selector: LabelSelector | undefined): Selector {
-  if (!selector) return nothing;
+  if (!selector) return selectNothing;
   const expressions = (selector.matchExpressions ?? []).map(({ key, operator, values }) => ({
     key,
     operator: operator as Operator,

@@ -3,7 +3,7 @@
  * folder.
  */
 import { join } from "node:path";
-import { endPodsIn } from "../kubelet/pod/left-pods.ts";
+import { endPodsIn } from "../kubelet/pod/leftover-pods.ts";
 import { removeFolder } from "./remove-folder.ts";
 
 const [, , dir] = process.argv;

@@ -50,8 +50,8 @@ export async function openSession(context: StreamContext, request: CommandReques
   const { stdin, stdout, stderr, exitCode } = session;
   return {
     ...(stdin && { stdin }),
-    stdout: held(stdout),
-    ...(stderr && { stderr: held(stderr) }),
+    stdout: bufferOutput(stdout),
+    ...(stderr && { stderr: bufferOutput(stderr) }),
     resize: (columns, rows) => session.resize(columns, rows),
     exitCode,
   };
@@ -61,14 +61,14 @@ export async function openSession(context: StreamContext, request: CommandReques
  * Reads the output immediately, although the client's streams are not open yet. When a child process has ended, Node.js
  * discards what nobody has read from its pipe.
  */
-function held(source: Readable): Readable {
+function bufferOutput(source: Readable): Readable {
   const buffer = new PassThrough();
   source.on("error", () => buffer.end());
   return source.pipe(buffer);
 }
 
 /** Forwards the streams until the process has ended and all its output is sent. Then sends the result. */
-export async function carry(session: ExecSession, channels: CommandChannels): Promise<void> {
+export async function pipeSession(session: ExecSession, channels: CommandChannels): Promise<void> {
   if (session.stdin) {
     // Ignore errors here: a process does not have to read its input. Only its output and result matter.
     session.stdin.on("error", () => channels.stdin?.unpipe().resume());

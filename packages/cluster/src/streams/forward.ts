@@ -19,7 +19,7 @@ export const dialError = ({ namespace, name }: PodRef, port: number, cause: unkn
  * Connects two streams. When one ends, the writing half of the other ends too. If one fails, the other is destroyed.
  * Resolves when both are finished.
  */
-export async function join(a: Duplex, b: Duplex): Promise<void> {
+export async function pipeBothWays(a: Duplex, b: Duplex): Promise<void> {
   a.pipe(b);
   b.pipe(a);
   for (const [one, other] of [

@@ -3,7 +3,7 @@ import { connect } from "node:tls";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { PodStreamContext } from "../../src/apiserver/context.ts";
-import { takeOne } from "../../src/apiserver/pods/eviction.ts";
+import { consumeDisruption } from "../../src/apiserver/pods/eviction.ts";
 import { logOptions } from "../../src/apiserver/pods/log.ts";
 import { type Client, clientOf } from "./client.ts";
 import { type Fixture, idleKubelet, startFixture } from "./fixture.ts";
@@ -110,9 +110,9 @@ describe("eviction", () => {
 
   it("decrements disruptionsAllowed, and is refused by a budget that allows none", () => {
     const object = budget(1);
-    takeOne(object, "p", 0);
+    consumeDisruption(object, "p", 0);
     expect(object.status).toMatchObject({ disruptionsAllowed: 0, disruptedPods: { p: "1970-01-01T00:00:00Z" } });
-    expect(() => takeOne(budget(1, 0), "p", 0)).toThrow(
+    expect(() => consumeDisruption(budget(1, 0), "p", 0)).toThrow(
       "Cannot evict pod as it would violate the pod's disruption budget.",
     );
   });

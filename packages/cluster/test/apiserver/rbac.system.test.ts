@@ -6,7 +6,7 @@ import { aggregateClusterRoles, bootstrapRbac } from "../../src/apiserver/auth/b
 import { defaultClusterRoles } from "../../src/apiserver/auth/default-roles.ts";
 import { checkEscalation } from "../../src/apiserver/auth/escalation.ts";
 import { openRbac, type Rbac } from "../../src/apiserver/auth/rbac.ts";
-import { ruleAllows, uncovered } from "../../src/apiserver/auth/rules.ts";
+import { ruleAllows, uncoveredRules } from "../../src/apiserver/auth/rules.ts";
 import { adminUser, type UserInfo } from "../../src/apiserver/auth/user.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { systemClock } from "../../src/machinery/clock.ts";
@@ -58,9 +58,9 @@ describe("RBAC rule matching", () => {
 
   it("lists exactly the permissions that the held rules do not cover", () => {
     const held = [rule({ verbs: ["get", "list"] })];
-    expect(uncovered(held, [rule({ verbs: ["list"] })])).toEqual([]);
-    expect(uncovered(held, [rule({ verbs: ["get", "watch"] })])).toEqual([rule({ verbs: ["watch"] })]);
-    expect(uncovered([rule({ resourceNames: ["x"] })], [rule({})])).toHaveLength(1);
+    expect(uncoveredRules(held, [rule({ verbs: ["list"] })])).toEqual([]);
+    expect(uncoveredRules(held, [rule({ verbs: ["get", "watch"] })])).toEqual([rule({ verbs: ["watch"] })]);
+    expect(uncoveredRules([rule({ resourceNames: ["x"] })], [rule({})])).toHaveLength(1);
   });
 });
 

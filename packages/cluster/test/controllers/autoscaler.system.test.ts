@@ -2,7 +2,7 @@ import type { HorizontalPodAutoscalerSpec, MetricSpec } from "kubernetes-types/a
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { measure, type Sample } from "../../src/controllers/autoscaler/measure.ts";
-import { type Memory, recommend } from "../../src/controllers/autoscaler/recommend.ts";
+import { recommend, type ScalingHistory } from "../../src/controllers/autoscaler/recommend.ts";
 import type { ContainerUsage } from "../../src/controllers/metrics-source.ts";
 import { container, statefulSet, template } from "./support/manifests.ts";
 import { openWorld } from "./support/world.ts";
@@ -77,7 +77,7 @@ describe("the autoscaler's replica count for one metric", () => {
 });
 
 describe("the autoscaler's recommendation", () => {
-  const none: Memory = { recommendations: [], changes: [] };
+  const none: ScalingHistory = { recommendations: [], changes: [] };
   const spec = (extra: Partial<HorizontalPodAutoscalerSpec> = {}) =>
     ({
       minReplicas: 1,

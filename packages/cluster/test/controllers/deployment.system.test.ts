@@ -2,7 +2,7 @@ import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import { describe, expect, it } from "vitest";
 import type { OwnedSet } from "../../src/controllers/deployment/replica-sets.ts";
 import { bounds, planRollout } from "../../src/controllers/deployment/rollout.ts";
-import { chooseVictims } from "../../src/controllers/replicaset/victims.ts";
+import { choosePodsToDelete } from "../../src/controllers/replicaset/deletion-order.ts";
 import { container, pod, template } from "./support/manifests.ts";
 import { openWorld, type World } from "./support/world.ts";
 
@@ -295,7 +295,7 @@ describe("a ReplicaSet that scales down", () => {
       candidate("unready", { status: { phase: "Running", conditions: [] } }),
       candidate("pending", { spec: {}, status: { phase: "Pending" } }),
     ];
-    expect(chooseVictims(pods, 5).map(({ metadata }) => metadata.name)).toEqual([
+    expect(choosePodsToDelete(pods, 5).map(({ metadata }) => metadata.name)).toEqual([
       "pending",
       "unready",
       "cheap",

@@ -1,7 +1,7 @@
 /** The expected values are those of kube-apiserver 1.34. */
 import { expect, it } from "vitest";
 import { renderTable } from "../../src/apiserver/table/render.ts";
-import { builtInRows } from "../../src/machinery/catalogue/built-in.ts";
+import { builtInResources } from "../../src/machinery/catalogue/built-in.ts";
 import type { Printer } from "../../src/machinery/print/columns.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { openWorld } from "./support/world.ts";
@@ -51,7 +51,7 @@ it("every cluster has Kubernetes' flow schemas and priority levels", async () =>
 
 it("kubectl lists flow schemas in the order of their matching precedence", async () => {
   const { registry } = await openWorld({ nodes: [] });
-  const printer = builtInRows.find(({ key }) => key === schemas)?.printer as Printer;
+  const printer = builtInResources.find(({ key }) => key === schemas)?.printer as Printer;
   const table = renderTable(
     printer,
     registry.list<string>(schemas),

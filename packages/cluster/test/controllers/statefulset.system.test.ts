@@ -51,7 +51,7 @@ describe("StatefulSet", () => {
   });
 
   it("delays a replacement briefly, so that clients that wait for the deletion see it", async () => {
-    const world = await openWorld({ vacancyMs: 250 });
+    const world = await openWorld({ replacementDelayMs: 250 });
     await world.apply(statefulSet("web"));
     await world.registry.delete("pods", "default", "web-1", { gracePeriodSeconds: 0 });
     await world.settle();

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type FaultInjection, openFaultInjection } from "../../src/faults/injection.ts";
-import type { Machines } from "../../src/kubelet/types.ts";
+import type { ProcessControl } from "../../src/kubelet/types.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { FAULT_API_VERSION, FAULT_RESOURCE } from "../../src/machinery/fault-spec/api.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
@@ -41,7 +41,7 @@ const writeDown =
     done.push(`${what} ${namespace}/${name}`);
     return true;
   };
-const machines: Machines = {
+const processes: ProcessControl = {
   killPod: writeDown("kill"),
   freezePod: writeDown("freeze"),
   thawPod: writeDown("thaw"),
@@ -52,7 +52,7 @@ const machines: Machines = {
 };
 
 test("a fault that is deleted right after it was created is injected and then undone", async () => {
-  await injection.start(machines);
+  await injection.start(processes);
   const spec = { kind: "pause", pods: ["a"] } as const;
   await registry.create(FAULT_RESOURCE, {
     apiVersion: FAULT_API_VERSION,
@@ -66,7 +66,7 @@ test("a fault that is deleted right after it was created is injected and then un
 });
 
 test("a fault is undone after its duration, stays listed for a minute, and is then deleted", async () => {
-  const faults = await injection.start(machines);
+  const faults = await injection.start(processes);
   const { id } = await faults.add({ kind: "pause", pods: ["a"], durationMs: 5000 });
   time.advance(4999);
   expect(faults.list().map(({ status }) => status.phase)).toEqual(["Active"]);
@@ -109,13 +109,13 @@ test("faults left by a crashed cluster are deleted at the start, and paused pods
     (draft) => void Object.assign(draft, { status: { phase: "Active", affected: ["default/a"] } }),
     { subresource: "status" },
   );
-  const faults = await injection.start(machines);
+  const faults = await injection.start(processes);
   expect(faults.list()).toEqual([]);
   expect(done).toEqual(["thaw default/a"]);
 });
 
 test("stopping the injector undoes all active faults", async () => {
-  const faults = await injection.start(machines);
+  const faults = await injection.start(processes);
   await faults.add({ kind: "pause", selector: "!x" });
   await faults.add({ kind: "partition", pods: ["a"] });
   expect(registry.list("networkpolicies.networking.k8s.io")).toHaveLength(1);

@@ -1,11 +1,11 @@
 /** Tests the parts of fault injection that need no cluster. */
 import { describe, expect, test } from "vitest";
-import type { Call } from "../../src/apiserver/context.ts";
-import { striker } from "../../src/faults/budget.ts";
+import type { ApiCall } from "../../src/apiserver/context.ts";
 import { clientFilter } from "../../src/faults/effects/api.ts";
 import { commonParameters, faultTable } from "../../src/faults/index.ts";
+import { createTrigger } from "../../src/faults/trigger.ts";
 import { validateFault, validateFaultUpdate } from "../../src/machinery/kinds/fault/validation.ts";
-import { delayFrom, diskVerdict, joined, skewed } from "../../src/network/preload/faults/pod-faults.ts";
+import { delayFrom, diskFaultEffect, mergeFaults, skewedTime } from "../../src/network/preload/faults/pod-faults.ts";
 
 test("every kind of fault is documented, and a parameter takes the same type in all kinds", () => {
   const meanings = new Map<string, string>();
@@ -53,8 +53,8 @@ describe("validation of faults", () => {
 });
 
 describe("how often a fault takes effect", () => {
-  const strikes = (budget: Parameters<typeof striker>[0], times: number): boolean[] => {
-    const strike = striker(budget);
+  const strikes = (budget: Parameters<typeof createTrigger>[0], times: number): boolean[] => {
+    const strike = createTrigger(budget);
     return Array.from({ length: times }, strike);
   };
 
@@ -76,15 +76,15 @@ describe("how often a fault takes effect", () => {
 
 describe("faults inside a pod", () => {
   test("clock skew offsets and scales time, and several skews add up", () => {
-    expect(skewed(undefined, 1000)).toBe(1000);
-    expect(skewed([{ offsetMs: -50, rate: 1, sinceMs: 0 }], 1000)).toBe(950);
-    expect(skewed([{ offsetMs: 0, rate: 2, sinceMs: 900 }], 1000)).toBe(1100);
-    expect(skewed([{ offsetMs: 0, rate: 0, sinceMs: 900 }], 1000)).toBe(900);
+    expect(skewedTime(undefined, 1000)).toBe(1000);
+    expect(skewedTime([{ offsetMs: -50, rate: 1, sinceMs: 0 }], 1000)).toBe(950);
+    expect(skewedTime([{ offsetMs: 0, rate: 2, sinceMs: 900 }], 1000)).toBe(1100);
+    expect(skewedTime([{ offsetMs: 0, rate: 0, sinceMs: 900 }], 1000)).toBe(900);
     const both = [
       { offsetMs: 5, rate: 1, sinceMs: 0 },
       { offsetMs: 0, rate: 3, sinceMs: 990 },
     ];
-    expect(skewed(both, 1000)).toBe(1025);
+    expect(skewedTime(both, 1000)).toBe(1025);
   });
 
   test("a disk fault applies only to its kind of call, and only below its folders", () => {
@@ -93,11 +93,11 @@ describe("faults inside a pod", () => {
       { on: "sync", delayMs: 5 },
       { on: "sync", folders: ["/data"], delayMs: 7, code: "EIO" },
     ] as const;
-    expect(diskVerdict(faults, "write", "/data/a")).toEqual({ delayMs: 0, code: "ENOSPC" });
-    expect(diskVerdict(faults, "write", "/database")).toEqual({ delayMs: 0, code: undefined });
-    expect(diskVerdict(faults, "write", undefined)).toEqual({ delayMs: 0, code: undefined });
-    expect(diskVerdict(faults, "sync", "/data/a")).toEqual({ delayMs: 12, code: "EIO" });
-    expect(diskVerdict(faults, "sync", "/tmp/a")).toEqual({ delayMs: 5, code: undefined });
+    expect(diskFaultEffect(faults, "write", "/data/a")).toEqual({ delayMs: 0, code: "ENOSPC" });
+    expect(diskFaultEffect(faults, "write", "/database")).toEqual({ delayMs: 0, code: undefined });
+    expect(diskFaultEffect(faults, "write", undefined)).toEqual({ delayMs: 0, code: undefined });
+    expect(diskFaultEffect(faults, "sync", "/data/a")).toEqual({ delayMs: 12, code: "EIO" });
+    expect(diskFaultEffect(faults, "sync", "/tmp/a")).toEqual({ delayMs: 5, code: undefined });
   });
 
   test("network delays for the same peer add up", () => {
@@ -108,8 +108,8 @@ describe("faults inside a pod", () => {
   });
 
   test("faults of one pod are merged, and no faults give an empty result", () => {
-    expect(joined([{}, {}])).toEqual({});
-    expect(joined([{ network: [{ delayMs: 1 }] }, { network: [{ delayMs: 2 }] }])).toEqual({
+    expect(mergeFaults([{}, {}])).toEqual({});
+    expect(mergeFaults([{ network: [{ delayMs: 1 }] }, { network: [{ delayMs: 2 }] }])).toEqual({
       network: [{ delayMs: 1 }, { delayMs: 2 }],
     });
   });
@@ -126,7 +126,7 @@ describe("the client filter of API faults", () => {
         headers: { "user-agent": changes.agent ?? "coracle-pod/1" },
         socket: { remoteAddress: changes.address ?? "127.0.0.1" },
       },
-    }) as unknown as Call;
+    }) as unknown as ApiCall;
   const withToken = { user: { extra: { "authentication.kubernetes.io/pod-uid": ["u0"] } } };
   const withOther = { user: { extra: { "authentication.kubernetes.io/pod-uid": ["u1"] } }, address: "127.9.16.1" };
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { commandLine, filesOfImage, resolveImage } from "../../src/kubelet/images/resolve.ts";
 import { isPlausibleTag } from "../../src/kubelet/images/tags.ts";
 import type { Program } from "../../src/kubelet/images/types.ts";
-import { wellKnown } from "../../src/kubelet/images/well-known.ts";
+import { wellKnownImages } from "../../src/kubelet/images/well-known.ts";
 import { hostsOf } from "../../src/kubelet/programs/curl.ts";
 import { matchLocation, parseNginx } from "../../src/kubelet/programs/nginx-config.ts";
 
@@ -55,7 +55,7 @@ describe("the files of an image", () => {
 });
 
 describe("well-known images", () => {
-  it.each(Object.entries(wellKnown))("%s has a command", (_, row) => {
+  it.each(Object.entries(wellKnownImages))("%s has a command", (_, row) => {
     expect(commandLine({ name: "main" }, row).length).toBeGreaterThan(0);
   });
 
@@ -64,7 +64,7 @@ describe("well-known images", () => {
   });
 
   it("args go to the image's entry point, and a command replaces it", () => {
-    const echo = wellKnown["http-echo"] ?? expect.fail();
+    const echo = wellKnownImages["http-echo"] ?? expect.fail();
     expect(commandLine({ name: "main", args: ["-text=hi"] }, echo)).toEqual(["http-echo", "-text=hi"]);
     expect(commandLine({ name: "main", command: ["sh"] }, echo)).toEqual(["sh"]);
   });

@@ -5,9 +5,9 @@ import type { Container, Pod, PodSpec } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { defaultTiming } from "../../src/kubelet/options.ts";
 import { type Action, decide } from "../../src/kubelet/pod/decide.ts";
-import { eventsFor } from "../../src/kubelet/pod/events.ts";
-import { type Fact, reduce } from "../../src/kubelet/pod/facts.ts";
-import { initialState, type PodState, showSame } from "../../src/kubelet/pod/state.ts";
+import { eventRecordsFor } from "../../src/kubelet/pod/events.ts";
+import { type LifecycleEvent, reduce } from "../../src/kubelet/pod/lifecycle.ts";
+import { haveSameStatus, initialState, type PodState } from "../../src/kubelet/pod/state.ts";
 import { podStatus } from "../../src/kubelet/pod/status.ts";
 
 const epoch = Date.parse("2026-01-01T00:00:00Z");
@@ -24,12 +24,12 @@ class Machine {
     this.state = initialState(this.pod, this.now);
   }
 
-  tell(...facts: Fact[]): this {
+  tell(...facts: LifecycleEvent[]): this {
     for (const fact of facts) {
       const before = this.state;
       this.state = reduce(this.state, fact, { pod: this.pod, now: this.now, timing: defaultTiming });
-      this.events.push(...eventsFor(fact, this.state, this.pod).map(({ reason }) => reason));
-      if (showSame(before, this.state)) expect(this.status).toEqual(this.#statusOf(before));
+      this.events.push(...eventRecordsFor(fact, this.state, this.pod).map(({ reason }) => reason));
+      if (haveSameStatus(before, this.state)) expect(this.status).toEqual(this.#statusOf(before));
     }
     return this;
   }
@@ -225,7 +225,7 @@ describe("probing a container", () => {
       const before = machine.state;
       machine.wait(10).tell({ type: "probing", name: "main", kind: "readiness" });
       machine.tell({ type: "probed", name: "main", kind: "readiness", ok, output: "" });
-      return showSame(before, machine.state);
+      return haveSameStatus(before, machine.state);
     });
     expect(answers).toEqual([false, true, true, true, false, true]);
   });

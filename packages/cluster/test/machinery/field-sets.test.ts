@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-  type Fields,
+  type FieldSet,
   formatPath,
   intersect,
   isEmptySet,
@@ -15,18 +15,18 @@ import {
 } from "../../src/machinery/apply/fields.ts";
 
 /** Makes a set from its members in a slow but obvious way. */
-function setOf(paths: readonly (readonly string[])[]): Fields {
-  const children: Record<string, Fields> = {};
+function setOf(paths: readonly (readonly string[])[]): FieldSet {
+  const children: Record<string, FieldSet> = {};
   for (const first of new Set(paths.map(([element]) => element as string))) {
     const below = paths.filter(([element]) => element === first).map((path) => path.slice(1));
     const isMember = below.some((path) => path.length === 0);
-    children[first] = node(isMember, setOf(below.filter((path) => path.length > 0))) as Fields;
+    children[first] = node(isMember, setOf(below.filter((path) => path.length > 0))) as FieldSet;
   }
   return children;
 }
 
 const text = (path: readonly string[]) => path.join(" ");
-const members = (fields: Fields) => new Set([...membersOf(fields)].map(text));
+const members = (fields: FieldSet) => new Set([...membersOf(fields)].map(text));
 
 const path = fc.array(fc.constantFrom("f:a", "f:b", "v:1"), { minLength: 1, maxLength: 3 });
 const paths = fc.array(path, { maxLength: 6 });

@@ -4,7 +4,7 @@ import { type JsonObject, jsonClone } from "../../src/machinery/json.ts";
 import { applyJsonPatch } from "../../src/machinery/patch/json-patch.ts";
 import { applyMergePatch } from "../../src/machinery/patch/merge-patch.ts";
 import { applyStrategicPatch } from "../../src/machinery/patch/strategic.ts";
-import { rowOf } from "./support.ts";
+import { resourceInfoOf } from "./support.ts";
 
 describe("JSON patch", () => {
   const cases: [string, unknown, unknown[], unknown][] = [
@@ -100,15 +100,15 @@ describe("merge patch", () => {
 describe("strategic merge patch", () => {
   const deployment = (...containers: JsonObject[]) => ({ spec: { template: { spec: { containers } } } });
   const patch = (target: JsonObject, change: JsonObject, key = "deployments.apps") =>
-    applyStrategicPatch(jsonClone(target), change, rowOf(key).shape);
+    applyStrategicPatch(jsonClone(target), change, resourceInfoOf(key).mergeSchema);
 
   it("merges long lists by their keys, in order", () => {
     const env = (from: number, to: number, value: string) =>
       Array.from({ length: to - from }, (_, i) => ({ name: `e${from + i}`, value }));
-    const shape = { fields: { env: { list: { mergeKey: "name", keys: ["name"] } } } };
+    const schema = { fields: { env: { list: { mergeKey: "name", keys: ["name"] } } } };
     const gone = { name: "e1", $patch: "delete" };
     const patch = { env: [gone, ...env(20_000, 60_000, "new"), { name: "e1", value: "again" }] };
-    expect(applyStrategicPatch({ env: env(0, 40_000, "old") }, patch, shape)).toEqual({
+    expect(applyStrategicPatch({ env: env(0, 40_000, "old") }, patch, schema)).toEqual({
       env: [
         ...env(0, 1, "old"),
         ...env(2, 20_000, "old"),

@@ -43,7 +43,7 @@ const autoscaler = (spec: ApiObject) =>
 const role = (rule: ApiObject) => of({ rules: [rule] });
 
 /** Cases from the rules of Kubernetes' own validation: the resource, an invalid object, and the expected message. */
-const rows: readonly (readonly [resource: string, object: ApiObject, told: string])[] = [
+const rows: readonly (readonly [resource: string, object: ApiObject, message: string])[] = [
   ["secrets", of({ data: { password: "plain-text" } }), "illegal base64 data at input byte 5"],
   ["secrets", of({ data: { password: "YQ=" } }), "illegal base64 data at input byte 3"],
   ["secrets", of({ data: { password: "YQ==YQ==" } }), "illegal base64 data at input byte 4"],
@@ -344,8 +344,8 @@ const rows: readonly (readonly [resource: string, object: ApiObject, told: strin
 ];
 
 describe("Kubernetes' validation rules", () => {
-  it.each(rows.map((row) => [`${row[0]}: ${row[2]}`, row] as const))("%s", async (_, [resource, object, told]) => {
-    await expect(registry.create(resource, object)).rejects.toThrow(told);
+  it.each(rows.map((row) => [`${row[0]}: ${row[2]}`, row] as const))("%s", async (_, [resource, object, message]) => {
+    await expect(registry.create(resource, object)).rejects.toThrow(message);
   });
 
   it.each(["*/5 0-6,22 1 jan-MAR mon", "@every 1h30m", "@daily", "0 0 ? * 6"])(

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import {
   formatSelector,
   matchesSelector,
-  nothing,
   parseSelector,
   type Selector,
+  selectNothing,
   selectorOf,
 } from "../../src/machinery/selectors.ts";
 
@@ -77,7 +77,7 @@ describe("a LabelSelector", () => {
   it("selects everything when empty and nothing when absent", () => {
     expect(matchesSelector(selectorOf({}), labels)).toBe(true);
     expect(matchesSelector(selectorOf(undefined), labels)).toBe(false);
-    expect(matchesSelector(nothing, undefined)).toBe(false);
+    expect(matchesSelector(selectNothing, undefined)).toBe(false);
   });
 
   it("matches only if all its labels and expressions do", () => {

@@ -2,9 +2,9 @@ import { ManualClock } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { AddressPlan, AddressRange } from "../../src/machinery/address-plan.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
-import { builtInRows } from "../../src/machinery/catalogue/built-in.ts";
+import { builtInResources } from "../../src/machinery/catalogue/built-in.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import type { ResourceRow } from "../../src/machinery/resources/row.ts";
+import type { ResourceInfo } from "../../src/machinery/resources/resource-info.ts";
 
 const range = (third: number): AddressRange => ({
   size: 1000,
@@ -45,8 +45,8 @@ export const pod = (name: string, spec: Partial<Pod["spec"]> = {}): Pod => ({
 });
 
 /** The rules of a built-in kind, by its resource, such as `jobs.batch`. */
-export function rowOf(key: string): ResourceRow {
-  const found = builtInRows.find((row) => row.key === key);
+export function resourceInfoOf(key: string): ResourceInfo {
+  const found = builtInResources.find((resource) => resource.key === key);
   if (!found) throw new Error(`no built-in kind ${key}`);
   return found;
 }

@@ -2,10 +2,10 @@
 import { expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { warningsOf as warningsOfKind } from "../../src/machinery/write/strategy.ts";
-import { rowOf } from "./support.ts";
+import { resourceInfoOf } from "./support.ts";
 
 const warningsOf = (key: string, object: ApiObject, old?: ApiObject) =>
-  warningsOfKind(rowOf(key).strategy, object, old);
+  warningsOfKind(resourceInfoOf(key).strategy, object, old);
 
 const pod = {
   metadata: { annotations: { "seccomp.security.alpha.kubernetes.io/pod": "runtime/default" } },

@@ -3,7 +3,7 @@ import { ManualClock } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { AnswerCache } from "../../src/network/dns/cache.ts";
 import { followCluster } from "../../src/network/dns/cluster-zone.ts";
-import { lateChanges } from "../../src/network/dns/late-changes.ts";
+import { delayedWatch } from "../../src/network/dns/delayed-watch.ts";
 import { rcodes, resolve } from "../../src/network/dns/resolve.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { service, slice } from "./objects.ts";
@@ -16,7 +16,7 @@ function open() {
   const registry = new FakeRegistry();
   registry.put("namespaces", { metadata: { name: "default" } });
   registry.put("services", service("db", { clusterIP: "None", ports: [{ name: "raft", port: 8090 }] }));
-  const { zone } = followCluster(lateChanges(registry.typed, clock, 1000), plan);
+  const { zone } = followCluster(delayedWatch(registry.typed, clock, 1000), plan);
   const authority = { zone, domain: plan.domain, reverseDomain: "9.127.in-addr.arpa" };
   const cache = new AnswerCache(30, clock);
   const ask = (spelling = name) => {

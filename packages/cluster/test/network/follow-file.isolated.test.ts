@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { LiveFiles } from "../../src/network/live-files.ts";
+import { PodConfigFiles } from "../../src/network/pod-config-files.ts";
 import { followFile } from "../../src/network/preload/follow-file.ts";
 
 function missingFolder(): string {
@@ -29,7 +29,7 @@ it("the file follower polls a file that can't be watched, and reports only chang
 
 it("a settings file for pods is written again after a failed write", () => {
   const dir = missingFolder();
-  const files = new LiveFiles(dir);
+  const files = new PodConfigFiles(dir);
   const texts = new Map([[join(dir, "policy.json"), "1"]]);
   rmSync(dir, { recursive: true });
   expect(() => files.replaceAll(texts)).toThrow(/ENOENT/);

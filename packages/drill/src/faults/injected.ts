@@ -9,11 +9,11 @@ import type { FaultContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
 import { waitUntilNone } from "../wait.ts";
 import { ifFound } from "../workloads.ts";
-import type { Fault, Strike } from "./types.ts";
+import type { Fault, FaultInput } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 /** If the drill is killed, its faults end by themselves this long after the drill would have ended them. */
-const SPARE_MS = 60_000;
+const GRACE_MS = 60_000;
 
 interface FaultObject {
   readonly apiVersion?: string;
@@ -26,7 +26,7 @@ interface FaultObject {
 const API_VERSION = "faults.coracle.dev/v1";
 const faultObjects = resource<FaultObject>(API_VERSION, "faults", { namespaced: false });
 
-interface Row {
+interface EmbeddedFault {
   readonly summary: string;
   /** Which pods it affects. */
   readonly on: "leader" | "members";
@@ -34,7 +34,7 @@ interface Row {
   readonly spec: Readonly<Record<string, unknown>>;
 }
 
-const ROWS = {
+const EMBEDDED_FAULTS = {
   "api-away": { on: "members", summary: "the API answers 503", spec: { kind: "api-error", code: 503 } },
   "api-hang": { on: "members", summary: "the API does not answer", spec: { kind: "api-hang" } },
   "api-conflict": {
@@ -74,15 +74,15 @@ const ROWS = {
     summary: "each sync of the leader's log takes 300 ms longer",
     spec: { kind: "fsync-delay", delayMs: 300 },
   },
-} satisfies Readonly<Record<string, Row>>;
+} satisfies Readonly<Record<string, EmbeddedFault>>;
 
-const injected = (name: string, { on, summary, spec }: Row): Fault => ({
+const injected = (name: string, { on, summary, spec }: EmbeddedFault): Fault => ({
   endsTerm: false,
   summary: `${summary} (embedded cluster only)`,
-  inject: async (strike) => ({
-    how: `${summary}, for ${strike.holdMs / 1000} s`,
+  inject: async (input) => ({
+    how: `${summary}, for ${input.holdMs / 1000} s`,
     lasts: true,
-    heal: await injectFault(strike.context, name, { ...spec, ...targetOf(strike, on) }, strike.holdMs),
+    heal: await injectFault(input.context, name, { ...spec, ...targetOf(input, on) }, input.holdMs),
   }),
 });
 
@@ -98,12 +98,12 @@ export async function injectFault(
   holdMs: number | undefined,
 ): Promise<() => Promise<void>> {
   const metadata = { name: `drill-${name}-${randomUUID().slice(0, 5)}` };
-  const duration = holdMs !== undefined && { durationMs: holdMs + SPARE_MS };
+  const duration = holdMs !== undefined && { durationMs: holdMs + GRACE_MS };
   if (!(await canInject({ kube }))) throw new DrillError("impossible", "only the embedded cluster can inject it");
   const remove = async (): Promise<void> => void (await kube.delete(faultObjects, metadata.name).catch(ifFound));
   await create(kube, { apiVersion: API_VERSION, kind: "Fault", metadata, spec: { ...spec, ...duration } });
   try {
-    await inForce(kube, metadata.name);
+    await waitUntilActive(kube, metadata.name);
   } catch (error) {
     await remove();
     throw error;
@@ -115,7 +115,7 @@ export async function injectFault(
 export const canInject = async ({ kube }: Pick<FaultContext, "kube">): Promise<boolean> =>
   (await kube.raw({ method: "GET", path: `/apis/${API_VERSION}` }).catch(ifFound)) !== undefined;
 
-function targetOf({ context, leader }: Strike, on: Row["on"]): Readonly<Record<string, unknown>> {
+function targetOf({ context, leader }: FaultInput, on: EmbeddedFault["on"]): Readonly<Record<string, unknown>> {
   const { namespace, labels } = context;
   if (on === "leader") return { namespace, pods: [leader.name] };
   const selector = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
@@ -132,23 +132,23 @@ async function create(kube: KubeClient, fault: FaultObject): Promise<void> {
 }
 
 /** The cluster injects a fault a moment after its object was created, and only then knows whether it can. */
-function inForce(kube: KubeClient, name: string): Promise<void> {
+function waitUntilActive(kube: KubeClient, name: string): Promise<void> {
   const missing = async (): Promise<string | undefined> => {
     const { phase, message = "the cluster refused it" } = (await kube.get(faultObjects, name)).status ?? {};
     if (phase === "Failed") throw new DrillError("impossible", message);
     return phase === undefined ? `the fault ${name} to be injected` : undefined;
   };
-  return waitUntilNone(missing, { timeoutMs: SPARE_MS, pollMs: 5 });
+  return waitUntilNone(missing, { timeoutMs: GRACE_MS, pollMs: 5 });
 }
 
-type InjectedName = keyof typeof ROWS;
+type InjectedName = keyof typeof EMBEDDED_FAULTS;
 
 /** The names of these faults. */
-export const injectedNames = Object.keys(ROWS) as readonly InjectedName[];
+export const injectedNames = Object.keys(EMBEDDED_FAULTS) as readonly InjectedName[];
 
 /** What one of these faults injects, without the pods that it affects: scenarios choose those themselves. */
-export const injectedSpec = (name: InjectedName): Readonly<Record<string, unknown>> => ROWS[name].spec;
+export const injectedSpec = (name: InjectedName): Readonly<Record<string, unknown>> => EMBEDDED_FAULTS[name].spec;
 
 export const injectedFaults = Object.fromEntries(
-  Object.entries(ROWS).map(([name, row]) => [name, injected(name, row)]),
+  Object.entries(EMBEDDED_FAULTS).map(([name, row]) => [name, injected(name, row)]),
 ) as Readonly<Record<InjectedName, Fault>>;

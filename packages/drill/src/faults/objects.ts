@@ -1,7 +1,7 @@
 /** Faults that are ordinary changes of Kubernetes objects: deletions, a rolling restart, another number of replicas. */
 import { resources } from "@coracle/kube";
 import { deleteClaims, findWorkload, type Workload } from "../workloads.ts";
-import type { Fault, Strike } from "./types.ts";
+import type { Fault, FaultInput } from "./types.ts";
 
 const deletePod: Fault = {
   endsTerm: true,
@@ -33,14 +33,14 @@ const wipe: Fault = {
   },
 };
 
-const workloadOf = ({ context, waitFor }: Strike): Promise<Workload> =>
+const workloadOf = ({ context, waitFor }: FaultInput): Promise<Workload> =>
   findWorkload({ ...context, waitFor }, context.statefulSet);
 
 const restart: Fault = {
   endsTerm: false,
   summary: "a rolling restart, as kubectl rollout restart does it",
-  async inject(strike) {
-    const workload = await workloadOf(strike);
+  async inject(input) {
+    const workload = await workloadOf(input);
     await workload.restart();
     return {
       how: `${workload.title} restarted pod by pod`,
@@ -53,8 +53,8 @@ const restart: Fault = {
 const resizing = (summary: string, sizes: (before: number) => readonly number[]): Fault => ({
   endsTerm: false,
   summary,
-  async inject(strike) {
-    const { replicas: before, scaleTo, rolledOut } = await workloadOf(strike);
+  async inject(input) {
+    const { replicas: before, scaleTo, rolledOut } = await workloadOf(input);
     const steps = [...sizes(before), before];
     return {
       how: `${before} to ${steps.join(" to ")} replicas`,

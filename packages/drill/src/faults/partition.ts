@@ -6,7 +6,7 @@
  * Traffic from the node itself (probes, port-forwards) passes on every cluster. So clients on a forwarded port still
  * reach the isolated leader, which is the harder case. Some network plug-ins don't close connections that are already
  * open. The leader then keeps its followers, and nothing fails over. The drill notices that because writes continue,
- * and says so. A cut that need not end a term shows nothing of the kind, so a witness checks it.
+ * and says so. A cut that need not end a term shows nothing of the kind, so a probe checks it.
  */
 import { isKubeError, resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -15,8 +15,8 @@ import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networki
 import type { FaultContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { canInject, injectFault } from "./injected.ts";
-import type { Fault, Strike } from "./types.ts";
-import { findWitness, type WitnessContext } from "./witness.ts";
+import { findPartitionProbe, type ProbeContext } from "./partition-probe.ts";
+import type { Fault, FaultInput } from "./types.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
 const ISOLATION = "coracle-drill-isolation";
@@ -24,11 +24,11 @@ const ISOLATION = "coracle-drill-isolation";
 const POD_NAME = "statefulset.kubernetes.io/pod-name";
 
 /** Which pods are cut off, and what they may still do. */
-interface Cut {
+interface PartitionPlan {
   readonly summary: string;
   /** Whether the fault lasts until another member leads. Otherwise it lasts for the hold time. */
   readonly endsTerm: boolean;
-  readonly pods: (strike: Strike) => readonly string[];
+  readonly pods: (input: FaultInput) => readonly string[];
   readonly left: (pods: readonly string[]) => Omit<NetworkPolicySpec, "podSelector">;
 }
 
@@ -36,7 +36,7 @@ interface Cut {
  * The leader, and as many others as leave a majority on the other side: of three members only the leader, of five one
  * more.
  */
-function minority({ context, leader }: Strike): readonly string[] {
+function minority({ context, leader }: FaultInput): readonly string[] {
   const others = context.access
     .members()
     .filter(({ name, shard }) => name !== leader.name && shard === leader.shard)
@@ -59,7 +59,7 @@ const CUTS = {
     endsTerm: true,
     summary: "the leader and others, less than half, cut off together from the rest, until another leads",
     pods: minority,
-    left: (pods) => amongThemselves(pods),
+    left: (pods) => onlyEachOtherPolicy(pods),
   },
   // Policies only control who may open a connection. Answers still come back over those that the leader opens, so it
   // may well stay the leader.
@@ -69,15 +69,15 @@ const CUTS = {
     pods: ({ leader }) => [leader.name],
     left: () => ({ policyTypes: ["Ingress"] }),
   },
-} satisfies Readonly<Record<string, Cut>>;
+} satisfies Readonly<Record<string, PartitionPlan>>;
 
-const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
+const faultOf = ({ summary, endsTerm, pods, left }: PartitionPlan): Fault => ({
   endsTerm,
   summary,
-  async inject(strike) {
-    const cut = pods(strike);
-    // A failover is proof enough, and the witness would add to the times that are measured.
-    const heal = await (endsTerm ? restrict : cutOff)(strike.context, cut, [strike.pod], left(cut));
+  async inject(input) {
+    const cut = pods(input);
+    // A failover is proof enough, and the probe would add to the times that are measured.
+    const heal = await (endsTerm ? restrict : cutOff)(input.context, cut, [input.pod], left(cut));
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
     return { how: `${cut.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
   },
@@ -89,15 +89,15 @@ const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
  * another pod can no longer connect, unless this is the embedded cluster, which says itself what it enforces.
  */
 export async function cutOff(
-  context: Pick<FaultContext, "kube" | "namespace"> | WitnessContext,
+  context: Pick<FaultContext, "kube" | "namespace"> | ProbeContext,
   names: readonly string[],
   like: readonly Pod[],
   left: Omit<NetworkPolicySpec, "podSelector">,
 ): Promise<() => Promise<void>> {
-  const witness = "exec" in context && !(await canInject(context)) ? await findWitness(context, names) : undefined;
+  const probe = "exec" in context && !(await canInject(context)) ? await findPartitionProbe(context, names) : undefined;
   const heal = await restrict(context, names, like, left);
   try {
-    await witness?.confirmCut();
+    await probe?.confirmCut();
   } catch (error) {
     await heal();
     throw error;
@@ -147,7 +147,7 @@ async function checkCuttable(
 }
 
 /** What members that are cut off together may still do: connect to each other, and look up names. */
-export const amongThemselves = (names: readonly string[]): Omit<NetworkPolicySpec, "podSelector"> => ({
+export const onlyEachOtherPolicy = (names: readonly string[]): Omit<NetworkPolicySpec, "podSelector"> => ({
   policyTypes: ["Ingress", "Egress"],
   ingress: [{ from: [{ podSelector: named(names) }] }],
   egress: [{ to: [{ podSelector: named(names) }] }, { ports: [{ port: 53, protocol: "UDP" }] }],

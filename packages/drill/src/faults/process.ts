@@ -1,9 +1,9 @@
 /** Faults that kill or pause the leader's process, or kill its pod. */
 import { resources } from "@coracle/kube";
 import { killProgram, pauseProgram, type Target } from "./signals.ts";
-import type { Fault, Strike } from "./types.ts";
+import type { Fault, FaultInput } from "./types.ts";
 
-const targetOf = ({ plugin, context, leader, pod }: Strike): Target => ({
+const targetOf = ({ plugin, context, leader, pod }: FaultInput): Target => ({
   pod,
   container: plugin.container,
   processId: async () => plugin.processId?.(context.access, leader),
@@ -12,9 +12,9 @@ const targetOf = ({ plugin, context, leader, pod }: Strike): Target => ({
 export const kill: Fault = {
   endsTerm: true,
   summary: "SIGKILL to the leader's process",
-  async inject(strike) {
-    await killProgram(strike.context, targetOf(strike));
-    return { how: `SIGKILL in ${strike.leader.name}` };
+  async inject(input) {
+    await killProgram(input.context, targetOf(input));
+    return { how: `SIGKILL in ${input.leader.name}` };
   },
 };
 
@@ -33,8 +33,8 @@ export const killPod: Fault = {
 export const pause: Fault = {
   endsTerm: true,
   summary: "SIGSTOP to the leader's process until another leads, then SIGCONT",
-  inject: async (strike) => ({
-    how: `SIGSTOP in ${strike.leader.name}, later SIGCONT`,
-    heal: await pauseProgram(strike.context, targetOf(strike), strike.timeoutMs),
+  inject: async (input) => ({
+    how: `SIGSTOP in ${input.leader.name}, later SIGCONT`,
+    heal: await pauseProgram(input.context, targetOf(input), input.timeoutMs),
   }),
 };

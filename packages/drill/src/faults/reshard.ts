@@ -6,21 +6,21 @@ import { randomUUID } from "node:crypto";
 import { DrillError, isDrillError } from "../errors.ts";
 import { percentile } from "../percentile.ts";
 import type { ShardsPlugin } from "../plugin.ts";
-import { type Handover, type Increment, judgeOwners } from "../shards/owners.ts";
+import { checkOwners, type Handover, type Increment } from "../shards/owners.ts";
 import { readShards, type ShardsReport, shardOfPod } from "../shards/report.ts";
 import { scaleShards } from "../shards/scale.ts";
 import { partitionFaults } from "./partition.ts";
 import { kill, pause } from "./process.ts";
-import type { Fault, Strike } from "./types.ts";
+import type { Fault, FaultInput } from "./types.ts";
 
 const ATTACKS = { killed: kill, paused: pause, "cut off": partitionFaults.partition };
 const ROLES = ["source", "target", "coordinator"] as const;
 
-type Attack = { readonly role: (typeof ROLES)[number]; readonly verb: keyof typeof ATTACKS };
+type ShardFault = { readonly role: (typeof ROLES)[number]; readonly verb: keyof typeof ATTACKS };
 
 /** Every attack on every role, in an order in which three in a row differ in both. */
-const ROUND: readonly Attack[] = [0, 1, 2].flatMap((shift) =>
-  ROLES.map((role, n) => ({ role, verb: Object.keys(ATTACKS)[(n + shift) % 3] as Attack["verb"] })),
+const ROUND: readonly ShardFault[] = [0, 1, 2].flatMap((shift) =>
+  ROLES.map((role, n) => ({ role, verb: Object.keys(ATTACKS)[(n + shift) % 3] as ShardFault["verb"] })),
 );
 
 /** Each attack makes a move begin again, so without a limit none would end. */
@@ -32,18 +32,18 @@ export const reshard: Fault = {
   endsTerm: false,
   summary:
     "more shards, fewer, then as many as before, while the primaries that move slots are killed, paused and cut off",
-  async inject(strike) {
-    const { shards: plugin } = strike.plugin;
+  async inject(input) {
+    const { shards: plugin } = input.plugin;
     if (!plugin) throw new DrillError("impossible", "this system has no shards");
-    const report = await readShards(strike.context.kube, plugin.rule, strike.pods());
+    const report = await readShards(input.context.kube, plugin.rule, input.pods());
     // A drill must not change what clients have to speak.
     if (!report?.layout)
       throw new DrillError("impossible", "there are no shards yet. Begin with: coracle scale SYSTEM --shards 1");
     const before = report.layout.shards;
-    const steps = [...(strike.shardCounts ?? [before + 3, before + 1]), before];
+    const steps = [...(input.shardCounts ?? [before + 3, before + 1]), before];
     if (steps.some((count) => count > plugin.rule.maxShards))
       throw new DrillError("impossible", `there can be at most ${plugin.rule.maxShards} shards`);
-    const run = new Resharding(strike, plugin);
+    const run = new Resharding(input, plugin);
     return {
       how: `${before} to ${steps.join(" to ")} shards`,
       completed: () => run.through(steps),
@@ -53,21 +53,21 @@ export const reshard: Fault = {
 };
 
 class Resharding {
-  readonly #strike: Strike;
+  readonly #input: FaultInput;
   readonly #plugin: ShardsPlugin;
   readonly #increments: Increment[] = [];
   /** The attacks that are still to come, the next first. */
   readonly #queue = [...ROUND];
-  readonly #done: (Attack & Handover)[] = [];
+  readonly #done: (ShardFault & Handover)[] = [];
   #lostKeys: string | undefined;
 
-  constructor(strike: Strike, plugin: ShardsPlugin) {
-    this.#strike = strike;
+  constructor(input: FaultInput, plugin: ShardsPlugin) {
+    this.#input = input;
     this.#plugin = plugin;
   }
 
   async through(steps: readonly number[]): Promise<void> {
-    const { context, log } = this.#strike;
+    const { context, log } = this.#input;
     const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
     log("writing keys, so that moves take time");
     const takeBack = await this.#plugin.fill(context.access, prefix);
@@ -84,7 +84,7 @@ class Resharding {
   }
 
   findings() {
-    const { broken, handovers } = judgeOwners(this.#increments);
+    const { broken, handovers } = checkOwners(this.#increments);
     const isDisturbed = ({ from, to }: Handover) => this.#done.some((attack) => attack.from < to && attack.to > from);
     const counters = new Set(this.#increments.map(({ key }) => key)).size;
     const attacks = this.#done.map(({ role, verb }) => `${role} ${verb}`).join(", ");
@@ -109,7 +109,7 @@ class Resharding {
   }
 
   async #step(shards: number): Promise<void> {
-    const { context, pods, wait, log } = this.#strike;
+    const { context, pods, wait, log } = this.#input;
     log(`setting the number of shards to ${shards}`);
     let isOver = false;
     const scaling = scaleShards({ ...context, pods, wait }, this.#plugin.rule, { shards }).finally(() => {
@@ -125,7 +125,7 @@ class Resharding {
 
   async #attackNext(isOver: () => boolean): Promise<void> {
     let chosen: ReturnType<typeof choose>;
-    await this.#strike.wait(async () => {
+    await this.#input.wait(async () => {
       const report = isOver() ? undefined : await this.#report();
       chosen = report && choose(this.#queue, report);
       return chosen || isOver() ? undefined : "slots to move";
@@ -134,17 +134,17 @@ class Resharding {
     this.#queue.push(...this.#queue.splice(this.#queue.indexOf(chosen.attack), 1));
     await this.#attack(chosen).catch((error: unknown) => {
       if (!isDrillError(error, "impossible")) throw error;
-      this.#strike.log(`left out: ${error.message}`);
+      this.#input.log(`left out: ${error.message}`);
     });
   }
 
-  async #attack({ attack, shard, primary, isAlone }: Victim): Promise<void> {
-    const { context, pods, holdMs, waitFor, log } = this.#strike;
+  async #attack({ attack, shard, primary, isAlone }: ShardFaultTarget): Promise<void> {
+    const { context, pods, holdMs, waitFor, log } = this.#input;
     const leader = context.access.members().find(({ name }) => name === primary);
     const pod = pods().find(({ metadata }) => metadata?.name === primary);
     if (!leader || !pod) return;
     const from = performance.now();
-    const { heal } = await ATTACKS[attack.verb].inject({ ...this.#strike, leader, pod });
+    const { heal } = await ATTACKS[attack.verb].inject({ ...this.#input, leader, pod });
     log(`${attack.role} ${attack.verb}: ${primary}`);
     const until = performance.now() + (isAlone ? ALONE_MS : holdMs);
     const hasSuccessor = (): boolean =>
@@ -161,20 +161,27 @@ class Resharding {
   }
 
   async #report(): Promise<ShardsReport | undefined> {
-    const report = await readShards(this.#strike.context.kube, this.#plugin.rule, this.#strike.pods());
+    const report = await readShards(
+      this.#input.context.kube,
+      this.#plugin.rule,
+      this.#input.pods(),
+    );
     return report?.isCoordinator ? report : undefined;
   }
 }
 
-interface Victim {
-  readonly attack: Attack;
+interface ShardFaultTarget {
+  readonly attack: ShardFault;
   readonly shard: number;
   readonly primary: string;
   readonly isAlone: boolean;
 }
 
 /** The first attack for which a shard with all its members takes part in a move now. */
-export function choose(queue: readonly Attack[], { moves, shards, layout }: ShardsReport): Victim | undefined {
+export function choose(
+  queue: readonly ShardFault[],
+  { moves, shards, layout }: ShardsReport,
+): ShardFaultTarget | undefined {
   for (const attack of queue)
     for (const { from, to } of moves) {
       const shard = { source: from, target: to, coordinator: 0 }[attack.role];

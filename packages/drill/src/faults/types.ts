@@ -1,12 +1,12 @@
-/** The interface of an injectable fault, and its report. A `Strike` is the input of one injection. */
+/** The interface of an injectable fault, and its report. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { FaultContext } from "../context.ts";
 import type { HeavyResult } from "../heavy.ts";
 import type { DrillPlugin, Member } from "../plugin.ts";
-import type { Missing } from "../wait.ts";
+import type { PendingReason } from "../wait.ts";
 import type { FaultName } from "./faults.ts";
 
-export interface Strike {
+export interface FaultInput {
   readonly context: FaultContext;
   readonly plugin: DrillPlugin<never, never, never> | DrillPlugin;
   /** The member that leads. */
@@ -17,12 +17,12 @@ export interface Strike {
   /** The limit of each wait. */
   readonly timeoutMs: number;
   /**
-   * Calls `isSo` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
+   * Calls `condition` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
    * long.
    */
-  waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
+  waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void>;
   /** The same, for a wait whose reason changes. */
-  wait(missing: Missing): Promise<void>;
+  wait(missing: PendingReason): Promise<void>;
   /** The numbers of shards that the fault `reshard` goes through, if the user chose them. */
   readonly shardCounts?: readonly number[] | undefined;
   /** The members' pods as they are now. */
@@ -55,7 +55,7 @@ export interface Fault {
   readonly endsTerm: boolean;
   readonly summary: string;
   /** Rejects with `impossible` if the cluster does not allow it; nothing was changed then. */
-  inject(strike: Strike): Promise<Injection>;
+  inject(input: FaultInput): Promise<Injection>;
 }
 
 export interface FaultReport {

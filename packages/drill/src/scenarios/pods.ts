@@ -26,16 +26,16 @@ export async function replacePods(
   log(context, `${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
   await context.waitFor("new pods", async () => {
     const fresh = (await context.pods()).filter(({ metadata }) => !known.has(metadata?.uid));
-    return pods.every((old) => countLike(old, fresh) >= countLike(old, pods));
+    return pods.every((old) => countWithSameKey(old, fresh) >= countWithSameKey(old, pods));
   });
 }
 
 /** What a pod shares with its replacement: in a StatefulSet its name, and in a Deployment only its owner. */
-const lineageOf = (pod: Pod): string =>
+const replacementKeyOf = (pod: Pod): string =>
   pod.metadata?.ownerReferences?.find(({ kind }) => kind === "ReplicaSet")?.uid ?? nameOf(pod);
 
-const countLike = (pod: Pod, among: readonly Pod[]): number =>
-  among.filter((other) => lineageOf(other) === lineageOf(pod)).length;
+const countWithSameKey = (pod: Pod, among: readonly Pod[]): number =>
+  among.filter((other) => replacementKeyOf(other) === replacementKeyOf(pod)).length;
 
 /**
  * Deletes a pod together with its claims for which `isWiped` returns true, so that it starts again with empty disks.

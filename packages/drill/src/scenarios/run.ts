@@ -4,7 +4,7 @@ import { resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
 import type { ScenarioContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
-import { NOTHING_SHOWN, outOfReach, skippedText } from "../report.ts";
+import { NOTHING_SHOWN, skippedText, unreachableMessage } from "../report.ts";
 import { waitUntilNone } from "../wait.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
 
@@ -36,7 +36,7 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
   const results: ScenarioResult[] = [];
   const run = async (scenario: string, judge: () => Promise<ScenarioVerdict>): Promise<boolean> => {
     const begun = performance.now();
-    const { gaveUp = false, ...verdict } = await judged(judge);
+    const { gaveUp = false, ...verdict } = await runOrSkip(judge);
     results.push({ scenario, durationMs: Math.round(performance.now() - begun), ...verdict });
     return !gaveUp;
   };
@@ -65,14 +65,16 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
 }
 
 /** If this cluster does not support a scenario, that is not a broken promise: the report says that it was skipped. */
-async function judged(run: () => Promise<ScenarioVerdict>): Promise<ScenarioVerdict & { readonly gaveUp?: boolean }> {
+async function runOrSkip(
+  run: () => Promise<ScenarioVerdict>,
+): Promise<ScenarioVerdict & { readonly gaveUp?: boolean }> {
   try {
     return await run();
   } catch (error) {
     if (isDrillError(error, "impossible")) return { facts: {}, broken: [], skipped: error.message };
     if (isDrillError(error, "not-settled")) return { facts: {}, broken: [error.message], gaveUp: true };
     if (isDrillError(error, "unreachable"))
-      return { facts: {}, broken: [], noVerdict: outOfReach(error.message), gaveUp: true };
+      return { facts: {}, broken: [], noVerdict: unreachableMessage(error.message), gaveUp: true };
     throw error;
   }
 }
@@ -91,8 +93,8 @@ function contextOf(options: ScenarioOptions, random: Random, log: (line: string)
       const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
       return items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
     },
-    waitFor: (what, isSo) =>
-      waitUntilNone(async () => ((await isSo()) ? undefined : what), { timeoutMs, pollMs: POLL_MS, signal, log }),
+    waitFor: (what, condition) =>
+      waitUntilNone(async () => ((await condition()) ? undefined : what), { timeoutMs, pollMs: POLL_MS, signal, log }),
   };
 }
 
@@ -100,7 +102,7 @@ function contextOf(options: ScenarioOptions, random: Random, log: (line: string)
 export function scenarioSummary(report: ScenarioReport): string {
   const { system, cluster, seed, results } = report;
   const lines = results.flatMap((result) => [
-    `  ${result.scenario.padEnd(14)} ${wordFor(result)}  ${(result.durationMs / 1000).toFixed(1)} s`,
+    `  ${result.scenario.padEnd(14)} ${resultLabel(result)}  ${(result.durationMs / 1000).toFixed(1)} s`,
     ...Object.entries(result.facts).map(([name, value]) => `    ${name}: ${value}`),
     ...result.broken.map((promise) => `    BROKEN: ${promise}`),
     ...(result.skipped === undefined ? [] : [`    ${skippedText("it", result.skipped)}`]),
@@ -118,7 +120,7 @@ export function scenarioVerdict({ broken, noVerdict, results }: ScenarioReport):
     : `not tried: ${[...untried].join(", ")}; under the others every promise held`;
 }
 
-function wordFor({ broken, skipped, noVerdict }: ScenarioResult): string {
+function resultLabel({ broken, skipped, noVerdict }: ScenarioResult): string {
   if (broken.length > 0) return "BROKEN";
   if (noVerdict !== undefined) return "no verdict";
   return skipped === undefined ? "held" : "skipped";

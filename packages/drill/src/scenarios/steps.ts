@@ -60,7 +60,7 @@ export async function blocksDuring(
  * Waits until `missing` returns undefined, and resolves with the milliseconds that this took. Until then it returns what
  * is wrong, which the error names.
  */
-export async function recovery(
+export async function measureRecovery(
   context: ScenarioContext,
   what: string,
   missing: () => Promise<string | undefined>,
@@ -80,25 +80,25 @@ export async function recovery(
 }
 
 /** A member that is asked by JSON-RPC. */
-export interface Callee {
+export interface RpcMember {
   readonly name: string;
   /** Rejects if there is no answer. Resolves with undefined if the call was refused. */
   call<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
 }
 
 /** For use in a wait, which asks again if the member gives no answer. */
-const answerOf = <T>({ name, call }: Callee, method: string, params: readonly unknown[]) =>
+const answerOf = <T>({ name, call }: RpcMember, method: string, params: readonly unknown[]) =>
   call<T>(method, ...params).catch((error: unknown) => Promise.reject(unreachable(name, error)));
 
 /** For use in a wait: names a member of an EVM chain that lacks a block. Rejects with `unreachable` for a silent one. */
-export async function behind(members: readonly Callee[], height: number): Promise<string | undefined> {
+export async function findLaggingMember(members: readonly RpcMember[], height: number): Promise<string | undefined> {
   const heights = await Promise.all(members.map((member) => answerOf<string>(member, "eth_blockNumber", [])));
   const late = members.find((_, n) => Number(heights[n] ?? 0) < height);
   return late && `${late.name} has not reached block ${height}`;
 }
 
 /** The member for checks: it is asked until it answers, because no answer is not a wrong answer. */
-export const insisting = (context: ScenarioContext, member: Callee) => ({
+export const withRetries = (context: ScenarioContext, member: RpcMember) => ({
   name: member.name,
   async ask<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined> {
     let answer: T | undefined;

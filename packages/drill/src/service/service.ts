@@ -170,7 +170,7 @@ class Session {
       if (isLeader) await this.#probe();
       return undefined;
     } catch (error) {
-      if (isSilence(error)) throw unreachable(name, error);
+      if (isNoAnswer(error)) throw unreachable(name, error);
       return `${name} to serve (${reasonOf(error)})`;
     }
   }
@@ -218,10 +218,10 @@ function excerpt(value: unknown): string {
 }
 
 /** Whether the member gave no answer at all, as opposed to a wrong one. */
-const isSilence = (error: unknown): boolean =>
+const isNoAnswer = (error: unknown): boolean =>
   isDrillError(error, "unreachable") ||
   (error instanceof Error &&
     (/^(ECONN|EPIPE|EHOST|ENET|EADDR|ETIMEDOUT|UND_ERR_|ERR_STREAM_PREMATURE)/.test(
       String((error as NodeJS.ErrnoException).code),
     ) ||
-      isSilence(error.cause)));
+      isNoAnswer(error.cause)));

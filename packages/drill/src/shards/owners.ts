@@ -24,7 +24,7 @@ export interface OwnersVerdict {
   readonly handovers: readonly Handover[];
 }
 
-export function judgeOwners(increments: readonly Increment[]): OwnersVerdict {
+export function checkOwners(increments: readonly Increment[]): OwnersVerdict {
   const byKey = new Map<string, Increment[]>();
   for (const each of increments) byKey.get(each.key)?.push(each) ?? byKey.set(each.key, [each]);
   const counters = [...byKey.values()].map((all) => all.sort((a, b) => a.value - b.value));

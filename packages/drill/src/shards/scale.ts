@@ -6,7 +6,7 @@
 import { type KubeClient, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "../errors.ts";
-import type { Missing } from "../wait.ts";
+import type { PendingReason } from "../wait.ts";
 import { findWorkload, ifFound } from "../workloads.ts";
 import { askForShards, knowsShards, readShards, type ShardsReport, type ShardsRule } from "./report.ts";
 
@@ -16,7 +16,7 @@ export interface ScaleContext {
   readonly statefulSet: string;
   pods(): readonly Pod[] | Promise<readonly Pod[]>;
   /** Calls `missing` until nothing is, or rejects. */
-  wait(missing: Missing): Promise<void>;
+  wait(missing: PendingReason): Promise<void>;
 }
 
 export interface ScaleRequest {
@@ -32,8 +32,8 @@ export async function scaleShards(
   request: ScaleRequest,
 ): Promise<ShardsReport> {
   const { kube, namespace, statefulSet } = context;
-  const waitFor = (what: string, isSo: () => boolean | Promise<boolean>) =>
-    context.wait(async () => ((await isSo()) ? undefined : what));
+  const waitFor = (what: string, condition: () => boolean | Promise<boolean>) =>
+    context.wait(async () => ((await condition()) ? undefined : what));
   const workload = await findWorkload({ kube, namespace, waitFor }, statefulSet);
   if (!(await context.pods()).every(knowsShards))
     throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
@@ -48,7 +48,7 @@ export async function scaleShards(
     await deleteUnusedLeases(context, rule, members, Math.max(workload.replicas, before.minReplicas));
   const data = { SHARDS: String(shards), MEMBERS_PER_SHARD: String(members) };
   await kube.patch(resources.configMaps, rule.configMap, { data }, { namespace });
-  await hurrySettings(context, members, shards);
+  await forceConfigMapRefresh(context, members, shards);
   // Pods that were scaled away too early must come back, or their slots could never move.
   await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
   await context.wait(() => laggingMember(context, rule, members, shards));
@@ -131,7 +131,7 @@ const firstShard = async (context: ScaleContext, members: number): Promise<Pod[]
   (await context.pods()).filter((pod) => ordinalOf(pod) < members);
 
 /** A kubelet updates a mounted ConfigMap about once a minute, and at once when the pod changes. */
-async function hurrySettings(context: ScaleContext, members: number, shards: number): Promise<void> {
+async function forceConfigMapRefresh(context: ScaleContext, members: number, shards: number): Promise<void> {
   const { kube, namespace } = context;
   const patch = { metadata: { annotations: { "coracle.dev/shards-setting": String(shards) } } };
   for (const { metadata } of await firstShard(context, members))

@@ -13,7 +13,7 @@ interface Entry {
   readonly dir: string;
 }
 
-interface Merged {
+interface MergedKubeconfig {
   currentContext: string | undefined;
   readonly clusters: Map<string, Entry>;
   readonly users: Map<string, Entry>;
@@ -94,8 +94,13 @@ function credentialsOf({ fields, dir }: Entry): Credentials {
   return fixedCredentials(`Basic ${Buffer.from(pair).toString("base64")}`);
 }
 
-async function mergeFiles(paths: readonly string[]): Promise<Merged> {
-  const merged: Merged = { currentContext: undefined, clusters: new Map(), users: new Map(), contexts: new Map() };
+async function mergeFiles(paths: readonly string[]): Promise<MergedKubeconfig> {
+  const merged: MergedKubeconfig = {
+    currentContext: undefined,
+    clusters: new Map(),
+    users: new Map(),
+    contexts: new Map(),
+  };
   let found = 0;
   for (const path of paths) {
     const source = await read(path).catch((error: KubeError) => {
@@ -110,7 +115,7 @@ async function mergeFiles(paths: readonly string[]): Promise<Merged> {
   return merged;
 }
 
-function mergeInto(merged: Merged, document: Fields, dir: string): void {
+function mergeInto(merged: MergedKubeconfig, document: Fields, dir: string): void {
   merged.currentContext ||= text(document, "current-context");
   const sections = [
     [merged.clusters, "clusters", "cluster"],

@@ -8,12 +8,12 @@ import type { ConfigOf, ConfigSources, ConfigSpec, Setting } from "./types.ts";
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** A setting's text, and where it was found, for error messages. */
-interface Found {
+interface SourcedValue {
   readonly text: string;
   readonly from: string;
 }
 
-type Layer = ReadonlyMap<string, Found>;
+type Layer = ReadonlyMap<string, SourcedValue>;
 
 /**
  * Reads the settings of `spec` from flags, environment, file and defaults; the first source that has a setting wins.
@@ -26,12 +26,14 @@ export function loadConfig<S extends ConfigSpec>(spec: S, sources: ConfigSources
   const flags = flagLayer(spec, argv, problems);
   const path = flags.get("config")?.text ?? (env.CONFIG_FILE || sources.file);
   const layers = [flags, envLayer(spec, env, problems), path ? fileLayer(spec, path, problems) : new Map()];
-  const values = Object.entries(spec).map(([key, setting]) => [key, settle(key, setting, layers, problems)] as const);
+  const values = Object.entries(spec).map(
+    ([key, setting]) => [key, resolveSetting(key, setting, layers, problems)] as const,
+  );
   if (problems.length > 0) throw new PodError("config", problems.join("\n"));
   return Object.freeze(Object.fromEntries(values)) as ConfigOf<S>;
 }
 
-function settle(key: string, setting: Setting<unknown>, layers: readonly Layer[], problems: string[]): unknown {
+function resolveSetting(key: string, setting: Setting<unknown>, layers: readonly Layer[], problems: string[]): unknown {
   const found = layers.map((layer) => layer.get(key)).find((entry) => entry !== undefined);
   if (!found) {
     if (setting.required) problems.push(`${setting.env ?? envName(key)}: not set (${setting.help})`);
@@ -54,7 +56,7 @@ function flagLayer(spec: ConfigSpec, argv: readonly string[], problems: string[]
       .map((key) => [flagName(key), key]),
   );
   if (!keyOf.has("--config")) keyOf.set("--config", "config");
-  const layer = new Map<string, Found>();
+  const layer = new Map<string, SourcedValue>();
   for (let index = 0; index < argv.length; index++) {
     const [flag = "", inline] = splitOnce(argv[index] ?? "", "=");
     const negated = flag.startsWith("--no-") ? keyOf.get(`--${flag.slice(5)}`) : undefined;
@@ -73,7 +75,7 @@ const SERVICE_LINK = /^(tcp|udp|sctp):\/\/\S+:\d+$/;
 
 /** An empty variable counts as unset: manifests write `value: ""` for "nothing". */
 function envLayer(spec: ConfigSpec, env: Env, problems: string[]): Layer {
-  const layer = new Map<string, Found>();
+  const layer = new Map<string, SourcedValue>();
   for (const [key, setting] of Object.entries(spec)) {
     const name = setting.env ?? envName(key);
     const path = setting.secret ? env[`${name}_FILE`] : undefined;
@@ -93,7 +95,7 @@ function readSecret(from: string, path: string, problems: string[]): string | un
 }
 
 function fileLayer(spec: ConfigSpec, path: string, problems: string[]): Layer {
-  const layer = new Map<string, Found>();
+  const layer = new Map<string, SourcedValue>();
   for (const [key, value] of Object.entries(readDocument(path, problems))) {
     const setting = spec[key];
     if (!setting) problems.push(`${path}: ${unknown("key", key, Object.keys(spec))}`);

@@ -14,20 +14,20 @@ interface Common {
 type WithDefault<T> = Common & { readonly default: T };
 type Required_ = Common & { readonly required: true };
 
-interface Kind<T, Extra = unknown> {
+interface SettingBuilder<T, Extra = unknown> {
   (options: WithDefault<T> & Extra): Setting<T>;
   (options: Required_ & Extra): Setting<T>;
   (options: Common & Extra): Setting<T | undefined>;
 }
 
-interface Loose<T> extends Common {
+interface AnySettingOptions<T> extends Common {
   readonly default?: T;
   readonly required?: true;
 }
 
 /** Makes the builder for one kind of setting from its parser. */
 function kind<T, Extra = unknown>(type: (extra: Extra) => string, parse: (text: string, extra: Extra) => T) {
-  const build = (options: Loose<T> & Extra): Setting<T | undefined> => ({
+  const build = (options: AnySettingOptions<T> & Extra): Setting<T | undefined> => ({
     type: type(options),
     help: options.help,
     env: options.env,
@@ -36,7 +36,7 @@ function kind<T, Extra = unknown>(type: (extra: Extra) => string, parse: (text: 
     secret: false,
     parse: (text) => parse(text, options),
   });
-  return build as Kind<T, Extra>;
+  return build as SettingBuilder<T, Extra>;
 }
 
 interface Range {
@@ -95,7 +95,7 @@ interface Choices<T extends string> {
 
 function oneOf<const T extends string>(options: WithDefault<NoInfer<T>> & Choices<T>): Setting<T>;
 function oneOf<const T extends string>(options: Required_ & Choices<T>): Setting<T>;
-function oneOf<const T extends string>(options: Loose<T> & Choices<T>): Setting<T | undefined> {
+function oneOf<const T extends string>(options: AnySettingOptions<T> & Choices<T>): Setting<T | undefined> {
   const list = options.values.join(" | ");
   const parse = (text: string): T =>
     options.values.find((value) => value.toLowerCase() === text.toLowerCase()) ?? expected(list, text);

@@ -9,7 +9,7 @@ import {
   type WatchEvent,
 } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { PeerSource, Report } from "./feed.ts";
+import type { PeerReporter, PeerSource } from "./feed.ts";
 import type { Peer } from "./types.ts";
 
 export interface ApiOptions {
@@ -42,15 +42,15 @@ export function apiSource(options: ApiOptions, connect: () => Promise<KubeClient
   };
 }
 
-async function follow(watch: KubeWatch<Pod>, options: ApiOptions, report: Report): Promise<void> {
+async function follow(watch: KubeWatch<Pod>, options: ApiOptions, report: PeerReporter): Promise<void> {
   const pods = new Map<string, Pod>();
   for await (const event of watch) {
-    fold(pods, event);
+    applyEvent(pods, event);
     report.peers([...pods.values()].map((pod) => peerOf(pod, options)).filter((peer) => peer !== undefined));
   }
 }
 
-function fold(pods: Map<string, Pod>, event: WatchEvent<Pod>): void {
+function applyEvent(pods: Map<string, Pod>, event: WatchEvent<Pod>): void {
   if (event.type === "replaced") {
     pods.clear();
     for (const pod of event.objects) pods.set(pod.metadata?.name ?? "", pod);

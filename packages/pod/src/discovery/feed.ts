@@ -9,7 +9,7 @@ import type { Discovery, DiscoverySource, Peer } from "./types.ts";
 /** A source of peer sets. `run` reports each answer until `signal` aborts, and recovers from its own failures. */
 export interface PeerSource {
   readonly kind: DiscoverySource;
-  run(report: Report, signal: AbortSignal): Promise<void>;
+  run(report: PeerReporter, signal: AbortSignal): Promise<void>;
   /**
    * Milliseconds since the source was last heard. For a source that reports nothing while all is well; without it, the
    * time since the last report is used.
@@ -17,7 +17,7 @@ export interface PeerSource {
   silentMs?(): number;
 }
 
-export interface Report {
+export interface PeerReporter {
   /** Reports a complete set. If an id occurs several times, the last entry counts. */
   peers(peers: readonly Peer[]): void;
   /** Reports that the source can't be read; the next attempt follows after `retryInMs`. */
@@ -55,7 +55,7 @@ export class PeerFeed implements Discovery {
     this.#clock = clock;
     this.#logger = logger.child({ source: source.kind });
     this.#listeners = new Listeners(this.#logger);
-    const report: Report = {
+    const report: PeerReporter = {
       peers: (peers) => this.#report(peers),
       failed: (error, retryInMs) => this.#failed(error, retryInMs),
     };
@@ -113,7 +113,7 @@ export class PeerFeed implements Discovery {
     const text = JSON.stringify(ordered);
     if (text === this.#text) return;
     this.#text = text;
-    if (whereabouts(ordered) !== whereabouts(this.#peers))
+    if (addressesKey(ordered) !== addressesKey(this.#peers))
       this.#logger.info("peers changed", { peers: ordered.map((peer) => peer.id) });
     this.#peers = ordered;
     this.#version++;
@@ -156,5 +156,5 @@ const byKey = (texts: Readonly<Record<string, string>>): Readonly<Record<string,
  * Which peer is at which address. Only changes of this are logged, because readiness and labels change all the time
  * while a system starts.
  */
-const whereabouts = (peers: readonly Peer[]): string =>
+const addressesKey = (peers: readonly Peer[]): string =>
   peers.map(({ id, host, port }) => `${id} ${host} ${port}`).join();

@@ -1,7 +1,7 @@
 /** The polling loop of discovery sources that can't be watched. */
 import { Backoff } from "@coracle/kube";
 import type { PodClock } from "../clock.ts";
-import type { Report } from "./feed.ts";
+import type { PeerReporter } from "./feed.ts";
 import type { Peer } from "./types.ts";
 
 /** One answer of a source that is polled. */
@@ -15,7 +15,7 @@ export interface Answer {
 export async function poll(
   query: () => Promise<Answer>,
   clock: PodClock,
-  report: Report,
+  report: PeerReporter,
   signal: AbortSignal,
   maxRetryDelayMs: () => number = () => 10_000,
 ): Promise<void> {

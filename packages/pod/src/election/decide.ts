@@ -7,14 +7,14 @@
  */
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import {
-  type Contender,
+  type CandidateIdentity,
   HAND_TO_ANNOTATION,
+  heartbeatOf,
   isHeldBy,
   isHeldByPredecessor,
   isOlder,
   recordedDurationMs,
   recordOf,
-  signOfLife,
 } from "./lease.ts";
 import type { ElectionTiming, LeaseRecord } from "./types.ts";
 
@@ -32,7 +32,7 @@ export interface Observation {
 }
 
 export interface View {
-  readonly me: Contender;
+  readonly me: CandidateIdentity;
   readonly timing: ElectionTiming;
   /** Undefined before the first answer. Wait for it then. */
   readonly observation: Observation | undefined;
@@ -70,7 +70,7 @@ export function observe(
     // use.
     return { lease, record, seenAt: now, expiresAt: Math.max(now, previous?.expiresAt ?? now) };
   }
-  if (previous?.lease && signOfLife(previous.lease) === signOfLife(lease)) return { ...previous, lease, record };
+  if (previous?.lease && heartbeatOf(previous.lease) === heartbeatOf(lease)) return { ...previous, lease, record };
   const lastsMs = record.holder === undefined ? 0 : recordedDurationMs(lease, fallbackDurationMs);
   const isPutBack = previous !== undefined && isOlder(record, previous.record);
   // The copy does not show who holds the Lease now. So the last holder's claim stays valid until it expires, as after a

@@ -16,9 +16,9 @@ import { Listeners } from "../listeners.ts";
 import { silentLogger } from "../logging/logger.ts";
 import type { Logger } from "../logging/types.ts";
 import { type AnnotationChange, PendingAnnotations } from "./annotations.ts";
-import { bounded } from "./calls.ts";
+import { callWithDeadline } from "./calls.ts";
 import { type Action, type Decide, decide, type View } from "./decide.ts";
-import { Haste } from "./early.ts";
+import { FastFailover } from "./fast-failover.ts";
 import { watchLag } from "./lag.ts";
 import { acquired, recordOf, renewed } from "./lease.ts";
 import { LeaseHandle } from "./lease-handle.ts";
@@ -76,7 +76,7 @@ class LeaseElection implements Election {
   readonly #listeners: Listeners<ElectionState>;
   readonly #sleeper: Sleeper;
   readonly #lease: LeaseHandle;
-  readonly #haste: Haste;
+  readonly #fastFailover: FastFailover;
   readonly #annotations = new PendingAnnotations();
   /** Aborts requests under way when the election stops. */
   readonly #stopping = new AbortController();
@@ -100,7 +100,7 @@ class LeaseElection implements Election {
     this.#logger = options.logger ?? silentLogger;
     this.#listeners = new Listeners(this.#logger);
     this.#sleeper = new Sleeper(this.#clock);
-    this.#haste = new Haste(options.identity.name);
+    this.#fastFailover = new FastFailover(options.identity.name);
     this.#lease = new LeaseHandle({
       access: options.access,
       me: options.identity,
@@ -108,9 +108,9 @@ class LeaseElection implements Election {
       clock: this.#clock,
       logger: this.#logger,
       onChange: () => this.#notify(),
-      isHolding: (sinceMs) => this.#term?.isValid() === true && this.#haste.isUndisputed(sinceMs),
+      isHolding: (sinceMs) => this.#term?.isValid() === true && this.#fastFailover.isUndisputed(sinceMs),
       // Half the renew deadline, so that there is time for a second call if one hangs.
-      callMs: () => this.#haste.callMs(this.observed, this.#timing.renewDeadlineMs / 2),
+      callMs: () => this.#fastFailover.callMs(this.observed, this.#timing.renewDeadlineMs / 2),
     });
   }
 
@@ -158,7 +158,7 @@ class LeaseElection implements Election {
   }
 
   takeEarly(rules: EarlyRules): void {
-    this.#haste.follow(rules);
+    this.#fastFailover.follow(rules);
     this.#sleeper.wake();
   }
 
@@ -273,7 +273,7 @@ class LeaseElection implements Election {
     await this.#lease.read(this.#stopping.signal);
     this.#conflicts++;
     if (this.#term && this.#conflicts <= PROMPT_RETRIES) return 0;
-    return this.#haste.pauseMs(this.observed, this.#candidatePause() / 2);
+    return this.#fastFailover.pauseMs(this.observed, this.#candidatePause() / 2);
   }
 
   /**
@@ -286,14 +286,14 @@ class LeaseElection implements Election {
       const remainingMs = this.#term && Math.round(this.#term.remainingMs());
       this.#logger.warn("the Lease can't be reached; retrying", { reason: messageOf(error), remainingMs });
     }
-    this.#haste.failed();
-    return this.#haste.pauseMs(this.observed, this.#candidatePause() / 2);
+    this.#fastFailover.failed();
+    return this.#fastFailover.pauseMs(this.observed, this.#candidatePause() / 2);
   }
 
   #succeeded(pauseMs: number): number {
     if (this.#isUnavailable) this.#logger.info("the Lease can be reached again");
     this.#isUnavailable = false;
-    this.#haste.succeeded();
+    this.#fastFailover.succeeded();
     return pauseMs;
   }
 
@@ -302,7 +302,13 @@ class LeaseElection implements Election {
     if (!candidacy) return {};
     try {
       const asked = async () => candidacy(this.observed);
-      const answer = await bounded("candidacy", this.#clock, this.#timing.retryPeriodMs, this.#stopping.signal, asked);
+      const answer = await callWithDeadline(
+        "candidacy",
+        this.#clock,
+        this.#timing.retryPeriodMs,
+        this.#stopping.signal,
+        asked,
+      );
       return this.#clock.now() < this.#yieldUntil ? { abstain: "promised to hold back" } : answer;
     } catch (error) {
       return { abstain: messageOf(error) };
@@ -367,7 +373,7 @@ class LeaseElection implements Election {
     const { observation } = this.#lease;
     const { identity: me, predecessor = "release" } = this.#options;
     const [yieldUntil, givesWayUntil] = [this.#yieldUntil, this.#givesWayUntil];
-    const mayTakeEarly = this.#haste.mayTake(observation?.record);
+    const mayTakeEarly = this.#fastFailover.mayTake(observation?.record);
     return {
       me,
       timing: this.#timing,

@@ -6,10 +6,11 @@ import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { PodClock } from "../clock.ts";
 import { ElectionError, messageOf } from "../errors.ts";
 import type { Logger } from "../logging/types.ts";
-import { bounded } from "./calls.ts";
+import { callWithDeadline } from "./calls.ts";
 import { type Observation, observe } from "./decide.ts";
 import {
-  type Contender,
+  type CandidateIdentity,
+  heartbeatOf,
   isHeldBy,
   isHeldByPredecessor,
   isOlder,
@@ -17,14 +18,13 @@ import {
   recordOf,
   reinstated,
   released,
-  signOfLife,
 } from "./lease.ts";
 import type { LeaseAccess } from "./options.ts";
 import type { ElectionTiming, LeaseRecord } from "./types.ts";
 
 export interface LeaseHandleOptions {
   readonly access: LeaseAccess;
-  readonly me: Contender;
+  readonly me: CandidateIdentity;
   readonly timing: ElectionTiming;
   readonly clock: PodClock;
   readonly logger: Logger;
@@ -41,7 +41,8 @@ export interface LeaseHandleOptions {
 
 const RELEASE_ATTEMPTS = 3;
 
-const isOurs = (record: LeaseRecord, me: Contender): boolean => isHeldBy(record, me) || isHeldByPredecessor(record, me);
+const isOurs = (record: LeaseRecord, me: CandidateIdentity): boolean =>
+  isHeldBy(record, me) || isHeldByPredecessor(record, me);
 
 export class LeaseHandle {
   readonly #options: LeaseHandleOptions;
@@ -75,31 +76,31 @@ export class LeaseHandle {
     const readings = this.#options.access.watch?.(stop);
     if (!readings) return;
     try {
-      for await (const lease of readings) if (this.#isNews(lease)) onNews();
+      for await (const lease of readings) if (this.#hasChanged(lease)) onNews();
     } catch (error) {
       this.#warn("the Lease can't be watched; polling it instead", error);
     }
   }
 
   /** Whether this reading differs from the last one in its content or in the holder's sign of life. */
-  #isNews(lease: Lease | undefined): boolean {
+  #hasChanged(lease: Lease | undefined): boolean {
     const known = this.#observation?.lease;
     if (known === undefined || lease === undefined) return known !== lease;
-    return signOfLife(known) !== signOfLife(lease) || !isSameRecord(recordOf(known), recordOf(lease));
+    return heartbeatOf(known) !== heartbeatOf(lease) || !isSameRecord(recordOf(known), recordOf(lease));
   }
 
   async read(stop: AbortSignal): Promise<void> {
     const { access } = this.#options;
     const lease = await this.#call("read the Lease", stop, (signal) => access.read(signal));
     this.#isUncertain = false;
-    this.#saw(lease && this.#corrected(lease));
+    this.#observe(lease && this.#undoRollback(lease));
   }
 
   /**
    * During a term, nobody else has a reason to write the Lease. If it reads older than what this process wrote, someone
    * has restored a backup. The holder then relies on what it last wrote, and writes that again with its next renewal.
    */
-  #corrected(lease: Lease): Lease {
+  #undoRollback(lease: Lease): Lease {
     const own = this.#own;
     if (!own || !isOlder(recordOf(lease), recordOf(own))) return lease;
     if (!this.#options.isHolding(this.#options.clock.now() - this.#ownSentAt)) return lease;
@@ -126,7 +127,7 @@ export class LeaseHandle {
     this.#isUncertain = false;
     this.#own = answer;
     this.#ownSentAt = sentAt;
-    this.#saw(answer);
+    this.#observe(answer);
     return true;
   }
 
@@ -165,10 +166,10 @@ export class LeaseHandle {
 
   #call<T>(what: string, stop: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { clock, callMs } = this.#options;
-    return bounded(what, clock, callMs(), stop, run);
+    return callWithDeadline(what, clock, callMs(), stop, run);
   }
 
-  #saw(lease: Lease | undefined): void {
+  #observe(lease: Lease | undefined): void {
     const { clock, timing, onChange } = this.#options;
     const before = this.#observation?.record;
     this.#observation = observe(this.#observation, lease, clock.now(), timing.leaseDurationMs);

@@ -11,7 +11,7 @@ export const INCARNATION_ANNOTATION = "coracle.dev/incarnation";
 /** On a released Lease: the pod that should take it. Others hold back briefly. */
 export const HAND_TO_ANNOTATION = "coracle.dev/hand-to";
 
-export interface Contender {
+export interface CandidateIdentity {
   readonly name: string;
   /** `<pod uid>/<process>` if the pod's uid is known; otherwise any value that is new for each process. */
   readonly incarnation: string;
@@ -27,7 +27,7 @@ export const recordOf = (lease: Lease | undefined): LeaseRecord => ({
   annotations: lease?.metadata?.annotations ?? {},
 });
 
-export const isHeldBy = ({ holder, annotations }: LeaseRecord, { name, incarnation }: Contender): boolean =>
+export const isHeldBy = ({ holder, annotations }: LeaseRecord, { name, incarnation }: CandidateIdentity): boolean =>
   holder === name && annotations[INCARNATION_ANNOTATION] === incarnation;
 
 /**
@@ -35,7 +35,7 @@ export const isHeldBy = ({ holder, annotations }: LeaseRecord, { name, incarnati
  * is certainly dead, because the kubelet restarts a container only after the old one has ended. A pod that replaces
  * another has a different uid.
  */
-export function isHeldByPredecessor(record: LeaseRecord, me: Contender): boolean {
+export function isHeldByPredecessor(record: LeaseRecord, me: CandidateIdentity): boolean {
   const podUid = uidOf(me.incarnation);
   const isSamePod = podUid !== undefined && podUid === uidOf(record.annotations[INCARNATION_ANNOTATION] ?? "");
   return record.holder === me.name && isSamePod && !isHeldBy(record, me);
@@ -54,11 +54,11 @@ export const recordedDurationMs = (lease: Lease, fallbackMs: number): number =>
  * Changes whenever the holder writes, and only then. If someone else annotates a dead holder's Lease, that must not
  * keep the holder alive.
  */
-export const signOfLife = ({ spec }: Lease): string =>
+export const heartbeatOf = ({ spec }: Lease): string =>
   [spec?.holderIdentity, spec?.leaseTransitions, spec?.renewTime, spec?.leaseDurationSeconds].join("|");
 
 export interface Acquisition {
-  readonly me: Contender;
+  readonly me: CandidateIdentity;
   readonly epoch: number;
   readonly durationMs: number;
   readonly wallMs: number;

@@ -8,7 +8,7 @@
  * cleanly within its grace period exits anyway.
  */
 import { pause } from "@coracle/base/async";
-import { within } from "../deadline.ts";
+import { withDeadline } from "../deadline.ts";
 import { defined } from "../defined.ts";
 import { messageOf, PodError } from "../errors.ts";
 import type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./types.ts";
@@ -56,7 +56,7 @@ class Pod implements PodRuntime {
     this.#listen("on");
     try {
       this.#starting = this.#startPhases();
-      await within("start", this.#options.startDeadlineMs, this.#starting);
+      await withDeadline("start", this.#options.startDeadlineMs, this.#starting);
     } catch (error) {
       if (!this.signal.aborted) this.#options.logger.error("the pod could not start", { error });
       await this.stop("start failed", this.signal.aborted ? 0 : 1);
@@ -100,7 +100,11 @@ class Pod implements PodRuntime {
     logger.info("stopping", { reason });
     health?.hold(`stopping: ${reason}`);
     this.#stopping.abort(new PodError("stopped", `the pod stops: ${reason}`));
-    const isForced = await within("stop", graceMs, this.#windDown(this.#isStarted ? drainMs : 0, graceMs)).then(
+    const isForced = await withDeadline(
+      "stop",
+      graceMs,
+      this.#drainAndStop(this.#isStarted ? drainMs : 0, graceMs),
+    ).then(
       () => false,
       () => true,
     );
@@ -109,7 +113,7 @@ class Pod implements PodRuntime {
     return this.#exit(isForced ? 1 : exitCode);
   }
 
-  async #windDown(drainMs: number, graceMs: number): Promise<void> {
+  async #drainAndStop(drainMs: number, graceMs: number): Promise<void> {
     const hurry = new AbortController();
     const timer = setTimeout(
       () => hurry.abort(new PodError("deadline", "the grace period is nearly over")),

@@ -3,7 +3,7 @@
  * share one pair of keys, kept in a Secret.
  */
 import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
-import { keptSecret, PodError } from "@coracle/pod";
+import { ensureSecret, PodError } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { isPublished } from "../web/access.ts";
 import { chosenKeys, KEY_VARIABLES, keepKeys, keysPath, newKey, readKeys, writeKeys } from "../web/api-keys.ts";
@@ -39,7 +39,7 @@ export async function prepareApiKeys({ secret, env, log, ...options }: ApiKeysOp
 async function copyKeys(kube: KubeClient, secret: string, path: string, log: (line: string) => void): Promise<void> {
   try {
     const make = { [KEY_VARIABLES.admin]: newKey, [KEY_VARIABLES.wallet]: newKey };
-    const values = await keptSecret({ kube, name: secret, make, isUnset: isPublished });
+    const values = await ensureSecret({ kube, name: secret, make, isUnset: isPublished });
     await writeKeys(path, { admin: values[KEY_VARIABLES.admin] ?? "", wallet: values[KEY_VARIABLES.wallet] ?? "" });
     log(`The keys are those of the Secret ${secret}.`);
   } catch (error) {

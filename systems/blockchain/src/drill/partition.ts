@@ -2,7 +2,7 @@
  * A network partition for `coracle drill`: separates half of the nodes from the other half. Both halves continue on
  * branches of their own. After the partition, one of the branches must lose.
  */
-import { amongThemselves, cutOff, DrillError, type ScenarioContext } from "@coracle/drill";
+import { cutOff, DrillError, onlyEachOtherPolicy, type ScenarioContext } from "@coracle/drill";
 import { type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
 import type { FaultStep, Seen } from "./scenario.ts";
 
@@ -22,7 +22,7 @@ export const partition: FaultStep = async ({ context, nodes, before }) => {
   const sides = [cut, nodes.filter((node) => !cut.includes(node))] as const;
   const [names, others] = sides.map(namesOf) as [string[], string[]];
   const pods = nodes.map(({ pod }) => pod);
-  const heal = await cutOff(context, names, pods, amongThemselves(names));
+  const heal = await cutOff(context, names, pods, onlyEachOtherPolicy(names));
   try {
     await apart(context, sides);
     context.log(`${names.join(", ")} cut off from ${others.join(", ")}`);

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openToOthers, ownProgram } from "@coracle/testing";
+import { ownProgram, pathsOpenToOthers } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { chosenKeys, keepKeys, keysPath, readKeys } from "../../src/web/api-keys.ts";
 import { startNode } from "./support/nodes.ts";
@@ -86,8 +86,8 @@ it("a node by default listens on localhost, uses its generated keys, and keeps i
   expect(await ask("/api/admin/peers", keys.wallet)).toBe(403);
   expect(await ask("/api/wallet/wallets", keys.wallet)).toBe(200);
   expect(await ask("/api/admin/peers", "admin-secret")).toBe(401);
-  expect(await openToOthers(join(dir, "wallets"))).toEqual([]);
-  expect(await openToOthers(join(dir, "data", "blocks"))).toEqual([]);
+  expect(await pathsOpenToOthers(join(dir, "wallets"))).toEqual([]);
+  expect(await pathsOpenToOthers(join(dir, "data", "blocks"))).toEqual([]);
 }, 60_000);
 
 it("`api-keys` creates the key file before the node's first start, and keeps existing keys", async () => {

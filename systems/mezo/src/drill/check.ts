@@ -1,5 +1,12 @@
 /** Checks what must be true after a fault: all validators follow the same chain, and no key has contradicted itself. */
-import { behind, insisting, recovery, type ScenarioContext, type ScenarioVerdict, unreachable } from "@coracle/drill";
+import {
+  findLaggingMember,
+  measureRecovery,
+  type ScenarioContext,
+  type ScenarioVerdict,
+  unreachable,
+  withRetries,
+} from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Observation } from "./observation.ts";
 
@@ -10,11 +17,13 @@ const FURTHER = 2;
 export function recovered(context: ScenarioContext, watch: Observation, size: number): Promise<number> {
   const begun = performance.now();
   const goal = watch.history.height + FURTHER;
-  return recovery(context, "the validators to go on", async () => {
+  return measureRecovery(context, "the validators to go on", async () => {
     const { all } = watch.validators;
     if (all.length < size) return `only ${all.length} of ${size} validators are there`;
     const unready = all.find(({ pod }) => !isPodReady(pod));
-    return unready ? `${unready.name} is not ready` : ((await behind(all, goal)) ?? silentSince(watch, begun));
+    return unready
+      ? `${unready.name} is not ready`
+      : ((await findLaggingMember(all, goal)) ?? silentSince(watch, begun));
   });
 }
 
@@ -32,7 +41,7 @@ export async function judge(context: ScenarioContext, watch: Observation): Promi
   const broken = [
     ...history.problems.splice(0),
     ...(await history.differences(
-      validators.all.map((validator) => insisting(context, validator)),
+      validators.all.map((validator) => withRetries(context, validator)),
       first,
       last,
     )),
@@ -87,9 +96,9 @@ async function judgePayments(context: ScenarioContext, watch: Observation): Prom
   watch.stopPaying();
   await context.waitFor("the last payments to be final", () => payments.waiting === 0);
   const goal = history.height;
-  await recovery(context, "all validators to have them", () => behind(validators.all, goal));
+  await measureRecovery(context, "all validators to have them", () => findLaggingMember(validators.all, goal));
   const problems = await Promise.all(
-    validators.all.map((validator) => payments.problemsAt(insisting(context, validator), goal)),
+    validators.all.map((validator) => payments.problemsAt(withRetries(context, validator), goal)),
   );
   const signatures = [...witness.heard.values()].reduce((sum, count) => sum + count, 0);
   return {

@@ -2,7 +2,7 @@
  * Scenarios of `coracle drill` with too few connected validators: the chain must stop, and continue by itself
  * afterwards.
  */
-import { amongThemselves, cutOff, type ScenarioContext } from "@coracle/drill";
+import { cutOff, onlyEachOtherPolicy, type ScenarioContext } from "@coracle/drill";
 import { resources } from "@coracle/kube";
 import type { FaultStep, StepInput } from "./scenario.ts";
 import { setOf, type Validator } from "./validators.ts";
@@ -27,7 +27,7 @@ async function cut({ context, validators }: StepInput, side: readonly Validator[
     context,
     names,
     validators.map(({ pod }) => pod),
-    amongThemselves(names),
+    onlyEachOtherPolicy(names),
   );
   context.log(`${names.join(", ")} cut off from the others`);
   return heal;

@@ -1,5 +1,11 @@
 /** Checks what must be true once a fault is over: there is one chain without gaps, and every pod follows it. */
-import { behind, insisting, recovery, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
+import {
+  findLaggingMember,
+  measureRecovery,
+  type ScenarioContext,
+  type ScenarioVerdict,
+  withRetries,
+} from "@coracle/drill";
 import type { SeenBlock } from "@coracle/evm/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Observation } from "./observation.ts";
@@ -19,9 +25,13 @@ export interface PodCounts {
  */
 export function recovered(context: ScenarioContext, watch: Observation, size: PodCounts): Promise<number> {
   const goal = watch.history.height + FURTHER;
-  return recovery(context, "the rollup to go on", async () => {
+  return measureRecovery(context, "the rollup to go on", async () => {
     await watch.members.refresh();
-    return lacking(watch, size) ?? (await behind(watch.members.all, goal)) ?? (await outOfSync(context, watch, size));
+    return (
+      lacking(watch, size) ??
+      (await findLaggingMember(watch.members.all, goal)) ??
+      (await outOfSync(context, watch, size))
+    );
   });
 }
 
@@ -60,7 +70,7 @@ export async function judge(context: ScenarioContext, watch: Observation): Promi
     ...history.problems.splice(0),
     ...epochsThatFall(Array.from({ length: last + 1 - first }, (_, n) => history.at(first + n))),
     ...(await history.differences(
-      members.all.map((member) => insisting(context, member)),
+      members.all.map((member) => withRetries(context, member)),
       first,
       last,
     )),
@@ -96,9 +106,9 @@ async function judgePayments(context: ScenarioContext, watch: Observation): Prom
   await context.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
   if (payments.overdue.length > 0) return judge(context, watch);
   const goal = history.height;
-  await recovery(context, "everybody to have them", () => behind(members.all, goal));
+  await measureRecovery(context, "everybody to have them", () => findLaggingMember(members.all, goal));
   const problems = await Promise.all(
-    members.all.map((member) => payments.problemsAt(insisting(context, member), goal)),
+    members.all.map((member) => payments.problemsAt(withRetries(context, member), goal)),
   );
   return { facts: { payments: `${payments.final}, each once at everybody` }, broken: problems.flat() };
 }

@@ -1,5 +1,13 @@
 /** A drill's lasting faults, such as pauses and partitions. Blocks must continue meanwhile, under any leader. */
-import { amongThemselves, blocksDuring, cutOff, type Heal, injectedSpec, injectFault, pausePod } from "@coracle/drill";
+import {
+  blocksDuring,
+  cutOff,
+  type Heal,
+  injectedSpec,
+  injectFault,
+  onlyEachOtherPolicy,
+  pausePod,
+} from "@coracle/drill";
 import type { FaultStep, StepInput } from "./scenario.ts";
 
 /** Added to the Lease's duration, so that another leader has time to take over. */
@@ -32,7 +40,7 @@ export const partitionNodes: FaultStep = lasting(({ context, watch }) => {
     context,
     names,
     nodes.map(({ pod }) => pod),
-    amongThemselves(names),
+    onlyEachOtherPolicy(names),
   );
 });
 

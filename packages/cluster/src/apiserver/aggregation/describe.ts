@@ -1,5 +1,5 @@
 /** Parses the discovery document (APIResourceList) of an aggregated API server. Pure. */
-import { items } from "../../machinery/fill.ts";
+import { items } from "../../machinery/defaulting.ts";
 import { isObject } from "../../machinery/json.ts";
 import type { ApiObject } from "../../machinery/types.ts";
 import type { ServedResource, ServedSubresource } from "../served.ts";

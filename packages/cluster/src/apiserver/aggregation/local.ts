@@ -21,7 +21,7 @@ export function registerLocalApis(registry: ApiRegistry, report: (error: unknown
       .list<string>(RESOURCE)
       .filter(({ metadata }) => metadata.labels?.[AUTOMANAGED] && !wanted.has(metadata.name));
     await Promise.all([
-      ...[...wanted.values()].map((api) => keep(registry, api)),
+      ...[...wanted.values()].map((api) => ensureApiService(registry, api)),
       ...surplus.map(({ metadata }) => registry.delete(RESOURCE, "", metadata.name)),
     ]);
   };
@@ -29,7 +29,7 @@ export function registerLocalApis(registry: ApiRegistry, report: (error: unknown
     if (isPending) return;
     isPending = true;
     setImmediate(() => {
-      if (!isStopped) pass().catch((error) => !isStopped && !isRace(error) && report(error));
+      if (!isStopped) pass().catch((error) => !isStopped && !isWriteRace(error) && report(error));
     });
   };
   const stops = [registry.subscribe("customresourcedefinitions.apiextensions.k8s.io", begin)];
@@ -41,11 +41,11 @@ export function registerLocalApis(registry: ApiRegistry, report: (error: unknown
 }
 
 /** Somebody else wrote the same object at the same time. */
-const isRace = (error: unknown): boolean =>
+const isWriteRace = (error: unknown): boolean =>
   isStatus(error, "AlreadyExists") || isStatus(error, "NotFound") || isStatus(error, "Conflict");
 
 /** A version may have an APIService that somebody else wrote. It stays as it is, as does one that names a Service. */
-async function keep(registry: ApiRegistry, api: ApiObject): Promise<void> {
+async function ensureApiService(registry: ApiRegistry, api: ApiObject): Promise<void> {
   const name = api.metadata?.name ?? "";
   const present: StoredObject | undefined = registry.get<string>(RESOURCE, "", name);
   if (present === undefined) await registry.create<string>(RESOURCE, api);

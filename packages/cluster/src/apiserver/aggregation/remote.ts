@@ -9,15 +9,15 @@ import { StatusError } from "../../machinery/errors.ts";
 import { parseJsonText } from "../../machinery/json-text.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
 import type { UserInfo } from "../auth/user.ts";
-import type { Call, RemoteApi, RemoteApis, UpgradeCall } from "../context.ts";
+import type { ApiCall, RemoteApi, RemoteApis, UpgradeCall } from "../context.ts";
 import { readBody } from "../http/body.ts";
-import { passUpgrade, upgradeHeaders } from "../http/pass-upgrade.ts";
+import { proxyUpgrade, upgradeHeaders } from "../http/proxy-upgrade.ts";
 import type { Pki } from "../pki/pki.ts";
-import { framingOf, withoutHops } from "../pods/proxy.ts";
+import { framingOf, withoutHopByHopHeaders } from "../pods/proxy.ts";
 import { unreachable } from "../pods/service-target.ts";
+import { AggregatedApiClient } from "./client.ts";
 import { describeResources } from "./describe.ts";
 import { identityHeaders, withoutIdentity } from "./identity.ts";
-import { RemoteCalls } from "./remote-calls.ts";
 import { RemoteDiscovery } from "./remote-discovery.ts";
 
 const RESOURCE = "apiservices.apiregistration.k8s.io";
@@ -27,7 +27,7 @@ const DISCOVERY_TIMEOUT_MS = 5000;
 const aggregator: UserInfo = { username: "system:kube-aggregator", groups: ["system:masters"] };
 
 export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSignal): RemoteApis {
-  const calls = new RemoteCalls(registry, pki);
+  const calls = new AggregatedApiClient(registry, pki);
   const discovered = new RemoteDiscovery(registry, stopping);
 
   const isAvailable = ({ status }: RemoteApi): boolean =>
@@ -41,7 +41,7 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
   async function upgrade({ request, socket, head, user }: UpgradeCall, api: RemoteApi): Promise<void> {
     requireAvailable(api);
     const target = calls.targetOf(api);
-    const passed = { ...withoutIdentity(withoutHops(request.headers)), ...identityHeaders(user) };
+    const passed = { ...withoutIdentity(withoutHopByHopHeaders(request.headers)), ...identityHeaders(user) };
     const headers = { ...passed, ...upgradeHeaders(request) };
     const outgoing = calls.open(api, target, {
       method: request.method,
@@ -49,23 +49,27 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
       headers,
       signal: stopping,
     });
-    await passUpgrade(outgoing, socket, head).catch((error) => {
+    await proxyUpgrade(outgoing, socket, head).catch((error) => {
       throw unreachable(error, target);
     });
   }
 
-  async function forward({ request, response, user }: Call, api: RemoteApi): Promise<void> {
+  async function forward({ request, response, user }: ApiCall, api: RemoteApi): Promise<void> {
     requireAvailable(api);
     const gone = new AbortController();
     response.on("close", () => gone.abort());
     const answer = await calls.request(api, {
       method: request.method,
       path: request.url ?? "/",
-      headers: { ...withoutIdentity(withoutHops(request.headers)), ...framingOf(request), ...identityHeaders(user) },
+      headers: {
+        ...withoutIdentity(withoutHopByHopHeaders(request.headers)),
+        ...framingOf(request),
+        ...identityHeaders(user),
+      },
       signal: AbortSignal.any([gone.signal, stopping]),
       body: request,
     });
-    response.writeHead(answer.statusCode ?? 502, withoutHops(answer.headers));
+    response.writeHead(answer.statusCode ?? 502, withoutHopByHopHeaders(answer.headers));
     response.flushHeaders(); // the first event of a watch may take a long time
     await pipeline(answer, response).catch(() => response.destroy()); // the client or the server disconnected
     request.unpipe().resume(); // what the other server did not read would block the client's connection

@@ -25,7 +25,7 @@ export function authenticate(
     throw unauthorized();
   }
   return headers["impersonate-user"] === undefined
-    ? refuseStray(headers, user)
+    ? refuseImpersonationWithoutUser(headers, user)
     : impersonate(headers, user, authorizer);
 }
 
@@ -58,7 +58,7 @@ export function withoutToken({ authorization: _, ...headers }: IncomingHttpHeade
   return kept.length === 0 ? others : { ...others, "sec-websocket-protocol": kept.join(",").trim() };
 }
 
-function refuseStray(headers: IncomingHttpHeaders, user: UserInfo): UserInfo {
+function refuseImpersonationWithoutUser(headers: IncomingHttpHeaders, user: UserInfo): UserInfo {
   if (headers["impersonate-group"] === undefined && headers["impersonate-uid"] === undefined) return user;
   const message = "requested [{Group}] without impersonating a user";
   throw new StatusError("InternalError", `Internal error occurred: ${message}`);

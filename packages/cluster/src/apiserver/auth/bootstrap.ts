@@ -7,7 +7,7 @@ import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { defaultClusterRoleBindings, defaultClusterRoles } from "./default-roles.ts";
-import { uncovered } from "./rules.ts";
+import { uncoveredRules } from "./rules.ts";
 
 const ROLES = "clusterroles.rbac.authorization.k8s.io";
 const AUTOUPDATE = "rbac.authorization.kubernetes.io/autoupdate";
@@ -33,7 +33,7 @@ async function complete(registry: Registry, { metadata, rules = [] }: ClusterRol
   const name = metadata?.name ?? "";
   const stored = registry.get(ROLES, "", name);
   if (!stored || stored.aggregationRule || stored.metadata.annotations?.[AUTOUPDATE] === "false") return;
-  const lacking = rules.filter((rule) => uncovered(stored.rules ?? [], [rule]).length > 0);
+  const lacking = rules.filter((rule) => uncoveredRules(stored.rules ?? [], [rule]).length > 0);
   if (lacking.length === 0) return;
   await registry.modify(ROLES, "", name, (draft) => {
     draft.rules = [...(draft.rules ?? []), ...structuredClone(lacking)];

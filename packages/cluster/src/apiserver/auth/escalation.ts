@@ -6,7 +6,7 @@ import type { PolicyRule, RoleRef } from "kubernetes-types/rbac/v1.js";
 import { StatusError } from "../../machinery/errors.ts";
 import type { ApiObject } from "../../machinery/types.ts";
 import type { Rbac } from "./rbac.ts";
-import { uncovered } from "./rules.ts";
+import { uncoveredRules } from "./rules.ts";
 import type { UserInfo } from "./user.ts";
 
 const GROUP = "rbac.authorization.k8s.io";
@@ -47,7 +47,7 @@ function checkGrant(
 ): void {
   if (rbac.decide(user, { verb, group: GROUP, resource, subresource: "", namespace: write.namespace, name }).isAllowed)
     return;
-  const missing = uncovered(rbac.rulesFor(user, write.namespace).rules, granted);
+  const missing = uncoveredRules(rbac.rulesFor(user, write.namespace).rules, granted);
   if (missing.length > 0) throw refusal(user, write, missing);
 }
 

@@ -18,14 +18,14 @@ interface Grant {
 }
 
 /** The rules that a user has in a namespace, and the errors that occurred while looking them up. */
-export interface HeldRules {
+export interface ResolvedRules {
   readonly rules: readonly PolicyRule[];
   readonly errors: readonly string[];
 }
 
 export interface Rbac extends Authorizer {
   /** The rules of `user` that apply in `namespace` or everywhere. */
-  rulesFor(user: UserInfo, namespace: string): HeldRules;
+  rulesFor(user: UserInfo, namespace: string): ResolvedRules;
   /**
    * The rules of the role that a binding in `namespace` refers to (`""` for cluster role bindings). Undefined if the
    * role does not exist.
@@ -75,7 +75,7 @@ export function openRbac(registry: Registry): Rbac {
     return errors.length === 0 ? denied : { isAllowed: false, reason: `RBAC: ${aggregate(errors)}` };
   }
 
-  function rulesFor(user: UserInfo, namespace: string): HeldRules {
+  function rulesFor(user: UserInfo, namespace: string): ResolvedRules {
     const rules: PolicyRule[] = [];
     const errors: string[] = [];
     for (const grant of index.of(user, namespace)) {

@@ -40,7 +40,7 @@ const urlCovers = (url: string, path: string): boolean =>
  * The parts of `wanted` that `held` does not cover, as one rule per combination. This stops users from granting
  * permissions that they don't have.
  */
-export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
+export function uncoveredRules(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
   return wanted.flatMap(singleRules).filter((single) => !held.some((rule) => covers(rule, single)));
 }
 

@@ -1,7 +1,7 @@
 /** The users of the API: the administrator, the anonymous user, and the names and groups of service accounts. */
-import type { Author } from "../../machinery/api-registry.ts";
+import type { RequestUser } from "../../machinery/api-registry.ts";
 
-export type UserInfo = Author;
+export type UserInfo = RequestUser;
 
 const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 const AUTHENTICATED = "system:authenticated";

@@ -1,7 +1,7 @@
 /** Sorts the served resources into API groups and versions, in the order in which discovery lists them. Pure. */
 
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import { groupRank } from "../groups.ts";
 import { findSubresource } from "../resources/subresources.ts";
 import { virtualResources } from "../resources/virtual.ts";

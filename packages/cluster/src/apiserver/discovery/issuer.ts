@@ -3,13 +3,13 @@
  * (https://kubernetes.io/docs/tasks/configure-pod-container/configure-service-account/#service-account-issuer-discovery).
  */
 import type { TLSSocket } from "node:tls";
-import type { ApiContext, Call } from "../context.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
 
 export const KEYS_PATH = "/openid/v1/jwks";
 
 /** Serves `/.well-known/openid-configuration`. The keys are at the address at which the client reached this server. */
-export function serveIssuer({ tokens }: ApiContext, { request, response }: Call): void {
+export function serveIssuer({ tokens }: ApiContext, { request, response }: ApiCall): void {
   const { localAddress, localPort } = request.socket as TLSSocket;
   sendJson(response, 200, {
     issuer: tokens.issuer,
@@ -20,5 +20,5 @@ export function serveIssuer({ tokens }: ApiContext, { request, response }: Call)
   });
 }
 
-export const serveKeys = ({ tokens }: ApiContext, { response }: Call): void =>
+export const serveKeys = ({ tokens }: ApiContext, { response }: ApiCall): void =>
   sendBytes(response, 200, JSON.stringify({ keys: [tokens.verificationKey] }), "application/jwk-set+json");

@@ -6,10 +6,10 @@
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { FAULT_RESOURCE } from "../../machinery/fault-spec/api.ts";
 import { faultSchema } from "../../machinery/fault-spec/schema.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { Registry } from "../../machinery/types.ts";
-import type { ApiContext, Call } from "../context.ts";
-import { noSuchRoute } from "../http/refusals.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
+import { noSuchRoute } from "../http/errors.ts";
 import { sendBytes, sendJson, sendLarge } from "../http/respond.ts";
 import type { ServedGroup } from "../served.ts";
 import { serverVersion } from "../version.ts";
@@ -22,7 +22,7 @@ import { type CommonFields, OBJECT_META, referenceTo, type Schema, schemasFor, t
 const info = { title: "Kubernetes", version: serverVersion.gitVersion };
 
 /** Serves `/openapi/v2` (operations only), `/openapi/v3` (the index) and `/openapi/v3/GROUP-VERSION-PATH`. */
-export async function serveOpenApi({ registry, remoteApis }: ApiContext, call: Call): Promise<void> {
+export async function serveOpenApi({ registry, remoteApis }: ApiContext, call: ApiCall): Promise<void> {
   const {
     request,
     response,

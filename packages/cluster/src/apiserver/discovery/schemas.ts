@@ -19,7 +19,7 @@ export function schemasFor(
 ): Record<string, Schema> {
   const schemas: Record<string, Schema> = {};
   const needed: string[] = [];
-  const sources: Sources = { refer: (address) => needed.push(address), readType, common };
+  const sources: SchemaSources = { refer: (address) => needed.push(address), readType, common };
   for (const resource of resources) {
     const { group, version, kind } = resource;
     const address = addressOfKind(resource);
@@ -37,7 +37,7 @@ export function schemasFor(
 export function typesFor(readType: ReadType, addresses: readonly string[]): Record<string, Schema> {
   const schemas: Record<string, Schema> = {};
   const pending = [...addresses];
-  const sources: Sources = { refer: (address) => pending.push(address), readType, common: {} };
+  const sources: SchemaSources = { refer: (address) => pending.push(address), readType, common: {} };
   for (let address = pending.pop(); address !== undefined; address = pending.pop()) {
     const name = componentName(address);
     schemas[name] ??= componentSchema(address, sources);
@@ -72,7 +72,7 @@ function componentName(address: string): string {
   return `io.k8s.api.${group.split(".")[0]}.${version}.${kind}`;
 }
 
-interface Sources {
+interface SchemaSources {
   /** Must be called for each type that a schema refers to. */
   readonly refer: (address: string) => void;
   readonly readType: ReadType;
@@ -85,7 +85,7 @@ const special: Readonly<Record<string, Schema>> = {
   Quantity: { oneOf: [{ type: "string" }, { type: "number" }] },
 };
 
-function componentSchema(address: string, sources: Sources): Schema {
+function componentSchema(address: string, sources: SchemaSources): Schema {
   const type = sources.readType(address);
   if (type === undefined) return { type: "object" };
   const schema = special[address.split("/").at(-1) as string];
@@ -93,7 +93,7 @@ function componentSchema(address: string, sources: Sources): Schema {
   return { ...(type.description && { description: type.description }), ...schema };
 }
 
-function structSchema(type: DocumentedType, sources: Sources): Schema {
+function structSchema(type: DocumentedType, sources: SchemaSources): Schema {
   const { description, fields = [] } = type;
   const required = fields.filter(({ name, isRequired }) => isRequired && !isCommon(name, type)).map(({ name }) => name);
   const properties = fields.map((field) => [field.name, fieldSchema(field, type, sources)]);
@@ -113,7 +113,7 @@ const isCommon = (name: string, { fields = [] }: DocumentedType): boolean =>
   (name === "apiVersion" || name === "kind") &&
   fields.some((field) => field.name === name && field.type.startsWith('"'));
 
-function fieldSchema(field: DocumentedField, type: DocumentedType, sources: Sources): Schema {
+function fieldSchema(field: DocumentedField, type: DocumentedType, sources: SchemaSources): Schema {
   if (isCommon(field.name, type)) return { ...describedBy(sources.common[field.name]), type: "string" };
   const schema = typeSchema(field.type, type, sources);
   return { ...describedBy(field.description), ...("$ref" in schema ? { allOf: [schema], default: {} } : schema) };
@@ -127,7 +127,7 @@ const scalars: Readonly<Record<string, Schema>> = {
   number: { type: "integer" },
 };
 
-function typeSchema(text: string, owner: DocumentedType, sources: Sources): Schema {
+function typeSchema(text: string, owner: DocumentedType, sources: SchemaSources): Schema {
   const list = /^Array<(.*)>$/.exec(text)?.[1];
   if (list !== undefined) return { type: "array", items: typeSchema(list, owner, sources) };
   const map = /^\{ \[key: string\]: (.*); \}$/.exec(text)?.[1];
@@ -139,7 +139,7 @@ function typeSchema(text: string, owner: DocumentedType, sources: Sources): Sche
   return address === undefined ? { type: "object" } : referenceSchema(address, sources);
 }
 
-function referenceSchema(address: string, { refer }: Sources): Schema {
+function referenceSchema(address: string, { refer }: SchemaSources): Schema {
   if (/\/meta\/v1\/(Micro)?Time$/.test(address)) return { type: "string", format: "date-time" };
   refer(address);
   return plainReference(address);

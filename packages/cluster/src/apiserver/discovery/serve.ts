@@ -1,6 +1,6 @@
 /** The handlers of API discovery: `/api`, `/apis`, and the document of each group and version. */
-import type { ApiContext, Call } from "../context.ts";
-import { notServed } from "../http/refusals.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
+import { notServed } from "../http/errors.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
 import type { ServedGroup } from "../served.ts";
 import { aggregatedDiscovery, aggregatedMediaType, aggregatedVersion } from "./aggregated.ts";
@@ -11,21 +11,21 @@ const served = ({ registry, remoteApis }: ApiContext): readonly ServedGroup[] =>
   withRemote(servedGroups(registry.descriptors()), remoteApis.served());
 
 /** Serves `/api`: the core group. */
-export function serveCoreVersions(context: ApiContext, call: Call): void {
+export function serveCoreVersions(context: ApiContext, call: ApiCall): void {
   const isCore = ({ group }: ServedGroup) => group === "";
   if (!sendAggregated(context, call, isCore))
     sendJson(call.response, 200, apiVersions(call.request.headers.host ?? ""));
 }
 
 /** Serves `/apis`: all other groups. */
-export function serveGroups(context: ApiContext, call: Call): void {
+export function serveGroups(context: ApiContext, call: ApiCall): void {
   const isNamed = ({ group }: ServedGroup) => group !== "";
   if (!sendAggregated(context, call, isNamed)) sendJson(call.response, 200, apiGroupList(served(context)));
 }
 
 function sendAggregated(
   context: ApiContext,
-  { request, response }: Call,
+  { request, response }: ApiCall,
   wanted: (group: ServedGroup) => boolean,
 ): boolean {
   const version = aggregatedVersion(request.headers.accept);
@@ -36,7 +36,7 @@ function sendAggregated(
 }
 
 /** Serves `/apis/GROUP`. */
-export function serveGroup(context: ApiContext, { response }: Call, name: string): void {
+export function serveGroup(context: ApiContext, { response }: ApiCall, name: string): void {
   const group = served(context).find((candidate) => candidate.group === name);
   if (name === "" || group === undefined) throw notServed(name);
   sendJson(response, 200, apiGroup(group));
@@ -45,7 +45,7 @@ export function serveGroup(context: ApiContext, { response }: Call, name: string
 /** Serves `/api/v1` and `/apis/GROUP/VERSION`. An aggregated API server answers for its own version. */
 export function serveVersion(
   context: ApiContext,
-  call: Call,
+  call: ApiCall,
   group: string,
   version: string,
 ): Promise<void> | undefined {

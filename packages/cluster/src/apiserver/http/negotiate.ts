@@ -4,7 +4,7 @@
  */
 import { StatusError } from "../../machinery/errors.ts";
 
-export type AnswerForm = "object" | "table" | "partial";
+export type ResponseKind = "object" | "table" | "partial";
 
 /** Common headers that ask for no special form. They need no parsing. */
 const plain = new Set([undefined, "", "*/*", "application/json", "application/json, */*"]);
@@ -15,14 +15,14 @@ const accepted = new Set([
   "application/*",
   "*/*",
 ]);
-const forms: Readonly<Record<string, AnswerForm>> = {
+const forms: Readonly<Record<string, ResponseKind>> = {
   Table: "table",
   PartialObjectMetadata: "partial",
   PartialObjectMetadataList: "partial",
 };
 
 /** Throws NotAcceptable if the server supports none of the requested forms. */
-export function negotiate(accept: string | undefined): AnswerForm {
+export function negotiate(accept: string | undefined): ResponseKind {
   if (plain.has(accept)) return "object";
   for (const clause of accept?.split(",") ?? []) {
     const [type = "", ...parameters] = clause.split(";").map((part) => part.trim());

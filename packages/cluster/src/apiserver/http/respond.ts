@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { messageOf } from "@coracle/base";
 import { StatusError } from "../../machinery/errors.ts";
-import { NoSuchPage } from "./refusals.ts";
+import { PathNotFoundError } from "./errors.ts";
 
 const compress = promisify(gzip);
 /** As in Kubernetes: for smaller bodies, compression costs more than it saves. */
@@ -70,7 +70,7 @@ export function sendError(request: IncomingMessage, response: ServerResponse, er
   if (retryAfter !== undefined && !response.headersSent) response.setHeader("Retry-After", String(retryAfter));
   // The rest of the request's body will not be read, so the connection can't be reused.
   if (!request.complete && !response.headersSent) response.setHeader("Connection", "close");
-  if (status instanceof NoSuchPage) sendText(response, status.code, status.message);
+  if (status instanceof PathNotFoundError) sendText(response, status.code, status.message);
   else sendJson(response, status.code, status.toStatus());
 }
 

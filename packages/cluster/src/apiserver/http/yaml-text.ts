@@ -58,9 +58,9 @@ async function parseAsYaml(text: string): Promise<unknown> {
 
 const alreadySet = (key: string) => new YamlTextError(`key ${JSON.stringify(key)} already set in map`);
 
-type Tests = Pick<typeof import("yaml"), "isMap" | "isSeq" | "isScalar">;
+type YamlNodeGuards = Pick<typeof import("yaml"), "isMap" | "isSeq" | "isScalar">;
 
-function duplicateKey(root: Node | null, { isMap, isSeq, isScalar }: Tests): string | undefined {
+function duplicateKey(root: Node | null, { isMap, isSeq, isScalar }: YamlNodeGuards): string | undefined {
   const waiting: unknown[] = [root];
   while (waiting.length > 0) {
     const node = waiting.pop();

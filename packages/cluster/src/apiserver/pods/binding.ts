@@ -1,10 +1,10 @@
 import type { ApiObject } from "../../machinery/types.ts";
-import type { ApiContext, Call } from "../context.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
 import type { ResourceHandler, VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
+import { methodNotAllowed } from "../http/errors.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { writeOptions } from "../http/options.ts";
-import { methodNotAllowed } from "../http/refusals.ts";
 import { sendJson } from "../http/respond.ts";
 
 /** Handles POST of a pod's `binding`, with which a scheduler assigns the pod to a node. */
@@ -28,7 +28,7 @@ export const bindings: VirtualResource = {
   },
 };
 
-async function bind({ registry }: ApiContext, { request, response, info }: Call, name?: string): Promise<void> {
+async function bind({ registry }: ApiContext, { request, response, info }: ApiCall, name?: string): Promise<void> {
   const options = writeOptions(info.query, request.headers["user-agent"], "CreateOptions");
   refuseTable(request.headers.accept);
   const bytes = await readBody(request);

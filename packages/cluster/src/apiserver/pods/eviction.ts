@@ -12,7 +12,7 @@ import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import { timestamp } from "../../machinery/time.ts";
 import type { Clock, DeleteOptions, Registry, Stored } from "../../machinery/types.ts";
 import { checkPreconditions } from "../../machinery/write/deletion.ts";
-import { existing, type ResourceHandler } from "../handler.ts";
+import { type ResourceHandler, requireObject } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { deleteOptions } from "../http/options.ts";
@@ -31,9 +31,9 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
     "Eviction",
   )) as Eviction | null;
   if (body?.metadata?.name && body.metadata.name !== info.name) throw nameDiffers();
-  const pod = existing(context, call, resource) as Stored<Pod>;
+  const pod = requireObject(context, call, resource) as Stored<Pod>;
   const options = deleteOptions(info.query, body?.deleteOptions);
-  if (!isFree(pod)) await spendBudget(context, pod, options.dryRun === true);
+  if (!isExemptFromBudgets(pod)) await checkAndDecrementBudget(context, pod, options.dryRun === true);
   const left = options.dryRun ? options : await mark(context, pod, resource, options);
   await context.registry.remove(resource, info.namespace, info.name, left);
   sendJson(response, 201, { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 });
@@ -44,7 +44,7 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
  * updated.
  */
 async function mark(
-  context: Deps,
+  context: EvictionContext,
   pod: Stored<Pod>,
   resource: ResourceDescriptor,
   options: DeleteOptions,
@@ -57,15 +57,19 @@ async function mark(
 }
 
 /** Budgets don't protect pods that are pending, have ended, or are being deleted. */
-const isFree = ({ metadata, status }: Pod): boolean =>
+const isExemptFromBudgets = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp !== undefined || ["Succeeded", "Failed", "Pending"].includes(status?.phase ?? "");
 
-interface Deps {
+interface EvictionContext {
   readonly registry: Registry;
   readonly clock: Clock;
 }
 
-async function spendBudget({ registry, clock }: Deps, pod: Stored<Pod>, isDryRun: boolean): Promise<void> {
+async function checkAndDecrementBudget(
+  { registry, clock }: EvictionContext,
+  pod: Stored<Pod>,
+  isDryRun: boolean,
+): Promise<void> {
   const namespace = pod.metadata.namespace ?? "";
   const matching = registry
     .list(BUDGETS, { namespace })
@@ -73,20 +77,20 @@ async function spendBudget({ registry, clock }: Deps, pod: Stored<Pod>, isDryRun
   const [budget, ...others] = matching;
   if (budget === undefined) return;
   if (others.length > 0) throw severalBudgets();
-  if (mayIgnore(budget, pod)) return;
-  const spend = (draft: PodDisruptionBudget) => takeOne(draft, pod.metadata.name, clock.now());
+  if (canIgnoreBudget(budget, pod)) return;
+  const spend = (draft: PodDisruptionBudget) => consumeDisruption(draft, pod.metadata.name, clock.now());
   await registry.modify(BUDGETS, namespace, budget.metadata.name, spend, { subresource: "status", dryRun: isDryRun });
 }
 
 /** Whether the budget can be ignored. Evicting a pod that is not ready does no harm to a healthy application. */
-function mayIgnore({ spec, status }: PodDisruptionBudget, pod: Pod): boolean {
+function canIgnoreBudget({ spec, status }: PodDisruptionBudget, pod: Pod): boolean {
   if (hasCondition(pod, "Ready")) return false;
   if (spec?.unhealthyPodEvictionPolicy === "AlwaysAllow") return true;
   return (status?.desiredHealthy ?? 0) > 0 && (status?.currentHealthy ?? 0) >= (status?.desiredHealthy ?? 0);
 }
 
 /** Uses one of the disruptions that the budget allows. Throws TooManyRequests if none is left. */
-export function takeOne(budget: PodDisruptionBudget, podName: string, now: number): void {
+export function consumeDisruption(budget: PodDisruptionBudget, podName: string, now: number): void {
   const { metadata, status } = budget;
   const name = metadata?.name ?? "";
   if ((status?.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {

@@ -3,14 +3,14 @@ import { pipeline } from "node:stream/promises";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LogOptions } from "../../kubelet/types.ts";
 import { StatusError } from "../../machinery/errors.ts";
-import { existing, type ResourceHandler } from "../handler.ts";
+import { type ResourceHandler, requireObject } from "../handler.ts";
 import { integer } from "../http/options.ts";
 import { isTrue } from "../http/request-info.ts";
 import { sendText } from "../http/respond.ts";
 
 export const serveLog: ResourceHandler = async (context, call, resource) => {
   const { info, response } = call;
-  const pod = existing(context, call, resource) as Pod;
+  const pod = requireObject(context, call, resource) as Pod;
   const options = logOptions(info.query, pod);
   if (!pod.spec?.nodeName) return sendText(response, 200, "");
   const abort = new AbortController();

@@ -13,25 +13,25 @@ import { request as httpsRequest } from "node:https";
 import { pipeline } from "node:stream/promises";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { StatusError } from "../../machinery/errors.ts";
-import { notFound } from "../../machinery/resources/refusals.ts";
+import { notFound } from "../../machinery/resources/errors.ts";
 import type { Registry } from "../../machinery/types.ts";
 import { withoutToken } from "../auth/authenticate.ts";
-import type { ApiContext, Call } from "../context.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
 import type { ResourceHandler, UpgradeHandler } from "../handler.ts";
-import { passUpgrade, upgradeHeaders } from "../http/pass-upgrade.ts";
+import { proxyUpgrade, upgradeHeaders } from "../http/proxy-upgrade.ts";
 import { admitConnection } from "./connect.ts";
 import { rootRedirect, splitProxied, targetPath, throughProxy } from "./proxy-paths.ts";
 import { serviceTarget, type Target, unreachable } from "./service-target.ts";
 
 /** The parts of `[scheme:]name[:port]` in a URL. */
-interface Wanted {
+interface ProxyTargetName {
   readonly isTls: boolean;
   readonly name: string;
   /** The number or name of a port. If empty, the first port is used. */
   readonly port: string;
 }
 
-function parseProxyName(text: string): Wanted {
+function parseProxyName(text: string): ProxyTargetName {
   const parts = text.split(":");
   const [scheme, name = "", port = ""] = parts.length === 3 ? parts : ["", ...parts];
   if (parts.length > 3 || !["", "http", "https"].includes(scheme ?? ""))
@@ -42,9 +42,9 @@ function parseProxyName(text: string): Wanted {
 export const servePodProxy: ResourceHandler = (context, call) => serve(context, call, podTarget);
 export const serveServiceProxy: ResourceHandler = (context, call) => serve(context, call, serviceTarget);
 
-type FindTarget = (registry: Registry, namespace: string, wanted: Wanted) => Target;
+type FindTarget = (registry: Registry, namespace: string, wanted: ProxyTargetName) => Target;
 
-async function serve(context: ApiContext, call: Call, find: FindTarget): Promise<void> {
+async function serve(context: ApiContext, call: ApiCall, find: FindTarget): Promise<void> {
   const { registry, stopping } = context;
   const { info, request, response } = call;
   const wanted = parseProxyName(info.name);
@@ -60,7 +60,7 @@ async function serve(context: ApiContext, call: Call, find: FindTarget): Promise
   response.on("close", () => gone.abort());
   const signal = AbortSignal.any([gone.signal, stopping]);
   const answer = await forward(call, target, targetPath(path), wanted.isTls, signal);
-  const headers = withoutHops(answer.headers);
+  const headers = withoutHopByHopHeaders(answer.headers);
   if (headers.location !== undefined) {
     const { host } = new URL(`${wanted.isTls ? "https" : "http"}://${target.host}:${target.port}`);
     headers.location = throughProxy(headers.location, path.prefix, [host, request.headers.host]);
@@ -79,27 +79,27 @@ export const upgradeProxied: UpgradeHandler = async (context, { request, socket,
   await admitConnection(context, user, info);
   const path = targetPath(splitProxied(request.url ?? ""));
   const outgoing = open({ request }, target, path, wanted.isTls, context.stopping, upgradeHeaders(request));
-  await passUpgrade(outgoing, socket, head).catch((error) => {
+  await proxyUpgrade(outgoing, socket, head).catch((error) => {
     throw unreachable(error, target);
   });
 };
 
 function open(
-  { request }: Pick<Call, "request">,
+  { request }: Pick<ApiCall, "request">,
   { host, port }: Target,
   path: string,
   isTls: boolean,
   signal: AbortSignal,
   more: OutgoingHttpHeaders = {},
 ): ClientRequest {
-  const headers = withoutHops(withoutToken(request.headers));
+  const headers = withoutHopByHopHeaders(withoutToken(request.headers));
   const options = { host, port, signal, method: request.method, path, headers: { ...headers, ...more } };
   // Don't verify the certificates of pods: the API server can't know which authorities they use.
   return isTls ? httpsRequest({ ...options, rejectUnauthorized: false }) : httpRequest(options);
 }
 
 function forward(
-  call: Call,
+  call: ApiCall,
   target: Target,
   path: string,
   isTls: boolean,
@@ -115,10 +115,18 @@ function forward(
 }
 
 /** Headers that concern a single connection, so they are not passed on. */
-const hops = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade", "te", "trailer", "proxy-connection"]);
+const hopByHopHeaders = new Set([
+  "connection",
+  "keep-alive",
+  "transfer-encoding",
+  "upgrade",
+  "te",
+  "trailer",
+  "proxy-connection",
+]);
 
-export const withoutHops = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !hops.has(name)));
+export const withoutHopByHopHeaders = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHopHeaders.has(name)));
 
 /**
  * The header for a body of unknown length. Without it, Node sends the body of a DELETE or GET as it is, and the other
@@ -129,7 +137,7 @@ export const framingOf = ({ headers }: IncomingMessage): OutgoingHttpHeaders => 
   return encoding === undefined ? {} : { "transfer-encoding": encoding };
 };
 
-function podTarget(registry: Registry, namespace: string, { name, port }: Wanted): Target {
+function podTarget(registry: Registry, namespace: string, { name, port }: ProxyTargetName): Target {
   const pod = registry.get("pods", namespace, name);
   if (pod === undefined) throw notFound({ group: "", plural: "pods" }, name);
   if (!pod.status?.podIP) throw new StatusError("BadRequest", `pod ${name} does not have a host assigned`);

@@ -1,7 +1,7 @@
 /** Where a request to a Service goes: to any of its ready endpoints. */
 import type { Service } from "kubernetes-types/core/v1.js";
 import { StatusError } from "../../machinery/errors.ts";
-import { notFound } from "../../machinery/resources/refusals.ts";
+import { notFound } from "../../machinery/resources/errors.ts";
 import type { Registry } from "../../machinery/types.ts";
 
 export interface Target {

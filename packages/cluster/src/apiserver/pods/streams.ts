@@ -1,10 +1,10 @@
 /** exec, attach and port-forward: hands the connection over to the handler of those protocols. */
 import { StatusError } from "../../machinery/errors.ts";
-import { notFound } from "../../machinery/resources/refusals.ts";
+import { notFound } from "../../machinery/resources/errors.ts";
 import { authorize } from "../auth/authorize.ts";
 import type { PodStreamContext } from "../context.ts";
 import type { UpgradeHandler } from "../handler.ts";
-import { methodNotAllowed } from "../http/refusals.ts";
+import { methodNotAllowed } from "../http/errors.ts";
 import type { RequestInfo } from "../http/request-info.ts";
 import { admitConnection } from "./connect.ts";
 

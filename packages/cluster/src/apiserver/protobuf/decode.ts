@@ -83,7 +83,7 @@ const isZero = (value: unknown): boolean =>
 function decodeValue(field: WireField, value: number | Buffer, depth: number): unknown {
   if ("message" in field.type) {
     const { message } = field.type;
-    const special = specials[message];
+    const special = customDecoders[message];
     return special === undefined ? decodeMessage(message, bytesOf(value), depth) : special(bytesOf(value));
   }
   const { scalar } = field.type;
@@ -92,10 +92,10 @@ function decodeValue(field: WireField, value: number | Buffer, depth: number): u
   return scalar === "b" ? value === 1 : Number(value);
 }
 
-type Special = (bytes: Buffer) => unknown;
+type CustomDecoder = (bytes: Buffer) => unknown;
 
 /** Messages whose JSON is not an object with their fields. */
-const specials: Readonly<Record<string, Special>> = {
+const customDecoders: Readonly<Record<string, CustomDecoder>> = {
   "meta.v1.Time": (bytes) => timestamp(bytes, 0),
   "meta.v1.MicroTime": (bytes) => timestamp(bytes, 6),
   "meta.v1.FieldsV1": rawJson,

@@ -17,14 +17,14 @@ export interface RawField {
 
 /** Throws WireError if the bytes are not a valid message. */
 export function* readFields(bytes: Buffer): Generator<RawField> {
-  const reader = new Reader(bytes);
+  const reader = new WireReader(bytes);
   while (!reader.isAtEnd) {
     const key = reader.varint();
     yield { number: Math.floor(key / 8), value: reader.value(key % 8) };
   }
 }
 
-class Reader {
+class WireReader {
   readonly #bytes: Buffer;
   #at = 0;
 

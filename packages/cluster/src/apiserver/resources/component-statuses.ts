@@ -3,12 +3,12 @@
  * healthy if it can respond.
  */
 
-import { notFound } from "../../machinery/resources/refusals.ts";
+import { notFound } from "../../machinery/resources/errors.ts";
 import type { StoredObject } from "../../machinery/types.ts";
-import type { ApiContext, Call } from "../context.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
 import type { VirtualResource } from "../handler.ts";
 import { sendJson } from "../http/respond.ts";
-import { formOf } from "./forms.ts";
+import { responseFormatOf } from "./response-formats.ts";
 
 const resource = {
   group: "",
@@ -35,8 +35,8 @@ const items = ["controller-manager", "scheduler", "etcd-0"].map(
     }) as unknown as StoredObject,
 );
 
-function serve(context: ApiContext, { info, request, response }: Call): void {
-  const form = formOf(context, request, info.query, resource);
+function serve(context: ApiContext, { info, request, response }: ApiCall): void {
+  const form = responseFormatOf(context, request, info.query, resource);
   if (info.name === "") {
     const metadata = { resourceVersion: context.registry.resourceVersion };
     const list = { kind: "ComponentStatusList", apiVersion: "v1", metadata, items };

@@ -8,16 +8,16 @@ import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import { type PlainPatchType, patched } from "../../machinery/patch/patch.ts";
-import { badRequest } from "../../machinery/resources/refusals.ts";
-import type { ResourceRow } from "../../machinery/resources/row.ts";
+import { badRequest } from "../../machinery/resources/errors.ts";
+import type { ResourceInfo } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, StoredObject } from "../../machinery/types.ts";
-import { existing, type ResourceHandler, type VirtualResource } from "../handler.ts";
+import { type ResourceHandler, requireObject, type VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
+import { noSuchRoute } from "../http/errors.ts";
 import { listOptions, writeOptions } from "../http/options.ts";
 import { parsePatch } from "../http/patch.ts";
-import { noSuchRoute } from "../http/refusals.ts";
 import { addWarnings, sendJson } from "../http/respond.ts";
-import { formOf } from "./forms.ts";
+import { responseFormatOf } from "./response-formats.ts";
 import { resourceVerbs } from "./verbs.ts";
 import { serveWatch } from "./watch.ts";
 
@@ -35,7 +35,7 @@ export function convertedResource(names: Names, conversion: Conversion): Virtual
   const write = writer(names, conversion);
   const handlers: Readonly<Record<string, ResourceHandler | undefined>> = {
     get: (context, call, resource) =>
-      sendJson(call.response, 200, conversion.toServed(existing(context, call, resource))),
+      sendJson(call.response, 200, conversion.toServed(requireObject(context, call, resource))),
     list: lister(names, conversion),
     watch: watcher(names, conversion),
     create: write,
@@ -61,7 +61,7 @@ const lister =
   ({ group, version, kind }: Names, { toServed }: Conversion): ResourceHandler =>
   (context, call, resource) => {
     const { request, response, info } = call;
-    if (formOf(context, request, info.query, resource) !== undefined)
+    if (responseFormatOf(context, request, info.query, resource) !== undefined)
       return resourceVerbs.list?.(context, call, resource);
     const page = context.registry.page(resource, listOptions(info.query, info.namespace));
     sendJson(response, 200, {
@@ -75,7 +75,7 @@ const lister =
 const watcher =
   ({ group, version, kind }: Names, { toServed }: Conversion): ResourceHandler =>
   (context, call, resource) => {
-    const form = formOf(context, call.request, call.info.query, resource);
+    const form = responseFormatOf(context, call.request, call.info.query, resource);
     // The object of a bookmark only has a version, so it can't be converted.
     const convert = (object: StoredObject): object =>
       object.metadata.name === undefined
@@ -94,9 +94,9 @@ const patcher =
     const options = writeOptions(info.query, request.headers["user-agent"], "PatchOptions");
     const { type, body } = await parsePatch(await readBody(request), request.headers["content-type"], info.query);
     const put = async (triesLeft: number): Promise<WriteResult> => {
-      const old = existing(context, call, resource);
+      const old = requireObject(context, call, resource);
       const next = toStored(
-        patched(resource as ResourceRow, toServed(old) as StoredObject, type as PlainPatchType, body),
+        patched(resource as ResourceInfo, toServed(old) as StoredObject, type as PlainPatchType, body),
       );
       try {
         return await context.registry.put(resource, info.namespace, info.name, next, options);

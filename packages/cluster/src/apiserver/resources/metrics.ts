@@ -2,10 +2,10 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ContainerUsage } from "../../controllers/metrics-source.ts";
 import { StatusError } from "../../machinery/errors.ts";
-import { notFound } from "../../machinery/resources/refusals.ts";
+import { notFound } from "../../machinery/resources/errors.ts";
 import { timestamp } from "../../machinery/time.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
-import type { ApiContext, Call } from "../context.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
 import type { VirtualResource } from "../handler.ts";
 import { listOptions } from "../http/options.ts";
 import { sendJson } from "../http/respond.ts";
@@ -30,7 +30,7 @@ export const metricsResources: readonly VirtualResource[] = [
   { ...traits, kind: "PodMetrics", plural: "pods", namespaced: true, serve: servePods },
 ];
 
-async function servePods(context: ApiContext, { info, response }: Call): Promise<void> {
+async function servePods(context: ApiContext, { info, response }: ApiCall): Promise<void> {
   if (info.name === "") {
     const items = await Promise.all(selectPods(context, info).map((pod) => podMetrics(context, pod)));
     return sendList(context, response, "PodMetricsList", items);
@@ -42,7 +42,7 @@ async function servePods(context: ApiContext, { info, response }: Call): Promise
   sendJson(response, 200, metrics);
 }
 
-const selectPods = ({ registry }: ApiContext, { query, namespace }: Call["info"]): readonly Stored<Pod>[] => {
+const selectPods = ({ registry }: ApiContext, { query, namespace }: ApiCall["info"]): readonly Stored<Pod>[] => {
   const resource = registry.find("", "v1", "pods");
   if (resource === undefined) return [];
   const { labelSelector, fieldSelector } = listOptions(query, namespace);
@@ -68,7 +68,7 @@ async function podMetrics({ kubelet, clock }: ApiContext, pod: Stored<Pod>) {
   };
 }
 
-async function serveNodes(context: ApiContext, { info, response }: Call): Promise<void> {
+async function serveNodes(context: ApiContext, { info, response }: ApiCall): Promise<void> {
   const names = info.name === "" ? context.registry.list("nodes").map(({ metadata: { name } }) => name) : [info.name];
   if (info.name !== "" && context.registry.get("nodes", "", info.name) === undefined)
     throw notFound({ group: "", plural: "nodes" }, info.name);
@@ -99,7 +99,7 @@ async function nodeMetrics({ registry, kubelet, clock }: ApiContext, node: strin
 
 function sendList(
   { registry }: ApiContext,
-  response: Call["response"],
+  response: ApiCall["response"],
   kind: string,
   items: readonly (ApiObject | undefined)[],
 ): void {

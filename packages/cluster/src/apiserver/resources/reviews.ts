@@ -13,14 +13,14 @@ import {
 } from "../auth/reviews.ts";
 import type { VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
+import { methodNotAllowed } from "../http/errors.ts";
 import { refuseTable } from "../http/negotiate.ts";
-import { methodNotAllowed } from "../http/refusals.ts";
 import { sendJson } from "../http/respond.ts";
 
 const authorization = { group: "authorization.k8s.io", version: "v1" };
 const authentication = { group: "authentication.k8s.io", version: "v1" };
 
-interface ReviewRow {
+interface ReviewResource {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
@@ -28,7 +28,7 @@ interface ReviewRow {
   readonly review: Review;
 }
 
-const rows: readonly ReviewRow[] = [
+const rows: readonly ReviewResource[] = [
   { ...authentication, kind: "SelfSubjectReview", review: selfSubjectReview },
   { ...authentication, kind: "TokenReview", review: tokenReview },
   { ...authorization, kind: "LocalSubjectAccessReview", namespaced: true, review: localSubjectAccessReview },

@@ -1,8 +1,8 @@
 /** Reads the `scale` subresource (`autoscaling/v1`). The registry handles writes. */
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { scaleOf } from "../../machinery/write/scale.ts";
-import { existing, type ResourceHandler } from "../handler.ts";
-import { sendObject } from "./forms.ts";
+import { type ResourceHandler, requireObject } from "../handler.ts";
+import { sendObject } from "./response-formats.ts";
 import { resourceVerbs } from "./verbs.ts";
 
 /** Tables of a Scale have its own columns, whatever kind is scaled. */
@@ -10,7 +10,7 @@ const scales = { group: "autoscaling", version: "v1", kind: "Scale", plural: "sc
 
 export const serveScale: ResourceHandler = async (context, call, resource) => {
   if (call.info.verb !== "get") return resourceVerbs[call.info.verb]?.(context, call, resource);
-  const scale = scaleOf(resource, existing(context, call, resource));
+  const scale = scaleOf(resource, requireObject(context, call, resource));
   const descriptor: ResourceDescriptor = { ...resource, ...scales };
   sendObject(context, call, descriptor, 200, scale);
 };

@@ -1,6 +1,6 @@
 import { StatusError } from "../../machinery/errors.ts";
 import type { ApiObject } from "../../machinery/types.ts";
-import { existing, type ResourceHandler } from "../handler.ts";
+import { type ResourceHandler, requireObject } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { sendJson } from "../http/respond.ts";
@@ -13,7 +13,7 @@ const API_VERSION = "authentication.k8s.io/v1";
 /** Handles POST of a service account's `token`: issues a token for the account. */
 export const serveTokenRequest: ResourceHandler = async (context, call, resource) => {
   const { request, response, info } = call;
-  const account = existing(context, call, resource);
+  const account = requireObject(context, call, resource);
   refuseTable(request.headers.accept);
   const body = (await parseBody(
     await readBody(request),

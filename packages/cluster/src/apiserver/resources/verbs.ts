@@ -5,20 +5,20 @@ import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { ignoreNotFound, isStatus, StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import { duplicateFields } from "../../machinery/json-error.ts";
-import { apiVersionOf, keyOfResource } from "../../machinery/resources/row.ts";
+import { apiVersionOf, keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, DeleteOptions, StoredObject } from "../../machinery/types.ts";
 import { whenConverted } from "../../machinery/versions/unconverted.ts";
 import { checkEscalation } from "../auth/escalation.ts";
-import type { ApiContext, Call } from "../context.ts";
-import { existing, type ResourceHandler } from "../handler.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
+import { type ResourceHandler, requireObject } from "../handler.ts";
 import { mediaType, parseBody, readBody } from "../http/body.ts";
+import { methodNotAllowed } from "../http/errors.ts";
 import { deleteOptions, listOptions, writeOptions } from "../http/options.ts";
 import { parsePatch } from "../http/patch.ts";
-import { methodNotAllowed } from "../http/refusals.ts";
 import { addWarnings, sendBytes, sendJson, sendLarge } from "../http/respond.ts";
 import { kindPrefix, listBytes } from "../http/serialize.ts";
-import { checkSigner, signAsAuthor } from "./authorship.ts";
-import { formOf, sendObject } from "./forms.ts";
+import { checkSigner, setCsrRequester } from "./csr-requester.ts";
+import { responseFormatOf, sendObject } from "./response-formats.ts";
 import { serveWatch } from "./watch.ts";
 
 export const resourceVerbs: Readonly<Record<string, ResourceHandler>> = {
@@ -32,13 +32,13 @@ export const resourceVerbs: Readonly<Record<string, ResourceHandler>> = {
   deletecollection: removeCollection,
 };
 
-function get(context: ApiContext, call: Call, resource: ResourceDescriptor): void {
-  sendObject(context, call, resource, 200, existing(context, call, resource));
+function get(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): void {
+  sendObject(context, call, resource, 200, requireObject(context, call, resource));
 }
 
-async function list(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {
+async function list(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request, response } = call;
-  const form = formOf(context, request, info.query, resource);
+  const form = responseFormatOf(context, request, info.query, resource);
   const wanted = pageOptions(info.query, info.namespace, resource);
   const page = await whenConverted(() => context.registry.page(resource, wanted));
   const metadata = {
@@ -58,34 +58,34 @@ const impliedKind = (resource: ResourceDescriptor): Buffer | undefined =>
 const pageOptions = (query: URLSearchParams, namespace: string, resource: ResourceDescriptor): PageOptions =>
   listOptions(query, resource.namespaced ? namespace : "");
 
-function watch(context: ApiContext, call: Call, resource: ResourceDescriptor): void {
-  const form = formOf(context, call.request, call.info.query, resource);
+function watch(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): void {
+  const form = responseFormatOf(context, call.request, call.info.query, resource);
   serveWatch(context, call, resource, form?.events());
 }
 
-async function create(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {
+async function create(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info } = call;
   if (info.name !== "") throw methodNotAllowed();
   const options = withAuthor(call, "CreateOptions");
   const { body, duplicates } = await readObject(call, resource, options);
-  guard(context, call, resource, body);
-  signAsAuthor(call.user, resource, body);
+  refuseEscalation(context, call, resource, body);
+  setCsrRequester(call.user, resource, body);
   const result = await context.registry.post(resource, info.namespace, body, { ...options, duplicates });
   sendResult(context, call, resource, result);
 }
 
-async function update(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {
+async function update(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info } = call;
   const options = withSubresource(call, "UpdateOptions");
   checkSigner(context, call, resource);
   const { body, duplicates } = await readObject(call, resource, options);
-  guard(context, call, resource, body);
+  refuseEscalation(context, call, resource, body);
   const namespace = resource.namespaced ? info.namespace : "";
   const result = await context.registry.put(resource, namespace, info.name, body, { ...options, duplicates });
   sendResult(context, call, resource, result);
 }
 
-async function patch(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {
+async function patch(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request } = call;
   const options = withSubresource(call, "PatchOptions");
   checkSigner(context, call, resource);
@@ -99,9 +99,9 @@ async function patch(context: ApiContext, call: Call, resource: ResourceDescript
   // What a patch makes of an object depends on the object, so it must still be the one that was checked.
   for (let triesLeft = 5; ; triesLeft--) {
     const seen = context.registry.get(keyOfResource(resource), namespace, info.name)?.metadata.resourceVersion;
-    guard(context, call, resource, (await write(body, { dryRun: true })).object);
+    refuseEscalation(context, call, resource, (await write(body, { dryRun: true })).object);
     try {
-      return sendResult(context, call, resource, await write(seen ? pinned(type, body, seen) : body));
+      return sendResult(context, call, resource, await write(seen ? withVersionPrecondition(type, body, seen) : body));
     } catch (error) {
       if (triesLeft === 0 || !isStatus(error, "Conflict") || hasVersion(body)) throw error;
     }
@@ -112,26 +112,26 @@ const hasVersion = (body: unknown): boolean =>
   isObject(body) && (body as ApiObject).metadata?.resourceVersion !== undefined;
 
 /** The same patch, for this version of the object alone. */
-function pinned(type: PatchType, body: unknown, resourceVersion: string): unknown {
+function withVersionPrecondition(type: PatchType, body: unknown, resourceVersion: string): unknown {
   if (type === "json")
     return [...(body as unknown[]), { op: "replace", path: "/metadata/resourceVersion", value: resourceVersion }];
   const patch = body as ApiObject;
   return { ...patch, metadata: { resourceVersion, ...patch.metadata } };
 }
 
-const withAuthor = ({ info, request, user }: Call, kind: string): RequestOptions => ({
+const withAuthor = ({ info, request, user }: ApiCall, kind: string): RequestOptions => ({
   ...writeOptions(info.query, request.headers["user-agent"], kind),
   user,
 });
 
-function withSubresource(call: Call, kind: string): RequestOptions {
+function withSubresource(call: ApiCall, kind: string): RequestOptions {
   const { subresource } = call.info;
   const options = withAuthor(call, kind);
   return subresource === "" ? options : { ...options, subresource };
 }
 
 /** Looks for fields that occur twice only if the request asks for field validation, since this takes time. */
-async function readObject({ request }: Call, { kind }: ResourceDescriptor, { fieldValidation }: RequestOptions) {
+async function readObject({ request }: ApiCall, { kind }: ResourceDescriptor, { fieldValidation }: RequestOptions) {
   const type = request.headers["content-type"];
   const bytes = await readBody(request);
   const body = await parseBody(bytes, type, kind);
@@ -143,13 +143,18 @@ async function readObject({ request }: Call, { kind }: ResourceDescriptor, { fie
 }
 
 /** Throws Forbidden if the object would grant permissions that the user does not have. */
-function guard({ rbac }: ApiContext, { info, user }: Call, resource: ResourceDescriptor, object: ApiObject): void {
+function refuseEscalation(
+  { rbac }: ApiContext,
+  { info, user }: ApiCall,
+  resource: ResourceDescriptor,
+  object: ApiObject,
+): void {
   const name = info.name || object.metadata?.name || "";
   const namespace = resource.namespaced ? info.namespace : "";
   checkEscalation(rbac, user, { group: resource.group, resource: resource.plural, namespace, name }, object);
 }
 
-function sendResult(context: ApiContext, call: Call, resource: ResourceDescriptor, result: WriteResult): void {
+function sendResult(context: ApiContext, call: ApiCall, resource: ResourceDescriptor, result: WriteResult): void {
   addWarnings(call.response, result.warnings);
   sendObject(context, call, resource, result.created ? 201 : 200, result.object);
 }
@@ -163,7 +168,7 @@ const answersWithObject = new Set([
   "serviceaccounts",
 ]);
 
-async function remove(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {
+async function remove(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, response } = call;
   const options = await readDeleteOptions(call);
   const namespace = resource.namespaced ? info.namespace : "";
@@ -172,7 +177,11 @@ async function remove(context: ApiContext, call: Call, resource: ResourceDescrip
   else sendJson(response, 200, deleted(resource, object));
 }
 
-async function readDeleteOptions({ info, request, user }: Call): Promise<DeleteOptions & Pick<RequestOptions, "user">> {
+async function readDeleteOptions({
+  info,
+  request,
+  user,
+}: ApiCall): Promise<DeleteOptions & Pick<RequestOptions, "user">> {
   const bytes = await readBody(request);
   const body =
     bytes.length === 0 ? undefined : await parseBody(bytes, request.headers["content-type"], "DeleteOptions");
@@ -185,7 +194,7 @@ function deleted({ plural, group }: ResourceDescriptor, object: StoredObject) {
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details };
 }
 
-async function removeCollection(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {
+async function removeCollection(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request, response } = call;
   const options = await readDeleteOptions(call);
   const wanted = pageOptions(info.query, info.namespace, resource);

@@ -7,9 +7,9 @@ import type { ServerResponse } from "node:http";
 import type { ApiRegistry, WatchMessage, WatchOptions } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus, type StatusError } from "../../machinery/errors.ts";
-import { apiVersionOf } from "../../machinery/resources/row.ts";
+import { apiVersionOf } from "../../machinery/resources/resource-info.ts";
 import type { StoredObject, WatchEventType } from "../../machinery/types.ts";
-import type { ApiContext, Call } from "../context.ts";
+import type { ApiCall, ApiContext } from "../context.ts";
 import { integer, watchOptions } from "../http/options.ts";
 import { eventBytes } from "../http/serialize.ts";
 
@@ -17,15 +17,20 @@ const MAX_BACKLOG_BYTES = 8 * 1024 * 1024;
 const MIN_TIMEOUT_SECONDS = 1800;
 
 /** Converts an object to the form that the client asked for. If undefined, objects are sent unchanged. */
-export type ObjectForm = (object: StoredObject) => unknown;
+export type ObjectConverter = (object: StoredObject) => unknown;
 
 /** Serves the watch until the client disconnects, the requested time is over, or the server stops. */
-export function serveWatch(context: ApiContext, call: Call, resource: ResourceDescriptor, form?: ObjectForm): void {
+export function serveWatch(
+  context: ApiContext,
+  call: ApiCall,
+  resource: ResourceDescriptor,
+  convert?: ObjectConverter,
+): void {
   const { query, namespace } = call.info;
   const options = watchOptions(query, namespace);
   const timeoutSeconds = integer(query, "timeoutSeconds") || MIN_TIMEOUT_SECONDS * (1 + Math.random());
   const { response } = call;
-  const stream = new WatchStream(context.registry, response, resource, form);
+  const stream = new WatchStream(context.registry, response, resource, convert);
   response.setHeader("Content-Type", "application/json");
   response.setHeader("Cache-Control", "no-cache, private");
   const stops = [subscribe(context, stream, resource, options)];
@@ -73,19 +78,19 @@ class WatchStream {
   readonly #registry: ApiRegistry;
   readonly #response: ServerResponse;
   readonly #resource: ResourceDescriptor;
-  readonly #form: ObjectForm | undefined;
+  readonly #convert: ObjectConverter | undefined;
   #isLive = false;
 
   constructor(
     registry: ApiRegistry,
     response: ServerResponse,
     resource: ResourceDescriptor,
-    form: ObjectForm | undefined,
+    convert: ObjectConverter | undefined,
   ) {
     this.#registry = registry;
     this.#response = response;
     this.#resource = resource;
-    this.#form = form;
+    this.#convert = convert;
   }
 
   /** Subscribes. The events for present objects are sent in one piece and don't count as backlog. */
@@ -106,15 +111,15 @@ class WatchStream {
   }
 
   #line(type: WatchEventType, object: StoredObject): Buffer | string {
-    if (this.#form === undefined) return eventBytes(this.#registry, type, object);
-    return `${JSON.stringify({ type, object: this.#form(object) })}\n`;
+    if (this.#convert === undefined) return eventBytes(this.#registry, type, object);
+    return `${JSON.stringify({ type, object: this.#convert(object) })}\n`;
   }
 
   bookmark(resourceVersion: string, isInitialEventsEnd = false): void {
     const annotations = { "k8s.io/initial-events-end": "true" };
     const metadata = { resourceVersion, creationTimestamp: null, ...(isInitialEventsEnd && { annotations }) };
     const object = { kind: this.#resource.kind, apiVersion: apiVersionOf(this.#resource), metadata };
-    const formed = this.#form === undefined ? object : this.#form(object as unknown as StoredObject);
+    const formed = this.#convert === undefined ? object : this.#convert(object as unknown as StoredObject);
     this.#write(`${JSON.stringify({ type: "BOOKMARK", object: formed })}\n`);
   }
 

@@ -12,7 +12,7 @@ import {
   printer,
 } from "../../machinery/print/columns.ts";
 import { since } from "../../machinery/print/duration.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
 import { readJsonPath } from "./jsonpath.ts";
 

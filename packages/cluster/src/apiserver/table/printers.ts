@@ -1,6 +1,6 @@
 /** How the objects of a resource are shown in tables. */
 import type { Scale } from "kubernetes-types/autoscaling/v1.js";
-import { builtInRows } from "../../machinery/catalogue/built-in.ts";
+import { builtInResources } from "../../machinery/catalogue/built-in.ts";
 import type { ResourceDescriptor, ResourceKey } from "../../machinery/descriptor.ts";
 import {
   ageColumn,
@@ -11,14 +11,14 @@ import {
   type Printer,
   printer,
 } from "../../machinery/print/columns.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
 import { customPrinter } from "./custom.ts";
 
 const conditionOf = (object: ApiObject) => (object.conditions ?? [])[0] ?? {};
 
 const printers = new Map<ResourceKey, Printer | undefined>([
-  ...builtInRows.map(({ key, printer }) => [key, printer] as const),
+  ...builtInResources.map(({ key, printer }) => [key, printer] as const),
   // These are computed, not stored, so they are not kinds of the registry.
   [
     "scales.autoscaling",

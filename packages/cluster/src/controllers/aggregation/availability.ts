@@ -21,7 +21,7 @@ export function apiServiceController({ registry, clock, options }: ControllerCon
     async reconcile({ name }) {
       const api = registry.get(RESOURCE, "", name);
       if (!api?.spec.service) return undefined;
-      const problem = problemOf(registry, api.spec.service) ?? (await silenceOf(name, options.discoverApi));
+      const problem = problemOf(registry, api.spec.service) ?? (await discoveryFailureOf(name, options.discoverApi));
       const condition = { type: "Available", status: problem ? "False" : "True", ...(problem ?? passed) };
       const change = (draft: ApiObject) => {
         draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, condition, clock.now()) };
@@ -56,7 +56,7 @@ const hasReady = ({ endpoints, ports }: EndpointSlice, portName: string): boolea
   endpoints.some(({ conditions }) => conditions?.ready !== false) &&
   (ports ?? []).some(({ name }) => (name ?? "") === portName);
 
-async function silenceOf(name: string, discover: ((name: string) => Promise<void>) | undefined) {
+async function discoveryFailureOf(name: string, discover: ((name: string) => Promise<void>) | undefined) {
   try {
     await discover?.(name);
     return undefined;

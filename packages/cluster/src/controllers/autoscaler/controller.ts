@@ -12,8 +12,8 @@ import { scalableResources } from "../harness/scale.ts";
 import { selects } from "../harness/selectors.ts";
 import { formatKey, keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
 import { isMeasured, type Measurement, measure, type Sample, type Unmeasured } from "./measure.ts";
-import { type Memory, recall, recommend } from "./recommend.ts";
-import { NAME, type Report, reportOf, type Scaler } from "./report.ts";
+import { pruneHistory, recommend, type ScalingHistory } from "./recommend.ts";
+import { createStatusReporter, type Hpa, NAME, type StatusReporter } from "./report.ts";
 
 const RESOURCE = "horizontalpodautoscalers.autoscaling";
 
@@ -22,9 +22,9 @@ type Status = Partial<HorizontalPodAutoscalerStatus>;
 
 /** One check of an autoscaler. */
 interface Evaluation {
-  readonly scaler: Scaler;
+  readonly hpa: Hpa;
   readonly key: string;
-  readonly report: Report;
+  readonly report: StatusReporter;
 }
 
 /**
@@ -33,12 +33,12 @@ interface Evaluation {
  */
 export function autoscalerController(context: ControllerContext): Controller {
   const autoscaler = new Autoscaler(context);
-  return { name: NAME, watches: [watchScalers], reconcile: (key) => autoscaler.reconcile(key) };
+  return { name: NAME, watches: [watchHpas], reconcile: (key) => autoscaler.reconcile(key) };
 }
 
 class Autoscaler {
   readonly #context: ControllerContext;
-  readonly #memories = new Map<string, Memory>();
+  readonly #histories = new Map<string, ScalingHistory>();
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -46,25 +46,23 @@ class Autoscaler {
 
   async reconcile(objectKey: ObjectKey): Promise<number | undefined> {
     const key = formatKey(objectKey);
-    const scaler = this.#context.registry.get<string>(RESOURCE, objectKey.namespace, objectKey.name) as
-      | Scaler
-      | undefined;
-    if (!scaler) {
-      this.#memories.delete(key);
+    const hpa = this.#context.registry.get<string>(RESOURCE, objectKey.namespace, objectKey.name) as Hpa | undefined;
+    if (!hpa) {
+      this.#histories.delete(key);
       return undefined;
     }
-    const report = reportOf(this.#context, scaler);
-    const next = await this.#evaluate({ scaler, key, report });
-    await this.#writeStatus(scaler, { ...next, conditions: report.conditions() });
+    const report = createStatusReporter(this.#context, hpa);
+    const next = await this.#evaluate({ hpa, key, report });
+    await this.#writeStatus(hpa, { ...next, conditions: report.conditions() });
     return this.#context.options.autoscalerPeriodMs;
   }
 
   /** Measures the usage, decides, and scales the target. Returns the changes of the status. */
   async #evaluate(evaluation: Evaluation): Promise<Status> {
-    const { scaler, report } = evaluation;
-    const { namespace = "" } = scaler.metadata;
-    const { metrics = [] } = scaler.spec!;
-    const target = this.#targetOf(scaler);
+    const { hpa, report } = evaluation;
+    const { namespace = "" } = hpa.metadata;
+    const { metrics = [] } = hpa.spec!;
+    const target = this.#targetOf(hpa);
     if (!target) {
       report.noTarget();
       return {};
@@ -73,10 +71,10 @@ class Autoscaler {
     report.target(current);
     if (current === 0) return { currentReplicas: 0, desiredReplicas: 0 };
     this.#begin(evaluation.key, current);
-    const bound = outOfBounds(scaler, current);
+    const bound = outOfBounds(hpa, current);
     if (bound) return this.#scaleToBound(evaluation, target, current, bound);
     const samples = await this.#sample(namespace, target.spec?.selector);
-    const competitors = this.#scalersOf(namespace, samples);
+    const competitors = this.#hpasOf(namespace, samples);
     if (competitors.length > 1) {
       report.ambiguous(formatSelector(selectorOf(target.spec?.selector)), competitors);
       return { currentReplicas: current };
@@ -86,18 +84,18 @@ class Autoscaler {
     return this.#decide(evaluation, target, current, measured);
   }
 
-  #targetOf({ metadata, spec }: Scaler): Target | undefined {
+  #targetOf({ metadata, spec }: Hpa): Target | undefined {
     const { kind, name: target } = spec!.scaleTargetRef;
     return this.#context.registry.get<string>(scalableResources[kind] ?? "", metadata.namespace ?? "", target);
   }
 
   /** The autoscalers whose targets select any of the pods. If there are several, they would work against each other. */
-  #scalersOf(namespace: string, samples: readonly Sample[]): string[] {
-    const controls = (scaler: Scaler): boolean => {
-      const target = this.#targetOf(scaler);
+  #hpasOf(namespace: string, samples: readonly Sample[]): string[] {
+    const controls = (hpa: Hpa): boolean => {
+      const target = this.#targetOf(hpa);
       return target !== undefined && samples.some(({ pod }) => selects(target.spec?.selector, pod.metadata?.labels));
     };
-    return (this.#context.registry.list<string>(RESOURCE, { namespace }) as readonly unknown[] as readonly Scaler[])
+    return (this.#context.registry.list<string>(RESOURCE, { namespace }) as readonly unknown[] as readonly Hpa[])
       .filter(controls)
       .map(({ metadata }) => `${namespace}/${metadata.name}`);
   }
@@ -108,17 +106,17 @@ class Autoscaler {
    */
   #begin(key: string, replicas: number): void {
     const recommendations = [{ atMs: this.#context.clock.now(), replicas }];
-    if (!this.#memories.has(key)) this.#memories.set(key, { recommendations, changes: [] });
+    if (!this.#histories.has(key)) this.#histories.set(key, { recommendations, changes: [] });
   }
 
-  #recall(key: string, now: number): Memory {
-    return recall(this.#memories.get(key) ?? { recommendations: [], changes: [] }, now);
+  #historyOf(key: string, now: number): ScalingHistory {
+    return pruneHistory(this.#histories.get(key) ?? { recommendations: [], changes: [] }, now);
   }
 
   /** The user's bounds apply at once, without measuring or stabilizing. */
-  async #scaleToBound({ key, report }: Evaluation, target: Target, current: number, { replicas, cause }: Bound) {
+  async #scaleToBound({ key, report }: Evaluation, target: Target, current: number, { replicas, cause }: ReplicaBound) {
     const now = this.#context.clock.now();
-    this.#memories.set(key, changed(this.#recall(key, now), replicas - current, now));
+    this.#histories.set(key, changed(this.#historyOf(key, now), replicas - current, now));
     await this.#scale(target, replicas);
     report.rescaled(replicas, cause);
     return { currentReplicas: current, desiredReplicas: replicas, lastScaleTime: timestamp(now) };
@@ -132,12 +130,7 @@ class Autoscaler {
     );
   }
 
-  async #decide(
-    { scaler, key, report }: Evaluation,
-    target: Target,
-    current: number,
-    measured: readonly Measurement[],
-  ) {
+  async #decide({ hpa, key, report }: Evaluation, target: Target, current: number, measured: readonly Measurement[]) {
     const failure = measured.find((each): each is Unmeasured => !isMeasured(each));
     const found = measured.filter(isMeasured);
     const wanted = Math.max(...found.map(({ replicas }) => replicas));
@@ -147,11 +140,11 @@ class Autoscaler {
     const decisive = found.find(({ replicas }) => replicas === wanted) ?? found[0]!;
     if (!failure) report.measured(decisive.what);
     const now = this.#context.clock.now();
-    const memory = this.#recall(key, now);
-    const result = recommend(scaler.spec!, wanted, current, memory, now);
+    const history = this.#historyOf(key, now);
+    const result = recommend(hpa.spec!, wanted, current, history, now);
     const change = result.replicas - current;
-    const recommendations = [...memory.recommendations, { atMs: now, replicas: wanted }];
-    this.#memories.set(key, { ...changed(memory, change, now), recommendations });
+    const recommendations = [...history.recommendations, { atMs: now, replicas: wanted }];
+    this.#histories.set(key, { ...changed(history, change, now), recommendations });
     report.limits(result, current);
     if (change !== 0) {
       await this.#scale(target, result.replicas);
@@ -172,7 +165,7 @@ class Autoscaler {
     });
   }
 
-  async #writeStatus({ metadata }: Scaler, status: Status): Promise<void> {
+  async #writeStatus({ metadata }: Hpa, status: Status): Promise<void> {
     const change = (draft: ApiObject) => {
       draft.status = { desiredReplicas: 0, ...draft.status, ...status };
     };
@@ -181,12 +174,12 @@ class Autoscaler {
   }
 }
 
-interface Bound {
+interface ReplicaBound {
   readonly replicas: number;
   readonly cause: string;
 }
 
-function outOfBounds({ spec }: Scaler, current: number): Bound | undefined {
+function outOfBounds({ spec }: Hpa, current: number): ReplicaBound | undefined {
   const { minReplicas = 1, maxReplicas = minReplicas } = spec ?? {};
   if (current > maxReplicas)
     return { replicas: maxReplicas, cause: "Current number of replicas above Spec.MaxReplicas" };
@@ -195,11 +188,11 @@ function outOfBounds({ spec }: Scaler, current: number): Bound | undefined {
   return undefined;
 }
 
-const changed = (memory: Memory, change: number, atMs: number): Memory =>
-  change === 0 ? memory : { ...memory, changes: [...memory.changes, { atMs, replicas: change }] };
+const changed = (history: ScalingHistory, change: number, atMs: number): ScalingHistory =>
+  change === 0 ? history : { ...history, changes: [...history.changes, { atMs, replicas: change }] };
 
 /** Reacts to new, changed and removed autoscalers, but not to changes of their status. */
-const watchScalers: Watch = (registry, add) =>
+const watchHpas: Watch = (registry, add) =>
   registry.subscribe<string>(RESOURCE, ({ type, object, previous }) => {
     if (type !== "MODIFIED" || !jsonEqual(object.spec, previous?.spec)) add(keyOf(object));
   });

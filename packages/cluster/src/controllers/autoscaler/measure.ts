@@ -33,14 +33,14 @@ export const isMeasured = (measurement: Measurement): measurement is Measured =>
 /** If usage is within a tenth of the target, nothing changes. */
 const TOLERANCE = 0.1;
 
-interface Unit {
+interface ResourceUnit {
   /** In the same unit as `requested`. */
   used(usage: readonly ContainerUsage[]): number;
   value(quantity: string): number;
   format(value: number): string;
 }
 
-const units: Readonly<Record<string, Unit>> = {
+const units: Readonly<Record<string, ResourceUnit>> = {
   cpu: {
     used: (usage) => usage.reduce((sum, { cpuNanoCores }) => sum + cpuNanoCores / 1e6, 0),
     value: quantityMilli,
@@ -53,14 +53,14 @@ const units: Readonly<Record<string, Unit>> = {
   },
 };
 
-function requestOf({ spec }: Pod, resource: string, unit: Unit): number | undefined {
+function requestOf({ spec }: Pod, resource: string, unit: ResourceUnit): number | undefined {
   const requests = (spec?.containers ?? []).map(({ resources }) => resources?.requests?.[resource]);
   return requests.includes(undefined) ? undefined : requests.reduce((sum, each) => sum + unit.value(each ?? "0"), 0);
 }
 
 interface Target {
   readonly resource: string;
-  readonly unit: Unit;
+  readonly unit: ResourceUnit;
   readonly utilization?: number;
   readonly averageValue?: number;
 }
@@ -75,20 +75,20 @@ function targetOf({ type, resource }: MetricSpec): Target | undefined {
     : { resource: resource.name, unit, averageValue: unit.value(averageValue) };
 }
 
-interface Groups {
+interface PodGroups {
   readonly measured: readonly Sample[];
   readonly missing: readonly Sample[];
   /** Pods that are starting or waiting for a node. Their usage says nothing about the load. */
   readonly starting: readonly Sample[];
 }
 
-function grouped(samples: readonly Sample[], resource: string, now: number): Groups {
+function groupPods(samples: readonly Sample[], resource: string, now: number): PodGroups {
   const groups = { measured: [] as Sample[], missing: [] as Sample[], starting: [] as Sample[] };
   for (const sample of samples) if (isActive(sample.pod)) groups[groupOf(sample, resource, now)].push(sample);
   return groups;
 }
 
-function groupOf({ pod, usage }: Sample, resource: string, now: number): keyof Groups {
+function groupOf({ pod, usage }: Sample, resource: string, now: number): keyof PodGroups {
   if (pod.status?.phase === "Pending") return "starting";
   if (usage === undefined) return "missing";
   return resource === "cpu" && isStarting(pod, now) ? "starting" : "measured";
@@ -102,18 +102,18 @@ export function measure(metric: MetricSpec, samples: readonly Sample[], replicas
   const target = targetOf(metric);
   if (!target) return { failure: `${metric.type} metrics are not served by this cluster` };
   const { resource, utilization } = target;
-  const groups = grouped(samples, resource, now);
+  const groups = groupPods(samples, resource, now);
   if (groups.measured.length === 0) {
     const isSilent = groups.starting.every(({ usage }) => usage === undefined);
-    return { failure: wordFailure(target, isSilent ? noMetrics(resource) : NONE_READY) };
+    return { failure: failureMessage(target, isSilent ? noMetrics(resource) : NONE_READY) };
   }
   if (utilization === undefined) return byValue(target, groups, replicas);
   const lacking = samples.find(({ pod }) => isActive(pod) && requestOf(pod, resource, target.unit) === undefined);
-  if (lacking) return { failure: wordFailure(target, missingRequest(resource, lacking.pod)) };
+  if (lacking) return { failure: failureMessage(target, missingRequest(resource, lacking.pod)) };
   return byUtilization(target, utilization, groups, replicas);
 }
 
-const wordFailure = ({ resource, utilization }: Target, why: string) =>
+const failureMessage = ({ resource, utilization }: Target, why: string) =>
   utilization === undefined
     ? `failed to get ${resource} usage: ${why}`
     : `failed to get ${resource} utilization: ${why}`;
@@ -123,7 +123,12 @@ const NONE_READY = "did not receive metrics for targeted pods (pods might be unr
 const missingRequest = (resource: string, { spec, metadata }: Pod) =>
   `missing request for ${resource} in container ${spec?.containers[0]?.name} of Pod ${metadata?.name}`;
 
-function byUtilization({ resource, unit }: Target, utilization: number, groups: Groups, replicas: number): Measurement {
+function byUtilization(
+  { resource, unit }: Target,
+  utilization: number,
+  groups: PodGroups,
+  replicas: number,
+): Measurement {
   const { measured } = groups;
   const used = usedBy(measured, unit);
   const requested = (samples: readonly Sample[]) =>
@@ -144,7 +149,7 @@ function byUtilization({ resource, unit }: Target, utilization: number, groups: 
   };
 }
 
-function byValue({ resource, unit, averageValue = 0 }: Target, groups: Groups, replicas: number): Measurement {
+function byValue({ resource, unit, averageValue = 0 }: Target, groups: PodGroups, replicas: number): Measurement {
   const { measured } = groups;
   const used = usedBy(measured, unit);
   const average = used / measured.length;
@@ -159,7 +164,7 @@ function byValue({ resource, unit, averageValue = 0 }: Target, groups: Groups, r
   };
 }
 
-const usedBy = (samples: readonly Sample[], unit: Unit) =>
+const usedBy = (samples: readonly Sample[], unit: ResourceUnit) =>
   samples.reduce((sum, { usage }) => sum + unit.used(usage ?? []), 0);
 
 type RatioWith = (silent: readonly Sample[], isGrowing: boolean) => number;
@@ -169,7 +174,12 @@ type RatioWith = (silent: readonly Sample[], isGrowing: boolean) => number;
  * change larger. If this assumption reverses the direction, nothing changes. Pods that are starting count only when the
  * target grows.
  */
-function replicasFor(ratio: number, { measured, missing, starting }: Groups, replicas: number, ratioWith: RatioWith) {
+function replicasFor(
+  ratio: number,
+  { measured, missing, starting }: PodGroups,
+  replicas: number,
+  ratioWith: RatioWith,
+) {
   const isGrowing = ratio > 1;
   const silent = isGrowing ? [...missing, ...starting] : missing;
   if (silent.length === 0) return scaleBy(ratio, measured.length, replicas);

@@ -13,14 +13,14 @@ export interface Sample {
 }
 
 /** The history of an autoscaler. It is limited to the longest window, an hour. */
-export interface Memory {
+export interface ScalingHistory {
   /** What the metrics asked for. */
   readonly recommendations: readonly Sample[];
   /** The number of replicas that were added; negative if they were removed. */
   readonly changes: readonly Sample[];
 }
 
-export interface Limit {
+export interface ScalingLimit {
   readonly isLimited: boolean;
   readonly reason: string;
   readonly message: string;
@@ -30,7 +30,7 @@ export interface Recommendation {
   readonly replicas: number;
   /** Which way the target would have been scaled without earlier recommendations. */
   readonly stabilized: "up" | "down" | undefined;
-  readonly limit: Limit;
+  readonly limit: ScalingLimit;
 }
 
 const MAX_WINDOW_MS = 3_600_000;
@@ -53,7 +53,7 @@ const rulesOf = (behavior: HorizontalPodAutoscalerBehavior | undefined) => ({
 });
 
 /** Drops entries that are older than the longest window. */
-export const recall = ({ recommendations, changes }: Memory, now: number): Memory => {
+export const pruneHistory = ({ recommendations, changes }: ScalingHistory, now: number): ScalingHistory => {
   const isRecent = ({ atMs }: Sample) => now - atMs <= MAX_WINDOW_MS;
   return { recommendations: recommendations.filter(isRecent), changes: changes.filter(isRecent) };
 };
@@ -62,7 +62,7 @@ export const recall = ({ recommendations, changes }: Memory, now: number): Memor
 function stabilize(
   wanted: number,
   current: number,
-  { recommendations }: Memory,
+  { recommendations }: ScalingHistory,
   rules: ReturnType<typeof rulesOf>,
   now: number,
 ): number {
@@ -78,7 +78,7 @@ function stabilize(
 function permitted(
   rules: HPAScalingRules,
   current: number,
-  { changes }: Memory,
+  { changes }: ScalingHistory,
   now: number,
   direction: 1 | -1,
 ): number {
@@ -100,12 +100,12 @@ function boundOf({ type, value }: HPAScalingPolicy, start: number, direction: 1 
   return direction === 1 ? Math.ceil(share) : Math.floor(share);
 }
 
-const inRange: Limit = {
+const inRange: ScalingLimit = {
   isLimited: false,
   reason: "DesiredWithinRange",
   message: "the desired count is within the acceptable range",
 };
-const limited = (reason: string, rest: string): Limit => ({
+const limited = (reason: string, rest: string): ScalingLimit => ({
   isLimited: true,
   reason,
   message: `the desired replica count is ${rest}`,
@@ -115,15 +115,15 @@ export function recommend(
   spec: HorizontalPodAutoscalerSpec,
   wanted: number,
   current: number,
-  memory: Memory,
+  history: ScalingHistory,
   now: number,
 ): Recommendation {
   const { minReplicas = 1, maxReplicas, behavior } = spec;
   const rules = rulesOf(behavior);
-  const stable = stabilize(wanted, current, memory, rules, now);
+  const stable = stabilize(wanted, current, history, rules, now);
   const stabilized = stable === wanted ? undefined : stable < wanted ? "up" : "down";
-  const max = permitted(rules.up, current, memory, now, 1);
-  const min = permitted(rules.down, current, memory, now, -1);
+  const max = permitted(rules.up, current, history, now, 1);
+  const min = permitted(rules.down, current, history, now, -1);
   const bounded = Math.min(Math.max(stable, minReplicas), maxReplicas);
   if (bounded > current && bounded > max)
     return {

@@ -7,15 +7,15 @@ import type { Recommendation } from "./recommend.ts";
 
 export const NAME = "horizontal-pod-autoscaler";
 
-export type Scaler = Stored<HorizontalPodAutoscaler>;
+export type Hpa = Stored<HorizontalPodAutoscaler>;
 
-export interface Report {
+export interface StatusReporter {
   noTarget(): void;
   /** The target was found and has this many replicas. */
   target(replicas: number): void;
   unmeasured(failure: string): void;
   /** Several autoscalers control the pods. */
-  ambiguous(selector: string, scalers: readonly string[]): void;
+  ambiguous(selector: string, hpas: readonly string[]): void;
   /** The metric `what` determined the result. */
   measured(what: string): void;
   limits(result: Recommendation, current: number): void;
@@ -35,15 +35,18 @@ const stabilizations = {
   },
 };
 
-export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "record">, scaler: Scaler): Report {
-  let conditions = scaler.status?.conditions;
+export function createStatusReporter(
+  { clock, record }: Pick<ControllerContext, "clock" | "record">,
+  hpa: Hpa,
+): StatusReporter {
+  let conditions = hpa.status?.conditions;
   const setCondition = (type: string, status: "True" | "False", reason: string, message: string): void => {
     conditions = withCondition(conditions, { type, status, reason, message }, clock.now());
   };
-  const warn = (reason: string, message: string): void => record(scaler, "Warning", reason, message, NAME);
+  const warn = (reason: string, message: string): void => record(hpa, "Warning", reason, message, NAME);
   return {
     noTarget() {
-      const { kind, name: target } = scaler.spec!.scaleTargetRef;
+      const { kind, name: target } = hpa.spec!.scaleTargetRef;
       const message = `${kind.toLowerCase()}s "${target}" not found`;
       const failure = `the HPA controller was unable to get the target's current scale: ${message}`;
       setCondition("AbleToScale", "False", "FailedGetScale", failure);
@@ -60,7 +63,7 @@ export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "r
       if (replicas === 0) setCondition("ScalingActive", "False", "ScalingDisabled", disabled);
     },
     unmeasured(failure) {
-      const { metrics } = scaler.spec!;
+      const { metrics } = hpa.spec!;
       const metric = metrics?.[0]?.resource?.name ?? "";
       const message = `the HPA was unable to compute the replica count: ${failure}`;
       setCondition("ScalingActive", "False", "FailedGetResourceMetric", message);
@@ -68,8 +71,8 @@ export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "r
       const all = `invalid metrics (1 invalid out of ${metrics?.length ?? 1}), first error is: failed to get ${metric} resource metric value: ${failure}`;
       warn("FailedComputeMetricsReplicas", all);
     },
-    ambiguous(selector, scalers) {
-      const failure = `pods by selector ${selector} are controlled by multiple HPAs: [${scalers.join(" ")}]`;
+    ambiguous(selector, hpas) {
+      const failure = `pods by selector ${selector} are controlled by multiple HPAs: [${hpas.join(" ")}]`;
       setCondition("ScalingActive", "False", "AmbiguousSelector", failure);
       warn("AmbiguousSelector", failure);
       warn("FailedComputeMetricsReplicas", failure);
@@ -88,7 +91,7 @@ export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "r
     rescaled(replicas, cause) {
       const message = `the HPA controller was able to update the target scale to ${replicas}`;
       setCondition("AbleToScale", "True", "SucceededRescale", message);
-      record(scaler, "Normal", "SuccessfulRescale", `New size: ${replicas}; reason: ${cause}`, NAME);
+      record(hpa, "Normal", "SuccessfulRescale", `New size: ${replicas}; reason: ${cause}`, NAME);
     },
     conditions: () => conditions,
   };

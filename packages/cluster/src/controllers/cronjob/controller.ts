@@ -11,7 +11,7 @@ import { controllerReference, isControlledBy, isDeleting } from "../harness/owne
 import { type ObjectKey, watchOwned, watchSelf } from "../harness/watch.ts";
 import { isFinished } from "../job/decide.ts";
 import { finishedAt } from "../job/ttl.ts";
-import { type Due, findDue, isTooMany, parseSchedule, type Schedule } from "./schedule.ts";
+import { type DueRun, findDue, hasMissedTooMany, parseSchedule, type Schedule } from "./schedule.ts";
 
 const NAME = "cronjob-controller";
 const RESOURCE = "cronjobs.batch";
@@ -154,13 +154,13 @@ async function removeJob(
 async function startDue(
   context: ControllerContext,
   cronJob: Stored<CronJob>,
-  due: Due,
+  due: DueRun,
   dueMs: number,
   running: readonly Stored<Job>[],
 ) {
   const { record } = context;
   const policy = cronJob.spec?.concurrencyPolicy ?? "Allow";
-  if (isTooMany(due.missed))
+  if (hasMissedTooMany(due.missed))
     record(
       cronJob,
       "Warning",

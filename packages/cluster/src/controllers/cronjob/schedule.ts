@@ -29,7 +29,7 @@ function everySchedule([, hours = "0", minutes = "0", seconds = "0"]: RegExpExec
   return { next: (afterMs) => afterMs + stepMs };
 }
 
-export interface Due {
+export interface DueRun {
   /** The latest scheduled time that has passed without a job. */
   readonly dueMs?: number;
   /** How many scheduled times have passed without a job; at most 101. */
@@ -38,7 +38,7 @@ export interface Due {
 }
 
 /** Finds the scheduled times since the last job, but none that are longer ago than startingDeadlineSeconds. */
-export function findDue({ metadata, spec, status }: Stored<CronJob>, schedule: Schedule, now: number): Due {
+export function findDue({ metadata, spec, status }: Stored<CronJob>, schedule: Schedule, now: number): DueRun {
   const since = parseTime(status?.lastScheduleTime ?? metadata.creationTimestamp) ?? now;
   const deadline = spec?.startingDeadlineSeconds;
   const earliest = deadline === undefined ? since : Math.max(since, now - deadline * SECOND_MS);
@@ -66,4 +66,4 @@ function latestBefore(schedule: Schedule, now: number, known: number): number {
   return known;
 }
 
-export const isTooMany = (missed: number) => missed > MANY_MISSED;
+export const hasMissedTooMany = (missed: number) => missed > MANY_MISSED;

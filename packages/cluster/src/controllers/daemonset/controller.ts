@@ -1,7 +1,7 @@
 import type { DaemonSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import { claimChildren } from "../harness/claims.ts";
+import { claimChildren } from "../harness/adoption.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
@@ -28,14 +28,14 @@ export function daemonSetController(context: ControllerContext): Controller {
     const owned = (await claimChildren(registry, "pods", set, selector)) as Stored<Pod>[];
     const revisions = await listRevisions(registry, set, selector);
     const current = await syncRevision(registry, set, template, revisions);
-    const sight = { set, nodes: registry.list("nodes"), pods: owned, hash: hashOf(current), now: clock.now() };
+    const observed = { set, nodes: registry.list("nodes"), pods: owned, hash: hashOf(current), now: clock.now() };
     if (!isDeleting(set)) {
-      const { create, remove } = planDaemonSet(sight);
+      const { create, remove } = planDaemonSet(observed);
       await Promise.all(remove.map((pod) => pods.remove(set, pod)));
-      await Promise.all(create.map((node) => pods.create(set, daemonPod(set, template, node, sight.hash))));
+      await Promise.all(create.map((node) => pods.create(set, daemonPod(set, template, node, observed.hash))));
     }
     const present = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, set));
-    await writeStatus(set, daemonSetStatus({ ...sight, pods: present, now: clock.now() }));
+    await writeStatus(set, daemonSetStatus({ ...observed, pods: present, now: clock.now() }));
     const inUse = new Set(
       revisions.filter((each) => usesRevision(present, hashOf(each))).map(({ metadata }) => metadata.name),
     );

@@ -2,9 +2,9 @@
 import type { DaemonSet, DaemonSetStatus } from "kubernetes-types/apps/v1.js";
 import type { Node, Pod, PodTemplateSpec, Toleration } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
+import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { isAvailable, isReady, isTerminated, podFromTemplate } from "../harness/pods.ts";
-import { scaledValue } from "../harness/scaled.ts";
 import { matchesNodeAffinity } from "../scheduler/affinity.ts";
 import { tolerates } from "../scheduler/taints.ts";
 
@@ -20,7 +20,7 @@ const tolerations: readonly Toleration[] = [
   { key: "node.kubernetes.io/unschedulable", operator: "Exists", effect: "NoSchedule" },
 ];
 
-export interface DaemonSight {
+export interface ObservedDaemonSet {
   readonly set: DaemonSet;
   readonly nodes: readonly Stored<Node>[];
   readonly pods: readonly Stored<Pod>[];
@@ -42,7 +42,10 @@ function nodeOf({ spec }: Pod): string | undefined {
 }
 
 /** Whether a daemon pod may start on the node, and whether one that already runs there may stay. */
-function verdictFor({ set }: DaemonSight, node: Node): { readonly mayStart: boolean; readonly mayStay: boolean } {
+function nodeShouldRunDaemonPod(
+  { set }: ObservedDaemonSet,
+  node: Node,
+): { readonly mayStart: boolean; readonly mayStay: boolean } {
   const template: Pod = { spec: set.spec?.template.spec ?? { containers: [] } };
   const covers = [...(template.spec?.tolerations ?? []), ...tolerations];
   const untolerated = (node.spec?.taints ?? []).filter((taint) => !covers.some((each) => tolerates(each, taint)));
@@ -56,42 +59,47 @@ function verdictFor({ set }: DaemonSight, node: Node): { readonly mayStart: bool
 const isCurrent = (pod: Pod, hash: string) => pod.metadata?.labels?.[HASH_LABEL] === hash;
 
 /** Outdated pods that can be deleted now. At most maxUnavailable nodes are without an available pod at a time. */
-function outdated(sight: DaemonSight, wanted: number): Stored<Pod>[] {
-  const { type = "RollingUpdate", rollingUpdate } = sight.set.spec?.updateStrategy ?? {};
+function outdated(observed: ObservedDaemonSet, wanted: number): Stored<Pod>[] {
+  const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
   if (type !== "RollingUpdate") return [];
-  const minReadySeconds = sight.set.spec?.minReadySeconds ?? 0;
-  const serving = sight.pods.filter((pod) => !isDeleting(pod) && isAvailable(pod, minReadySeconds, sight.now));
+  const minReadySeconds = observed.set.spec?.minReadySeconds ?? 0;
+  const serving = observed.pods.filter((pod) => !isDeleting(pod) && isAvailable(pod, minReadySeconds, observed.now));
   const unavailable = wanted - new Set(serving.map(nodeOf)).size;
-  const budget = Math.max(0, scaledValue(rollingUpdate?.maxUnavailable ?? 1, wanted, "up") - unavailable);
-  const old = sight.pods.filter((pod) => !isDeleting(pod) && !isCurrent(pod, sight.hash));
+  const budget = Math.max(0, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? 1, wanted, "up") - unavailable);
+  const old = observed.pods.filter((pod) => !isDeleting(pod) && !isCurrent(pod, observed.hash));
   const idle = old.filter((pod) => !serving.includes(pod));
   return [...idle, ...old.filter((pod) => serving.includes(pod)).slice(0, budget)];
 }
 
-export function planDaemonSet(sight: DaemonSight): DaemonPlan {
+export function planDaemonSet(observed: ObservedDaemonSet): DaemonPlan {
   const create: string[] = [];
-  const remove = new Set<Stored<Pod>>(sight.pods.filter((pod) => isTerminated(pod) && !isDeleting(pod)));
-  const names = new Set(sight.nodes.map(({ metadata }) => metadata.name));
-  for (const pod of sight.pods) if (!names.has(nodeOf(pod) ?? "") && !isDeleting(pod)) remove.add(pod);
-  for (const node of sight.nodes) {
-    const here = sight.pods.filter((pod) => nodeOf(pod) === node.metadata.name);
-    const { mayStart, mayStay } = verdictFor(sight, node);
+  const remove = new Set<Stored<Pod>>(observed.pods.filter((pod) => isTerminated(pod) && !isDeleting(pod)));
+  const names = new Set(observed.nodes.map(({ metadata }) => metadata.name));
+  for (const pod of observed.pods) if (!names.has(nodeOf(pod) ?? "") && !isDeleting(pod)) remove.add(pod);
+  for (const node of observed.nodes) {
+    const here = observed.pods.filter((pod) => nodeOf(pod) === node.metadata.name);
+    const { mayStart, mayStay } = nodeShouldRunDaemonPod(observed, node);
     if (mayStart && here.length === 0) create.push(node.metadata.name);
     const surplus = mayStay ? here.filter((pod) => !isDeleting(pod)).slice(1) : here.filter((pod) => !isDeleting(pod));
     for (const pod of surplus) remove.add(pod);
   }
-  for (const pod of outdated(sight, desiredNodes(sight))) remove.add(pod);
+  for (const pod of outdated(observed, desiredNodes(observed))) remove.add(pod);
   return { create, remove: [...remove] };
 }
 
-const desiredNodes = (sight: DaemonSight) => sight.nodes.filter((node) => verdictFor(sight, node).mayStart).length;
+const desiredNodes = (observed: ObservedDaemonSet) =>
+  observed.nodes.filter((node) => nodeShouldRunDaemonPod(observed, node).mayStart).length;
 
-export function daemonSetStatus(sight: DaemonSight): DaemonSetStatus {
-  const { set, nodes, hash, now } = sight;
-  const meant = new Set(nodes.filter((node) => verdictFor(sight, node).mayStart).map(({ metadata }) => metadata.name));
+export function daemonSetStatus(observed: ObservedDaemonSet): DaemonSetStatus {
+  const { set, nodes, hash, now } = observed;
+  const meant = new Set(
+    nodes.filter((node) => nodeShouldRunDaemonPod(observed, node).mayStart).map(({ metadata }) => metadata.name),
+  );
   const on = (test: (pod: Stored<Pod>) => boolean) =>
     new Set(
-      sight.pods.filter((pod) => !isDeleting(pod) && pod.spec?.nodeName && test(pod)).map(({ spec }) => spec?.nodeName),
+      observed.pods
+        .filter((pod) => !isDeleting(pod) && pod.spec?.nodeName && test(pod))
+        .map(({ spec }) => spec?.nodeName),
     );
   const count = (test: (pod: Stored<Pod>) => boolean) => [...on(test)].filter((name) => meant.has(name ?? "")).length;
   const numberAvailable = count((pod) => isAvailable(pod, set.spec?.minReadySeconds ?? 0, now));

@@ -2,7 +2,7 @@
 
 import { ignoreNotFound } from "../../machinery/errors.ts";
 import { INSTANCES_FINALIZER } from "../../machinery/kinds/custom-resource-definition/custom-resource-definition.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { StoredObject } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";

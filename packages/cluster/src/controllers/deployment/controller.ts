@@ -2,7 +2,7 @@ import type { Deployment } from "kubernetes-types/apps/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
 import type { Stored } from "../../machinery/types.ts";
-import { claimChildren } from "../harness/claims.ts";
+import { claimChildren } from "../harness/adoption.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { controllerOf, isControlledBy, isDeleting } from "../harness/owners.ts";
@@ -19,10 +19,10 @@ import {
   revisionOf,
   type SetAnnotations,
   setAnnotations,
-  surplusSets,
+  setsBeyondHistoryLimit,
 } from "./replica-sets.ts";
-import { bounds, planRollout, type Scaling } from "./rollout.ts";
-import { type DeploymentSight, deadlineInMs, deploymentStatus } from "./status.ts";
+import { bounds, planRollout, type ReplicasBySet } from "./rollout.ts";
+import { deadlineInMs, deploymentStatus, type ObservedDeployment } from "./status.ts";
 
 const NAME = "deployment-controller";
 const RESOURCE = "deployments.apps";
@@ -39,7 +39,7 @@ export function deploymentController(context: ControllerContext): Controller {
     const origin = isDeleting(deployment) ? "known" : await rollOut(context, deployment, claimed);
     const sets = registry.list(SETS_RESOURCE, { namespace }).filter((set) => isControlledBy(set, deployment));
     const newSet = findNewSet(deployment, sets);
-    if (newSet && !isDeleting(deployment)) await numberDeployment(context, deployment, newSet);
+    if (newSet && !isDeleting(deployment)) await syncRevisionAnnotation(context, deployment, newSet);
     const written = await writeStatus(context, deployment, { newSet, sets, origin, now: clock.now() });
     await trim(context, deployment, sets, newSet);
     return written && deadlineInMs(written, clock.now());
@@ -139,7 +139,7 @@ async function refresh(
 async function scale(
   context: ControllerContext,
   deployment: Stored<Deployment>,
-  scaling: Scaling,
+  scaling: ReplicasBySet,
   annotations: SetAnnotations,
 ) {
   for (const [set, replicas] of scaling) await scaleSet(context, deployment, set, replicas, annotations);
@@ -165,7 +165,7 @@ async function scaleSet(
 }
 
 /** Copies the revision of the new set to the Deployment. `kubectl rollout history` shows it. */
-async function numberDeployment(
+async function syncRevisionAnnotation(
   { registry }: ControllerContext,
   { metadata }: Stored<Deployment>,
   newSet: OwnedSet,
@@ -182,12 +182,12 @@ async function numberDeployment(
 async function writeStatus(
   { registry }: ControllerContext,
   deployment: Stored<Deployment>,
-  sight: Omit<DeploymentSight, "deployment">,
+  observed: Omit<ObservedDeployment, "deployment">,
 ) {
   const { namespace = "", name: deploymentName, generation } = deployment.metadata;
   const change = (draft: Deployment) => {
     const seen = { ...draft, spec: deployment.spec, metadata: { ...draft.metadata, generation } };
-    draft.status = deploymentStatus({ ...sight, deployment: seen });
+    draft.status = deploymentStatus({ ...observed, deployment: seen });
   };
   return registry.modify(RESOURCE, namespace, deploymentName, change, { subresource: "status", fieldManager: NAME });
 }
@@ -199,6 +199,6 @@ async function trim(
   newSet: OwnedSet | undefined,
 ) {
   const oldSets = sets.filter((set) => set !== newSet && !isDeleting(set));
-  const surplus = surplusSets(oldSets, spec?.revisionHistoryLimit ?? 10);
+  const surplus = setsBeyondHistoryLimit(oldSets, spec?.revisionHistoryLimit ?? 10);
   await Promise.all(surplus.map((set) => registry.delete(SETS_RESOURCE, metadata.namespace ?? "", set.metadata.name)));
 }

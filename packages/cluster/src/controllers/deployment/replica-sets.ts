@@ -105,7 +105,7 @@ export function newSet(deployment: Stored<Deployment>, replicas: number, annotat
 }
 
 /** Old sets without pods that exceed revisionHistoryLimit, oldest revisions first. */
-export function surplusSets(oldSets: readonly OwnedSet[], limit: number): OwnedSet[] {
+export function setsBeyondHistoryLimit(oldSets: readonly OwnedSet[], limit: number): OwnedSet[] {
   const idle = oldSets.filter((set) => replicasOf(set) === 0 && (set.status?.replicas ?? 0) === 0);
   return idle.sort((a, b) => Number(revisionOf(a) - revisionOf(b))).slice(0, Math.max(0, idle.length - limit));
 }

@@ -1,6 +1,6 @@
 /** Decides how many replicas each ReplicaSet of a Deployment should have next. Pure. */
 import type { Deployment } from "kubernetes-types/apps/v1.js";
-import { scaledValue } from "../harness/scaled.ts";
+import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import {
   availableOf,
   byCreation,
@@ -19,7 +19,7 @@ export interface Rollout {
 }
 
 /** The new number of replicas of each set that changes. */
-export type Scaling = ReadonlyMap<OwnedSet, number>;
+export type ReplicasBySet = ReadonlyMap<OwnedSet, number>;
 
 /**
  * How many pods a rolling update may have above the wanted number, and how many may be unavailable. At least one of
@@ -29,8 +29,8 @@ export function bounds({ spec }: Deployment): { readonly surge: number; readonly
   const replicas = spec?.replicas ?? 1;
   if (spec?.strategy?.type === "Recreate") return { surge: 0, unavailable: 0 };
   const { maxSurge = "25%", maxUnavailable = "25%" } = spec?.strategy?.rollingUpdate ?? {};
-  const surge = scaledValue(maxSurge, replicas, "up");
-  const unavailable = Math.min(scaledValue(maxUnavailable, replicas, "down"), replicas);
+  const surge = resolveIntOrPercent(maxSurge, replicas, "up");
+  const unavailable = Math.min(resolveIntOrPercent(maxUnavailable, replicas, "down"), replicas);
   return surge === 0 && unavailable === 0 ? { surge, unavailable: 1 } : { surge, unavailable };
 }
 
@@ -44,32 +44,32 @@ const isScaled = ({ deployment, newSet, oldSets }: Rollout) =>
     return isActive(set) && desired !== undefined && Number(desired) !== replicasOf(deployment);
   });
 
-export function planRollout(rollout: Rollout): Scaling {
+export function planRollout(rollout: Rollout): ReplicasBySet {
   const { deployment, newSet } = rollout;
   if (deployment.spec?.paused || isScaled(rollout)) return planScaling(rollout);
   if (!newSet) return new Map();
   return deployment.spec?.strategy?.type === "Recreate" ? planRecreate(rollout, newSet) : planRolling(rollout, newSet);
 }
 
-function planRecreate({ deployment, oldSets, hasOldPods }: Rollout, newSet: OwnedSet): Scaling {
+function planRecreate({ deployment, oldSets, hasOldPods }: Rollout, newSet: OwnedSet): ReplicasBySet {
   const active = oldSets.filter(isActive);
   if (active.length > 0) return new Map(active.map((set) => [set, 0]));
   return hasOldPods ? new Map() : changeTo(newSet, replicasOf(deployment));
 }
 
-const changeTo = (set: OwnedSet, replicas: number): Scaling =>
+const changeTo = (set: OwnedSet, replicas: number): ReplicasBySet =>
   replicasOf(set) === replicas ? new Map() : new Map([[set, replicas]]);
 
 /**
  * One step of a rolling update. First the new set grows as far as the surge allows. Then the old sets shrink as far as
  * availability allows.
  */
-function planRolling(rollout: Rollout, newSet: OwnedSet): Scaling {
-  const growth = growNew(rollout, newSet);
-  return growth.size > 0 ? growth : shrinkOld(rollout, newSet);
+function planRolling(rollout: Rollout, newSet: OwnedSet): ReplicasBySet {
+  const growth = scaleUpNewSet(rollout, newSet);
+  return growth.size > 0 ? growth : scaleDownOldSets(rollout, newSet);
 }
 
-function growNew({ deployment, oldSets }: Rollout, newSet: OwnedSet): Scaling {
+function scaleUpNewSet({ deployment, oldSets }: Rollout, newSet: OwnedSet): ReplicasBySet {
   const wanted = replicasOf(deployment);
   const present = replicasOf(newSet);
   if (present >= wanted) return changeTo(newSet, wanted);
@@ -77,7 +77,7 @@ function growNew({ deployment, oldSets }: Rollout, newSet: OwnedSet): Scaling {
   return room > 0 ? changeTo(newSet, present + Math.min(room, wanted - present)) : new Map();
 }
 
-function shrinkOld({ deployment, oldSets }: Rollout, newSet: OwnedSet): Scaling {
+function scaleDownOldSets({ deployment, oldSets }: Rollout, newSet: OwnedSet): ReplicasBySet {
   const minAvailable = replicasOf(deployment) - bounds(deployment).unavailable;
   const newUnavailable = replicasOf(newSet) - availableOf(newSet);
   const active = oldSets.filter(isActive).sort(byCreation);
@@ -105,21 +105,26 @@ const isSaturated = (set: OwnedSet, wanted: number): boolean =>
  * Adjusts the sets after the Deployment was scaled. A single active set gets all replicas. During a rollout, they are
  * shared in proportion to the sizes of the sets.
  */
-function planScaling({ deployment, newSet, oldSets }: Rollout): Scaling {
+function planScaling({ deployment, newSet, oldSets }: Rollout): ReplicasBySet {
   const wanted = replicasOf(deployment);
   const active = [...oldSets, ...(newSet ? [newSet] : [])].filter(isActive);
   const [only] = active.length > 0 ? active : newSet ? [newSet] : [];
   if (only && active.length <= 1) return changeTo(only, wanted);
   if (newSet && isSaturated(newSet, wanted)) return new Map(oldSets.filter(isActive).map((set) => [set, 0]));
   const allowed = wanted > 0 ? wanted + bounds(deployment).surge : 0;
-  return shareOut(deployment, active, allowed - total(active), allowed);
+  return scaleProportionally(deployment, active, allowed - total(active), allowed);
 }
 
 /**
  * Distributes the change (positive or negative) over the sets in proportion to their size. The largest set also gets
  * the rounding difference.
  */
-function shareOut({ spec, status }: Deployment, sets: readonly OwnedSet[], change: number, allowed: number): Scaling {
+function scaleProportionally(
+  { spec, status }: Deployment,
+  sets: readonly OwnedSet[],
+  change: number,
+  allowed: number,
+): ReplicasBySet {
   const bySize = [...sets].sort((a, b) => replicasOf(b) - replicasOf(a) || -byCreation(a, b) * Math.sign(change));
   const planned = new Map<OwnedSet, number>();
   let left = change;

@@ -5,7 +5,7 @@ import { findCondition, withCondition, withoutCondition } from "../harness/condi
 import { availableOf, type OwnedSet, replicasOf } from "./replica-sets.ts";
 import { bounds } from "./rollout.ts";
 
-export interface DeploymentSight {
+export interface ObservedDeployment {
   readonly deployment: Deployment;
   readonly newSet: OwnedSet | undefined;
   readonly sets: readonly OwnedSet[];
@@ -14,11 +14,11 @@ export interface DeploymentSight {
   readonly now: number;
 }
 
-type Counts = Required<
+type ReplicaCounts = Required<
   Pick<DeploymentStatus, "replicas" | "updatedReplicas" | "readyReplicas" | "availableReplicas" | "unavailableReplicas">
 >;
 
-function countReplicas({ newSet, sets }: DeploymentSight): Counts {
+function countReplicas({ newSet, sets }: ObservedDeployment): ReplicaCounts {
   const sum = (of: (set: OwnedSet) => number) => sets.reduce((total, set) => total + of(set), 0);
   const availableReplicas = sum(availableOf);
   return {
@@ -30,7 +30,7 @@ function countReplicas({ newSet, sets }: DeploymentSight): Counts {
   };
 }
 
-function available({ deployment }: DeploymentSight, { availableReplicas }: Counts): DeploymentCondition {
+function available({ deployment }: ObservedDeployment, { availableReplicas }: ReplicaCounts): DeploymentCondition {
   const isAvailable = availableReplicas >= replicasOf(deployment) - bounds(deployment).unavailable;
   return isAvailable
     ? {
@@ -47,12 +47,12 @@ function available({ deployment }: DeploymentSight, { availableReplicas }: Count
       };
 }
 
-const isComplete = ({ deployment }: DeploymentSight, counts: Counts) => {
+const isComplete = ({ deployment }: ObservedDeployment, counts: ReplicaCounts) => {
   const wanted = replicasOf(deployment);
   return counts.updatedReplicas === wanted && counts.replicas === wanted && counts.availableReplicas === wanted;
 };
 
-const hasMoved = ({ status = {} }: Deployment, counts: Counts) =>
+const hasProgressed = ({ status = {} }: Deployment, counts: ReplicaCounts) =>
   counts.updatedReplicas > (status.updatedReplicas ?? 0) ||
   counts.readyReplicas > (status.readyReplicas ?? 0) ||
   counts.availableReplicas > (status.availableReplicas ?? 0) ||
@@ -69,17 +69,17 @@ export function deadlineInMs({ status, spec }: Deployment, now: number): number 
 }
 
 /** The Progressing condition. Undefined if it should not change. */
-function progressing(sight: DeploymentSight, counts: Counts): DeploymentCondition | undefined {
-  const { deployment, newSet, origin, now } = sight;
+function progressing(observed: ObservedDeployment, counts: ReplicaCounts): DeploymentCondition | undefined {
+  const { deployment, newSet, origin, now } = observed;
   const name = JSON.stringify(newSet?.metadata.name ?? "");
   const is = (status: string, reason: string, message: string) => ({ type: "Progressing", status, reason, message });
   if (deployment.spec?.paused) return is("Unknown", "DeploymentPaused", "Deployment is paused");
   if (!newSet) return undefined;
-  if (isComplete(sight, counts))
+  if (isComplete(observed, counts))
     return is("True", "NewReplicaSetAvailable", `ReplicaSet ${name} has successfully progressed.`);
   if (origin === "created") return is("True", "NewReplicaSetCreated", `Created new replica set ${name}`);
   if (origin === "found") return is("True", "FoundNewReplicaSet", `Found new replica set ${name}`);
-  if (hasMoved(deployment, counts)) return is("True", "ReplicaSetUpdated", `ReplicaSet ${name} is progressing.`);
+  if (hasProgressed(deployment, counts)) return is("True", "ReplicaSetUpdated", `ReplicaSet ${name} is progressing.`);
   const before = findCondition(deployment.status?.conditions, "Progressing");
   if (before?.reason === "DeploymentPaused") return is("Unknown", "DeploymentResumed", "Deployment is resumed");
   return deadlineInMs(deployment, now) === 0
@@ -96,19 +96,19 @@ function put(conditions: DeploymentCondition[] | undefined, next: DeploymentCond
 }
 
 /** If a ReplicaSet can't create its pods, the Deployment shows this too. A failure of the new set takes precedence. */
-function replicaFailure({ newSet, sets }: DeploymentSight): DeploymentCondition | undefined {
+function replicaFailure({ newSet, sets }: ObservedDeployment): DeploymentCondition | undefined {
   const failures = [newSet, ...sets].map((set) => findCondition(set?.status?.conditions, "ReplicaFailure"));
   const found = failures.find((condition) => condition?.status === "True");
   return found && { type: found.type, status: found.status, reason: found.reason, message: found.message };
 }
 
-export function deploymentStatus(sight: DeploymentSight): DeploymentStatus {
-  const { deployment, now } = sight;
-  const counts = countReplicas(sight);
-  const progress = progressing(sight, counts);
-  let conditions = put(deployment.status?.conditions, available(sight, counts), now, false);
+export function deploymentStatus(observed: ObservedDeployment): DeploymentStatus {
+  const { deployment, now } = observed;
+  const counts = countReplicas(observed);
+  const progress = progressing(observed, counts);
+  let conditions = put(deployment.status?.conditions, available(observed, counts), now, false);
   if (progress) conditions = put(conditions, progress, now, progress.reason === "ReplicaSetUpdated");
-  const failure = replicaFailure(sight);
+  const failure = replicaFailure(observed);
   conditions = failure ? put(conditions, failure, now, false) : withoutCondition(conditions, "ReplicaFailure");
   const { collisionCount } = deployment.status ?? {};
   const present = Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));

@@ -6,13 +6,13 @@ import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from "kubernetes-
 import { parseTime } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { withCondition } from "../harness/conditions.ts";
+import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import { isActive, isReady } from "../harness/pods.ts";
-import { scaledValue } from "../harness/scaled.ts";
 
 /** If an evicted pod is still there after this time, the eviction is assumed to have failed. */
 export const DISRUPTION_TIMEOUT_MS = 120_000;
 
-export interface BudgetSight {
+export interface ObservedBudget {
   readonly budget: PodDisruptionBudget;
   /** The selected pods that have not ended. */
   readonly pods: readonly Stored<Pod>[];
@@ -25,20 +25,24 @@ export interface BudgetSight {
  * The expected number of pods and how many must be healthy. Percentages and maxUnavailable require the controllers'
  * scale; a plain minAvailable does not. Undefined if the scale is required but unknown.
  */
-function expectation({ budget, pods, expectedScale }: BudgetSight): { expected: number; desired: number } | undefined {
+function expectedPodCounts({
+  budget,
+  pods,
+  expectedScale,
+}: ObservedBudget): { expected: number; desired: number } | undefined {
   const { minAvailable, maxUnavailable } = budget.spec ?? {};
   if (maxUnavailable === undefined && typeof minAvailable === "number")
     return { expected: pods.length, desired: minAvailable };
   if (expectedScale === undefined) return undefined;
   const desired =
     maxUnavailable === undefined
-      ? scaledValue(minAvailable ?? 1, expectedScale, "up")
-      : Math.max(0, expectedScale - scaledValue(maxUnavailable, expectedScale, "up"));
+      ? resolveIntOrPercent(minAvailable ?? 1, expectedScale, "up")
+      : Math.max(0, expectedScale - resolveIntOrPercent(maxUnavailable, expectedScale, "up"));
   return { expected: expectedScale, desired };
 }
 
 /** Evictions that were allowed, but whose pods are still running. Those that took effect or are too old are dropped. */
-function pendingDisruptions({ budget, pods, now }: BudgetSight): Record<string, string> {
+function pendingDisruptions({ budget, pods, now }: ObservedBudget): Record<string, string> {
   const present = new Map(pods.map((pod) => [pod.metadata.name, pod]));
   const granted = Object.entries(budget.status?.disruptedPods ?? {});
   return Object.fromEntries(
@@ -50,11 +54,11 @@ function pendingDisruptions({ budget, pods, now }: BudgetSight): Record<string, 
 }
 
 /** The status of the budget. If the expectation is unknown, no disruption is allowed. */
-export function budgetStatus(sight: BudgetSight): PodDisruptionBudgetStatus {
-  const { budget, pods, now } = sight;
-  const disruptedPods = pendingDisruptions(sight);
+export function budgetStatus(observed: ObservedBudget): PodDisruptionBudgetStatus {
+  const { budget, pods, now } = observed;
+  const disruptedPods = pendingDisruptions(observed);
   const isHealthy = (pod: Stored<Pod>) => isActive(pod) && isReady(pod) && !(pod.metadata.name in disruptedPods);
-  const { expected, desired } = expectation(sight) ?? { expected: pods.length, desired: pods.length };
+  const { expected, desired } = expectedPodCounts(observed) ?? { expected: pods.length, desired: pods.length };
   const currentHealthy = pods.filter(isHealthy).length;
   const disruptionsAllowed = expected > 0 ? Math.max(0, currentHealthy - desired) : 0;
   const observedGeneration = budget.metadata?.generation;

@@ -7,7 +7,7 @@ import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { ignoreNotFound } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, Change, StoredObject } from "../../machinery/types.ts";
 import { subscribeAll } from "../harness/all-resources.ts";
 import type { ControllerContext } from "../harness/context.ts";
@@ -16,10 +16,10 @@ import { isDeleting } from "../harness/owners.ts";
 import { formatKey, type ObjectKey, type Watch } from "../harness/watch.ts";
 import {
   blocks,
+  decideGcAction,
   FOREGROUND_FINALIZER,
   isForeground,
   isOrphaning,
-  judge,
   ORPHAN_FINALIZER,
   type OwnerState,
 } from "./decide.ts";
@@ -36,7 +36,7 @@ export function garbageCollector({ registry }: ControllerContext): Controller {
     if (!object) return undefined;
     if (isOrphaning(object)) return orphanDependents(registry, graph, ref, object);
     if (isForeground(object)) return awaitDependents(registry, graph, ref, object);
-    if (!isDeleting(object)) await judgeOwned(registry, graph, ref, object);
+    if (!isDeleting(object)) await collectIfOwnerless(registry, graph, ref, object);
     return undefined;
   }
 
@@ -57,14 +57,14 @@ const watchGraph =
       const ref = refOf(resource, change.object);
       const { object, previous, type } = change;
       graph.update(ref, ownersOf(previous), type === "DELETED" ? [] : ownersOf(object));
-      if (type === "DELETED") for (const each of affectedByLoss(registry, graph, object)) add(formatKey(each));
-      else if (isNews(change)) add(formatKey(ref));
+      if (type === "DELETED") for (const each of affectedByDeletion(registry, graph, object)) add(formatKey(each));
+      else if (affectsOwnership(change)) add(formatKey(ref));
       // Former owners may have waited for this object.
       if (previous && !jsonEqual(ownersOf(object), ownersOf(previous)))
         for (const owner of ownersIn(registry, previous)) add(formatKey(owner));
     });
 
-const isNews = ({ type, object, previous }: Change<ApiObject>) =>
+const affectsOwnership = ({ type, object, previous }: Change<ApiObject>) =>
   type === "ADDED"
     ? ownersOf(object).length > 0 || isDeleting(object)
     : !jsonEqual(ownersOf(object), ownersOf(previous)) ||
@@ -72,7 +72,7 @@ const isNews = ({ type, object, previous }: Change<ApiObject>) =>
       !jsonEqual(object.metadata.finalizers, previous?.metadata.finalizers);
 
 /** The object's dependents, which have lost an owner, and its owners, which may have waited for it to be deleted. */
-function affectedByLoss(registry: ApiRegistry, graph: OwnerGraph, object: StoredObject): ObjectRef[] {
+function affectedByDeletion(registry: ApiRegistry, graph: OwnerGraph, object: StoredObject): ObjectRef[] {
   return [...graph.dependentsOf(object.metadata.uid), ...ownersIn(registry, object)];
 }
 
@@ -98,7 +98,7 @@ function ownerState(registry: ApiRegistry, reference: OwnerReference, namespace:
   return isForeground(owner) ? "waiting" : "present";
 }
 
-async function judgeOwned(
+async function collectIfOwnerless(
   registry: ApiRegistry,
   graph: OwnerGraph,
   ref: ObjectRef,
@@ -109,19 +109,19 @@ async function judgeOwned(
     reference,
     state: ownerState(registry, reference, namespace),
   }));
-  const verdict = judge(owners, graph.dependentsOf(uid).length > 0);
-  if (verdict.do === "drop-owners") await dropOwners(registry, ref, verdict.uids);
-  if (verdict.do === "delete" && verdict.propagationPolicy === "Foreground" && isInCircle(registry, graph, uid))
+  const action = decideGcAction(owners, graph.dependentsOf(uid).length > 0);
+  if (action.do === "drop-owners") await dropOwners(registry, ref, action.uids);
+  if (action.do === "delete" && action.propagationPolicy === "Foreground" && mayBeInCycle(registry, graph, uid))
     await unblockOwners(registry, ref);
-  if (verdict.do === "delete")
-    await removeObject(registry, ref, { propagationPolicy: verdict.propagationPolicy, preconditions: { uid } });
+  if (action.do === "delete")
+    await removeObject(registry, ref, { propagationPolicy: action.propagationPolicy, preconditions: { uid } });
 }
 
 /**
  * Whether one of the dependents is itself waiting for its dependents. It might then indirectly wait for this object, in
  * a circle. As in Kubernetes, the possibility is enough to treat it as a circle.
  */
-const isInCircle = (registry: ApiRegistry, graph: OwnerGraph, uid: string): boolean =>
+const mayBeInCycle = (registry: ApiRegistry, graph: OwnerGraph, uid: string): boolean =>
   graph.dependentsOf(uid).some(({ resource, namespace, name }) => {
     const dependent = registry.get<string>(resource, namespace, name);
     return dependent !== undefined && isForeground(dependent);
@@ -167,11 +167,11 @@ async function awaitDependents(
   const refs = graph.dependentsOf(uid);
   const present = refs.flatMap((each) => {
     const object = registry.get<string>(each.resource, each.namespace, each.name);
-    return object ? [{ place: each, object }] : [];
+    return object ? [{ ref: each, object }] : [];
   });
   if (!present.some(({ object }) => blocks(object, uid))) return removeFinalizer(registry, ref, FOREGROUND_FINALIZER);
   const staying = present.filter(({ object }) => !isDeleting(object));
-  await Promise.all(staying.map(({ place: each, object }) => judgeOwned(registry, graph, each, object)));
+  await Promise.all(staying.map(({ ref: each, object }) => collectIfOwnerless(registry, graph, each, object)));
 }
 
 async function removeFinalizer(

@@ -11,19 +11,19 @@ export const ORPHAN_FINALIZER = "orphan";
  */
 export type OwnerState = "present" | "gone" | "waiting" | "unknown";
 
-export type Verdict =
+export type GcAction =
   | { readonly do: "keep" }
   | { readonly do: "delete"; readonly propagationPolicy: "Foreground" | "Background" }
   /** Some owners are gone, but others remain. */
   | { readonly do: "drop-owners"; readonly uids: ReadonlySet<string> };
 
-export interface OwnerSight {
+export interface ObservedOwner {
   readonly reference: OwnerReference;
   readonly state: OwnerState;
 }
 
 /** Decides what happens to an object with these owners. It is deleted when its last owner is. */
-export function judge(owners: readonly OwnerSight[], hasDependents: boolean): Verdict {
+export function decideGcAction(owners: readonly ObservedOwner[], hasDependents: boolean): GcAction {
   const inState = (...states: readonly OwnerState[]) => owners.filter(({ state }) => states.includes(state));
   const leaving = inState("gone", "waiting");
   if (leaving.length === 0) return { do: "keep" };

@@ -1,7 +1,7 @@
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { inBackground } from "../../machinery/background.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, Change } from "../../machinery/types.ts";
 
 const DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";

@@ -33,7 +33,7 @@ const DEFAULT_CONCURRENCY = 16;
  * Expected errors: another writer was faster, or the object or its namespace is being deleted. A retry resolves these.
  * Admission may also forbid something because of a quota or a limit, which the object's events report.
  */
-const isRace = (error: unknown) =>
+const isExpectedError = (error: unknown) =>
   isStatus(error, "Conflict") ||
   isStatus(error, "NotFound") ||
   isStatus(error, "AlreadyExists") ||
@@ -49,7 +49,7 @@ export function runController(
     concurrency: controller.concurrency ?? DEFAULT_CONCURRENCY,
     process: (key) => controller.reconcile(parseKey(key)),
     onFailure: (key, error, retryInMs) => {
-      if (!isRace(error)) options.logFailure(controller.name, key, error, retryInMs);
+      if (!isExpectedError(error)) options.logFailure(controller.name, key, error, retryInMs);
     },
   });
   const unsubscribe = controller.watches.map((watch) => watch(registry, (key) => queue.add(key)));

@@ -2,11 +2,11 @@
 import type { Clock } from "../../machinery/types.ts";
 
 /** Handles a key. If the key must be handled again later, resolves with the number of milliseconds. */
-export type Process = (key: string) => Promise<number | undefined>;
+export type ProcessKey = (key: string) => Promise<number | undefined>;
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
-  readonly process: Process;
+  readonly process: ProcessKey;
   /** Called after every failure, with the delay before the retry. */
   readonly onFailure: (key: string, error: unknown, retryInMs: number) => void;
   /** How many keys may be processed at the same time. */
@@ -30,7 +30,7 @@ export const backOffMs = (failures: number) => Math.min(FIRST_BACK_OFF_MS * 2 **
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
   readonly #ready = new Set<string>();
-  readonly #inHand = new Set<string>();
+  readonly #processing = new Set<string>();
   readonly #delayed = new Map<string, { readonly dueMs: number; readonly cancel: () => void }>();
   readonly #failures = new Map<string, number>();
   readonly #waiters = new Set<() => void>();
@@ -43,7 +43,7 @@ export class WorkQueue {
 
   /** Whether no key is ready or being processed. Keys that wait for their time don't count. */
   get isIdle(): boolean {
-    return this.#ready.size === 0 && this.#inHand.size === 0;
+    return this.#ready.size === 0 && this.#processing.size === 0;
   }
 
   add(key: string): void {
@@ -84,10 +84,10 @@ export class WorkQueue {
   #takeTurn(): void {
     this.#turn = undefined;
     for (const key of this.#ready) {
-      if (this.#inHand.size >= this.#options.concurrency) break;
-      if (this.#inHand.has(key)) continue;
+      if (this.#processing.size >= this.#options.concurrency) break;
+      if (this.#processing.has(key)) continue;
       this.#ready.delete(key);
-      this.#inHand.add(key);
+      this.#processing.add(key);
       void this.#handle(key);
     }
   }
@@ -100,7 +100,7 @@ export class WorkQueue {
     } catch (error) {
       this.#retry(key, error);
     }
-    this.#inHand.delete(key);
+    this.#processing.delete(key);
     if (this.#ready.size > 0) this.#turn ??= setImmediate(() => this.#takeTurn());
     if (this.isIdle) this.#wake();
   }

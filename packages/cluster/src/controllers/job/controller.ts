@@ -1,16 +1,16 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import { claimChildren } from "../harness/claims.ts";
+import { claimChildren } from "../harness/adoption.ts";
 import { findCondition } from "../harness/conditions.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { controllerOf, isControlledBy } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
 import { type ObjectKey, watch, watchOwned, watchSelf } from "../harness/watch.ts";
-import { type Accounts, isTracked, outcome, settleAccounts, TRACKING_FINALIZER } from "./accounts.ts";
 import { type JobPlan, planJob } from "./decide.ts";
 import { jobPod } from "./pod.ts";
+import { isTracked, type PodTally, podOutcome, TRACKING_FINALIZER, tallyFinishedPods } from "./pod-tally.ts";
 import { countsByIndex, failuresOf } from "./policies.ts";
 import { jobStatus } from "./status.ts";
 
@@ -27,8 +27,8 @@ export function jobController(context: ControllerContext): Controller {
     await releaseOrphans(context, namespace, jobName, job?.metadata.uid);
     if (!job || !isOurs(job)) return undefined;
     const owned = (await claimChildren(registry, "pods", job, job.spec?.selector)) as Stored<Pod>[];
-    const accounts = settleAccounts(job, owned);
-    const counted = { ...job, status: { ...job.status, ...accounts.counted } };
+    const tally = tallyFinishedPods(job, owned);
+    const counted = { ...job, status: { ...job.status, ...tally.counted } };
     const plan = planJob({ job: counted, pods: owned, now: clock.now() });
     // Creating pods can fail, for example if the namespace is being deleted. Even then, count the pods that ended and
     // release them.
@@ -36,8 +36,8 @@ export function jobController(context: ControllerContext): Controller {
       () => undefined,
       (error: unknown) => error,
     );
-    await writeStatus(context, job, accounts, plan);
-    await Promise.all(accounts.release.map((pod) => untrack(context, pod)));
+    await writeStatus(context, job, tally, plan);
+    await Promise.all(tally.release.map((pod) => untrack(context, pod)));
     if (refusal !== undefined) throw refusal;
     return plan.againInMs;
   }
@@ -47,7 +47,7 @@ export function jobController(context: ControllerContext): Controller {
     owned: readonly Stored<Pod>[],
     { create, remove, verdict }: JobPlan,
   ): Promise<void> {
-    const failed = owned.filter((pod) => outcome(pod, job) === "failed");
+    const failed = owned.filter((pod) => podOutcome(pod, job) === "failed");
     const failures = (index: number | undefined) =>
       index !== undefined && countsByIndex(job) ? failuresOf(index, job, failed) : undefined;
     await Promise.all(create.map((index) => pods.create(job, jobPod(job, index, failures(index)))));
@@ -61,7 +61,7 @@ export function jobController(context: ControllerContext): Controller {
     );
   }
 
-  return { name: NAME, watches: [watchSelf(RESOURCE), watchOwned("pods", "Job"), watchStrays], reconcile };
+  return { name: NAME, watches: [watchSelf(RESOURCE), watchOwned("pods", "Job"), watchOrphans], reconcile };
 }
 
 /** A job can name another controller in `managedBy`. */
@@ -71,7 +71,7 @@ const isOurs = ({ spec }: Stored<Job>): boolean =>
 const OWN_NAME = "kubernetes.io/job-controller";
 
 /** Reports pods that still have the finalizer but no controller. Their key is that of a job without a name. */
-const watchStrays = watch("pods", ({ object }) =>
+const watchOrphans = watch("pods", ({ object }) =>
   isTracked(object) && !controllerOf(object) ? [`${object.metadata.namespace}/`] : [],
 );
 
@@ -97,7 +97,7 @@ async function releaseOrphans(context: ControllerContext, namespace: string, job
 async function writeStatus(
   context: ControllerContext,
   job: Stored<Job>,
-  { counted, isSettled }: Accounts,
+  { counted, isSettled }: PodTally,
   plan: JobPlan,
 ) {
   const { registry, clock } = context;
@@ -113,7 +113,7 @@ async function writeStatus(
     subresource: "status",
     fieldManager: NAME,
   });
-  if (written) announce(context, job, written);
+  if (written) recordConditionEvents(context, job, written);
 }
 
 /** The event to record when a condition becomes true. */
@@ -125,7 +125,7 @@ const events: Readonly<
   Suspended: () => ["Normal", "Suspended", "Job suspended"],
 };
 
-function announce({ record }: ControllerContext, before: Stored<Job>, after: Stored<Job>): void {
+function recordConditionEvents({ record }: ControllerContext, before: Stored<Job>, after: Stored<Job>): void {
   for (const { type, status, reason = "", message = "" } of after.status?.conditions ?? []) {
     const old = findCondition(before.status?.conditions, type);
     if (old?.status === status) continue;

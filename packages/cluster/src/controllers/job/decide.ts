@@ -6,18 +6,18 @@ import type { Stored } from "../../machinery/types.ts";
 import { findCondition } from "../harness/conditions.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { isActive } from "../harness/pods.ts";
-import { outcome, totals } from "./accounts.ts";
 import { freeIndexes, indexOf, isIndexed, parseIndexes } from "./indexes.ts";
-import { countsByIndex, failureVerdict, isIgnored, successVerdict } from "./policies.ts";
+import { podOutcome, totals } from "./pod-tally.ts";
+import { countsByIndex, failureOutcome, isIgnored, successOutcome } from "./policies.ts";
 
-export interface JobSight {
+export interface ObservedJob {
   /** The job. Its counters include the pods below. */
   readonly job: Job;
   readonly pods: readonly Stored<Pod>[];
   readonly now: number;
 }
 
-export interface Verdict {
+export interface JobOutcome {
   readonly type: "Failed" | "Complete";
   readonly reason: string;
   readonly message: string;
@@ -25,7 +25,7 @@ export interface Verdict {
 
 export interface JobPlan {
   /** The final result, once it is decided. Running pods are stopped first. */
-  readonly verdict?: Verdict;
+  readonly verdict?: JobOutcome;
   /** The pods to create: one entry for each, which is its completion index if the job is indexed. */
   readonly create: readonly (number | undefined)[];
   /** Active pods to delete. */
@@ -40,7 +40,7 @@ export const isFinished = ({ status }: Job) =>
   ["Complete", "Failed"].some((type) => findCondition(status?.conditions, type)?.status === "True");
 
 /** The result that was already decided. It must not change while pods are being stopped. */
-function decidedVerdict({ status }: Job): Verdict | undefined {
+function recordedOutcome({ status }: Job): JobOutcome | undefined {
   const find = (type: string): JobCondition | undefined => findCondition(status?.conditions, type);
   const failure = find("FailureTarget");
   const success = find("SuccessCriteriaMet");
@@ -58,7 +58,7 @@ const restarts = ({ status }: Pod) =>
   );
 
 /** With the restart policy `OnFailure`, restarts of containers count towards the limit too. */
-function isPastBackOffLimit({ job, pods }: JobSight): boolean {
+function isPastBackOffLimit({ job, pods }: ObservedJob): boolean {
   const limit = job.spec?.backoffLimit ?? 6;
   if (totals(job.status ?? {}).failed > limit) return true;
   if (job.spec?.template.spec?.restartPolicy !== "OnFailure") return false;
@@ -66,7 +66,7 @@ function isPastBackOffLimit({ job, pods }: JobSight): boolean {
   return limit === 0 ? count > 0 : count >= limit;
 }
 
-function deadlineInMs({ job, now }: JobSight): number | undefined {
+function deadlineInMs({ job, now }: ObservedJob): number | undefined {
   const { activeDeadlineSeconds, suspend } = job.spec ?? {};
   const start = parseTime(job.status?.startTime);
   if (activeDeadlineSeconds === undefined || start === undefined || suspend) return undefined;
@@ -76,22 +76,22 @@ function deadlineInMs({ job, now }: JobSight): number | undefined {
 /**
  * Whether enough pods have succeeded. Without `completions`, one success is enough, but no pod may be running any more.
  */
-function isComplete({ job, pods }: JobSight): boolean {
+function isComplete({ job, pods }: ObservedJob): boolean {
   const { succeeded } = totals(job.status ?? {});
   const { completions } = job.spec ?? {};
   return completions === undefined ? succeeded > 0 && !pods.some(isActive) : succeeded >= completions;
 }
 
-const failedPods = ({ job, pods }: JobSight) => pods.filter((pod) => outcome(pod, job) === "failed");
+const failedPods = ({ job, pods }: ObservedJob) => pods.filter((pod) => podOutcome(pod, job) === "failed");
 
-function decideVerdict(sight: JobSight): Verdict | undefined {
-  const bySaying = successVerdict(sight.job) ?? failureVerdict(sight.job, failedPods(sight));
+function decideOutcome(observed: ObservedJob): JobOutcome | undefined {
+  const bySaying = successOutcome(observed.job) ?? failureOutcome(observed.job, failedPods(observed));
   if (bySaying) return bySaying;
-  if (isPastBackOffLimit(sight))
+  if (isPastBackOffLimit(observed))
     return { type: "Failed", reason: "BackoffLimitExceeded", message: "Job has reached the specified backoff limit" };
-  if (deadlineInMs(sight) === 0)
+  if (deadlineInMs(observed) === 0)
     return { type: "Failed", reason: "DeadlineExceeded", message: "Job was active longer than specified deadline" };
-  if (isComplete(sight))
+  if (isComplete(observed))
     return { type: "Complete", reason: "CompletionsReached", message: "Reached expected number of succeeded pods" };
   return undefined;
 }
@@ -105,9 +105,9 @@ function endOf({ metadata, status }: Stored<Pod>): number {
  * Milliseconds to wait before the next pod is created: 10 s after a failure, doubled for each further failure since the
  * last success.
  */
-function backOffInMs({ job, pods, now }: JobSight): number {
-  const ended = pods.filter((pod) => outcome(pod, job) && !isIgnored(pod, job)).sort((a, b) => endOf(b) - endOf(a));
-  const success = ended.findIndex((pod) => outcome(pod, job) === "succeeded");
+function backOffInMs({ job, pods, now }: ObservedJob): number {
+  const ended = pods.filter((pod) => podOutcome(pod, job) && !isIgnored(pod, job)).sort((a, b) => endOf(b) - endOf(a));
+  const success = ended.findIndex((pod) => podOutcome(pod, job) === "succeeded");
   const failures = success < 0 ? ended.length : success;
   if (failures === 0) return 0;
   const delay = Math.min(FIRST_BACK_OFF_MS * 2 ** (failures - 1), MAX_BACK_OFF_MS);
@@ -115,52 +115,52 @@ function backOffInMs({ job, pods, now }: JobSight): number {
 }
 
 /** How many pods should be running. */
-function wantedActive({ job, pods }: JobSight): number {
+function wantedActive({ job, pods }: ObservedJob): number {
   const { parallelism = 1, completions, suspend } = job.spec ?? {};
   if (suspend) return 0;
   const { succeeded } = totals(job.status ?? {});
   const active = pods.filter(isActive).length;
   if (completions === undefined) return succeeded > 0 ? Math.min(active, parallelism) : parallelism;
-  return Math.min(parallelism, completions - succeeded - lostIndexes(job).size);
+  return Math.min(parallelism, completions - succeeded - recordedFailedIndexes(job).size);
 }
 
-const lostIndexes = ({ spec, status }: Job): Set<number> =>
+const recordedFailedIndexes = ({ spec, status }: Job): Set<number> =>
   parseIndexes((status as { failedIndexes?: string } | undefined)?.failedIndexes, spec?.completions);
 
 /** Pods that are being deleted, but have not ended yet. They must be gone before they are replaced. */
-const isInTheWay = (pod: Stored<Pod>, job: Job) => isDeleting(pod) && !outcome(pod, job);
+const blocksReplacement = (pod: Stored<Pod>, job: Job) => isDeleting(pod) && !podOutcome(pod, job);
 
-function chooseIndexes({ job, pods }: JobSight, count: number): (number | undefined)[] {
+function chooseIndexes({ job, pods }: ObservedJob, count: number): (number | undefined)[] {
   if (!isIndexed(job)) return Array(count).fill(undefined);
   const done = parseIndexes(job.status?.completedIndexes, job.spec?.completions);
-  const taken = pods.filter((pod) => isActive(pod) || isInTheWay(pod, job)).map((pod) => indexOf(pod) ?? -1);
-  return freeIndexes(job.spec?.completions ?? 0, new Set([...done, ...lostIndexes(job), ...taken]), count);
+  const taken = pods.filter((pod) => isActive(pod) || blocksReplacement(pod, job)).map((pod) => indexOf(pod) ?? -1);
+  return freeIndexes(job.spec?.completions ?? 0, new Set([...done, ...recordedFailedIndexes(job), ...taken]), count);
 }
 
 /** If failures are counted per index, each index has its own back-off. */
-function chooseRested(sight: JobSight, count: number): { create: (number | undefined)[]; wait: number } {
-  if (!countsByIndex(sight.job)) {
-    const wait = backOffInMs(sight);
-    return { create: wait === 0 ? chooseIndexes(sight, count) : [], wait };
+function choosePastBackOff(observed: ObservedJob, count: number): { create: (number | undefined)[]; wait: number } {
+  if (!countsByIndex(observed.job)) {
+    const wait = backOffInMs(observed);
+    return { create: wait === 0 ? chooseIndexes(observed, count) : [], wait };
   }
-  const waits = chooseIndexes(sight, sight.job.spec?.completions ?? 0).map((index) => ({
+  const waits = chooseIndexes(observed, observed.job.spec?.completions ?? 0).map((index) => ({
     index,
-    wait: backOffInMs({ ...sight, pods: sight.pods.filter((pod) => indexOf(pod) === index) }),
+    wait: backOffInMs({ ...observed, pods: observed.pods.filter((pod) => indexOf(pod) === index) }),
   }));
   const rested = waits.filter(({ wait }) => wait === 0).slice(0, count);
   const tired = waits.flatMap(({ wait }) => (wait > 0 ? [wait] : []));
   return { create: rested.map(({ index }) => index), wait: Math.min(...tired, Number.MAX_SAFE_INTEGER) };
 }
 
-export function planJob(sight: JobSight): JobPlan {
-  const { job, pods } = sight;
+export function planJob(observed: ObservedJob): JobPlan {
+  const { job, pods } = observed;
   const active = pods.filter(isActive);
   if (isDeleting(job) || isFinished(job)) return { create: [], remove: [] };
-  const verdict = decidedVerdict(job) ?? decideVerdict(sight);
+  const verdict = recordedOutcome(job) ?? decideOutcome(observed);
   if (verdict) return { verdict, create: [], remove: active };
-  const deadline = deadlineInMs(sight);
-  const missing = wantedActive(sight) - active.length - pods.filter((pod) => isInTheWay(pod, job)).length;
-  const { create, wait } = missing > 0 ? chooseRested(sight, missing) : { create: [], wait: 0 };
+  const deadline = deadlineInMs(observed);
+  const missing = wantedActive(observed) - active.length - pods.filter((pod) => blocksReplacement(pod, job)).length;
+  const { create, wait } = missing > 0 ? choosePastBackOff(observed, missing) : { create: [], wait: 0 };
   const timers = [deadline, wait > 0 && wait < Number.MAX_SAFE_INTEGER ? wait : undefined].filter(
     (timer) => timer !== undefined,
   ) as number[];

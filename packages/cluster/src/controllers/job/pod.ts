@@ -2,8 +2,8 @@ import type { Job } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { podFromTemplate } from "../harness/pods.ts";
-import { TRACKING_FINALIZER } from "./accounts.ts";
 import { INDEX_ANNOTATION } from "./indexes.ts";
+import { TRACKING_FINALIZER } from "./pod-tally.ts";
 import { FAILURE_COUNT_ANNOTATION } from "./policies.ts";
 
 const indexVariable = {

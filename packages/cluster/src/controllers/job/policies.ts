@@ -5,11 +5,11 @@
 import type { Job, PodFailurePolicyRule } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import type { Verdict } from "./decide.ts";
+import type { JobOutcome } from "./decide.ts";
 import { indexOf, isIndexed, parseIndexes } from "./indexes.ts";
 
 /** Fields that the installed version of the Kubernetes types lacks. */
-interface NewerSpec {
+interface JobPolicyFields {
   readonly backoffLimitPerIndex?: number;
   readonly maxFailedIndexes?: number;
   readonly successPolicy?: { readonly rules: readonly SuccessRule[] };
@@ -29,7 +29,7 @@ interface Match {
 /** How often a pod's index had failed before the pod was created. */
 export const FAILURE_COUNT_ANNOTATION = "batch.kubernetes.io/job-index-failure-count";
 
-const specOf = ({ spec }: Job) => (spec ?? {}) as NewerSpec;
+const specOf = ({ spec }: Job) => (spec ?? {}) as JobPolicyFields;
 
 const failedContainers = ({ status }: Pod) =>
   [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, state }) =>
@@ -96,7 +96,7 @@ export function failedIndexes(job: Job, failed: readonly Stored<Pod>[]): Set<num
  * Whether the job's policies make it fail because of the failures so far. The general backoffLimit is checked
  * elsewhere.
  */
-export function failureVerdict(job: Job, failed: readonly Stored<Pod>[]): Verdict | undefined {
+export function failureOutcome(job: Job, failed: readonly Stored<Pod>[]): JobOutcome | undefined {
   const fatal = failed.map((pod) => matchFailure(pod, job)).find((match) => match?.action === "FailJob");
   if (fatal) return { type: "Failed", reason: "PodFailurePolicy", message: fatal.message };
   if (!countsByIndex(job)) return undefined;
@@ -114,7 +114,7 @@ export function failureVerdict(job: Job, failed: readonly Stored<Pod>[]): Verdic
 }
 
 /** The job is complete if a rule of its successPolicy is met. */
-export function successVerdict(job: Job): Verdict | undefined {
+export function successOutcome(job: Job): JobOutcome | undefined {
   const { completions } = job.spec ?? {};
   const done = parseIndexes(job.status?.completedIndexes, completions);
   const isMet = ({ succeededIndexes, succeededCount }: SuccessRule) => {

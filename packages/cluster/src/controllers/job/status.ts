@@ -5,9 +5,9 @@ import { timestamp } from "../../machinery/time.ts";
 import { findCondition, withCondition } from "../harness/conditions.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { isActive, isReady, isTerminated } from "../harness/pods.ts";
-import type { JobPlan, Verdict } from "./decide.ts";
+import type { JobOutcome, JobPlan } from "./decide.ts";
 
-interface StatusSight {
+interface JobStatusInputs {
   readonly job: Job;
   /** The job's pods after the plan was carried out. */
   readonly pods: readonly Pod[];
@@ -18,7 +18,7 @@ interface StatusSight {
 }
 
 /** The condition that announces the result while pods are still being stopped. */
-const announcements: Readonly<Record<Verdict["type"], string>> = {
+const interimConditions: Readonly<Record<JobOutcome["type"], string>> = {
   Failed: "FailureTarget",
   Complete: "SuccessCriteriaMet",
 };
@@ -46,14 +46,14 @@ function suspension({ spec, status }: Job, now: number): JobCondition | undefine
 }
 
 /** The conditions and times of the job. */
-function progress({ job, pods, plan: { verdict }, isSettled, now }: StatusSight): Partial<JobStatus> {
+function progress({ job, pods, plan: { verdict }, isSettled, now }: JobStatusInputs): Partial<JobStatus> {
   const isStopped = !pods.some((pod) => isActive(pod) || (isDeleting(pod) && !isTerminated(pod)));
   let { conditions } = job.status ?? {};
   const suspended = verdict ? undefined : suspension(job, now);
   if (suspended) conditions = put(conditions, suspended, now);
   if (!verdict) return conditions ? { conditions } : {};
   const { type, reason, message } = verdict;
-  conditions = put(conditions, condition(announcements[type], "True", reason, message, now), now);
+  conditions = put(conditions, condition(interimConditions[type], "True", reason, message, now), now);
   if (!isStopped || !isSettled) return { conditions };
   conditions = put(conditions, condition(type, "True", reason, message, now), now);
   return { conditions, ...(type === "Complete" && { completionTime: timestamp(now) }) };
@@ -69,8 +69,8 @@ function startTime({ spec, status }: Job, now: number): Partial<JobStatus> {
 const zeroes = ["active", "succeeded", "failed"];
 
 /** The job's status. The counters are taken from the given job. */
-export function jobStatus(sight: StatusSight): JobStatus {
-  const { job, pods, now } = sight;
+export function jobStatus(observed: JobStatusInputs): JobStatus {
+  const { job, pods, now } = observed;
   const active = pods.filter(isActive);
   const counts = {
     active: active.length,
@@ -78,7 +78,7 @@ export function jobStatus(sight: StatusSight): JobStatus {
     terminating: pods.filter((pod) => isDeleting(pod) && !isTerminated(pod)).length,
   };
   const { active: _, ...rest } = job.status ?? {};
-  const status = { ...rest, ...startTime(job, now), ...counts, ...progress(sight) };
+  const status = { ...rest, ...startTime(job, now), ...counts, ...progress(observed) };
   return Object.fromEntries(
     Object.entries(status).filter(([key, value]) => value !== undefined && !(value === 0 && zeroes.includes(key))),
   );

@@ -4,7 +4,7 @@ import type { Namespace } from "kubernetes-types/core/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { ignoreNotFound } from "../../machinery/errors.ts";
-import { keyOfResource } from "../../machinery/resources/row.ts";
+import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { Stored, StoredObject } from "../../machinery/types.ts";
 import { subscribeAll } from "../harness/all-resources.ts";
 import { withCondition } from "../harness/conditions.ts";
@@ -28,18 +28,18 @@ export function namespaceController(context: ControllerContext): Controller {
     if (!object || !isDeleting(object)) return undefined;
     const contents = contentsOf(registry, namespace);
     if (contents.length === 0) return finalize(registry, object);
-    await Promise.all(nextToGo(contents).map((content) => removeContent(registry, namespace, content)));
+    await Promise.all(nextToDelete(contents).map((content) => removeContent(registry, namespace, content)));
     const left = contentsOf(registry, namespace);
     if (left.length === 0) return finalize(registry, object);
     await report(context, namespace, left);
     return undefined;
   }
 
-  return { name: NAME, watches: [watchSelf("namespaces"), watchDepartures], reconcile };
+  return { name: NAME, watches: [watchSelf("namespaces"), watchDeletions], reconcile };
 }
 
 /** Every deleted object may be the last one for which its namespace waited. */
-const watchDepartures: Watch = (registry, add) =>
+const watchDeletions: Watch = (registry, add) =>
   subscribeAll(registry, (_, { type, object }) => {
     const { namespace } = object.metadata;
     if (type === "DELETED" && namespace && isTerminating(registry, namespace)) add(`/${namespace}`);
@@ -59,7 +59,7 @@ function contentsOf(registry: ApiRegistry, namespace: string): Content[] {
 }
 
 /** Delete pods first: until they have stopped, they need their secrets, claims and network policies. */
-const nextToGo = (contents: readonly Content[]) => {
+const nextToDelete = (contents: readonly Content[]) => {
   const pods = contents.filter(({ resource }) => keyOfResource(resource) === "pods");
   return pods.length > 0 ? pods : contents;
 };

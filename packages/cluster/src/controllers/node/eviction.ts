@@ -18,7 +18,7 @@ const NAME = "taint-eviction-controller";
 const DEFAULT_TOLERATION_SECONDS = 300;
 
 /** How long a toleration covers a taint. Where admission set its default, the cluster's own setting applies instead. */
-function coveredMs({ tolerationSeconds }: Toleration, { key }: Taint, defaultMs: number): number {
+function toleratedMs({ tolerationSeconds }: Toleration, { key }: Taint, defaultMs: number): number {
   if (tolerationSeconds === undefined) return Number.POSITIVE_INFINITY;
   const isDefault = tolerationSeconds === DEFAULT_TOLERATION_SECONDS && lostNodeTaints.includes(key);
   return isDefault ? defaultMs : Math.max(0, tolerationSeconds) * SECOND_MS;
@@ -34,7 +34,9 @@ export function evictionTime(pod: Pod, taints: readonly Taint[], defaultMs: numb
     .map((taint) => {
       const covers = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
       const since = parseTime(taint.timeAdded) ?? seenAt;
-      return covers.length === 0 ? since : since + Math.min(...covers.map((each) => coveredMs(each, taint, defaultMs)));
+      return covers.length === 0
+        ? since
+        : since + Math.min(...covers.map((each) => toleratedMs(each, taint, defaultMs)));
     });
   return Math.min(Number.POSITIVE_INFINITY, ...ends);
 }

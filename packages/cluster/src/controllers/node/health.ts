@@ -14,17 +14,17 @@ export const readinessOf = ({ status }: Node) =>
   (findCondition(status?.conditions, "Ready")?.status ?? "Unknown") as Readiness;
 
 /** The reason of the conditions that this controller sets. It recognizes them by this. */
-export const SILENT_REASON = "NodeStatusUnknown";
+export const STATUS_UNKNOWN_REASON = "NodeStatusUnknown";
 
 /** The conditions for a node whose kubelet has been silent for too long, and for one that is heard from again. */
-export const silentCondition: NodeCondition = {
+export const unknownCondition: NodeCondition = {
   type: "Ready",
   status: "Unknown",
-  reason: SILENT_REASON,
+  reason: STATUS_UNKNOWN_REASON,
   message: "Kubelet stopped posting node status.",
 };
 
-export const heardCondition: NodeCondition = {
+export const readyCondition: NodeCondition = {
   type: "Ready",
   status: "True",
   reason: "KubeletReady",

@@ -6,7 +6,7 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isTerminated, podCondition } from "../harness/pods.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
-import { heardCondition, readinessOf, SILENT_REASON, silentCondition, wantedTaints } from "./health.ts";
+import { readinessOf, readyCondition, STATUS_UNKNOWN_REASON, unknownCondition, wantedTaints } from "./health.ts";
 
 const NAME = "node-controller";
 const POD_REASON = "NodeNotReady";
@@ -32,8 +32,8 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     if (!greeted.has(nodeName)) greet(node);
     const leftMs = graceLeftMs(nodeName);
     const isSilent = leftMs === 0;
-    if (isSilent && readinessOf(node) !== "Unknown") await setReady(node, silentCondition);
-    if (!isSilent && wasSilent(node)) await setReady(node, heardCondition);
+    if (isSilent && readinessOf(node) !== "Unknown") await setReady(node, unknownCondition);
+    if (!isSilent && wasUnreachable(node)) await setReady(node, readyCondition);
     await taint(nodeName);
     await markPods(context, nodeName);
     return isSilent ? undefined : leftMs;
@@ -62,7 +62,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     return node !== undefined && readinessOf(node) === "Unknown";
   }
 
-  async function setReady(node: Stored<Node>, condition: typeof silentCondition): Promise<void> {
+  async function setReady(node: Stored<Node>, condition: typeof unknownCondition): Promise<void> {
     const isReady = condition.status === "True";
     await registry.modify(
       "nodes",
@@ -104,7 +104,8 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   };
 }
 
-const wasSilent = ({ status }: Node) => findCondition(status?.conditions, "Ready")?.reason === SILENT_REASON;
+const wasUnreachable = ({ status }: Node) =>
+  findCondition(status?.conditions, "Ready")?.reason === STATUS_UNKNOWN_REASON;
 
 /** If a node is not ready, its pods become unready. When the node returns, they are ready if their containers are. */
 async function markPods(context: ControllerContext, nodeName: string): Promise<void> {

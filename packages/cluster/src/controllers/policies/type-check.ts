@@ -6,8 +6,8 @@
 
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { loadCel } from "../../machinery/cel/load.ts";
+import { items } from "../../machinery/defaulting.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { items } from "../../machinery/fill.ts";
 import type { ApiObject } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";

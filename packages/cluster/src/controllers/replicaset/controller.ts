@@ -3,21 +3,21 @@ import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
-import { claimChildren } from "../harness/claims.ts";
+import { claimChildren } from "../harness/adoption.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
 import { isActive, podFromTemplate } from "../harness/pods.ts";
 import { type ObjectKey, watchOwned, watchSelected, watchSelf } from "../harness/watch.ts";
+import { choosePodsToDelete } from "./deletion-order.ts";
 import { type Failure, nextAvailableMs, replicaSetStatus } from "./status.ts";
-import { chooseVictims } from "./victims.ts";
 
 /** The most pods that one reconcile creates or deletes, as in Kubernetes. */
 const BURST = 500;
 
 /** ReplicaSets and ReplicationControllers both keep a number of pods. They differ in the form of their selector. */
-interface Variant {
+interface ReplicatedKind {
   /** The controller's name in Kubernetes. */
   readonly name: string;
   readonly resource: "replicasets.apps" | "replicationcontrollers";
@@ -43,7 +43,7 @@ export const replicationController = (context: ControllerContext): Controller =>
     selectorOf: (spec) => spec?.selector && { matchLabels: spec.selector },
   });
 
-function replicaController(context: ControllerContext, variant: Variant): Controller {
+function replicaController(context: ControllerContext, variant: ReplicatedKind): Controller {
   const { name, resource, kind, selectorOf } = variant;
   const { registry, clock } = context;
   const pods = podControl(context, name);
@@ -65,7 +65,7 @@ function replicaController(context: ControllerContext, variant: Variant): Contro
     const isGrowing = missing > 0;
     const work = isGrowing
       ? Array.from({ length: Math.min(missing, BURST) }, () => pods.create(set, newPod(set)))
-      : chooseVictims(active, Math.min(-missing, BURST)).map((pod) => pods.remove(set, pod));
+      : choosePodsToDelete(active, Math.min(-missing, BURST)).map((pod) => pods.remove(set, pod));
     const results = await Promise.allSettled(work);
     const rejected = results.find((result) => result.status === "rejected");
     if (!rejected) return undefined;

@@ -4,8 +4,8 @@ import type { PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
 import type { Registry, StoredObject } from "../../machinery/types.ts";
-import { claimChildren } from "../harness/claims.ts";
-import { byNumber, keepsTemplate, newRevision, type Revision, surplusRevisions } from "./revisions.ts";
+import { claimChildren } from "../harness/adoption.ts";
+import { byNumber, hasTemplate, newRevision, type Revision, revisionsBeyondLimit } from "./revisions.ts";
 
 const RESOURCE = "controllerrevisions.apps";
 
@@ -30,7 +30,7 @@ export async function syncRevision(
   revisions: readonly Revision[],
 ): Promise<Revision> {
   const newest = revisions.at(-1);
-  const kept = revisions.findLast((revision) => keepsTemplate(revision, template));
+  const kept = revisions.findLast((revision) => hasTemplate(revision, template));
   if (kept && kept === newest) return kept;
   const number = (newest?.revision ?? 0) + 1;
   if (!kept) return createRevision(registry, owner, template, number);
@@ -58,7 +58,7 @@ async function createRevision(
     } catch (error) {
       if (!isStatus(error, "AlreadyExists") || collisions >= MAX_COLLISIONS) throw error;
       const existing = registry.get(RESOURCE, namespace, wanted.metadata?.name ?? "");
-      if (existing && keepsTemplate(existing, template)) return existing;
+      if (existing && hasTemplate(existing, template)) return existing;
     }
   }
 }
@@ -70,6 +70,6 @@ export async function trimHistory(
   limit: number,
   inUse: ReadonlySet<string>,
 ): Promise<void> {
-  const surplus = surplusRevisions(revisions, limit, inUse);
+  const surplus = revisionsBeyondLimit(revisions, limit, inUse);
   await Promise.all(surplus.map(({ metadata }) => registry.delete(RESOURCE, metadata.namespace ?? "", metadata.name)));
 }

@@ -31,7 +31,7 @@ export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
   return template;
 }
 
-export const keepsTemplate = (revision: ControllerRevision, template: PodTemplateSpec) =>
+export const hasTemplate = (revision: ControllerRevision, template: PodTemplateSpec) =>
   jsonEqual(revision.data, dataOf(template));
 
 /** The short hash that identifies a revision. */
@@ -62,7 +62,7 @@ export function newRevision(
 }
 
 /** The oldest revisions that exceed the limit and are not in use. */
-export function surplusRevisions(
+export function revisionsBeyondLimit(
   revisions: readonly Revision[],
   limit: number,
   inUse: ReadonlySet<string>,

@@ -16,14 +16,14 @@ const nodeTests: Readonly<Record<string, NodeTest>> = {
 
 type NodeRequirements = NonNullable<NodeSelectorTerm["matchExpressions"]>;
 
-const meets = (requirements: NodeRequirements, labels: Labels) =>
+const meetsRequirements = (requirements: NodeRequirements, labels: Labels) =>
   requirements.every(({ key, operator, values = [] }) => nodeTests[operator]?.(labels[key], values) ?? false);
 
 /** All expressions of a term must hold. A term without expressions selects nothing. */
 export function matchesNodeTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: Node): boolean {
   if (matchExpressions.length + matchFields.length === 0) return false;
   const fields = { "metadata.name": node.metadata?.name ?? "" };
-  return meets(matchExpressions, node.metadata?.labels ?? {}) && meets(matchFields, fields);
+  return meetsRequirements(matchExpressions, node.metadata?.labels ?? {}) && meetsRequirements(matchFields, fields);
 }
 
 /** Whether the node satisfies the pod's nodeSelector and required node affinity. */
@@ -36,7 +36,7 @@ export function matchesNodeAffinity({ spec }: Pod, node: Node): boolean {
 type Cluster = Pick<ClusterView, "nodes" | "namespaces">;
 
 /** Whether a term of `pod` applies to `other`. Without namespaces and selector, it is about the pod's own namespace. */
-function isMeant(term: PodAffinityTerm, pod: Pod, other: Pod, { namespaces }: Cluster): boolean {
+function termMatchesPod(term: PodAffinityTerm, pod: Pod, other: Pod, { namespaces }: Cluster): boolean {
   const otherNamespace = other.metadata?.namespace ?? "";
   const isOwnMeant = !term.namespaces?.length && term.namespaceSelector === undefined;
   const isInNamespace =
@@ -57,7 +57,7 @@ function podsInDomain({ nodes }: Cluster, nodeView: NodeView, topologyKey: strin
 
 /** How many pods in the node's domain the term applies to. */
 export const countInDomain = (term: PodAffinityTerm, pod: Pod, cluster: Cluster, nodeView: NodeView) =>
-  podsInDomain(cluster, nodeView, term.topologyKey).filter((other) => isMeant(term, pod, other, cluster)).length;
+  podsInDomain(cluster, nodeView, term.topologyKey).filter((other) => termMatchesPod(term, pod, other, cluster)).length;
 
 const requiredAntiAffinity = ({ spec }: Pod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
@@ -74,7 +74,7 @@ export const breaksOthersAntiAffinity = (pod: Pod, cluster: Cluster, nodeView: N
         return (
           domain !== undefined &&
           domain === domainOf(nodeView, term.topologyKey) &&
-          isMeant(term, running, pod, cluster)
+          termMatchesPod(term, running, pod, cluster)
         );
       }),
     ),
@@ -90,8 +90,8 @@ export function breaksAffinity(pod: Pod, cluster: Cluster, nodeView: NodeView): 
     if (domainOf(nodeView, term.topologyKey) === undefined) return true;
     if (countInDomain(term, pod, cluster, nodeView) > 0) return false;
     const isFirst =
-      isMeant(term, pod, pod, cluster) &&
-      !cluster.nodes.some(({ pods }) => pods.some((other) => isMeant(term, pod, other, cluster)));
+      termMatchesPod(term, pod, pod, cluster) &&
+      !cluster.nodes.some(({ pods }) => pods.some((other) => termMatchesPod(term, pod, other, cluster)));
     return !isFirst;
   });
 }

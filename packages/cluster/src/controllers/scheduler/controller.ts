@@ -62,11 +62,11 @@ export function schedulerController(context: ControllerContext): Controller {
     name: NAME,
     watches: [
       watch("pods", ({ type, object, previous }, registry) => {
-        if (givesUpNode(type, object, previous)) return waitingPods(registry);
+        if (releasesNominatedNode(type, object, previous)) return waitingPods(registry);
         if (isWaiting(object)) return type === "DELETED" || isStatusOnly(object, previous) ? [] : [keyOf(object)];
-        return freesRoom(type, object, previous) ? waitingPods(registry) : [];
+        return freesResources(type, object, previous) ? waitingPods(registry) : [];
       }),
-      watch("nodes", (change, registry) => (mattersToPods(change) ? waitingPods(registry) : [])),
+      watch("nodes", (change, registry) => (affectsScheduling(change) ? waitingPods(registry) : [])),
       watch("persistentvolumeclaims", ({ object }, registry) => waitingPods(registry, object.metadata.namespace)),
     ],
     reconcile,
@@ -85,17 +85,17 @@ const isStatusOnly = (pod: Pod, previous: Pod | undefined) =>
   jsonEqual(pod.spec, previous.spec) &&
   jsonEqual(pod.metadata?.labels, previous.metadata?.labels);
 
-const freesRoom = (type: string, pod: Pod, previous: Pod | undefined) =>
+const freesResources = (type: string, pod: Pod, previous: Pod | undefined) =>
   type === "DELETED" || (isTerminated(pod) && previous !== undefined && !isTerminated(previous));
 
 /** Whether the pod no longer needs the node that was reserved for it, or can't use it. */
-function givesUpNode(type: string, { spec, status }: Pod, previous: Pod | undefined): boolean {
+function releasesNominatedNode(type: string, { spec, status }: Pod, previous: Pod | undefined): boolean {
   const node = previous?.status?.nominatedNodeName;
   return node !== undefined && node !== spec?.nodeName && (type === "DELETED" || node !== status?.nominatedNodeName);
 }
 
 /** Ignores changes of nodes that don't affect scheduling, such as heartbeats. */
-const mattersToPods = ({ type, object, previous }: Change<Node>) =>
+const affectsScheduling = ({ type, object, previous }: Change<Node>) =>
   type !== "MODIFIED" ||
   !jsonEqual(object.spec, previous?.spec) ||
   !jsonEqual(object.metadata.labels, previous?.metadata.labels) ||

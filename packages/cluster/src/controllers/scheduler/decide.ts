@@ -2,12 +2,12 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { controllerOf } from "../harness/owners.ts";
 import { countInDomain, matchesNodeTerm } from "./affinity.ts";
-import { filters, type Objection } from "./filters.ts";
-import { crowdAt } from "./spread.ts";
+import { type FilterFailure, filters } from "./filters.ts";
+import { spreadScore } from "./spread.ts";
 import { toleratesAll } from "./taints.ts";
 import type { ClaimView, ClusterView, NodeView } from "./view.ts";
 
-export type Decision =
+export type SchedulingDecision =
   | { readonly node: string }
   /** Why no node is suitable, in Kubernetes' words. */
   | { readonly message: string }
@@ -15,21 +15,21 @@ export type Decision =
   | { readonly waitsFor: string };
 
 /** Chooses a node for the pod. */
-export function decideNode(pod: Pod, cluster: ClusterView): Decision {
+export function decideNode(pod: Pod, cluster: ClusterView): SchedulingDecision {
   const { nodes, claims } = cluster;
   if (nodes.length === 0) return { message: "no nodes available to schedule pods" };
-  const obstacle = claims.map(claimObstacle).find((found) => found !== undefined);
+  const obstacle = claims.map(unusableClaimReason).find((found) => found !== undefined);
   if (obstacle && "waitsFor" in obstacle) return obstacle;
   if (obstacle) return { message: refusal(nodes.length, [obstacle.reason], 0) };
-  const objections = new Map(nodes.map((nodeView) => [nodeView, objectionTo(pod, nodeView, cluster)]));
-  const feasible = nodes.filter((nodeView) => objections.get(nodeView) === undefined);
+  const failures = new Map(nodes.map((nodeView) => [nodeView, runFilters(pod, nodeView, cluster)]));
+  const feasible = nodes.filter((nodeView) => failures.get(nodeView) === undefined);
   const best = feasible.length > 0 ? bestOf(pod, feasible, cluster) : undefined;
   if (best) return { node: best.node.metadata?.name ?? "" };
-  return { message: describe([...objections.values()]) };
+  return { message: describe([...failures.values()]) };
 }
 
 /** Why a claim prevents the pod from running on any node. */
-export function claimObstacle(view: ClaimView): { reason: string } | { waitsFor: string } | undefined {
+export function unusableClaimReason(view: ClaimView): { reason: string } | { waitsFor: string } | undefined {
   const { name, claim, isForeign } = view;
   if (!claim) return { reason: `persistentvolumeclaim ${JSON.stringify(name)} not found` };
   if (isForeign) return { reason: `PVC ${name} was not created for this pod (pod is not owner)` };
@@ -41,10 +41,10 @@ export function claimObstacle(view: ClaimView): { reason: string } | { waitsFor:
 }
 
 /** Why the pod can't run on the node. Undefined if it can. */
-export function objectionTo(pod: Pod, nodeView: NodeView, cluster: ClusterView): Objection | undefined {
+export function runFilters(pod: Pod, nodeView: NodeView, cluster: ClusterView): FilterFailure | undefined {
   for (const filter of filters) {
-    const objection = filter(pod, nodeView, cluster);
-    if (objection) return objection;
+    const failure = filter(pod, nodeView, cluster);
+    if (failure) return failure;
   }
   return undefined;
 }
@@ -58,17 +58,17 @@ function bestOf(pod: Pod, feasible: readonly NodeView[], cluster: ClusterView): 
   const siblings = ({ pods }: NodeView) =>
     owner ? pods.filter((other) => controllerOf(other)?.uid === owner).length : 0;
   const ranked = feasible.map((nodeView) => ({
-    place: nodeView,
+    nodeView,
     rank: [
       Number(!toleratesAll(pod, nodeView.node, ["PreferNoSchedule"])),
       -preference(pod, nodeView, cluster),
-      crowdAt(pod, cluster.nodes, nodeView),
+      spreadScore(pod, cluster.nodes, nodeView),
       siblings(nodeView),
       nodeView.pods.length,
     ],
   }));
   ranked.sort((a, b) => compare(a.rank, b.rank));
-  return ranked[0]?.place;
+  return ranked[0]?.nodeView;
 }
 
 function compare(a: readonly number[], b: readonly number[]): number {
@@ -89,13 +89,13 @@ function preference(pod: Pod, nodeView: NodeView, cluster: ClusterView): number 
   return score;
 }
 
-/** Counts how many nodes have each objection. */
-function describe(objections: readonly (Objection | undefined)[]): string {
+/** Counts how many nodes fail for each reason. */
+function describe(failures: readonly (FilterFailure | undefined)[]): string {
   const counts = new Map<string, number>();
-  for (const reason of objections.flatMap((objection) => objection?.reasons ?? []))
+  for (const reason of failures.flatMap((failure) => failure?.reasons ?? []))
     counts.set(reason, (counts.get(reason) ?? 0) + 1);
-  const resolvable = objections.filter((objection) => objection?.isResolvable).length;
-  return refusal(objections.length, counted(counts), resolvable);
+  const resolvable = failures.filter((failure) => failure?.isResolvable).length;
+  return refusal(failures.length, counted(counts), resolvable);
 }
 
 const counted = (counts: ReadonlyMap<string, number>) =>

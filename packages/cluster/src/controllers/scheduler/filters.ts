@@ -12,23 +12,23 @@ import { isTolerated, toleratesAll } from "./taints.ts";
 import {
   allocatableOf,
   type ClusterView,
+  extendedAllocatable,
+  extendedRequest,
+  extendedRequests,
   type NodeView,
-  otherOffer,
-  otherRequest,
-  otherRequests,
   podRequests,
-  usedOn,
+  requestedOn,
 } from "./view.ts";
 
-export interface Objection {
+export interface FilterFailure {
   readonly reasons: readonly string[];
   /** Whether removing other pods from the node could help. The message about preemption distinguishes the two cases. */
   readonly isResolvable: boolean;
 }
 
-type Filter = (pod: Pod, nodeView: NodeView, cluster: ClusterView) => Objection | undefined;
+type Filter = (pod: Pod, nodeView: NodeView, cluster: ClusterView) => FilterFailure | undefined;
 
-const objectIf =
+const rejectIf =
   (
     test: (pod: Pod, nodeView: NodeView, cluster: ClusterView) => boolean,
     reason: string,
@@ -61,22 +61,23 @@ export function hasTakenPort(pod: Pod, { pods }: NodeView): boolean {
 
 const fits: Filter = (pod, nodeView) => {
   const wanted = podRequests(pod);
-  const used = usedOn(nodeView);
+  const used = requestedOn(nodeView);
   const offered = allocatableOf(nodeView.node);
   const reasons = [
     nodeView.pods.length + 1 > offered.pods && "Too many pods",
     wanted.cpu > 0 && used.cpu + wanted.cpu > offered.cpu && "Insufficient cpu",
     wanted.memory > 0 && used.memory + wanted.memory > offered.memory && "Insufficient memory",
-    ...otherRequests(pod).map(([name, amount]) => {
+    ...extendedRequests(pod).map(([name, amount]) => {
       const rest =
-        otherOffer(nodeView.node, name) - nodeView.pods.reduce((sum, other) => sum + otherRequest(other, name), 0);
+        extendedAllocatable(nodeView.node, name) -
+        nodeView.pods.reduce((sum, other) => sum + extendedRequest(other, name), 0);
       return amount > rest && `Insufficient ${name}`;
     }),
   ].filter((reason) => reason !== false);
   const isResolvable =
     wanted.cpu <= offered.cpu &&
     wanted.memory <= offered.memory &&
-    otherRequests(pod).every(([name, amount]) => amount <= otherOffer(nodeView.node, name));
+    extendedRequests(pod).every(([name, amount]) => amount <= extendedAllocatable(nodeView.node, name));
   return reasons.length > 0 ? { reasons, isResolvable } : undefined;
 };
 
@@ -89,37 +90,37 @@ const cannotReachVolume = (_: Pod, { node }: NodeView, { claims }: ClusterView) 
 
 /** The first filter that objects determines the node's reason. */
 export const filters: readonly Filter[] = [
-  objectIf(
+  rejectIf(
     (pod, { node }) => node.spec?.unschedulable === true && !isTolerated(pod, cordonTaint),
     "node(s) were unschedulable",
   ),
-  objectIf(
+  rejectIf(
     (pod, { node }) => !toleratesAll(pod, node, ["NoSchedule", "NoExecute"]),
     "node(s) had untolerated taint(s)",
   ),
-  objectIf((pod, { node }) => !matchesNodeAffinity(pod, node), "node(s) didn't match Pod's node affinity/selector"),
-  objectIf(hasTakenPort, "node(s) didn't have free ports for the requested pod ports", true),
+  rejectIf((pod, { node }) => !matchesNodeAffinity(pod, node), "node(s) didn't match Pod's node affinity/selector"),
+  rejectIf(hasTakenPort, "node(s) didn't have free ports for the requested pod ports", true),
   fits,
-  objectIf(
+  rejectIf(
     ({ spec }) => ((spec as { resourceClaims?: readonly unknown[] } | undefined)?.resourceClaims?.length ?? 0) > 0,
     "cannot allocate all claims",
   ),
-  objectIf(cannotReachVolume, "node(s) didn't match PersistentVolume's node affinity"),
-  objectIf(
+  rejectIf(cannotReachVolume, "node(s) didn't match PersistentVolume's node affinity"),
+  rejectIf(
     (pod, nodeView, { nodes }) => breaksSpread(pod, nodes, nodeView),
     "node(s) didn't match pod topology spread constraints",
     true,
   ),
-  objectIf(
+  rejectIf(
     (pod, nodeView, cluster) => breaksAffinity(pod, cluster, nodeView),
     "node(s) didn't match pod affinity rules",
   ),
-  objectIf(
+  rejectIf(
     (pod, nodeView, cluster) => breaksAntiAffinity(pod, cluster, nodeView),
     "node(s) didn't match pod anti-affinity rules",
     true,
   ),
-  objectIf(
+  rejectIf(
     (pod, nodeView, cluster) => breaksOthersAntiAffinity(pod, cluster, nodeView),
     "node(s) didn't satisfy existing pods anti-affinity rules",
     true,

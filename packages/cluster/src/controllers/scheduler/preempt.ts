@@ -4,7 +4,7 @@ import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { claimObstacle, objectionTo } from "./decide.ts";
+import { runFilters, unusableClaimReason } from "./decide.ts";
 import type { ClusterView, NodeView } from "./view.ts";
 
 export interface Preemption {
@@ -22,13 +22,13 @@ export const priorityOf = ({ spec }: Pod): number => spec?.priority ?? 0;
 
 /** Undefined if the pod may not preempt others, if that would not help, or if its victims are ending already. */
 export function choosePreemption(pod: Pod, cluster: ClusterView): Preemption | undefined {
-  const isPointless = cluster.claims.some(claimObstacle) || awaitsVictims(pod, cluster);
+  const isPointless = cluster.claims.some(unusableClaimReason) || awaitsVictims(pod, cluster);
   if (pod.spec?.preemptionPolicy === "Never" || isPointless) return undefined;
   const candidates = cluster.nodes.flatMap((nodeView) => {
     const found = victimsOn(nodeView, pod, cluster);
     return found === undefined ? [] : [{ node: nodeView.node.metadata?.name ?? "", ...found }];
   });
-  return candidates.sort(byHarm)[0];
+  return candidates.sort(byDisruption)[0];
 }
 
 /** Whether pods on the node that is reserved for this one are still ending. */
@@ -45,7 +45,7 @@ function victimsOn(nodeView: NodeView, pod: Pod, cluster: ClusterView): Omit<Can
   const fitsBeside = (pods: readonly Pod[]): boolean => {
     const changed = { ...nodeView, pods };
     const nodes = cluster.nodes.map((each) => (each === nodeView ? changed : each));
-    return objectionTo(pod, changed, { ...cluster, nodes }) === undefined;
+    return runFilters(pod, changed, { ...cluster, nodes }) === undefined;
   };
   const kept = nodeView.pods.filter((other) => priorityOf(other) >= priorityOf(pod));
   const lower = nodeView.pods.filter((other) => priorityOf(other) < priorityOf(pod)) as readonly Stored<Pod>[];
@@ -82,7 +82,7 @@ const byImportance = (a: Stored<Pod>, b: Stored<Pod>): number =>
 
 const highest = ({ victims }: Preemption): number => Math.max(...victims.map(priorityOf));
 
-const byHarm = (a: Candidate, b: Candidate): number =>
+const byDisruption = (a: Candidate, b: Candidate): number =>
   a.violations - b.violations ||
   highest(a) - highest(b) ||
   a.victims.length - b.victims.length ||

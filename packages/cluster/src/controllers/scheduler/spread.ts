@@ -68,7 +68,7 @@ export function breaksSpread(pod: Pod, nodes: readonly NodeView[], nodeView: Nod
  * How many matching pods are in the node's domains, for constraints that the scheduler only tries to meet. A node outside
  * all domains is the last choice.
  */
-export const crowdAt = (pod: Pod, nodes: readonly NodeView[], nodeView: NodeView): number =>
+export const spreadScore = (pod: Pod, nodes: readonly NodeView[], nodeView: NodeView): number =>
   constraintsOf(pod, "ScheduleAnyway")
     .map((constraint) => {
       const domain = nodeView.node.metadata?.labels?.[constraint.topologyKey];

@@ -40,14 +40,14 @@ export interface Requests {
 const sum = (a: Requests, b: Requests): Requests => ({ cpu: a.cpu + b.cpu, memory: a.memory + b.memory });
 
 /** What a pod asks for: CPU and memory, and other resources by name, such as devices. */
-interface Asked extends Requests {
+interface PodRequests extends Requests {
   readonly others: ReadonlyMap<string, number>;
 }
 
 /** Each decision looks at all pods, and a stored pod never changes. */
-const known = new WeakMap<object, Asked>();
+const known = new WeakMap<object, PodRequests>();
 
-function askedBy({ spec }: Pod): Asked {
+function allRequestsOf({ spec }: Pod): PodRequests {
   const before = spec && known.get(spec);
   if (before) return before;
   const { cpu = "0", memory = "0", ...others } = podTotal(spec as ApiObject | undefined, "requests");
@@ -60,9 +60,9 @@ function askedBy({ spec }: Pod): Asked {
   return asked;
 }
 
-export const podRequests = (pod: Pod): Requests => askedBy(pod);
+export const podRequests = (pod: Pod): Requests => allRequestsOf(pod);
 
-export const usedOn = ({ pods }: NodeView): Requests => pods.map(podRequests).reduce(sum, { cpu: 0, memory: 0 });
+export const requestedOn = ({ pods }: NodeView): Requests => pods.map(podRequests).reduce(sum, { cpu: 0, memory: 0 });
 
 /** What a node offers. A resource that the node does not report is unlimited. */
 export const allocatableOf = ({ status }: Node): Requests & { readonly pods: number } => {
@@ -75,14 +75,14 @@ export const allocatableOf = ({ status }: Node): Requests & { readonly pods: num
 };
 
 /** How much of a resource other than CPU and memory a pod asks for, such as a device. */
-export const otherRequest = (pod: Pod, resource: string): number => askedBy(pod).others.get(resource) ?? 0;
+export const extendedRequest = (pod: Pod, resource: string): number => allRequestsOf(pod).others.get(resource) ?? 0;
 
-export const otherRequests = (pod: Pod): readonly (readonly [name: string, amount: number])[] => [
-  ...askedBy(pod).others,
+export const extendedRequests = (pod: Pod): readonly (readonly [name: string, amount: number])[] => [
+  ...allRequestsOf(pod).others,
 ];
 
 /** Extended resources have a domain, and exist only where a node reports them. Others are unlimited by default. */
-export function otherOffer({ status }: Node, resource: string): number {
+export function extendedAllocatable({ status }: Node, resource: string): number {
   const reported = status?.allocatable?.[resource];
   if (reported !== undefined) return quantityValue(reported);
   return resource.includes("/") || resource.startsWith("hugepages-") ? 0 : Number.POSITIVE_INFINITY;

@@ -17,17 +17,17 @@ export interface SetWithHistory {
 }
 
 type ActionOf<Verb extends Action["do"]> = Extract<Action, { do: Verb }>;
-type Performer<A> = (context: ControllerContext, view: SetWithHistory, action: A) => Promise<void>;
+type ActionHandler<A> = (context: ControllerContext, view: SetWithHistory, action: A) => Promise<void>;
 
-const performers: { readonly [Verb in Action["do"]]: Performer<ActionOf<Verb>> } = {
+const actionHandlers: { readonly [Verb in Action["do"]]: ActionHandler<ActionOf<Verb>> } = {
   create: createPod,
   delete: deletePod,
   "restore-claims": (context, { set }, { ordinal }) => createClaims(context, set, ordinal),
   "restore-labels": restoreLabels,
 };
 
-export const perform: Performer<Action> = (context, view, action) =>
-  (performers[action.do] as Performer<Action>)(context, view, action);
+export const performAction: ActionHandler<Action> = (context, view, action) =>
+  (actionHandlers[action.do] as ActionHandler<Action>)(context, view, action);
 
 async function restoreLabels(
   { registry }: ControllerContext,

@@ -1,22 +1,22 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import { claimChildren } from "../harness/claims.ts";
+import { claimChildren } from "../harness/adoption.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { keyOf, type ObjectKey, type Watch, watch, watchOwned, watchSelected, watchSelf } from "../harness/watch.ts";
 import { listRevisions, syncRevision, trimHistory } from "../revisions/history.ts";
-import { perform, type SetWithHistory } from "./actions.ts";
+import { performAction, type SetWithHistory } from "./actions.ts";
 import { alignClaimOwners } from "./claims.ts";
 import { ordinalOf, podNameOf, revisionOf } from "./identity.ts";
-import { type Observed, planStatefulSet } from "./plan.ts";
+import { type ObservedStatefulSet, planStatefulSet } from "./plan.ts";
+import { createReplacementDelay } from "./replacement-delay.ts";
 import { statusOf } from "./status.ts";
-import { createVacancies } from "./vacancies.ts";
 
 const NAME = "statefulset-controller";
 const RESOURCE = "statefulsets.apps";
 
-type View = Observed & SetWithHistory;
+type View = ObservedStatefulSet & SetWithHistory;
 
 /**
  * Maintains the pods and claims of a StatefulSet: one pod for each ordinal, created in order and with the right
@@ -24,7 +24,7 @@ type View = Observed & SetWithHistory;
  */
 export function statefulSetController(context: ControllerContext): Controller {
   const { registry } = context;
-  const vacancies = createVacancies(context.clock, context.options.vacancyMs);
+  const replacementDelay = createReplacementDelay(context.clock, context.options.replacementDelayMs);
 
   async function reconcile({ namespace, name }: ObjectKey): Promise<number | undefined> {
     const set = registry.get(RESOURCE, namespace, name);
@@ -33,10 +33,10 @@ export function statefulSetController(context: ControllerContext): Controller {
     const plan = planStatefulSet(view);
     for (const pod of view.pods) await alignClaimOwners(context, set, pod);
     const waits = plan.actions.map((action) =>
-      action.do === "create" ? vacancies.closedForMs(namespace, podNameOf(set, action.ordinal)) : 0,
+      action.do === "create" ? replacementDelay.remainingMs(namespace, podNameOf(set, action.ordinal)) : 0,
     );
     const actions = plan.actions.filter((_, n) => waits[n] === 0);
-    const outcomes = await Promise.allSettled(actions.map((action) => perform(context, view, action)));
+    const outcomes = await Promise.allSettled(actions.map((action) => performAction(context, view, action)));
     await writeStatus(context, view);
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
     await trim(context, view);
@@ -47,7 +47,7 @@ export function statefulSetController(context: ControllerContext): Controller {
   return {
     name: NAME,
     watches: [
-      vacancies.watch,
+      replacementDelay.watch,
       watchSelf(RESOURCE),
       watchOwned("pods", "StatefulSet"),
       watchSelected(RESOURCE, ({ spec }) => spec.selector, "pods"),

@@ -7,10 +7,10 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
+import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { availableInMs, isRunningAndReady, isTerminated } from "../harness/pods.ts";
 import { shortestDelay } from "../harness/queue.ts";
-import { scaledValue } from "../harness/scaled.ts";
 import { ordinalOf, ordinalRange, POD_INDEX_LABEL, POD_NAME_LABEL, revisionOf } from "./identity.ts";
 
 export type Action =
@@ -21,7 +21,7 @@ export type Action =
   | { readonly do: "restore-labels"; readonly pod: Stored<Pod>; readonly ordinal: number }
   | { readonly do: "delete"; readonly pod: Stored<Pod>; readonly why: "ended" | "scale-down" | "update" };
 
-export interface Observed {
+export interface ObservedStatefulSet {
   readonly set: StatefulSet;
   /** The pods that the set controls. */
   readonly pods: readonly Stored<Pod>[];
@@ -43,7 +43,10 @@ interface Replica {
 }
 
 /** Sorts the set's pods: the wanted ordinals ascending, the surplus pods descending. */
-function sortReplicas({ set, pods }: Observed): { readonly wanted: Replica[]; readonly condemned: Stored<Pod>[] } {
+function sortReplicas({ set, pods }: ObservedStatefulSet): {
+  readonly wanted: Replica[];
+  readonly condemned: Stored<Pod>[];
+} {
   const { start, end } = ordinalRange(set);
   const byOrdinal = new Map(pods.map((pod) => [ordinalOf(set, pod) ?? -1, pod]));
   const wanted = Array.from({ length: end - start }, (_, i) => ({ ordinal: start + i, pod: byOrdinal.get(start + i) }));
@@ -55,22 +58,22 @@ function sortReplicas({ set, pods }: Observed): { readonly wanted: Replica[]; re
 }
 
 /** Milliseconds until the pod counts as healthy: 0 if it is healthy, undefined if it must change first. */
-const healthyInMs = ({ set, now }: Observed, pod: Pod | undefined): number | undefined =>
+const healthyInMs = ({ set, now }: ObservedStatefulSet, pod: Pod | undefined): number | undefined =>
   pod && !isDeleting(pod) && isRunningAndReady(pod)
     ? availableInMs(pod, set.spec?.minReadySeconds ?? 0, now)
     : undefined;
 
-const isHealthy = (observed: Observed, pod: Pod | undefined) => healthyInMs(observed, pod) === 0;
+const isHealthy = (observed: ObservedStatefulSet, pod: Pod | undefined) => healthyInMs(observed, pod) === 0;
 
 /** New pods below the partition get the current revision; all others get the updated one. */
-function revisionFor({ set, currentRevision, updateRevision }: Observed, ordinal: number): string {
+function revisionFor({ set, currentRevision, updateRevision }: ObservedStatefulSet, ordinal: number): string {
   const { type = "RollingUpdate", rollingUpdate } = set.spec?.updateStrategy ?? {};
   const isHeldBack = type === "RollingUpdate" && ordinal < ordinalRange(set).start + (rollingUpdate?.partition ?? 0);
   return isHeldBack ? currentRevision : updateRevision;
 }
 
 /** What a single ordinal needs, regardless of the others. */
-function ordinalAction(observed: Observed, { ordinal, pod }: Replica): Action | undefined {
+function ordinalAction(observed: ObservedStatefulSet, { ordinal, pod }: Replica): Action | undefined {
   if (!pod) return { do: "create", ordinal, revision: revisionFor(observed, ordinal) };
   if (isDeleting(pod)) return undefined;
   if (isTerminated(pod)) return { do: "delete", pod, why: "ended" };
@@ -84,7 +87,11 @@ function ordinalAction(observed: Observed, { ordinal, pod }: Replica): Action | 
  * Surplus pods that can be deleted now. If the set is ordered, this is only the highest one, once everything below it
  * is healthy.
  */
-function scaleDown(observed: Observed, condemned: readonly Stored<Pod>[], firstUnhealthy: Pod | undefined): Action[] {
+function scaleDown(
+  observed: ObservedStatefulSet,
+  condemned: readonly Stored<Pod>[],
+  firstUnhealthy: Pod | undefined,
+): Action[] {
   const deletable = condemned.filter((pod) => !isDeleting(pod));
   if (!isOrdered(observed.set)) return deletable.map((pod) => ({ do: "delete", pod, why: "scale-down" }));
   const [highest] = condemned;
@@ -97,11 +104,11 @@ function scaleDown(observed: Observed, condemned: readonly Stored<Pod>[], firstU
  * Outdated pods that can be deleted now, from the highest ordinal down to the partition. At most maxUnavailable pods
  * are unavailable at a time.
  */
-function rollOut(observed: Observed, wanted: readonly Replica[]): Action[] {
+function rollOut(observed: ObservedStatefulSet, wanted: readonly Replica[]): Action[] {
   const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
   if (type !== "RollingUpdate") return [];
   const { start } = ordinalRange(observed.set);
-  const limit = scaledValue(rollingUpdate?.maxUnavailable ?? 1, wanted.length, "up");
+  const limit = resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? 1, wanted.length, "up");
   const actions: Action[] = [];
   let budget = Math.max(1, limit);
   for (const { ordinal, pod } of [...wanted].reverse()) {
@@ -115,7 +122,10 @@ function rollOut(observed: Observed, wanted: readonly Replica[]): Action[] {
 
 const isOrdered = (set: StatefulSet) => set.spec?.podManagementPolicy !== "Parallel";
 
-function planOrdered(observed: Observed, wanted: readonly Replica[]): { actions: Action[]; isSettled: boolean } {
+function planOrdered(
+  observed: ObservedStatefulSet,
+  wanted: readonly Replica[],
+): { actions: Action[]; isSettled: boolean } {
   const repairs: Action[] = [];
   for (const replica of wanted) {
     const action = ordinalAction(observed, replica);
@@ -126,14 +136,17 @@ function planOrdered(observed: Observed, wanted: readonly Replica[]): { actions:
   return { actions: repairs, isSettled: true };
 }
 
-function planParallel(observed: Observed, wanted: readonly Replica[]): { actions: Action[]; isSettled: boolean } {
+function planParallel(
+  observed: ObservedStatefulSet,
+  wanted: readonly Replica[],
+): { actions: Action[]; isSettled: boolean } {
   const actions = wanted.map((replica) => ordinalAction(observed, replica)).filter((action) => action !== undefined);
   return { actions, isSettled: !actions.some(({ do: verb }) => verb === "create" || verb === "delete") };
 }
 
 /** The unhealthy pod with the lowest ordinal. Surplus pods come after the wanted ones. */
 function findFirstUnhealthy(
-  observed: Observed,
+  observed: ObservedStatefulSet,
   wanted: readonly Replica[],
   condemned: readonly Pod[],
 ): Pod | undefined {
@@ -142,7 +155,7 @@ function findFirstUnhealthy(
 }
 
 /** Decides the next actions, in order. */
-export function planStatefulSet(observed: Observed): Plan {
+export function planStatefulSet(observed: ObservedStatefulSet): Plan {
   if (isDeleting(observed.set)) return { actions: [] };
   const { wanted, condemned } = sortReplicas(observed);
   const againInMs = shortestDelay(observed.pods.map((pod) => healthyInMs(observed, pod)));

@@ -4,7 +4,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { isDeleting } from "../harness/owners.ts";
 import { isAvailable, isRunningAndReady } from "../harness/pods.ts";
 import { revisionOf } from "./identity.ts";
-import type { Observed } from "./plan.ts";
+import type { ObservedStatefulSet } from "./plan.ts";
 
 const isPresent = (pod: Pod) => !isDeleting(pod) && pod.status?.phase !== "Failed" && pod.status?.phase !== "Succeeded";
 
@@ -19,7 +19,7 @@ const isRolledOut = ({ spec }: StatefulSet, { replicas, readyReplicas, updatedRe
 const omittedZeroes = ["readyReplicas", "currentReplicas", "updatedReplicas"] as const;
 
 /** The set's status, computed from its pods. */
-export function statusOf({ set, pods, currentRevision, updateRevision, now }: Observed): StatefulSetStatus {
+export function statusOf({ set, pods, currentRevision, updateRevision, now }: ObservedStatefulSet): StatefulSetStatus {
   const count = (test: (pod: Pod) => boolean) => pods.filter(test).length;
   const ofRevision = (revision: string) => count((pod) => isPresent(pod) && revisionOf(pod) === revision);
   const status: StatefulSetStatus = {

@@ -62,13 +62,13 @@ export function claimController(context: ControllerContext): Controller {
  */
 async function checkBound(context: ControllerContext, claim: Claim): Promise<undefined> {
   const volume = context.registry.get("persistentvolumes", "", claim.spec?.volumeName ?? "");
-  if (volume) return grow(context, claim, volume);
+  if (volume) return expandVolume(context, claim, volume);
   await setStatus(context, claim, { phase: "Lost" });
   const message = "Bound claim has lost its PersistentVolume. Data on the volume is lost!";
   context.record(claim, "Warning", "ClaimLost", message, BINDER);
 }
 
-async function grow(context: ControllerContext, claim: Claim, volume: Volume): Promise<undefined> {
+async function expandVolume(context: ControllerContext, claim: Claim, volume: Volume): Promise<undefined> {
   const wanted = claim.spec?.resources?.requests?.storage;
   if (!wanted || wanted === claim.status?.capacity?.storage || !volume.metadata.annotations?.[PROVISIONED_BY]) return;
   await context.registry.modify("persistentvolumes", "", volume.metadata.name, ({ spec }) => {

@@ -10,10 +10,10 @@ const NAME = "persistentvolume-controller";
 const RESOURCE = "persistentvolumes";
 const PROTECTION = "kubernetes.io/pv-protection";
 
-export type Fate = "keep" | "available" | "release" | "remove" | "unprotect";
+export type ReclaimAction = "keep" | "available" | "release" | "remove" | "unprotect";
 
 /** `claimExists` tells whether the claim to which the volume refers still exists. */
-function decideFate(volume: Volume, claimExists: boolean): Fate {
+function decideReclaimAction(volume: Volume, claimExists: boolean): ReclaimAction {
   const isHeld = volume.spec?.claimRef?.uid !== undefined && claimExists;
   if (isHeld) return "keep";
   if (isDeleting(volume)) return volume.metadata.finalizers?.includes(PROTECTION) ? "unprotect" : "keep";
@@ -36,7 +36,7 @@ export function volumeController(context: ControllerContext): Controller {
       metadata!.finalizers = metadata?.finalizers?.filter((finalizer) => finalizer !== PROTECTION);
     });
 
-  const fates: Readonly<Record<Fate, (volume: Volume) => Promise<unknown>>> = {
+  const actions: Readonly<Record<ReclaimAction, (volume: Volume) => Promise<unknown>>> = {
     keep: async () => undefined,
     available: (volume) => setPhase(volume, "Available"),
     release: (volume) => setPhase(volume, "Released"),
@@ -57,7 +57,7 @@ export function volumeController(context: ControllerContext): Controller {
     if (!volume) return undefined;
     const { namespace = "", name: claimName = "", uid } = volume.spec?.claimRef ?? {};
     const claim = registry.get("persistentvolumeclaims", namespace, claimName);
-    await fates[decideFate(volume, claim?.metadata.uid === uid)](volume);
+    await actions[decideReclaimAction(volume, claim?.metadata.uid === uid)](volume);
     return undefined;
   }
 

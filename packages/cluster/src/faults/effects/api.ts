@@ -1,16 +1,16 @@
 /** Faults of the API server. Each can be limited to the calls of some clients. */
 
 import { serviceAccountUsername } from "../../apiserver/auth/user.ts";
-import type { Call } from "../../apiserver/context.ts";
+import type { ApiCall } from "../../apiserver/context.ts";
 import { StatusError, type StatusReason } from "../../machinery/errors.ts";
 import type { errorCodes } from "../../machinery/fault-spec/common-parameters.ts";
 import type { Registry } from "../../machinery/types.ts";
-import { type ApiRule, cut, gone, loseAnswer } from "../api-faults.ts";
-import { type Budget, striker } from "../budget.ts";
-import { isAimedAtPods, namespaceOf, type PodTarget, podsOf } from "../targets.ts";
-import type { FaultWorld, Injected, Named } from "../types.ts";
+import { type ApiFaultRule, clientDisconnected, dropConnection, loseAnswer } from "../api-faults.ts";
+import { namespaceOf, type PodTarget, podsOf, targetsPods } from "../targets.ts";
+import { createTrigger, type TriggerLimits } from "../trigger.ts";
+import type { ActiveFault, FaultEnvironment, FaultRef } from "../types.ts";
 
-export interface ClientTarget extends PodTarget, Budget {
+export interface ClientTarget extends PodTarget, TriggerLimits {
   readonly user?: string | undefined;
   readonly serviceAccount?: string | undefined;
   readonly userAgent?: string | undefined;
@@ -18,12 +18,12 @@ export interface ClientTarget extends PodTarget, Budget {
   readonly resources?: readonly string[] | undefined;
 }
 
-export function hang(target: ClientTarget, world: FaultWorld): Injected {
+export function hang(target: ClientTarget, environment: FaultEnvironment): ActiveFault {
   const cleared = new AbortController();
   const over = new Promise<void>((resolve) => cleared.signal.addEventListener("abort", () => resolve()));
-  const injected = meet(target, world, async ({ response }) => {
-    await Promise.race([gone(response), over]);
-    cut(response);
+  const injected = addRule(target, environment, async ({ response }) => {
+    await Promise.race([clientDisconnected(response), over]);
+    dropConnection(response);
     return false;
   });
   return {
@@ -46,24 +46,27 @@ const reasons: Readonly<Record<number, StatusReason>> = {
 
 export function refuse(
   target: ClientTarget & { readonly code: (typeof errorCodes)[number] },
-  world: FaultWorld,
-  { name }: Named,
-): Injected {
-  return meet(target, world, async ({ info }) => {
+  environment: FaultEnvironment,
+  { name }: FaultRef,
+): ActiveFault {
+  return addRule(target, environment, async ({ info }) => {
     const details = { name: info.name, ...(info.group && { group: info.group }), kind: info.resource };
     throw new StatusError(reasons[target.code] ?? "InternalError", `injected by the fault ${name}`, details);
   });
 }
 
-export const loseAnswers = (target: ClientTarget, world: FaultWorld): Injected =>
-  meet(target, world, async ({ response }) => {
+export const loseAnswers = (target: ClientTarget, environment: FaultEnvironment): ActiveFault =>
+  addRule(target, environment, async ({ response }) => {
     loseAnswer(response);
     return true;
   });
 
-export function delayCalls(target: ClientTarget & { readonly delayMs: number }, world: FaultWorld): Injected {
-  return meet(target, world, async ({ response }) => {
-    await Promise.race([after(world, target.delayMs), gone(response)]);
+export function delayCalls(
+  target: ClientTarget & { readonly delayMs: number },
+  environment: FaultEnvironment,
+): ActiveFault {
+  return addRule(target, environment, async ({ response }) => {
+    await Promise.race([after(environment, target.delayMs), clientDisconnected(response)]);
     return !response.destroyed;
   });
 }
@@ -72,41 +75,41 @@ const DEFAULT_WATCH_MS = 1000;
 
 export function dropWatches(
   target: ClientTarget & { readonly afterMs?: number | undefined },
-  world: FaultWorld,
-): Injected {
+  environment: FaultEnvironment,
+): ActiveFault {
   const { afterMs = DEFAULT_WATCH_MS } = target;
-  const isWatch = ({ info }: Call): boolean => info.verb === "watch";
-  const injected = meet(
+  const isWatch = ({ info }: ApiCall): boolean => info.verb === "watch";
+  const injected = addRule(
     target,
-    world,
+    environment,
     async ({ response }) => {
-      const cancel = world.clock.after(afterMs, () => cut(response));
-      void gone(response).then(cancel);
+      const cancel = environment.clock.after(afterMs, () => dropConnection(response));
+      void clientDisconnected(response).then(cancel);
       return true;
     },
     isWatch,
   );
-  world.api.cutWatches(clientFilter(target, world.registry));
+  environment.api.cutWatches(clientFilter(target, environment.registry));
   return injected;
 }
 
-const after = ({ clock }: FaultWorld, ms: number): Promise<void> =>
+const after = ({ clock }: FaultEnvironment, ms: number): Promise<void> =>
   new Promise((resolve) => void clock.after(ms, resolve));
 
-function meet(
+function addRule(
   target: ClientTarget,
-  { api, registry }: FaultWorld,
-  strike: ApiRule["strike"],
-  also: ApiRule["meets"] = () => true,
-): Injected & { undo(): void } {
+  { api, registry }: FaultEnvironment,
+  apply: ApiFaultRule["apply"],
+  also: ApiFaultRule["matches"] = () => true,
+): ActiveFault & { undo(): void } {
   const isClient = clientFilter(target, registry);
-  const strikes = striker(target);
-  const undo = api.add({ meets: (call) => isClient(call) && also(call) && strikes(), strike });
+  const shouldTrigger = createTrigger(target);
+  const undo = api.add({ matches: (call) => isClient(call) && also(call) && shouldTrigger(), apply });
   return { affected: [], undo };
 }
 
 /** Tests whether a call matches the target. All given parameters must match. */
-export function clientFilter(target: ClientTarget, registry: Pick<Registry, "list">): (call: Call) => boolean {
+export function clientFilter(target: ClientTarget, registry: Pick<Registry, "list">): (call: ApiCall) => boolean {
   const { user, userAgent, verbs, resources } = target;
   const named = accountNameOf(target);
   const account = named && serviceAccountUsername(named.namespace, named.name);
@@ -116,7 +119,7 @@ export function clientFilter(target: ClientTarget, registry: Pick<Registry, "lis
     (userAgent === undefined || (request.headers["user-agent"] ?? "").startsWith(userAgent)) &&
     (verbs === undefined || verbs.includes(info.verb)) &&
     (resources === undefined || resources.includes(info.resource)) &&
-    (!isAimedAtPods(target) ||
+    (!targetsPods(target) ||
       isFromPod(target, registry, extra?.["authentication.kubernetes.io/pod-uid"]?.[0], request.socket.remoteAddress));
 }
 

@@ -1,22 +1,25 @@
 /** Faults of the cluster's DNS server. Each can be limited to some pods and names. */
 
 import { followCluster } from "../../network/dns/cluster-zone.ts";
-import { lateChanges } from "../../network/dns/late-changes.ts";
+import { delayedWatch } from "../../network/dns/delayed-watch.ts";
 import { writeRefusal } from "../../network/dns/message.ts";
 import { canonical, rcodes } from "../../network/dns/resolve.ts";
 import type { DnsQuery } from "../../network/dns/responder.ts";
-import type { DnsRule } from "../dns-faults.ts";
+import type { DnsFaultRule } from "../dns-faults.ts";
 import { FaultError } from "../errors.ts";
-import { isAimedAtPods, type PodTarget, podsOf } from "../targets.ts";
-import type { FaultWorld, Injected } from "../types.ts";
+import { type PodTarget, podsOf, targetsPods } from "../targets.ts";
+import type { ActiveFault, FaultEnvironment } from "../types.ts";
 
 export interface DnsTarget extends PodTarget {
   readonly names?: readonly string[] | undefined;
 }
 
-export const delayAnswers = (target: DnsTarget & { readonly delayMs: number }, world: FaultWorld): Injected =>
-  meet(target, world, async (_, answer) => {
-    await new Promise<void>((resolve) => void world.clock.after(target.delayMs, resolve));
+export const delayAnswers = (
+  target: DnsTarget & { readonly delayMs: number },
+  environment: FaultEnvironment,
+): ActiveFault =>
+  addRule(target, environment, async (_, answer) => {
+    await new Promise<void>((resolve) => void environment.clock.after(target.delayMs, resolve));
     return answer();
   });
 
@@ -24,15 +27,18 @@ const codes = { SERVFAIL: rcodes.servFail, NXDOMAIN: rcodes.nxDomain, REFUSED: r
 
 export const refuseNames = (
   { code = "SERVFAIL", ...target }: DnsTarget & { readonly code?: keyof typeof codes | undefined },
-  world: FaultWorld,
-): Injected => meet(target, world, async (query) => writeRefusal(query, codes[code]));
+  environment: FaultEnvironment,
+): ActiveFault => addRule(target, environment, async (query) => writeRefusal(query, codes[code]));
 
 /** Answers from a zone that learns of every change `ageMs` late. This simulates a cache with that time to live. */
-export function staleAnswers(target: DnsTarget & { readonly ageMs: number }, world: FaultWorld): Injected {
-  requireAskers(target, world);
-  const delayed = lateChanges(world.registry, world.clock, target.ageMs);
-  const { zone, stop } = followCluster(delayed, world.plan);
-  const injected = meet(target, world, (_, answer) => answer(zone));
+export function staleAnswers(
+  target: DnsTarget & { readonly ageMs: number },
+  environment: FaultEnvironment,
+): ActiveFault {
+  requireIdentifiableClients(target, environment);
+  const delayed = delayedWatch(environment.registry, environment.clock, target.ageMs);
+  const { zone, stop } = followCluster(delayed, environment.plan);
+  const injected = addRule(target, environment, (_, answer) => answer(zone));
   return {
     ...injected,
     undo: () => {
@@ -48,21 +54,24 @@ const answersIn = (reply: Buffer): number => reply.readUInt16BE(6);
 const isNegative = (reply: Buffer): boolean =>
   rcodeOf(reply) === rcodes.nxDomain || (rcodeOf(reply) === rcodes.noError && answersIn(reply) === 0);
 
-interface Remembered {
+interface CachedReply {
   readonly reply: Buffer;
   readonly untilMs: number;
 }
 
 /** If a client was told that a name has no records, it gets the same answer again for `ttlMs`. */
-export function cacheNegatives(target: DnsTarget & { readonly ttlMs: number }, world: FaultWorld): Injected {
-  const remembered = new Map<string, Remembered>();
-  return meet(target, world, async (query, answer) => {
+export function cacheNegatives(
+  target: DnsTarget & { readonly ttlMs: number },
+  environment: FaultEnvironment,
+): ActiveFault {
+  const remembered = new Map<string, CachedReply>();
+  return addRule(target, environment, async (query, answer) => {
     const key = `${query.asker} ${query.question.type} ${canonical(query.question.name)}`;
     const known = remembered.get(key);
-    if (known !== undefined && known.untilMs > world.clock.now()) return withId(known.reply, query.id);
+    if (known !== undefined && known.untilMs > environment.clock.now()) return withId(known.reply, query.id);
     const reply = await answer();
     if (reply && isNegative(reply) && remembered.size < MAX_REMEMBERED)
-      remembered.set(key, { reply, untilMs: world.clock.now() + target.ttlMs });
+      remembered.set(key, { reply, untilMs: environment.clock.now() + target.ttlMs });
     return reply;
   });
 }
@@ -74,21 +83,25 @@ function withId(reply: Buffer, id: number): Buffer {
   return copy;
 }
 
-function requireAskers(target: DnsTarget, { plan }: FaultWorld): void {
-  if (plan.ports === undefined || !isAimedAtPods(target)) return;
+function requireIdentifiableClients(target: DnsTarget, { plan }: FaultEnvironment): void {
+  if (plan.ports === undefined || !targetsPods(target)) return;
   throw new FaultError(
     "refused",
     "With 127.0.0.1 as the only loopback address, DNS can't tell which pod asks. Name no pods; names can be chosen.",
   );
 }
 
-function meet(target: DnsTarget, world: FaultWorld, strike: DnsRule["strike"]): Injected & { undo(): void } {
-  requireAskers(target, world);
+function addRule(
+  target: DnsTarget,
+  environment: FaultEnvironment,
+  apply: DnsFaultRule["apply"],
+): ActiveFault & { undo(): void } {
+  requireIdentifiableClients(target, environment);
   const isAsker = ({ asker }: DnsQuery): boolean =>
-    !isAimedAtPods(target) || podsOf(world.registry, target).some(({ status }) => status?.podIP === asker);
-  const undo = world.dns.add({ meets: (query) => isAsker(query) && isAbout(query, target.names), strike });
+    !targetsPods(target) || podsOf(environment.registry, target).some(({ status }) => status?.podIP === asker);
+  const undo = environment.dns.add({ matches: (query) => isAsker(query) && isAbout(query, target.names), apply });
   return {
-    affected: podsOf(world.registry, target).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+    affected: podsOf(environment.registry, target).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
     undo,
   };
 }

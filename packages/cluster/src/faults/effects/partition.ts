@@ -9,8 +9,8 @@ import { FAULT_API_VERSION, RESET_ANNOTATION } from "../../machinery/fault-spec/
 import { parseSelector } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
-import { isAimedAtPods, labelOf, namespaceOf, type PodTarget, podFilter, podsOf } from "../targets.ts";
-import type { FaultWorld, Injected, Named } from "../types.ts";
+import { labelOf, namespaceOf, type PodTarget, podFilter, podsOf, targetsPods } from "../targets.ts";
+import type { ActiveFault, FaultEnvironment, FaultRef } from "../types.ts";
 
 export interface PartitionTarget extends PodTarget {
   readonly direction?: "both" | "in" | "out" | undefined;
@@ -24,15 +24,19 @@ const POLICIES = "networkpolicies.networking.k8s.io";
 const NAME_LABEL = "statefulset.kubernetes.io/pod-name";
 
 /** Rejects with FaultError if there are no such pods. */
-export async function partition(target: PartitionTarget, world: FaultWorld, fault: Named): Promise<Injected> {
-  const { registry } = world;
+export async function partition(
+  target: PartitionTarget,
+  environment: FaultEnvironment,
+  fault: FaultRef,
+): Promise<ActiveFault> {
+  const { registry } = environment;
   const pods = podsOf(registry, target);
   if (pods.length === 0) throw new FaultError("no-target", "There are no such pods. See: kubectl get pods -A");
   const marked = await podSelector(target, pods, registry, fault);
   const others: PodTarget = { namespace: target.namespace, pods: target.from, selector: target.fromSelector };
   const name = `fault-${fault.name}`;
   const write = () =>
-    writePolicy(registry, policyOf(name, target, marked.selector, peersBut(others, target, world), fault));
+    writePolicy(registry, policyOf(name, target, marked.selector, allowedPeers(others, target, environment), fault));
   await write();
   const unfollow = follow(registry, others, write);
   return {
@@ -45,7 +49,7 @@ export async function partition(target: PartitionTarget, world: FaultWorld, faul
   };
 }
 
-interface Marked {
+interface LabelledPods {
   readonly selector: LabelSelector;
   unmark(): Promise<void>;
 }
@@ -58,8 +62,8 @@ async function podSelector(
   { selector }: PartitionTarget,
   pods: readonly Stored<Pod>[],
   registry: Registry,
-  { name }: Named,
-): Promise<Marked> {
+  { name }: FaultRef,
+): Promise<LabelledPods> {
   const unmark = async () => {};
   if (selector !== undefined) {
     const matchExpressions = parseSelector(selector).map((each) => ({ ...each, values: [...each.values] }));
@@ -86,12 +90,12 @@ async function setLabel(registry: Registry, pod: Stored<Pod>, label: string, val
 const EVERYTHING = "0.0.0.0/0";
 
 /** The peers with which the pods can still communicate. */
-function peersBut(
+function allowedPeers(
   others: PodTarget,
   { keepApi }: PartitionTarget,
-  { registry, plan }: FaultWorld,
+  { registry, plan }: FaultEnvironment,
 ): NetworkPolicyPeer[] {
-  if (isAimedAtPods(others)) {
+  if (targetsPods(others)) {
     const except = podsOf(registry, others).flatMap(({ status }) => (status?.podIP ? [`${status.podIP}/32`] : []));
     return [{ ipBlock: { cidr: EVERYTHING, except } }];
   }
@@ -103,7 +107,7 @@ function policyOf(
   { namespace, direction = "both", reset }: PartitionTarget,
   podSelector: LabelSelector,
   peers: NetworkPolicyPeer[],
-  fault: Named,
+  fault: FaultRef,
 ): NetworkPolicy {
   const isIn = direction !== "out";
   const isOut = direction !== "in";
@@ -134,7 +138,7 @@ async function writePolicy(registry: Registry, policy: NetworkPolicy): Promise<v
 
 /** Updates the policy when the excluded pods get new addresses, for example after a restart. */
 function follow(registry: Registry, others: PodTarget, write: () => Promise<void>): () => void {
-  if (!isAimedAtPods(others)) return () => {};
+  if (!targetsPods(others)) return () => {};
   const isOther = podFilter(others);
   return registry.subscribe("pods", ({ object, previous }) => {
     // This can only fail while the policy is being removed, and then no update is needed.

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { linkApplets } from "./applets.ts";
-import { linkOwnPrograms } from "./own-programs.ts";
+import { linkBuiltInPrograms } from "./built-in-programs.ts";
 import type { ImageOptions } from "./resolve.ts";
 import type { ImageTable } from "./types.ts";
 
@@ -8,5 +8,5 @@ import type { ImageTable } from "./types.ts";
 export async function imageOptions(dir: string, table: ImageTable): Promise<ImageOptions> {
   const hostPath = process.env.PATH ?? "";
   const applets = await linkApplets(join(dir, "applets"));
-  return { table, applets, programs: linkOwnPrograms(join(dir, "programs"), hostPath), hostPath };
+  return { table, applets, programs: linkBuiltInPrograms(join(dir, "programs"), hostPath), hostPath };
 }

@@ -7,7 +7,7 @@ import { findProgram } from "./find-program.ts";
 import { type ImageReference, parseImage } from "./reference.ts";
 import { isPlausibleTag } from "./tags.ts";
 import type { ImageTable, Program } from "./types.ts";
-import { wellKnown } from "./well-known.ts";
+import { wellKnownImages } from "./well-known.ts";
 
 /** The program of an image, and the PATH for its containers. */
 export interface ResolvedImage {
@@ -19,7 +19,7 @@ export interface ImageOptions {
   readonly table: ImageTable;
   /** The folder that `linkApplets` filled. */
   readonly applets: string;
-  /** The folder that `linkOwnPrograms` filled. */
+  /** The folder that `linkBuiltInPrograms` filled. */
   readonly programs: string;
   /** The host's PATH. */
   readonly hostPath: string;
@@ -53,7 +53,7 @@ export function filesOfImage(image: string, table: ImageTable): string {
 }
 
 function resolveWellKnown(image: string, { name, tag }: ImageReference, options: ImageOptions): ResolvedImage {
-  const known = Object.hasOwn(wellKnown, name) ? wellKnown[name] : undefined;
+  const known = Object.hasOwn(wellKnownImages, name) ? wellKnownImages[name] : undefined;
   const hint = `map it under \`images\` in the cluster's config file`;
   if (known === undefined) {
     throw new ContainerError("ErrImagePull", `image "${image}" maps to no program on this machine: ${hint}`);

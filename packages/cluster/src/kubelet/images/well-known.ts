@@ -4,7 +4,7 @@
  */
 import type { Program } from "./types.ts";
 
-export interface WellKnown extends Program {
+export interface WellKnownImage extends Program {
   /** The program that must be on PATH. */
   readonly needs: string;
   /** Busybox's tools come before the host's, as in the image itself. */
@@ -15,12 +15,12 @@ export interface WellKnown extends Program {
   readonly tagVariable?: string;
 }
 
-const shell: WellKnown = { needs: "sh", command: [], args: ["sh"], prefersApplets: true, user: 0 };
-const bash: WellKnown = { needs: "bash", command: [], args: ["bash"], user: 0 };
+const shell: WellKnownImage = { needs: "sh", command: [], args: ["sh"], prefersApplets: true, user: 0 };
+const bash: WellKnownImage = { needs: "bash", command: [], args: ["bash"], user: 0 };
 
 const HTML = "/usr/share/nginx/html";
 const CONF = "/etc/nginx/conf.d";
-const nginx: WellKnown = {
+const nginx: WellKnownImage = {
   needs: "nginx",
   command: [],
   args: ["nginx", "-g", "daemon off;"],
@@ -32,11 +32,11 @@ const nginx: WellKnown = {
   user: 0,
 };
 
-const tutorialApp = (name: string): WellKnown => ({ needs: "tutorial-app", command: ["tutorial-app", name] });
+const tutorialApp = (name: string): WellKnownImage => ({ needs: "tutorial-app", command: ["tutorial-app", name] });
 
 const HTDOCS = "/usr/local/apache2/htdocs";
 
-export const wellKnown: Readonly<Record<string, WellKnown>> = {
+export const wellKnownImages: Readonly<Record<string, WellKnownImage>> = {
   busybox: { ...shell, newest: 1 },
   alpine: { ...shell, newest: 3 },
   debian: bash,

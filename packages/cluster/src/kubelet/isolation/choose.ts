@@ -32,7 +32,7 @@ export async function chooseIsolation(
   for (const hasPidNamespace of [true, false])
     for (const mapsUsers of inUserNamespace ? [true, false] : [false]) {
       const candidate = namespaceIsolation({ stage, inUserNamespace, hasPidNamespace, mapsUsers });
-      refusal = await tryOut(candidate, dir);
+      refusal = await probeIsolation(candidate, dir);
       if (refusal === "") return candidate;
     }
   if (wanted === "auto") return plainIsolation;
@@ -54,7 +54,7 @@ const trial: ContainerSpec = {
 const TRIAL_LIMIT_MS = 10_000;
 
 /** Runs `true` in a container. Returns an empty text if that worked, otherwise the error. */
-async function tryOut(isolation: Isolation, dir: string): Promise<string> {
+async function probeIsolation(isolation: Isolation, dir: string): Promise<string> {
   const spec = isolation.users === "mapped" ? { ...trial, user: { uid: 1, gid: 1, groups: [1] } } : trial;
   const { file, args, env, cwd } = await isolation.launch(spec, dir);
   return await new Promise((resolve) => {

@@ -38,14 +38,20 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
       const plan = planRoot(spec, { ...options, entries });
       await writeFile(`${folder}/fstab`, plan.fstab);
       const paths = { stage: options.stage, template, fstab: `${folder}/fstab` };
-      const script = setupScript(spec, plan, paths, becoming(spec.user, options));
+      const script = setupScript(spec, plan, paths, switchUserArgs(spec.user, options));
       const args = [...unshareFlags(options, spec.user), "--", ...shellFor(spec.env), "-c", script];
       return { file: hostTool("unshare"), args, env: spec.env, cwd: "/" };
     },
     async enter(spec, pid, command) {
       const inner = options.hasPidNamespace ? await firstProcess(pid) : pid;
       const flags = [`--target=${inner}`, ...nsenterFlags(options)];
-      const args = [...flags, "--", ...becoming(spec.user, options), ...shellFor(spec.env), ...enterArgs(command)];
+      const args = [
+        ...flags,
+        "--",
+        ...switchUserArgs(spec.user, options),
+        ...shellFor(spec.env),
+        ...enterArgs(command),
+      ];
       const { [CONTAINER_MARK]: _, ...unmarked } = spec.env;
       // The mark serves to find a process when its container ends. With a PID namespace it is not needed.
       const env = options.hasPidNamespace ? unmarked : spec.env;
@@ -70,7 +76,7 @@ function usersOf({ inUserNamespace, mapsUsers }: NamespaceOptions): Isolation["u
  * user open ports below 1024. A user namespace has that user from the start, and can grant no ports of this machine;
  * there, only the capabilities that built the root are dropped.
  */
-function becoming(user: ProcessUser | undefined, { inUserNamespace }: NamespaceOptions): readonly string[] {
+function switchUserArgs(user: ProcessUser | undefined, { inUserNamespace }: NamespaceOptions): readonly string[] {
   if (user === undefined) return [];
   if (inUserNamespace) return [hostTool("setpriv"), "--inh-caps=-all", "--ambient-caps=-all"];
   const ports = user.uid === 0 ? [] : ["--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"];

@@ -1,7 +1,7 @@
 /** The exponential back-off between a container's restarts, as in CrashLoopBackOff. */
-import type { Timing } from "../options.ts";
+import type { KubeletTiming } from "../options.ts";
 
-export type BackoffTiming = Pick<Timing, "backoffBaseMs" | "backoffMaxMs" | "backoffResetMs">;
+export type BackoffTiming = Pick<KubeletTiming, "backoffBaseMs" | "backoffMaxMs" | "backoffResetMs">;
 
 /** How long to wait before the next attempt; 0 for the first one after a success. */
 export interface Backoff {
@@ -11,7 +11,7 @@ export interface Backoff {
 export const noBackoff: Backoff = { delayMs: 0 };
 
 /** The back-off after another failure: the delay doubles, up to the limit. */
-export const grow = ({ delayMs }: Backoff, timing: BackoffTiming): Backoff => ({
+export const nextBackoff = ({ delayMs }: Backoff, timing: BackoffTiming): Backoff => ({
   delayMs: delayMs === 0 ? timing.backoffBaseMs : Math.min(delayMs * 2, timing.backoffMaxMs),
 });
 
@@ -21,5 +21,5 @@ export const grow = ({ delayMs }: Backoff, timing: BackoffTiming): Backoff => ({
  */
 export function afterExit(backoff: Backoff | undefined, ranMs: number, timing: BackoffTiming): Backoff {
   if (backoff === undefined || ranMs >= timing.backoffResetMs) return noBackoff;
-  return grow(backoff, timing);
+  return nextBackoff(backoff, timing);
 }

@@ -7,7 +7,7 @@ import { timestamp } from "../../machinery/time.ts";
 import { containersOf } from "../containers.ts";
 import { type ContainerState, isInitialized, isReady, type PodState } from "./state.ts";
 
-interface Verdict {
+interface ConditionValue {
   readonly holds: boolean;
   readonly reason?: string;
   readonly message?: string;
@@ -24,11 +24,11 @@ const kubeletConditions = [
 /** The kubelet's own conditions, followed by unchanged ones from others (readiness gates, DisruptionTarget). */
 export function conditionsOf(pod: Pod, state: PodState, phase: string, now: number): PodCondition[] {
   const before = pod.status?.conditions ?? [];
-  const containersReady = containersVerdict(pod, state, phase);
-  const verdicts: Record<(typeof kubeletConditions)[number], Verdict> = {
+  const containersReady = containersReadyCondition(pod, state, phase);
+  const verdicts: Record<(typeof kubeletConditions)[number], ConditionValue> = {
     PodReadyToStartContainers: { holds: state.sandbox === "ready" && !isOver(phase) },
-    Initialized: initializedVerdict(pod, state, phase),
-    Ready: readyVerdict(pod, containersReady),
+    Initialized: initializedCondition(pod, state, phase),
+    Ready: readyCondition(pod, containersReady),
     ContainersReady: containersReady,
     PodScheduled: { holds: true },
   };
@@ -46,7 +46,7 @@ export function conditionsOf(pod: Pod, state: PodState, phase: string, now: numb
 
 function conditionOf(
   type: string,
-  { holds, reason, message }: Verdict,
+  { holds, reason, message }: ConditionValue,
   previous: PodCondition | undefined,
   pod: Pod,
   now: number,
@@ -66,22 +66,23 @@ function conditionOf(
 
 const isOver = (phase: string): boolean => phase === "Succeeded" || phase === "Failed";
 
-function initializedVerdict(pod: Pod, state: PodState, phase: string): Verdict {
+function initializedCondition(pod: Pod, state: PodState, phase: string): ConditionValue {
   if (phase === "Succeeded") return { holds: true, reason: "PodCompleted" };
   const unfinished = namesWhere(
     pod,
     state,
-    (each) => (each.kind === "init" || each.kind === "sidecar") && !isInitialized(each) && !hasBegunMains(state),
+    (each) =>
+      (each.kind === "init" || each.kind === "sidecar") && !isInitialized(each) && !hasStartedMainContainers(state),
   );
   if (unfinished.length === 0) return { holds: true };
   const message = `containers with incomplete status: [${unfinished.join(" ")}]`;
   return { holds: false, reason: "ContainersNotInitialized", message };
 }
 
-const hasBegunMains = (state: PodState): boolean =>
+const hasStartedMainContainers = (state: PodState): boolean =>
   Object.values(state.containers).some(({ kind, attempt }) => kind === "main" && attempt > 0);
 
-function containersVerdict(pod: Pod, state: PodState, phase: string): Verdict {
+function containersReadyCondition(pod: Pod, state: PodState, phase: string): ConditionValue {
   if (phase === "Succeeded") return { holds: false, reason: "PodCompleted" };
   if (phase === "Failed") return { holds: false, reason: "PodFailed" };
   const unready = namesWhere(pod, state, (each) => countsForReady(each) && !isReadyNow(state, each));
@@ -99,7 +100,7 @@ const countsForReady = ({ kind }: ContainerState): boolean => kind === "main" ||
 export const isReadyNow = (state: PodState, container: ContainerState): boolean =>
   isReady(container) && (container.kind === "init" || state.deletion === undefined);
 
-function readyVerdict(pod: Pod, containers: Verdict): Verdict {
+function readyCondition(pod: Pod, containers: ConditionValue): ConditionValue {
   if (!containers.holds) return containers;
   const gates = (pod.spec?.readinessGates ?? []).map(({ conditionType }) => conditionType);
   const missing = gates.filter(

@@ -7,7 +7,7 @@ import { readEnvFiles } from "../env/env-file.ts";
 import { containerEnvironment } from "../env/environment.ts";
 import { ContainerError } from "../errors.ts";
 import { expand } from "../expand.ts";
-import { environmentSources, type Host } from "../host.ts";
+import { environmentSources, type KubeletHost } from "../host.ts";
 import { commandLine, resolveImage } from "../images/resolve.ts";
 import type { Program } from "../images/types.ts";
 import { CONTAINER_MARK } from "../isolation/container-mark.ts";
@@ -22,7 +22,7 @@ import { asUser, wantedUser } from "./security.ts";
 import { SERVICE_ACCOUNT_PATH } from "./service-account.ts";
 
 export interface SpecContext {
-  readonly host: Host;
+  readonly host: KubeletHost;
   readonly pod: Pod;
   readonly podIP: string;
   readonly volumes: readonly MountedVolume[];
@@ -83,7 +83,7 @@ export async function containerSpec(container: Container, context: SpecContext):
   return asUser(spec, user, host.options.dir) ?? spec;
 }
 
-function resolveFor({ image = "", imagePullPolicy }: Container, host: Host) {
+function resolveFor({ image = "", imagePullPolicy }: Container, host: KubeletHost) {
   try {
     return resolveImage(image, host.images);
   } catch (error) {
@@ -135,7 +135,7 @@ async function withOwnDirs(mounts: readonly Mount[], program: Program, { folder 
 }
 
 /** This must be a mount: an overlay does not always show later changes of the folder below it. */
-function liveMount({ options }: Host): Mount[] {
+function liveMount({ options }: KubeletHost): Mount[] {
   const dir = options.preload?.liveDir;
   return dir === undefined ? [] : [{ hostPath: dir, mountPath: dir, isReadOnly: true, isFile: false }];
 }

@@ -42,12 +42,12 @@ export function containerStatusOf(
     restartCount: Math.max(0, current.attempt - 1),
     started: hasStarted(current),
     state: shown,
-    ...(current.attempt > 0 && givenTo(container)),
+    ...(current.attempt > 0 && allocatedTo(container)),
   } as ContainerStatus;
 }
 
 /** The resources and volumes that a started container received. */
-function givenTo({ resources = {}, volumeMounts = [] }: Container) {
+function allocatedTo({ resources = {}, volumeMounts = [] }: Container) {
   return {
     ...(resources.requests && { allocatedResources: resources.requests }),
     resources,

@@ -25,14 +25,14 @@ export interface Decision {
 const never = Number.POSITIVE_INFINITY;
 
 export function decide(pod: Pod, state: PodState, now: number): Decision {
-  const pending = new Agenda(now);
+  const pending = new ActionPlan(now);
   if (state.deletion !== undefined || state.failed !== undefined || isComplete(pod, state)) endPod(pod, state, pending);
   else advance(pod, state, pending);
   return { actions: pending.actions, wakeAt: pending.wakeAt };
 }
 
 /** Collects the actions that are due, and remembers when the next one will be. */
-class Agenda {
+class ActionPlan {
   readonly actions: Action[] = [];
   readonly #now: number;
   wakeAt = never;
@@ -77,7 +77,7 @@ function mayRestart(pod: Pod, state: ContainerState): boolean {
   if (state.kind === "sidecar") return true;
   if (state.kind === "init" && succeeded) return false;
   const own = containersOf(pod).find(({ container }) => container.name === state.name)?.container as
-    | OwnPolicy
+    | ContainerRestartPolicy
     | undefined;
   if (own?.restartPolicyRules?.some(({ exitCodes }) => isIn(exitCodes, exitCode))) return true;
   const policy = own?.restartPolicy ?? pod.spec?.restartPolicy ?? "Always";
@@ -88,7 +88,7 @@ function mayRestart(pod: Pod, state: ContainerState): boolean {
  * A container's own restart policy, which replaces that of the pod. Each rule lists exit codes after which the
  * container restarts.
  */
-interface OwnPolicy {
+interface ContainerRestartPolicy {
   readonly restartPolicy?: string;
   readonly restartPolicyRules?: readonly { readonly exitCodes?: ExitCodes }[];
 }
@@ -102,7 +102,7 @@ const isIn = (codes: ExitCodes | undefined, exitCode: number): boolean =>
   codes !== undefined && (codes.values ?? []).includes(exitCode) === (codes.operator === "In");
 
 /** Ends the main containers first, then the sidecars in reverse order, and then removes the object. */
-function endPod(pod: Pod, state: PodState, pending: Agenda): void {
+function endPod(pod: Pod, state: PodState, pending: ActionPlan): void {
   const running = containersOf(pod)
     .map(({ container }) => state.containers[container.name])
     .filter((each): each is ContainerState => each !== undefined && isBusy(each));
@@ -122,7 +122,7 @@ const isBusy = (state: ContainerState): boolean => hasProcess(state) || state.ph
 const graceOf = (pod: Pod, state: PodState): number =>
   state.deletion?.graceMs ?? (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
 
-function advance(pod: Pod, state: PodState, pending: Agenda): void {
+function advance(pod: Pod, state: PodState, pending: ActionPlan): void {
   const deadline = deadlineOf(pod, state);
   const message = "Pod was active on the node longer than the specified deadline";
   pending.doAt(deadline, { type: "fail", reason: "DeadlineExceeded", message });
@@ -133,11 +133,11 @@ function advance(pod: Pod, state: PodState, pending: Agenda): void {
     const current = state.containers[container.name];
     if (current === undefined || (isHeld && kind !== "ephemeral")) continue;
     advanceContainer(pod, container, current, pending);
-    isHeld ||= !isInitialized(current) && precedesOthers(kind) && !wasPassed(pod, state);
+    isHeld ||= !isInitialized(current) && isInitOrSidecar(kind) && !mainContainerHasStarted(pod, state);
   }
 }
 
-const precedesOthers = (kind: ContainerKind): boolean => kind === "init" || kind === "sidecar";
+const isInitOrSidecar = (kind: ContainerKind): boolean => kind === "init" || kind === "sidecar";
 
 const deadlineOf = (pod: Pod, state: PodState): number => {
   const seconds = pod.spec?.activeDeadlineSeconds;
@@ -145,13 +145,13 @@ const deadlineOf = (pod: Pod, state: PodState): number => {
 };
 
 /** Once a main container has started, a sidecar that is not running no longer delays the others. */
-const wasPassed = (pod: Pod, state: PodState): boolean =>
+const mainContainerHasStarted = (pod: Pod, state: PodState): boolean =>
   (pod.spec?.containers ?? []).some(({ name }) => {
     const main = state.containers[name];
     return main !== undefined && (main.attempt > 0 || main.phase !== "waiting");
   });
 
-function advanceContainer(pod: Pod, container: Container, state: ContainerState, pending: Agenda): void {
+function advanceContainer(pod: Pod, container: Container, state: ContainerState, pending: ActionPlan): void {
   if (state.phase === "running") advanceRunning(pod, container, state, pending);
   else if (state.phase === "waiting" || (state.phase === "terminated" && mayRestart(pod, state))) {
     if (state.announceAt !== undefined) pending.doAt(state.announceAt, { type: "announce", name: state.name });
@@ -159,11 +159,11 @@ function advanceContainer(pod: Pod, container: Container, state: ContainerState,
   }
 }
 
-function advanceRunning(pod: Pod, container: Container, state: ContainerState, pending: Agenda): void {
+function advanceRunning(pod: Pod, container: Container, state: ContainerState, pending: ActionPlan): void {
   const { name } = container;
-  if (state.doomed !== undefined) {
-    const graceMs = graceOfContainer(pod, container, state.doomed);
-    pending.do({ type: "stop", name, graceMs, reason: state.doomed });
+  if (state.killReason !== undefined) {
+    const graceMs = graceOfContainer(pod, container, state.killReason);
+    pending.do({ type: "stop", name, graceMs, reason: state.killReason });
     return;
   }
   for (const kind of probeKinds) {

@@ -1,10 +1,10 @@
-/** The Kubernetes Events to record for each step ("fact", see facts.ts) in the life of a pod. Pure. */
+/** The Kubernetes Events to record for each lifecycle event of a pod. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { containerNamed } from "../containers.ts";
-import type { Fact } from "./facts.ts";
+import type { LifecycleEvent } from "./lifecycle.ts";
 import type { PodState } from "./state.ts";
 
-export interface PodEvent {
+export interface EventRecord {
   readonly type: "Normal" | "Warning";
   readonly reason: string;
   readonly message: string;
@@ -14,9 +14,9 @@ export interface PodEvent {
 
 const probeNames = { startup: "Startup", liveness: "Liveness", readiness: "Readiness" } as const;
 
-type EventsOf<F> = (fact: F, after: PodState, pod: Pod) => readonly PodEvent[];
+type EventRecordsOf<F> = (event: F, after: PodState, pod: Pod) => readonly EventRecord[];
 
-const events: { readonly [T in Fact["type"]]?: EventsOf<Extract<Fact, { type: T }>> } = {
+const events: { readonly [T in LifecycleEvent["type"]]?: EventRecordsOf<Extract<LifecycleEvent, { type: T }>> } = {
   prepareFailed: ({ message }) => [warning("FailedMount", message)],
   started: ({ name }, _, pod) => [
     ...pulled(pod, name),
@@ -49,12 +49,12 @@ const events: { readonly [T in Fact["type"]]?: EventsOf<Extract<Fact, { type: T 
   hookFailed: ({ name, message }) => [warning("FailedPostStartHook", `PostStartHook failed: ${message}`, name)],
   probed: ({ name, kind, ok, output }, after) => {
     const counted = after.containers[name]?.probes[kind]?.failures ?? 0;
-    const { doomed } = after.containers[name] ?? {};
+    const { killReason } = after.containers[name] ?? {};
     if (ok || counted === 0) return [];
     const unhealthy = warning("Unhealthy", `${probeNames[kind]} probe failed: ${output}`, name);
-    return doomed === undefined
+    return killReason === undefined
       ? [unhealthy]
-      : [unhealthy, normal("Killing", `Container ${name} failed ${doomed} probe, will be restarted`, name)];
+      : [unhealthy, normal("Killing", `Container ${name} failed ${killReason} probe, will be restarted`, name)];
   },
   announced: ({ name }, after, pod) =>
     after.containers[name]?.waiting?.reason === "ImagePullBackOff"
@@ -64,12 +64,12 @@ const events: { readonly [T in Fact["type"]]?: EventsOf<Extract<Fact, { type: T 
         ]
       : [warning("BackOff", `Back-off restarting failed container ${name} in pod ${podTag(pod)}`, name)],
   stopping: ({ name }, after) =>
-    after.containers[name]?.doomed === undefined ? [normal("Killing", `Stopping container ${name}`, name)] : [],
+    after.containers[name]?.killReason === undefined ? [normal("Killing", `Stopping container ${name}`, name)] : [],
   failed: ({ reason, message }) => [warning(reason, message)],
 };
 
 /** Images are never really pulled here. The events correspond to the pull policy. */
-function pulled(pod: Pod, name: string): readonly PodEvent[] {
+function pulled(pod: Pod, name: string): readonly EventRecord[] {
   const image = imageOf(pod, name);
   if (containerNamed(pod, name).imagePullPolicy !== "Always") {
     return [
@@ -80,21 +80,26 @@ function pulled(pod: Pod, name: string): readonly PodEvent[] {
   return [normal("Pulling", `Pulling image "${image}"`, name), normal("Pulled", message, name)];
 }
 
-export function eventsFor(fact: Fact, after: PodState, pod: Pod): readonly PodEvent[] {
-  const write = events[fact.type] as EventsOf<Fact> | undefined;
-  return write?.(fact, after, pod) ?? [];
+export function eventRecordsFor(event: LifecycleEvent, after: PodState, pod: Pod): readonly EventRecord[] {
+  const write = events[event.type] as EventRecordsOf<LifecycleEvent> | undefined;
+  return write?.(event, after, pod) ?? [];
 }
 
-const note = (type: PodEvent["type"], reason: string, message: string, container: string | undefined): PodEvent => ({
+const note = (
+  type: EventRecord["type"],
+  reason: string,
+  message: string,
+  container: string | undefined,
+): EventRecord => ({
   type,
   reason,
   message,
   ...(container !== undefined && { container }),
 });
 
-const normal = (reason: string, message: string, container?: string): PodEvent =>
+const normal = (reason: string, message: string, container?: string): EventRecord =>
   note("Normal", reason, message, container);
-const warning = (reason: string, message: string, container?: string): PodEvent =>
+const warning = (reason: string, message: string, container?: string): EventRecord =>
   note("Warning", reason, message, container);
 
 const imageOf = (pod: Pod, name: string): string => containerNamed(pod, name).image ?? "";

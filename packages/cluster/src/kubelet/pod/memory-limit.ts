@@ -2,24 +2,24 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { quantityValue } from "../../machinery/quantity.ts";
 
-export interface Limited {
+export interface WithMemoryLimit {
   readonly resources?: { readonly limits?: { readonly memory?: string } };
 }
 
 /** In bytes. Undefined if there is none. */
-export function limitIn(limited: Limited | undefined): number | undefined {
+export function limitIn(limited: WithMemoryLimit | undefined): number | undefined {
   const limit = limited?.resources?.limits?.memory;
   return limit === undefined ? undefined : quantityValue(limit);
 }
 
 export function containerLimitOf({ spec }: Pod, name: string): number | undefined {
   const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  return limitIn(all.find((each) => each.name === name) as Limited | undefined);
+  return limitIn(all.find((each) => each.name === name) as WithMemoryLimit | undefined);
 }
 
 /** The limit of the container in bytes, or else that of the whole pod. Undefined if there is none. */
 export const memoryLimitOf = (pod: Pod, name: string): number | undefined =>
-  containerLimitOf(pod, name) ?? limitIn(pod.spec as Limited | undefined);
+  containerLimitOf(pod, name) ?? limitIn(pod.spec as WithMemoryLimit | undefined);
 
 /**
  * The option that tells a Node program its memory limit. Otherwise Node would use the limit of its cgroup, which here

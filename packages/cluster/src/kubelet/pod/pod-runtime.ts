@@ -6,15 +6,15 @@ import type { Container, Pod } from "kubernetes-types/core/v1.js";
 import { inBackground } from "../../machinery/background.ts";
 import { containersOf } from "../containers.ts";
 import { ContainerError } from "../errors.ts";
-import { type Host, volumeSources } from "../host.ts";
+import { type KubeletHost, volumeSources } from "../host.ts";
 import type { Launch } from "../isolation/types.ts";
 import { ContainerLog } from "../logs/container-log.ts";
 import { runHook } from "../probes/hooks.ts";
 import type { ProbeTarget } from "../probes/run-probe.ts";
 import { adoptContainer, type ContainerProcess, recordedExit, spawnContainer } from "../process/container-process.ts";
-import { type Ended, runToEnd } from "../process/exec.ts";
+import { type ExecResult, runToEnd } from "../process/exec.ts";
+import { killAllProcesses } from "../process/kill-all.ts";
 import { ptyLaunch } from "../process/pty.ts";
-import { sweep } from "../process/sweep.ts";
 import type { MountedVolume } from "../volumes/types.ts";
 import { mountVolumes } from "../volumes/volumes.ts";
 import { containerSpec } from "./container-spec.ts";
@@ -45,13 +45,13 @@ export class PodRuntime {
   readonly containers = new Map<string, RunningContainer>();
   /** The logs of the current and the previous run, by container. */
   readonly #logs = new Map<string, ContainerLog[]>();
-  readonly #host: Host;
+  readonly #host: KubeletHost;
   #volumes: readonly MountedVolume[] = [];
   /** Resolves when processes that an earlier cluster left behind have ended. */
   #leftovers: Promise<unknown> = Promise.resolve();
   #podIP: string | undefined;
 
-  constructor(host: Host, pod: Pod) {
+  constructor(host: KubeletHost, pod: Pod) {
     this.#host = host;
     this.folder = new PodFolder(host.podsFolder, pod);
   }
@@ -174,7 +174,7 @@ export class PodRuntime {
     const log = this.#openLog(record.container, record.attempt);
     if (process === undefined) {
       log.close();
-      this.#leftovers = Promise.all([this.#leftovers, sweep(id)]);
+      this.#leftovers = Promise.all([this.#leftovers, killAllProcesses(id)]);
       const exitCode = recordedExit(exitRecord);
       return {
         record,
@@ -228,7 +228,7 @@ export class PodRuntime {
   }
 
   /** Runs a command in a running container and waits until it ends. */
-  async run(name: string, command: readonly string[], signal: AbortSignal): Promise<Ended> {
+  async run(name: string, command: readonly string[], signal: AbortSignal): Promise<ExecResult> {
     const launch = await this.enter(name, command);
     if (launch === undefined) throw new ContainerError("CreateContainerError", `container ${name} is not running`);
     return await runToEnd(launch, signal);

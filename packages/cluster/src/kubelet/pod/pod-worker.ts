@@ -1,30 +1,30 @@
-/** Runs one pod: feeds what happens to it ("facts") into its state machine, and performs the actions of `decide`. */
+/** Runs one pod: feeds its lifecycle events into its state machine, and performs the actions of `decide`. */
 
 import { isDeepStrictEqual } from "node:util";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { inBackground, reportError } from "../../machinery/background.ts";
 import { isStatus } from "../../machinery/errors.ts";
-import type { Refusal } from "../admission.ts";
+import type { AdmissionFailure } from "../admission.ts";
 import { containerNamed } from "../containers.ts";
 import { ContainerError, messageOf } from "../errors.ts";
-import type { Host } from "../host.ts";
+import type { KubeletHost } from "../host.ts";
 import { runHook } from "../probes/hooks.ts";
 import { runProbe } from "../probes/run-probe.ts";
 import { volumeReferences } from "../volumes/volumes.ts";
 import { type Action, decide } from "./decide.ts";
-import { eventsFor, fieldPathOf } from "./events.ts";
-import { type Fact, reduce } from "./facts.ts";
+import { eventRecordsFor, fieldPathOf } from "./events.ts";
+import { type LifecycleEvent, reduce } from "./lifecycle.ts";
 import { PodRuntime, StartError } from "./pod-runtime.ts";
 import { restoreState } from "./restore.ts";
 import type { SavedPod } from "./run-record.ts";
 import { type RunningContainer, terminationMessage } from "./running-container.ts";
-import { initialState, type PodState, probeOf, showSame, withNewContainers } from "./state.ts";
+import { haveSameStatus, initialState, type PodState, probeOf, withNewContainers } from "./state.ts";
 import { podStatus } from "./status.ts";
 import { StatusWriter } from "./status-writer.ts";
 
 export class PodWorker {
   readonly runtime: PodRuntime;
-  readonly #host: Host;
+  readonly #host: KubeletHost;
   readonly #onGone: () => void;
   #pod: Pod;
   #state: PodState;
@@ -34,12 +34,12 @@ export class PodWorker {
   /** The pod and state from which the status was last written. */
   #reported: { readonly pod: Pod; readonly state: PodState } | undefined;
   /** Work in progress: writing to the pod's folder, or starting a container. */
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
   #refreshing: Promise<void> = Promise.resolve();
   #isGone = false;
   #isStopping = false;
 
-  constructor(host: Host, pod: Pod, onGone: () => void) {
+  constructor(host: KubeletHost, pod: Pod, onGone: () => void) {
     this.#host = host;
     this.#pod = pod;
     this.#onGone = onGone;
@@ -73,7 +73,7 @@ export class PodWorker {
 
   /** Must be called when the object has changed. */
   update(pod: Pod): void {
-    const isRelabelled = !isDeepStrictEqual(describing(this.#pod), describing(pod));
+    const isRelabelled = !isDeepStrictEqual(downwardApiFields(this.#pod), downwardApiFields(pod));
     this.#pod = pod;
     this.#state = withNewContainers(this.#state, pod);
     if (isRelabelled && this.#state.sandbox === "ready") this.#refresh();
@@ -100,18 +100,18 @@ export class PodWorker {
   /** Ends the pod for good because it exceeded a limit. */
   evict(message: string): void {
     if (this.#state.failed === undefined && this.#state.deletion === undefined)
-      this.#happened({ type: "failed", reason: "Evicted", message });
+      this.#dispatch({ type: "failed", reason: "Evicted", message });
   }
 
   /** Ends the pod before it begins. */
-  refuse(refusal: Refusal): void {
+  refuse(refusal: AdmissionFailure): void {
     this.#apply({ type: "failed", ...refusal });
   }
 
   /** Must be called when a config map, secret or claim has changed. `reference` looks like `ConfigMap/name`. */
   sourceChanged(reference: string): void {
     if (this.#state.sandbox === "ready" && volumeReferences(this.#pod).has(reference)) this.#refresh();
-    this.#happened({ type: "sourceChanged" });
+    this.#dispatch({ type: "sourceChanged" });
   }
 
   /** Ends all processes, but leaves the object as it is. */
@@ -133,15 +133,15 @@ export class PodWorker {
     this.#cancelRefresh?.();
     const running = [...this.runtime.containers.values()];
     for (const each of running) end(each);
-    await Promise.all([...running.map(({ ended }) => ended), ...this.#underWay, this.#status.close()]);
+    await Promise.all([...running.map(({ ended }) => ended), ...this.#inFlight, this.#status.close()]);
     await this.runtime.abandon();
   }
 
-  #apply(fact: Fact): void {
+  #apply(event: LifecycleEvent): void {
     const { clock } = this.#host.options;
     const context = { pod: this.#pod, now: clock.now(), timing: this.#host.timing };
-    this.#state = reduce(this.#state, fact, context);
-    for (const { type, reason, message, container } of eventsFor(fact, this.#state, this.#pod)) {
+    this.#state = reduce(this.#state, event, context);
+    for (const { type, reason, message, container } of eventRecordsFor(event, this.#state, this.#pod)) {
       const { namespace = "", name = "", uid = "" } = this.#pod.metadata ?? {};
       const fieldPath = container === undefined ? undefined : fieldPathOf(this.#pod, container);
       const about = { apiVersion: "v1", kind: "Pod", namespace, name, uid, ...(fieldPath && { fieldPath }) };
@@ -149,10 +149,10 @@ export class PodWorker {
     }
   }
 
-  /** Applies a fact and takes the next steps. */
-  #happened(fact: Fact): void {
+  /** Applies an event and takes the next steps. */
+  #dispatch(event: LifecycleEvent): void {
     if (this.#isStopping) return;
-    this.#apply(fact);
+    this.#apply(event);
     this.#step();
   }
 
@@ -170,7 +170,7 @@ export class PodWorker {
 
   #report(): void {
     const { pod, state } = this.#reported ?? {};
-    if (pod === this.#pod && state !== undefined && showSame(state, this.#state)) return;
+    if (pod === this.#pod && state !== undefined && haveSameStatus(state, this.#state)) return;
     this.#reported = { pod: this.#pod, state: this.#state };
     this.#status.report();
   }
@@ -187,8 +187,8 @@ export class PodWorker {
     start: ({ name }) => this.#track(this.#start(name)),
     stop: ({ name, graceMs }) => this.#stop(name, graceMs),
     probe: ({ name, kind }) => this.#probe(name, kind),
-    announce: ({ name }) => this.#happened({ type: "announced", name }),
-    fail: ({ reason, message }) => this.#happened({ type: "failed", reason, message }),
+    announce: ({ name }) => this.#dispatch({ type: "announced", name }),
+    fail: ({ reason, message }) => this.#dispatch({ type: "failed", reason, message }),
     remove: () => this.#remove(),
   };
 
@@ -197,9 +197,9 @@ export class PodWorker {
     try {
       const wanted = this.#state.podIP ?? this.#pod.status?.podIP;
       this.#refreshAt(await this.runtime.prepare(this.#pod, this.#state.startedAt, wanted));
-      this.#happened({ type: "prepared", podIP: this.runtime.podIP });
+      this.#dispatch({ type: "prepared", podIP: this.runtime.podIP });
     } catch (error) {
-      this.#happened({ type: "prepareFailed", message: messageOf(error) });
+      this.#dispatch({ type: "prepareFailed", message: messageOf(error) });
     }
   }
 
@@ -208,8 +208,8 @@ export class PodWorker {
    * it still starts are ended, and nothing is written to a deleted folder.
    */
   #track(work: Promise<void>): Promise<void> {
-    this.#underWay.add(work);
-    return work.finally(() => this.#underWay.delete(work));
+    this.#inFlight.add(work);
+    return work.finally(() => this.#inFlight.delete(work));
   }
 
   async #start(name: string): Promise<void> {
@@ -250,10 +250,10 @@ export class PodWorker {
     const message = messageOf(error);
     if (error instanceof StartError) {
       const { containerID } = error;
-      this.#happened({ type: "exited", name, exitCode: 128, reason: "StartError", message, containerID });
+      this.#dispatch({ type: "exited", name, exitCode: 128, reason: "StartError", message, containerID });
     } else {
       const reason = error instanceof ContainerError ? error.reason : "CreateContainerError";
-      this.#happened({ type: "startFailed", name, reason, message });
+      this.#dispatch({ type: "startFailed", name, reason, message });
     }
   }
 
@@ -265,7 +265,7 @@ export class PodWorker {
       const usesLog = exitCode !== 0 && terminationMessagePolicy === "FallbackToLogsOnError";
       const path = this.runtime.folder.container(name).terminationMessage;
       const message = terminationMessage(path, usesLog ? running.log.path : undefined);
-      this.#happened({ type: "exited", name, exitCode, ...(reason && { reason }), ...(message && { message }) });
+      this.#dispatch({ type: "exited", name, exitCode, ...(reason && { reason }), ...(message && { message }) });
     });
     reported.catch(reportError);
   }
@@ -284,7 +284,7 @@ export class PodWorker {
     const { ok, output } = await runProbe(probe, this.runtime.target(container));
     // Ignore the result of a probe that belongs to an earlier run.
     if (this.#state.containers[name]?.containerID !== run) return;
-    this.#happened({ type: "probed", name, kind, ok, output });
+    this.#dispatch({ type: "probed", name, kind, ok, output });
   }
 
   async #remove(): Promise<void> {
@@ -292,7 +292,7 @@ export class PodWorker {
     this.#isStopping = true;
     this.#cancelWake?.();
     this.#cancelRefresh?.();
-    await Promise.all([...this.#underWay, this.#status.close()]);
+    await Promise.all([...this.#inFlight, this.#status.close()]);
     await this.runtime.release();
     if (!this.#isGone) await this.#removeObject();
     this.#onGone();
@@ -332,7 +332,7 @@ export class PodWorker {
 }
 
 /** The fields that can change and that volumes show through the downward API. */
-const describing = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations];
+const downwardApiFields = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations];
 
 /** How much time a pod has to end if its object was already removed. */
 const FORCED_GRACE_MS = 1_000;

@@ -26,7 +26,7 @@ const initialProbe = (kind: ProbeKind, probe: Probe, now: number): ProbeState =>
 /** Whether a probe should run now: the startup probe until it passes, the others only after that. */
 export const isActive = (state: ContainerState, kind: ProbeKind): boolean =>
   state.phase === "running" &&
-  state.doomed === undefined &&
+  state.killReason === undefined &&
   (kind === "startup" ? state.probes.startup?.passed === false : hasStarted(state));
 
 /**

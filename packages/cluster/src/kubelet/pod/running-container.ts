@@ -6,7 +6,7 @@ import type { ContainerLog } from "../logs/container-log.ts";
 import type { ContainerProcess, Exit } from "../process/container-process.ts";
 import { oomKills } from "../process/proc.ts";
 
-export interface Ending {
+export interface ExitStatus {
   readonly exitCode: number;
   readonly reason?: string;
 }
@@ -17,7 +17,7 @@ export class RunningContainer {
   readonly spec: ContainerSpec;
   readonly process: ContainerProcess;
   readonly log: ContainerLog;
-  readonly ended: Promise<Ending>;
+  readonly ended: Promise<ExitStatus>;
   readonly startedAt: number;
   readonly #clock: Clock;
   readonly #oomKillsBefore = oomKills();
@@ -46,7 +46,7 @@ export class RunningContainer {
     this.ended = process.exit.then((exit) => this.#end(exit));
   }
 
-  #end({ exitCode, wasKilled }: Exit): Ending {
+  #end({ exitCode, wasKilled }: Exit): ExitStatus {
     this.#hasEnded = true;
     this.#cancelKill?.();
     this.log.close();

@@ -1,6 +1,6 @@
 /**
- * What the kubelet knows about one pod in addition to its spec. This is a plain value. Events ("facts") change it
- * (`facts.ts`); decisions (`decide.ts`) and the pod's status (`status.ts`) are derived from it. None of these reads a
+ * What the kubelet knows about one pod in addition to its spec. This is a plain value. Events change it
+ * (`lifecycle.ts`); decisions (`decide.ts`) and the pod's status (`status.ts`) are derived from it. None of these reads a
  * clock, a process or a file.
  *
  * Invariants:
@@ -58,7 +58,7 @@ export interface ContainerState {
   readonly announceAt?: number;
   readonly probes: Readonly<Partial<Record<ProbeKind, ProbeState>>>;
   /** Why the container must be ended although the pod continues. */
-  readonly doomed?: "liveness" | "startup" | "postStart";
+  readonly killReason?: "liveness" | "startup" | "postStart";
 }
 
 export interface PodState {
@@ -109,15 +109,15 @@ export const isInitialized = (state: ContainerState): boolean =>
   state.kind === "init" ? state.phase === "terminated" && state.ended?.exitCode === 0 : hasStarted(state);
 
 /** Whether both states result in the same pod status. Most probes only change the time of the next one. */
-export function showSame(a: PodState, b: PodState): boolean {
+export function haveSameStatus(a: PodState, b: PodState): boolean {
   const names = Object.keys(b.containers);
   return (
-    sameBut("containers", a, b) &&
+    isSameExcept("containers", a, b) &&
     names.length === Object.keys(a.containers).length &&
     names.every((name) => {
       const [before, after] = [a.containers[name], b.containers[name]];
       if (before === undefined || after === undefined) return false;
-      return before === after || (sameBut("probes", before, after) && passedOf(before) === passedOf(after));
+      return before === after || (isSameExcept("probes", before, after) && passedOf(before) === passedOf(after));
     })
   );
 }
@@ -126,7 +126,7 @@ const passedOf = ({ probes }: ContainerState): string =>
   `${probes.startup?.passed} ${probes.liveness?.passed} ${probes.readiness?.passed}`;
 
 /** Compares the fields of two values by identity, which works because states share everything that did not change. */
-function sameBut<T extends object>(excepted: keyof T, a: T, b: T): boolean {
+function isSameExcept<T extends object>(excepted: keyof T, a: T, b: T): boolean {
   const keys = new Set([...Object.keys(a), ...Object.keys(b)]) as Set<string & keyof T>;
   return [...keys].every((key) => key === excepted || a[key] === b[key]);
 }

@@ -10,9 +10,9 @@ import type { Duplex, Readable, Writable } from "node:stream";
 import type { Clock } from "../../machinery/types.ts";
 import type { Launch } from "../isolation/types.ts";
 import { identityOf, isAlive, type ProcessIdentity, signalGroup } from "./identity.ts";
+import { killAllProcesses } from "./kill-all.ts";
 import { signal, treeOf } from "./proc.ts";
 import { exitCodeOf } from "./signals.ts";
-import { sweep } from "./sweep.ts";
 
 export interface Exit {
   readonly exitCode: number;
@@ -74,7 +74,7 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
   const output = await readAll(channel, child);
   cancel();
   if (child.pid === undefined || !isGo(output)) {
-    if (child.pid !== undefined) await exit.then(() => sweep(containerID));
+    if (child.pid !== undefined) await exit.then(() => killAllProcesses(containerID));
     return { ok: false, message: output.trim() || "the container's first process ended before its program began" };
   }
   child.stdin?.on("error", () => undefined);
@@ -164,7 +164,7 @@ function hold(containerID: string, identity: ProcessIdentity, exit: Promise<Exit
       kill();
       // unshare(1) can end before the namespace does. Wait for the namespace too, since ports and files must be free
       // when the exit is reported.
-      await (first === undefined ? sweep(containerID) : endOf(first, clock));
+      await (first === undefined ? killAllProcesses(containerID) : endOf(first, clock));
       return how;
     }),
     terminate: () => {

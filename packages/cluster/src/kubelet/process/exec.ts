@@ -60,7 +60,7 @@ const endOf = (child: ChildProcess): Promise<number> =>
     child.on("exit", (code, name) => {
       const exitCode = exitCodeOf(code, name);
       // A shell can also exit with this code. Only the launch itself writes the reason to descriptor 3.
-      const settle = () => (problem === "" ? resolve(exitCode) : reject(unstartable(problem.trim())));
+      const settle = () => (problem === "" ? resolve(exitCode) : reject(execStartError(problem.trim())));
       if (exitCode !== NO_PROGRAM || note.closed) settle();
       else note.once("close", settle);
     });
@@ -70,20 +70,20 @@ const endOf = (child: ChildProcess): Promise<number> =>
 const NO_PROGRAM = 127;
 
 /** The message that kubectl shows if containerd can't start a program. */
-const unstartable = (problem: string) =>
+const execStartError = (problem: string) =>
   new StatusError(
     "InternalError",
     `Internal error occurred: error executing command in container: failed to exec in container: failed to start exec ` +
       `"${randomBytes(32).toString("hex")}": OCI runtime exec failed: exec failed: unable to start container process: ${problem}: unknown`,
   );
 
-export interface Ended {
+export interface ExecResult {
   readonly exitCode: number;
   readonly output: string;
 }
 
 /** Runs the process until it ends and returns its output, at most `maxBytes`. Rejects if the signal aborts first. */
-export async function runToEnd(launch: Launch, signal: AbortSignal, maxBytes = 10 * 1024): Promise<Ended> {
+export async function runToEnd(launch: Launch, signal: AbortSignal, maxBytes = 10 * 1024): Promise<ExecResult> {
   const session = spawnExec(launch, { stdin: false, tty: false }, signal);
   let output = "";
   for (const stream of [session.stdout, session.stderr]) {

@@ -146,7 +146,7 @@ export function findProcesses(containerID: string): { readonly members: number[]
 }
 
 /** The container in whose name the process was started. */
-export const markOf = (pid: number): string | undefined =>
+export const containerIdOf = (pid: number): string | undefined =>
   environmentOf(pid)
     ?.find((each) => each.startsWith(`${CONTAINER_MARK}=`))
     ?.slice(CONTAINER_MARK.length + 1);

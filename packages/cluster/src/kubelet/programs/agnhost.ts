@@ -5,11 +5,11 @@ import { dial, find } from "./dial.ts";
 import { portOf } from "./echo-servers.ts";
 import { pause } from "./pause.ts";
 import { serve } from "./serve.ts";
-import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
 const hostname = (): string => process.env.HOSTNAME ?? "";
 
-const refused = (port: number, reason: string): void => complain(`listen tcp :${port}: bind: ${reason}`);
+const refused = (port: number, reason: string): void => printError(`listen tcp :${port}: bind: ${reason}`);
 
 /** The responses of `netexec` by path. */
 const paths: Readonly<Record<string, (url: URL) => { readonly status?: number; readonly text: string }>> = {
@@ -37,7 +37,7 @@ function answerDatagrams(port: number): void {
     const answer = Object.hasOwn(answers, command.toLowerCase()) ? answers[command.toLowerCase()] : undefined;
     if (answer !== undefined) socket.send(answer, from, address);
   });
-  socket.on("error", ({ message }) => complain(`listen udp :${port}: ${message}`));
+  socket.on("error", ({ message }) => printError(`listen udp :${port}: ${message}`));
   // The HTTP server decides when the program ends.
   socket.bind(port).unref();
 }
@@ -108,14 +108,14 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
       Number.parseFloat(String(values.timeout)) * 1000,
     ).catch(
       ({ message }: Error) =>
-        void complain(/timed out/.test(message) ? "TIMEOUT" : /refused/.test(message) ? "REFUSED" : "OTHER"),
+        void printError(/timed out/.test(message) ? "TIMEOUT" : /refused/.test(message) ? "REFUSED" : "OTHER"),
     );
     socket?.destroy();
     return socket === undefined ? 1 : 0;
   },
 };
 
-export const agnhost: OwnProgram = {
+export const agnhost: BuiltInProgram = {
   async run([name = "pause", ...args]) {
     const run = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined;
     if (run === undefined)

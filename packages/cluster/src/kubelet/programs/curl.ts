@@ -8,21 +8,26 @@ import dns from "node:dns";
 import { constants } from "node:os";
 import { LOCALHOST, PortMap } from "../../network/ports/port-map.ts";
 import { readSettings } from "../../network/preload/settings.ts";
-import { complain, type OwnProgram, REAL_CURL } from "./types.ts";
+import { type BuiltInProgram, printError, REAL_CURL } from "./types.ts";
 
-export const curl: OwnProgram = {
+export const curl: BuiltInProgram = {
   async run(args) {
     const real = process.env[REAL_CURL];
     if (!real) {
-      complain("curl: this machine has no curl; install it, or use wget");
+      printError("curl: this machine has no curl; install it, or use wget");
       return 127;
     }
     const more = await Promise.all(hostsOf(args).map(directions));
     const { ports, podIp } = readSettings(process.env) ?? {};
-    if (ports) return await become(real, [...more.flatMap((each) => translated(new PortMap(ports), each)), ...args]);
+    if (ports)
+      return await execProgram(real, [...more.flatMap((each) => translated(new PortMap(ports), each)), ...args]);
     const isLocal = more.some((each) => each.startsWith("127.", each.lastIndexOf("::") + 2));
     const source = podIp !== undefined && isLocal ? ["--interface", podIp] : [];
-    return await become(real, [...source, ...more.filter(Boolean).flatMap((each) => ["--connect-to", each]), ...args]);
+    return await execProgram(real, [
+      ...source,
+      ...more.filter(Boolean).flatMap((each) => ["--connect-to", each]),
+      ...args,
+    ]);
   },
 };
 
@@ -73,7 +78,7 @@ function translated(map: PortMap, direction: string): string[] {
   return [...open, `:${LOCALHOST}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
 }
 
-function become(file: string, args: readonly string[]): Promise<number> {
+function execProgram(file: string, args: readonly string[]): Promise<number> {
   const child = spawn(file, args, { stdio: "inherit" });
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => child.kill(signal));
   return new Promise((resolve) => {

@@ -4,7 +4,7 @@
  */
 import { createSocket, type Socket } from "node:dgram";
 
-export interface Ending {
+export interface IdleTimeouts {
   /** After this time without a datagram or input; absent means never. */
   readonly silenceMs?: number | undefined;
   /** After this time since the end of the input; absent means never. */
@@ -18,15 +18,15 @@ const MAX_BYTES = 16_384;
 const PROBE_MS = 200;
 
 /** Sends the input, and prints the answers. Rejects if the port refuses datagrams. */
-export const send = (address: string, port: number, ending: Ending): Promise<void> =>
-  converse(ending, (socket, begin) => socket.connect(port, address, begin));
+export const send = (address: string, port: number, ending: IdleTimeouts): Promise<void> =>
+  pipeStdio(ending, (socket, begin) => socket.connect(port, address, begin));
 
 /**
  * Prints received datagrams. The first sender gets the input, and other senders are ignored. With `fromAll`, all
  * datagrams are printed, and the input is not sent. Rejects if the port can't be opened.
  */
 export const receive = (port: number, fromAll: boolean, onListening: () => void): Promise<void> =>
-  converse({}, (socket, begin) => {
+  pipeStdio({}, (socket, begin) => {
     if (!fromAll) socket.once("message", (_, from) => socket.connect(from.port, from.address, begin));
     socket.bind(port, onListening);
   });
@@ -46,7 +46,7 @@ export async function probe(address: string, port: number): Promise<void> {
 }
 
 /** `open` calls `begin` once the socket has a peer to which the input can go. */
-async function converse(ending: Ending, open: (socket: Socket, begin: () => void) => void): Promise<void> {
+async function pipeStdio(ending: IdleTimeouts, open: (socket: Socket, begin: () => void) => void): Promise<void> {
   const socket = createSocket("udp4");
   let timer: NodeJS.Timeout | undefined;
   try {

@@ -6,16 +6,16 @@ import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
 import { parseArgs } from "node:util";
 import { commonLog, serve } from "./serve.ts";
-import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
 const podName = (): string => process.env.HOSTNAME ?? hostname();
 
-const refused = (port: number, reason: string): void => complain(`listen tcp :${port}: bind: ${reason}`);
+const refused = (port: number, reason: string): void => printError(`listen tcp :${port}: bind: ${reason}`);
 
 /** Go programs accept flags with one dash or two. */
 const goFlags = (args: readonly string[]): string[] => args.map((arg) => arg.replace(/^-(?=[a-z][a-z-]+)/, "--"));
 
-export const httpEcho: OwnProgram = {
+export const httpEcho: BuiltInProgram = {
   async run(args) {
     const options = {
       text: { type: "string", default: process.env.ECHO_TEXT ?? "" },
@@ -43,7 +43,7 @@ export const httpEcho: OwnProgram = {
 
 export const portOf = (listen: string): number => Number(listen.split(":").at(-1));
 
-export const whoami: OwnProgram = {
+export const whoami: BuiltInProgram = {
   async run(args) {
     const options = {
       port: { type: "string", default: process.env.WHOAMI_PORT_NUMBER ?? "80" },
@@ -75,7 +75,7 @@ function who(request: IncomingMessage): string {
 const headerLines = ({ rawHeaders }: IncomingMessage): string[] =>
   rawHeaders.flatMap((name, index) => (index % 2 === 0 ? [`${name}: ${rawHeaders[index + 1]}`] : []));
 
-export const echoServer: OwnProgram = {
+export const echoServer: BuiltInProgram = {
   run: () =>
     serve({
       ports: [8080],

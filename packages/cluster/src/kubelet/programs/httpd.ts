@@ -5,19 +5,19 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { commonLog, serve } from "./serve.ts";
 import { fileFor, send } from "./static-files.ts";
-import { complain, type OwnProgram, printLine } from "./types.ts";
+import { type BuiltInProgram, printError, printLine } from "./types.ts";
 
 const errorPage = (status: number): string =>
   `<!DOCTYPE HTML PUBLIC "-//IETF//DTD HTML 2.0//EN">\n<html><head>\n<title>${status} ${STATUS_CODES[status]}</title>\n</head><body>\n<h1>${STATUS_CODES[status]}</h1>\n</body></html>\n`;
 
 const apacheRoot = process.env.APACHE_HTDOCS ?? "/usr/local/apache2/htdocs";
 
-export const apacheHttpd: OwnProgram = {
+export const apacheHttpd: BuiltInProgram = {
   async run() {
     await mkdir(apacheRoot, { recursive: true }).catch(() => undefined);
     if ((await readdir(apacheRoot).catch(() => ["?"])).length === 0)
       await writeFile(join(apacheRoot, "index.html"), "<html><body><h1>It works!</h1></body></html>\n");
-    return await serveFiles(apacheRoot, 80, true, () => complain("AH00094: Command line: 'httpd -D FOREGROUND'"));
+    return await serveFiles(apacheRoot, 80, true, () => printError("AH00094: Command line: 'httpd -D FOREGROUND'"));
   },
 };
 
@@ -32,7 +32,7 @@ const options = {
  * Always runs in the foreground. The real program goes to the background without `-f`, which would end the container at
  * once.
  */
-export const busyboxHttpd: OwnProgram = {
+export const busyboxHttpd: BuiltInProgram = {
   async run(args) {
     const { values } = parseArgs({ args: [...args], options });
     const port = Number(values.port?.split(":").at(-1) ?? 80);
@@ -44,7 +44,7 @@ const serveFiles = (root: string, port: number, isLogged: boolean, onListening: 
   serve({
     ports: [port],
     onListening,
-    onRefused: (_, reason) => complain(`httpd: bind: ${reason}`),
+    onRefused: (_, reason) => printError(`httpd: bind: ${reason}`),
     handle: async (request, response) => {
       const served = await fileFor(request, { root, errorPage });
       const sizeBytes = send(request, response, served);

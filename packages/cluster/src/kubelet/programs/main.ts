@@ -2,9 +2,9 @@
  * The entry point of Coracle's imitations of programs in images: `node main.js NAME ARGUMENTS...`. Each program is only
  * loaded when it is needed, so that it starts quickly.
  */
-import { complain, type OwnProgram, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
-const programs: Readonly<Record<string, () => Promise<OwnProgram>>> = {
+const programs: Readonly<Record<string, () => Promise<BuiltInProgram>>> = {
   agnhost: async () => (await import("./agnhost.ts")).agnhost,
   "coracle-port": async () => (await import("./port.ts")).coraclePort,
   curl: async () => (await import("./curl.ts")).curl,
@@ -32,6 +32,6 @@ try {
   process.exitCode = await (await load()).run(args);
 } catch (error) {
   if (!(error instanceof UsageError || error instanceof TypeError)) throw error;
-  complain(`${name}: ${error.message}`);
+  printError(`${name}: ${error.message}`);
   process.exitCode = 1;
 }

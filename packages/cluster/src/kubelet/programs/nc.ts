@@ -5,9 +5,9 @@
 import { spawn } from "node:child_process";
 import { createServer, type Socket } from "node:net";
 import { parseArgs } from "node:util";
-import { type Ending, probe, receive, send } from "./datagrams.ts";
+import { type IdleTimeouts, probe, receive, send } from "./datagrams.ts";
 import { DialError, dial, find, reasonOf, type Target } from "./dial.ts";
-import { complain, type OwnProgram, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
 const options = {
   zero: { type: "boolean", short: "z" },
@@ -27,7 +27,7 @@ type Values = ReturnType<typeof parse>["values"];
 
 const parse = (args: readonly string[]) => parseArgs({ args: [...args], options, allowPositionals: true });
 
-export const nc: OwnProgram = {
+export const nc: BuiltInProgram = {
   async run(args) {
     const { values, positionals } = parse(args);
     if (values.listen) {
@@ -56,13 +56,13 @@ async function call(host: string, port: number, values: Values): Promise<number>
     const socket = await dial(target, Number(values.wait ?? 0) * 1000).catch((error: unknown) => {
       throw new DialError(`${host} (${target.address}:${port}): ${(error as Error).message}`, false);
     });
-    if (values.verbose) complain(`${host} (${target.address}:${port}) open`);
+    if (values.verbose) printError(`${host} (${target.address}:${port}) open`);
     if (values.zero) socket.destroy();
-    else await converse(socket);
+    else await pipeStdio(socket);
     return 0;
   } catch (error) {
     if (!(error instanceof DialError)) throw error;
-    if (values.verbose || !values.zero || error.isBadAddress) complain(`nc: ${error.message}`);
+    if (values.verbose || !values.zero || error.isBadAddress) printError(`nc: ${error.message}`);
     return 1;
   }
 }
@@ -70,24 +70,24 @@ async function call(host: string, port: number, values: Values): Promise<number>
 async function callByDatagrams({ host, address, port }: Target, values: Values): Promise<number> {
   const peer = `${host} (${address}:${port})`;
   try {
-    await (values.zero ? probe(address, port) : send(address, port, endingOf(values)));
+    await (values.zero ? probe(address, port) : send(address, port, idleTimeoutsOf(values)));
   } catch (error) {
     throw new DialError(`${peer}: ${reasonOf(error)}`, false);
   }
-  if (values.zero && values.verbose) complain(`${peer} open`);
+  if (values.zero && values.verbose) printError(`${peer} open`);
   return 0;
 }
 
 const msOf = (seconds: string | undefined) => (seconds === undefined ? undefined : Number(seconds) * 1000);
 
 /** `-w0` means to send the input, and not to wait for answers. */
-function endingOf({ wait, quit }: Values): Ending {
+function idleTimeoutsOf({ wait, quit }: Values): IdleTimeouts {
   const silenceMs = msOf(wait);
   return silenceMs === 0 ? { drainMs: 0 } : { silenceMs, drainMs: msOf(quit) };
 }
 
 /** Runs until the peer closes its side. The end of our input is passed on to the peer. */
-function converse(socket: Socket): Promise<void> {
+function pipeStdio(socket: Socket): Promise<void> {
   process.stdin.pipe(socket);
   socket.pipe(process.stdout, { end: false });
   return new Promise((resolve) => {
@@ -105,25 +105,25 @@ function listen(port: number, values: Values): Promise<number> {
   return new Promise((resolve) => {
     const server = createServer({ allowHalfOpen: true }, async (socket) => {
       if (!values.keep) server.close();
-      if (values.exec === undefined) await converse(socket);
+      if (values.exec === undefined) await pipeStdio(socket);
       else await serveProgram(socket, values.exec);
       if (!values.keep) resolve(0);
     });
     server.on("error", ({ message }) => {
-      complain(`nc: ${message}`);
+      printError(`nc: ${message}`);
       resolve(1);
     });
-    server.listen(port, () => values.verbose && complain(`listening on 0.0.0.0:${port} ...`));
+    server.listen(port, () => values.verbose && printError(`listening on 0.0.0.0:${port} ...`));
   });
 }
 
 async function listenForDatagrams(port: number, { exec, keep, verbose }: Values): Promise<number> {
   if (exec !== undefined) throw new UsageError("-e works only without -u");
   try {
-    await receive(port, keep === true, () => verbose && complain(`listening on 0.0.0.0:${port} ...`));
+    await receive(port, keep === true, () => verbose && printError(`listening on 0.0.0.0:${port} ...`));
     return 0;
   } catch (error) {
-    complain(`nc: ${reasonOf(error)}`);
+    printError(`nc: ${reasonOf(error)}`);
     return 1;
   }
 }

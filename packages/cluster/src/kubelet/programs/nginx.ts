@@ -9,8 +9,8 @@ import http, { type IncomingMessage, type ServerResponse, STATUS_CODES } from "n
 import { join } from "node:path";
 import { type Location, matchLocation, parseNginx, type VirtualServer } from "./nginx-config.ts";
 import { commonLog, serve } from "./serve.ts";
-import { fileFor, type Served, send } from "./static-files.ts";
-import { complain, type OwnProgram, printLine } from "./types.ts";
+import { type FileResponse, fileFor, send } from "./static-files.ts";
+import { type BuiltInProgram, printError, printLine } from "./types.ts";
 
 const VERSION = "nginx/1.29.0";
 
@@ -20,10 +20,10 @@ const folders = {
   conf: process.env.NGINX_CONF ?? "/etc/nginx/conf.d",
 };
 
-export const nginx: OwnProgram = {
+export const nginx: BuiltInProgram = {
   async run(args) {
-    if (args.includes("-v") || args.includes("-V")) complain(`nginx version: ${VERSION}`);
-    else if (args.includes("-t")) complain("nginx: the configuration file /etc/nginx/nginx.conf syntax is ok");
+    if (args.includes("-v") || args.includes("-V")) printError(`nginx version: ${VERSION}`);
+    else if (args.includes("-t")) printError("nginx: the configuration file /etc/nginx/nginx.conf syntax is ok");
     else if (args.includes("-s")) return 0;
     else return await start();
     return 0;
@@ -41,12 +41,12 @@ async function start(): Promise<number> {
       notice(VERSION);
       notice("start worker processes");
     },
-    onRefused: (port, reason) => complain(`nginx: [emerg] bind() to 0.0.0.0:${port} failed (${reason})`),
+    onRefused: (port, reason) => printError(`nginx: [emerg] bind() to 0.0.0.0:${port} failed (${reason})`),
   });
 }
 
 const notice = (text: string): void =>
-  complain(`${new Date().toISOString().slice(0, 19).replaceAll("-", "/").replace("T", " ")} [notice] 1#1: ${text}`);
+  printError(`${new Date().toISOString().slice(0, 19).replaceAll("-", "/").replace("T", " ")} [notice] 1#1: ${text}`);
 
 /** Writes the image's own pages, unless something is mounted over them. */
 async function writePages(): Promise<void> {
@@ -81,10 +81,10 @@ async function answer(
     : await fileFor(request, { root: location?.root ?? virtualServer?.root ?? folders.html, errorPage });
   log(request, served.status, send(request, response, served));
   if (served.status === 404)
-    complain(`[error] 1#1: open() "${folders.html}${request.url}" failed (2: No such file or directory)`);
+    printError(`[error] 1#1: open() "${folders.html}${request.url}" failed (2: No such file or directory)`);
 }
 
-const answerHeaders = (text: string): Served["headers"] =>
+const answerHeaders = (text: string): FileResponse["headers"] =>
   /^https?:/.test(text) ? { Location: text } : { "Content-Type": "text/plain" };
 
 function log(request: IncomingMessage, status: number, sizeBytes: number): void {
@@ -114,7 +114,7 @@ async function proxy(
       },
     );
     call.on("error", ({ message }) => {
-      complain(`[error] 1#1: connect() failed (${message}) while connecting to upstream "${base}"`);
+      printError(`[error] 1#1: connect() failed (${message}) while connecting to upstream "${base}"`);
       if (!response.headersSent)
         log(
           request,

@@ -5,7 +5,7 @@
 import dns from "node:dns";
 import { candidates } from "../../network/preload/settings.ts";
 import { readResolvConf } from "./resolv-conf.ts";
-import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
 type Resolver = dns.promises.Resolver;
 
@@ -50,7 +50,7 @@ const questions: Readonly<Record<string, Question>> = {
   ptr: async (resolver, name) => (await resolver.resolvePtr(name)).map((target) => `${name}\tname = ${target}`),
 };
 
-export const nslookup: OwnProgram = {
+export const nslookup: BuiltInProgram = {
   async run(args) {
     const { type, name, server } = parse(args);
     const { nameserver, search, shown } = await readResolvConf(server);
@@ -97,7 +97,7 @@ async function answer(
       if (code === "ESERVFAIL") rcode = "SERVFAIL";
     }
   }
-  complain(
+  printError(
     isUnanswered
       ? ";; connection timed out; no servers could be reached\n"
       : `** server can't find ${asked}: ${rcode}\n`,

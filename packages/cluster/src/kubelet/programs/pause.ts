@@ -1,7 +1,7 @@
 /** Does nothing until it gets a signal to end, like the sandbox container of Kubernetes. */
-import type { OwnProgram } from "./types.ts";
+import type { BuiltInProgram } from "./types.ts";
 
-export const pause: OwnProgram = {
+export const pause: BuiltInProgram = {
   run: () =>
     new Promise((resolve) => {
       const hold = setInterval(() => undefined, 0x7fffffff);

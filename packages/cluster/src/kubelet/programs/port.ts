@@ -9,11 +9,11 @@ import { type AddressInfo, createServer } from "node:net";
 import { LOCALHOST, PortMap } from "../../network/ports/port-map.ts";
 import { readSettings } from "../../network/preload/settings.ts";
 import type { Address } from "../../network/socket-address.ts";
-import { type OwnProgram, printLine, UsageError } from "./types.ts";
+import { type BuiltInProgram, printLine, UsageError } from "./types.ts";
 
 const USAGE = "usage: coracle-port listen PORT PID, or coracle-port find HOST PORT. Both print ADDRESS:PORT";
 
-export const coraclePort: OwnProgram = {
+export const coraclePort: BuiltInProgram = {
   async run([verb, first = "", second = "", ...rest]) {
     const settings = readSettings(process.env);
     if (!settings) throw new UsageError("this only works in a pod");

@@ -1,7 +1,7 @@
 /** Imitations of the applications that Kubernetes' own tutorials run. */
 import { type IncomingMessage, request as resolveWith, type ServerResponse } from "node:http";
 import { commonLog, type Handler, serve } from "./serve.ts";
-import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
 interface Sample {
   readonly port: number;
@@ -76,14 +76,14 @@ const samples: Readonly<Record<string, Sample>> = {
   },
 };
 
-export const tutorialApp: OwnProgram = {
+export const tutorialApp: BuiltInProgram = {
   run: async ([name = ""]) => {
     const sample = Object.hasOwn(samples, name) ? samples[name] : undefined;
     if (sample === undefined) throw new UsageError(`no such application; there are ${Object.keys(samples).join(", ")}`);
     const { port, greeting, handle } = sample;
     return await serve({
       ports: [port],
-      onRefused: (refused, reason) => complain(`listen tcp :${refused}: bind: ${reason}`),
+      onRefused: (refused, reason) => printError(`listen tcp :${refused}: bind: ${reason}`),
       onListening: () => greeting && printLine(greeting),
       handle,
     });

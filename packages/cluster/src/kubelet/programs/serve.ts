@@ -7,7 +7,7 @@ import { reasonOf } from "./dial.ts";
 
 export type Handler = (request: IncomingMessage, response: ServerResponse) => void | Promise<void>;
 
-export interface Serving {
+export interface ServeOptions {
   readonly ports: readonly number[];
   readonly handle: Handler;
   /** Called when all ports are open. */
@@ -20,7 +20,7 @@ export interface Serving {
  * Resolves with the exit code: 0 after TERM, QUIT or INT, when all running requests are finished; 1 if a port can't be
  * opened.
  */
-export async function serve({ ports, handle, onListening, onRefused }: Serving): Promise<number> {
+export async function serve({ ports, handle, onListening, onRefused }: ServeOptions): Promise<number> {
   const servers = ports.map(() => createServer((request, response) => void handle(request, response)));
   try {
     for (const [index, server] of servers.entries()) await listen(server, ports[index] ?? 0);

@@ -22,7 +22,7 @@ const types: Readonly<Record<string, string>> = {
   ".xml": "text/xml",
 };
 
-export interface Served {
+export interface FileResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer | string;
@@ -35,9 +35,12 @@ export interface StaticOptions {
 }
 
 /** The response to the request. A path that leads out of the root, also through a link, is treated as missing. */
-export async function fileFor({ method = "", url = "/" }: IncomingMessage, options: StaticOptions): Promise<Served> {
+export async function fileFor(
+  { method = "", url = "/" }: IncomingMessage,
+  options: StaticOptions,
+): Promise<FileResponse> {
   const { root, errorPage } = options;
-  const failure = (status: number): Served => ({
+  const failure = (status: number): FileResponse => ({
     status,
     headers: { "Content-Type": "text/html" },
     body: errorPage(status),
@@ -54,7 +57,7 @@ export async function fileFor({ method = "", url = "/" }: IncomingMessage, optio
   return index === undefined ? failure(403) : await contentOf(index, await stat(index));
 }
 
-async function contentOf(path: string, info: Stats): Promise<Served> {
+async function contentOf(path: string, info: Stats): Promise<FileResponse> {
   const headers = {
     "Content-Type": types[extname(path)] ?? "application/octet-stream",
     "Last-Modified": info.mtime.toUTCString(),
@@ -83,7 +86,11 @@ async function below(root: string, path: string): Promise<string | undefined> {
   }
 }
 
-export function send(request: IncomingMessage, response: ServerResponse, { status, headers, body }: Served): number {
+export function send(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { status, headers, body }: FileResponse,
+): number {
   const sizeBytes = Buffer.byteLength(body);
   response.writeHead(status, { ...headers, "Content-Length": sizeBytes });
   response.end(request.method === "HEAD" ? undefined : body);

@@ -1,7 +1,7 @@
 /** `stress`, in the forms of the images polinux/stress (`--vm 1 --vm-bytes 150M`) and vish/stress (`-cpus 2`). */
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
-import { complain, type OwnProgram, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
 const options = {
   cpu: { type: "string", short: "c", default: "0" },
@@ -45,14 +45,14 @@ function hold(bytes: number): Buffer[] {
   return [...pieces, Buffer.alloc(bytes % PIECE_BYTES, 1)];
 }
 
-export const stress: OwnProgram = {
+export const stress: BuiltInProgram = {
   async run(args) {
     const flags = args.map((arg) => arg.replace(/^-(?=[a-z][a-z-]+)/, "--"));
     const { values } = parseArgs({ args: flags, options });
     const cpus = Number(values.cpu) + Number(values.cpus);
     const bytes = Number(values.vm) * bytesOf(values["vm-bytes"]) + bytesOf(values["mem-total"]);
     const limitMs = msOf(values.timeout);
-    complain(`stress: info: [${process.pid}] dispatching hogs: ${cpus} cpu, 0 io, ${values.vm} vm, 0 hdd`);
+    printError(`stress: info: [${process.pid}] dispatching hogs: ${cpus} cpu, 0 io, ${values.vm} vm, 0 hdd`);
     const held = hold(bytes);
     const workers = Array.from({ length: cpus }, () => new Worker("for (;;);", { eval: true }));
     await new Promise<void>((resolve) => {

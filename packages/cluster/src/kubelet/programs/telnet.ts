@@ -3,11 +3,11 @@
  * a server.
  */
 import { DialError, dial, find } from "./dial.ts";
-import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
 const DEFAULT_PORT = 23;
 
-export const telnet: OwnProgram = {
+export const telnet: BuiltInProgram = {
   async run(args) {
     const [host, port = DEFAULT_PORT] = args.filter((arg) => !arg.startsWith("-"));
     if (host === undefined) throw new UsageError("usage: telnet HOST [PORT]");
@@ -21,10 +21,10 @@ export const telnet: OwnProgram = {
       await new Promise((resolve) => socket.on("error", resolve).on("end", resolve));
       socket.destroy();
       process.stdin.destroy();
-      complain("Connection closed by foreign host");
+      printError("Connection closed by foreign host");
     } catch (error) {
       if (!(error instanceof DialError)) throw error;
-      complain(`telnet: ${error.isBadAddress ? "" : "can't connect to remote host: "}${error.message}`);
+      printError(`telnet: ${error.isBadAddress ? "" : "can't connect to remote host: "}${error.message}`);
     }
     return 1;
   },

@@ -3,7 +3,7 @@
  * lack them. They run inside the container like any other program, with the pod's environment and `network/preload`. So
  * they use the cluster's DNS and the pod's address with any isolation.
  */
-export interface OwnProgram {
+export interface BuiltInProgram {
   /** Resolves with the exit code; servers keep running. Rejects with UsageError for unknown arguments. */
   readonly run: (args: readonly string[]) => Promise<number>;
 }
@@ -15,7 +15,7 @@ export class UsageError extends Error {
 
 export const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
 
-export const complain = (line: string): void => void process.stderr.write(`${line}\n`);
+export const printError = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /** The environment variable with the path of the machine's curl, for the program that replaces it. */
 export const REAL_CURL = "CORACLE_REAL_CURL";

@@ -6,7 +6,7 @@ import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { parseArgs } from "node:util";
 import { find, reasonOf } from "./dial.ts";
-import { complain, type OwnProgram, UsageError } from "./types.ts";
+import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
 const options = {
   quiet: { type: "boolean", short: "q" },
@@ -36,7 +36,7 @@ class Failure extends Error {
   override readonly name = "Failure";
 }
 
-export const wget: OwnProgram = {
+export const wget: BuiltInProgram = {
   async run(args) {
     // GNU's wget accepts `-nv`, which parseArgs would read as two options.
     const { values, positionals } = parse(args.map((arg) => (arg === "-nv" ? "--no-verbose" : arg)));
@@ -46,7 +46,7 @@ export const wget: OwnProgram = {
         await download(new URL(/^https?:/.test(url) ? url : `http://${url}`), values, MAX_REDIRECTS);
       return 0;
     } catch (error) {
-      complain(`wget: ${error instanceof Failure ? error.message : reasonOf(error)}`);
+      printError(`wget: ${error instanceof Failure ? error.message : reasonOf(error)}`);
       return 1;
     }
   },
@@ -55,7 +55,7 @@ export const wget: OwnProgram = {
 async function download(url: URL, values: Values, redirects: number): Promise<void> {
   const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
   const target = await find(url.hostname, port);
-  const report = (line: string): void => void (values.quiet || complain(line));
+  const report = (line: string): void => void (values.quiet || printError(line));
   report(`Connecting to ${url.host} (${target.address}:${port})`);
   const response = await request(url, values).catch((error: unknown) => {
     if (error instanceof Failure) throw error;
@@ -63,7 +63,7 @@ async function download(url: URL, values: Values, redirects: number): Promise<vo
   });
   const { statusCode = 0, headers } = response;
   const status = `HTTP/${response.httpVersion} ${statusCode} ${response.statusMessage}`;
-  if (values["server-response"]) for (const line of [status, ...headerLines(response)]) complain(`  ${line}`);
+  if (values["server-response"]) for (const line of [status, ...headerLines(response)]) printError(`  ${line}`);
   if (statusCode >= 300 && statusCode < 400 && headers.location) {
     response.resume();
     if (redirects === 0) throw new Failure("too many redirections");

@@ -21,8 +21,8 @@ export async function writeAtomically(
 ): Promise<boolean> {
   await mkdir(folder, { recursive: true });
   const current = await readlink(join(folder, DATA)).catch(() => undefined);
-  const print = fingerprint(files);
-  if (current !== undefined && (await readPrint(folder, current)) === print) return false;
+  const digest = fingerprint(files);
+  if (current !== undefined && (await readFingerprint(folder, current)) === digest) return false;
   const fresh = `..${new Date().toISOString().replace(/[-:T]/g, "_").replace("Z", "")}.${Math.random().toString(36).slice(2, 8)}`;
   await writeFiles(join(folder, fresh), files);
   await prepare();
@@ -31,7 +31,7 @@ export async function writeAtomically(
   await symlink(fresh, next);
   await rename(next, join(folder, DATA));
   await linkVisible(folder, topLevel(files));
-  await writeFile(printFile(folder), `${fresh} ${print}`);
+  await writeFile(fingerprintFile(folder), `${fresh} ${digest}`);
   await removeOthers(folder, fresh);
   return true;
 }
@@ -44,11 +44,11 @@ async function removeOthers(folder: string, current: string): Promise<void> {
 }
 
 /** Beside the folder, so that the container does not see it. */
-const printFile = (folder: string) => `${folder}.print`;
+const fingerprintFile = (folder: string) => `${folder}.print`;
 
-async function readPrint(folder: string, current: string): Promise<string | undefined> {
-  const [of, print] = (await readFile(printFile(folder), "utf8").catch(() => "")).split(" ");
-  return of === current ? print : undefined;
+async function readFingerprint(folder: string, current: string): Promise<string | undefined> {
+  const [of, digest] = (await readFile(fingerprintFile(folder), "utf8").catch(() => "")).split(" ");
+  return of === current ? digest : undefined;
 }
 
 function fingerprint(files: ReadonlyMap<string, ProjectedFile>): string {

@@ -12,7 +12,7 @@ const fileAccess = { readable: 0o440, writable: 0o660 } as const;
  * With `onMismatch`, does nothing if the folder already belongs to the group. This is Kubernetes' `OnRootMismatch`,
  * which avoids walking through a large volume at every start.
  */
-export async function giveToGroup(
+export async function applyFsGroup(
   folder: string,
   group: number | undefined,
   when: "always" | "onMismatch",
@@ -22,11 +22,11 @@ export async function giveToGroup(
   const { gid, mode } = await lstat(folder);
   if (when === "onMismatch" && gid === group && (mode & SETGID) !== 0) return;
   for (const entry of await readdir(folder, { recursive: true }))
-    await give(join(folder, entry), group, fileAccess[access]);
-  await give(folder, group, fileAccess[access]);
+    await chownToGroup(join(folder, entry), group, fileAccess[access]);
+  await chownToGroup(folder, group, fileAccess[access]);
 }
 
-async function give(path: string, group: number, mask: number): Promise<void> {
+async function chownToGroup(path: string, group: number, mask: number): Promise<void> {
   const info = await lstat(path);
   await lchown(path, info.uid, group).catch((error: NodeJS.ErrnoException) => {
     // The root of a user namespace only has the groups that are mapped there.

@@ -5,7 +5,7 @@ import type { HostPathVolumeSource, Pod, Volume } from "kubernetes-types/core/v1
 import { controllerOf } from "../../controllers/harness/owners.ts";
 import { ContainerError, messageOf } from "../errors.ts";
 import { writeAtomically } from "./atomic-writer.ts";
-import { giveToGroup } from "./ownership.ts";
+import { applyFsGroup } from "./ownership.ts";
 import { safeRelativePath } from "./paths.ts";
 import { project } from "./projections.ts";
 import type { MountedVolume, VolumeContext } from "./types.ts";
@@ -36,12 +36,12 @@ interface ImageVolume {
   readonly reference?: string;
 }
 
-interface Made {
+interface PreparedVolume {
   readonly volume: MountedVolume;
   readonly refreshAt: number;
 }
 
-async function mountVolume(path: string, volume: Volume, context: VolumeContext): Promise<Made> {
+async function mountVolume(path: string, volume: Volume, context: VolumeContext): Promise<PreparedVolume> {
   try {
     return await makeVolume(path, volume, context);
   } catch (error) {
@@ -50,13 +50,13 @@ async function mountVolume(path: string, volume: Volume, context: VolumeContext)
   }
 }
 
-async function makeVolume(path: string, volume: Volume, context: VolumeContext): Promise<Made> {
+async function makeVolume(path: string, volume: Volume, context: VolumeContext): Promise<PreparedVolume> {
   const { name, hostPath, emptyDir, image } = volume as Volume & { readonly image?: ImageVolume };
   const claim = claimOf(context.pod, volume);
   const projection = await project(volume, context);
   const fsGroup = context.pod.spec?.securityContext?.fsGroup;
   if (projection !== undefined) {
-    await writeAtomically(path, projection.files, () => giveToGroup(path, fsGroup, "always", "readable"));
+    await writeAtomically(path, projection.files, () => applyFsGroup(path, fsGroup, "always", "readable"));
     return { volume: { name, hostPath: path, isFile: false, isReadOnly: true }, refreshAt: projection.refreshAt };
   }
   const refreshAt = Number.POSITIVE_INFINITY;
@@ -72,16 +72,16 @@ async function makeVolume(path: string, volume: Volume, context: VolumeContext):
   }
   if (claim) {
     const path = claimPath(context, claim.claimName, volume.ephemeral !== undefined);
-    await makeForAll(path);
-    if (path.startsWith(`${context.sources.clusterDir}/`)) await giveToGroup(path, fsGroup, "onMismatch");
+    await makeWorldWritable(path);
+    if (path.startsWith(`${context.sources.clusterDir}/`)) await applyFsGroup(path, fsGroup, "onMismatch");
     return { volume: { name, hostPath: path, isFile: false, isReadOnly: claim.readOnly ?? false }, refreshAt };
   }
   if (emptyDir === undefined && Object.keys(volume).length > 1) {
     const kind = Object.keys(volume).find((key) => key !== "name");
     throw new ContainerError("FailedMount", `volumes of kind ${kind} are not supported on this cluster`);
   }
-  await makeForAll(path);
-  await giveToGroup(path, fsGroup, "onMismatch");
+  await makeWorldWritable(path);
+  await applyFsGroup(path, fsGroup, "onMismatch");
   return { volume: { name, hostPath: path, isFile: false, isReadOnly: false }, refreshAt };
 }
 
@@ -89,7 +89,7 @@ async function makeVolume(path: string, volume: Volume, context: VolumeContext):
  * Makes a new folder accessible to all users, since containers can run as any user. Others still can't access the
  * cluster's folder around it.
  */
-async function makeForAll(path: string): Promise<void> {
+async function makeWorldWritable(path: string): Promise<void> {
   const made = await mkdir(path, { recursive: true });
   if (made !== undefined) await chmod(path, 0o777);
 }

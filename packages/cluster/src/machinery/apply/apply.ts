@@ -4,8 +4,8 @@
  * forced.
  */
 import { dropNulls, isObject, type JsonObject } from "../json.ts";
-import { badRequest } from "../resources/refusals.ts";
-import { apiVersionOf, type ResourceRow } from "../resources/row.ts";
+import { badRequest } from "../resources/errors.ts";
+import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import { differenceOf, fieldsOf } from "./compare.ts";
@@ -13,7 +13,7 @@ import { refuseConflicts } from "./conflicts.ts";
 import { subtract, union } from "./fields.ts";
 import { entriesOf, fieldsOwnedBy, isSameOwner, ownerOf, takeFromOthers, withFields } from "./managers.ts";
 import { mergeConfig, prune } from "./merge.ts";
-import { ownable } from "./ownable.ts";
+import { ownableFields } from "./ownable.ts";
 import { setEntries } from "./track.ts";
 
 export interface ApplyOptions {
@@ -24,13 +24,13 @@ export interface ApplyOptions {
 }
 
 /** Checks the form of an applied configuration and cleans it. Throws BadRequest. */
-export function readConfig(row: ResourceRow, body: unknown): ApiObject {
+export function readConfig(resource: ResourceInfo, body: unknown): ApiObject {
   if (!isObject(body)) throw badRequest("an applied configuration is an object");
   const config = body as ApiObject;
   if (!config.apiVersion || !config.kind)
     throw badRequest("invalid object type: /, Kind=: apiVersion and kind must be set in an applied configuration");
   if (config.metadata?.managedFields) throw badRequest("metadata.managedFields must be nil");
-  if (!row.isCustom) dropNulls(config);
+  if (!resource.isCustom) dropNulls(config);
   return config;
 }
 
@@ -39,22 +39,26 @@ export function readConfig(row: ResourceRow, body: unknown): ApiObject {
  * Throws Conflict or BadRequest.
  */
 export function applyConfig(
-  row: ResourceRow,
+  resource: ResourceInfo,
   live: ApiObject | undefined,
   config: ApiObject,
   options: ApplyOptions,
 ): ApiObject {
   const { manager, force, subresource, now } = options;
-  const shape = row.shape;
-  const owner = ownerOf(manager, "Apply", apiVersionOf(row), subresource);
+  const schema = resource.mergeSchema;
+  const owner = ownerOf(manager, "Apply", apiVersionOf(resource), subresource);
   const entries = entriesOf(live);
-  const applied = fieldsOf(ownable(row, config, subresource), shape);
-  const merged = mergeConfig(live ?? {}, config, shape) as JsonObject;
+  const applied = fieldsOf(ownableFields(resource, config, subresource), schema);
+  const merged = mergeConfig(live ?? {}, config, schema) as JsonObject;
   const others = entries.filter((entry) => !isSameOwner(entry, owner));
   const kept = others.reduce((sum, entry) => union(sum, entry.fields), applied);
-  prune(merged, subtract(fieldsOwnedBy(entries, owner), applied), kept, shape);
-  const before = live ? ownable(row, live, subresource) : {};
-  const { added, modified, removed } = differenceOf(before, ownable(row, merged as ApiObject, subresource), shape);
+  prune(merged, subtract(fieldsOwnedBy(entries, owner), applied), kept, schema);
+  const before = live ? ownableFields(resource, live, subresource) : {};
+  const { added, modified, removed } = differenceOf(
+    before,
+    ownableFields(resource, merged as ApiObject, subresource),
+    schema,
+  );
   if (!force) refuseConflicts(entries, owner, union(added, modified));
   const left = takeFromOthers(entries, owner, union(union(added, modified), removed));
   const draft = merged as ApiObject;

@@ -1,7 +1,7 @@
 /** Detects and reports the conflicts between field managers in server-side apply. */
 import { StatusError } from "../errors.ts";
-import { type Fields, formatPath, intersect, isEmptySet, membersOf } from "./fields.ts";
-import { type Entry, isSameOwner, type Owner } from "./managers.ts";
+import { type FieldSet, formatPath, intersect, isEmptySet, membersOf } from "./fields.ts";
+import { type FieldOwner, isSameOwner, type ManagerEntry } from "./managers.ts";
 
 interface Conflict {
   readonly manager: string;
@@ -9,13 +9,13 @@ interface Conflict {
 }
 
 /** Managers that apply are described by name only; others also by the API version with which they wrote. */
-function describe({ manager, operation, apiVersion, subresource }: Owner): string {
+function describe({ manager, operation, apiVersion, subresource }: FieldOwner): string {
   const name = JSON.stringify(manager) + (subresource ? ` with subresource ${JSON.stringify(subresource)}` : "");
   return operation === "Apply" ? name : `${name} using ${apiVersion}`;
 }
 
 /** Throws Conflict if other managers own any of the changed fields. */
-export function refuseConflicts(entries: readonly Entry[], owner: Owner, changed: Fields): void {
+export function refuseConflicts(entries: readonly ManagerEntry[], owner: FieldOwner, changed: FieldSet): void {
   const conflicts = entries
     .filter((entry) => !isSameOwner(entry, owner))
     .flatMap((entry) => conflictsWith(entry, changed));
@@ -28,7 +28,7 @@ export function refuseConflicts(entries: readonly Entry[], owner: Owner, changed
   throw new StatusError("Conflict", message(conflicts), { causes });
 }
 
-function conflictsWith(entry: Entry, changed: Fields): Conflict[] {
+function conflictsWith(entry: ManagerEntry, changed: FieldSet): Conflict[] {
   const shared = intersect(entry.fields, changed);
   if (isEmptySet(shared)) return [];
   return [...membersOf(shared)].map((path) => ({ manager: describe(entry), path: formatPath(path) }));

@@ -1,21 +1,21 @@
 /** The entries of `metadata.managedFields`: who owns which fields. Entries are never changed, only replaced. */
-import type { ManagedFieldsEntry } from "kubernetes-types/meta/v1.js";
 import { jsonEqual } from "../json.ts";
+import type { ManagedFieldsEntry } from "kubernetes-types/meta/v1.js";
 import type { ApiObject } from "../types.ts";
-import { type Fields, isEmptySet, isFields, noFields, subtract, union } from "./fields.ts";
+import { type FieldSet, isEmptySet, isFields, noFields, subtract, union } from "./fields.ts";
 
 export type Operation = "Apply" | "Update";
 
-export interface Owner {
+export interface FieldOwner {
   readonly manager: string;
   readonly operation: Operation;
   readonly apiVersion: string;
   readonly subresource?: string;
 }
 
-export interface Entry extends Owner {
+export interface ManagerEntry extends FieldOwner {
   readonly time?: string;
-  readonly fields: Fields;
+  readonly fields: FieldSet;
 }
 
 /**
@@ -26,19 +26,26 @@ const FOLDED_MANAGER = "ancient-changes";
 const MAX_MANAGER_LENGTH = 128;
 
 /** The readable entries of an object. Malformed entries are ignored. */
-export function entriesOf(object: ApiObject | undefined): readonly Entry[] {
+export function entriesOf(object: ApiObject | undefined): readonly ManagerEntry[] {
   const entries = object?.metadata?.managedFields;
   return Array.isArray(entries) ? entries.flatMap(decode) : [];
 }
 
-function decode(entry: ManagedFieldsEntry): Entry[] {
+function decode(entry: ManagedFieldsEntry): ManagerEntry[] {
   const { manager = "unknown", operation, apiVersion = "", subresource, time, fieldsV1 } = entry;
   if ((operation !== "Apply" && operation !== "Update") || !isFields(fieldsV1)) return [];
   const owner = { manager, operation, apiVersion, ...(subresource && { subresource }) } as const;
   return [{ ...owner, ...(time && { time }), fields: fieldsV1 }];
 }
 
-export const encode = ({ fields, manager, operation, apiVersion, time, subresource }: Entry): ManagedFieldsEntry => ({
+export const encode = ({
+  fields,
+  manager,
+  operation,
+  apiVersion,
+  time,
+  subresource,
+}: ManagerEntry): ManagedFieldsEntry => ({
   manager,
   operation,
   apiVersion,
@@ -49,7 +56,7 @@ export const encode = ({ fields, manager, operation, apiVersion, time, subresour
 });
 
 /** Kubernetes' order: those that apply come first, then older entries, then by name. */
-export const inOrder = (entries: readonly Entry[]): readonly Entry[] =>
+export const inOrder = (entries: readonly ManagerEntry[]): readonly ManagerEntry[] =>
   [...entries].sort(
     (a, b) =>
       compare(a.operation, b.operation) ||
@@ -66,41 +73,50 @@ export const ownerOf = (
   operation: Operation,
   apiVersion: string,
   subresource: string | undefined,
-): Owner => ({
+): FieldOwner => ({
   manager: (manager ?? "unknown").slice(0, MAX_MANAGER_LENGTH),
   operation,
   apiVersion,
   ...(subresource && { subresource }),
 });
 
-export const isSameOwner = (a: Owner, b: Owner): boolean =>
+export const isSameOwner = (a: FieldOwner, b: FieldOwner): boolean =>
   a.manager === b.manager &&
   a.operation === b.operation &&
   a.apiVersion === b.apiVersion &&
   a.subresource === b.subresource;
 
 /** The fields of the owner; none if it has no entry. */
-export const fieldsOwnedBy = (entries: readonly Entry[], owner: Owner): Fields =>
+export const fieldsOwnedBy = (entries: readonly ManagerEntry[], owner: FieldOwner): FieldSet =>
   entries.find((entry) => isSameOwner(entry, owner))?.fields ?? noFields;
 
 /** Gives the owner exactly these fields. The entry's time changes only if the fields do. */
-export function withFields(entries: readonly Entry[], owner: Owner, fields: Fields, time: string): readonly Entry[] {
+export function withFields(
+  entries: readonly ManagerEntry[],
+  owner: FieldOwner,
+  fields: FieldSet,
+  time: string,
+): readonly ManagerEntry[] {
   const old = entries.find((entry) => isSameOwner(entry, owner));
   const others = entries.filter((entry) => entry !== old);
   if (isEmptySet(fields)) return others;
   if (old && jsonEqual(old.fields, fields)) return entries;
-  return foldUpdaters([...others, { ...owner, time, fields }]);
+  return mergeOldestUpdaters([...others, { ...owner, time, fields }]);
 }
 
 /** Removes the fields from every entry except the owner's. */
-export function takeFromOthers(entries: readonly Entry[], owner: Owner, fields: Fields): readonly Entry[] {
+export function takeFromOthers(
+  entries: readonly ManagerEntry[],
+  owner: FieldOwner,
+  fields: FieldSet,
+): readonly ManagerEntry[] {
   if (isEmptySet(fields)) return entries;
   return entries
     .map((entry) => (isSameOwner(entry, owner) ? entry : { ...entry, fields: subtract(entry.fields, fields) }))
     .filter((entry) => !isEmptySet(entry.fields));
 }
 
-function foldUpdaters(entries: readonly Entry[]): readonly Entry[] {
+function mergeOldestUpdaters(entries: readonly ManagerEntry[]): readonly ManagerEntry[] {
   const updaters = entries.filter(({ operation, subresource }) => operation === "Update" && !subresource);
   const spent = updaters.slice(0, Math.max(0, updaters.length - MAX_UPDATERS));
   const [first] = spent;

@@ -3,33 +3,33 @@
  * author no longer names.
  */
 import { isObject, type JsonObject, jsonClone, setOwn } from "../json.ts";
-import { interleave } from "../shape/interleave.ts";
-import { fieldOf, type ListShape, type Shape } from "../shape/shape.ts";
+import { interleave } from "../merge-schema/interleave.ts";
+import { fieldOf, type ListMergeSchema, type MergeSchema } from "../merge-schema/merge-schema.ts";
 import { fieldElement, isAssociative, itemElement, itemsByElement } from "./elements.ts";
-import { elements, type Fields, isMember } from "./fields.ts";
+import { elements, type FieldSet, isMember } from "./fields.ts";
 
 /** Returns a new value: `live` with everything that `config` names. */
-export function mergeConfig(live: unknown, config: unknown, shape: Shape): unknown {
-  if (isObject(config) && isObject(live) && !shape.isAtomic) return mergeMaps(live, config, shape);
-  if (Array.isArray(config) && Array.isArray(live) && isAssociative(shape.list))
-    return mergeLists(live, config, shape.list);
+export function mergeConfig(live: unknown, config: unknown, schema: MergeSchema): unknown {
+  if (isObject(config) && isObject(live) && !schema.isAtomic) return mergeMaps(live, config, schema);
+  if (Array.isArray(config) && Array.isArray(live) && isAssociative(schema.list))
+    return mergeLists(live, config, schema.list);
   return jsonClone(config);
 }
 
-function mergeMaps(live: JsonObject, config: JsonObject, shape: Shape): JsonObject {
+function mergeMaps(live: JsonObject, config: JsonObject, schema: MergeSchema): JsonObject {
   // Copy only what `config` lacks; the rest is copied by the recursion. Copying all of `live` here would double the
   // work with every level.
   const others = Object.fromEntries(Object.entries(live).filter(([key]) => !Object.hasOwn(config, key)));
   const result = jsonClone(others);
   for (const key of Object.keys(config)) {
     const present = Object.hasOwn(live, key) ? live[key] : undefined;
-    setOwn(result, key, mergeConfig(present, config[key], fieldOf(shape, key)));
+    setOwn(result, key, mergeConfig(present, config[key], fieldOf(schema, key)));
   }
   return result;
 }
 
 /** The items of the configuration keep its order. Other items keep their place between them. */
-function mergeLists(live: readonly unknown[], config: readonly unknown[], list: ListShape): unknown[] {
+function mergeLists(live: readonly unknown[], config: readonly unknown[], list: ListMergeSchema): unknown[] {
   const present = itemsByElement(list, live);
   const indexes = new Map([...present.keys()].map((element, index) => [element, index]));
   const named = new Set(config.map((item) => itemElement(list, item)));
@@ -43,32 +43,43 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], list: 
  * Removes the fields `gone` from `value` in place, except those that somebody else owns too (`kept`). Whatever becomes
  * empty is removed as well.
  */
-export function prune(value: unknown, gone: Fields, kept: Fields | undefined, shape: Shape): unknown {
-  if (Array.isArray(value)) return isAssociative(shape.list) ? pruneList(value, gone, kept, shape.list) : value;
+export function prune(value: unknown, gone: FieldSet, kept: FieldSet | undefined, schema: MergeSchema): unknown {
+  if (Array.isArray(value)) return isAssociative(schema.list) ? pruneList(value, gone, kept, schema.list) : value;
   if (!isObject(value)) return value;
   for (const key of Object.keys(value)) {
-    const rest = pruneChild(value[key], fieldElement(key), gone, kept, fieldOf(shape, key));
+    const rest = pruneChild(value[key], fieldElement(key), gone, kept, fieldOf(schema, key));
     if (rest === undefined) delete value[key];
     else value[key] = rest;
   }
   return value;
 }
 
-function pruneList(items: readonly unknown[], gone: Fields, kept: Fields | undefined, list: ListShape): unknown[] {
-  const shape = list.item ?? {};
+function pruneList(
+  items: readonly unknown[],
+  gone: FieldSet,
+  kept: FieldSet | undefined,
+  list: ListMergeSchema,
+): unknown[] {
+  const schema = list.item ?? {};
   return items
-    .map((item) => pruneChild(item, itemElement(list, item), gone, kept, shape))
+    .map((item) => pruneChild(item, itemElement(list, item), gone, kept, schema))
     .filter((item) => item !== undefined);
 }
 
 /** Returns undefined if the child is to be removed. */
-function pruneChild(child: unknown, element: string, gone: Fields, kept: Fields | undefined, shape: Shape): unknown {
+function pruneChild(
+  child: unknown,
+  element: string,
+  gone: FieldSet,
+  kept: FieldSet | undefined,
+  schema: MergeSchema,
+): unknown {
   const fields = Object.hasOwn(gone, element) ? gone[element] : undefined;
   if (!fields) return child;
   const held = kept && Object.hasOwn(kept, element) ? kept[element] : undefined;
   if (isMember(fields) && !held) return undefined;
   if (elements(fields).length === 0) return child;
-  const rest = prune(child, fields, held, shape);
+  const rest = prune(child, fields, held, schema);
   return isEmpty(rest) && !held ? undefined : rest;
 }
 

@@ -1,6 +1,6 @@
 /** Selects the fields of an object that `managedFields` tracks. */
 import { isObject, type JsonObject } from "../json.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 
 /** Metadata that only the server sets, so nobody owns it. */
@@ -18,12 +18,12 @@ const serverFields = new Set([
 ]);
 
 /** The part of an object whose fields can be owned by a write through this subresource (`""` for the object itself). */
-export function ownable(row: ResourceRow, object: ApiObject, subresource = ""): JsonObject {
+export function ownableFields(resource: ResourceInfo, object: ApiObject, subresource = ""): JsonObject {
   // Whoever writes the status of a built-in kind can also set labels and annotations.
-  if (subresource === "status" && row.isCustom) return { status: object.status };
+  if (subresource === "status" && resource.isCustom) return { status: object.status };
   const { apiVersion: _, kind: __, metadata, ...parts } = object;
   const rest = subresource === "status" ? { status: object.status } : parts;
-  if (row.subresources.includes("status") && subresource === "") delete rest.status;
+  if (resource.subresources.includes("status") && subresource === "") delete rest.status;
   if (!isObject(metadata)) return rest;
   const own = Object.fromEntries(Object.entries(metadata).filter(([field]) => !serverFields.has(field)));
   return Object.keys(own).length > 0 ? { metadata: own, ...rest } : rest;

@@ -1,22 +1,22 @@
 /** Field ownership after an ordinary write: whoever changes a field becomes its only owner. */
-import { apiVersionOf, type ResourceRow } from "../resources/row.ts";
+import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import { differenceOf } from "./compare.ts";
 import { subtract, union } from "./fields.ts";
 import {
-  type Entry,
   encode,
   entriesOf,
   fieldsOwnedBy,
   inOrder,
+  type ManagerEntry,
   ownerOf,
   takeFromOthers,
   withFields,
 } from "./managers.ts";
-import { ownable } from "./ownable.ts";
+import { ownableFields } from "./ownable.ts";
 
-export interface Author {
+export interface UpdateSource {
   readonly manager: string | undefined;
   readonly subresource: string | undefined;
   readonly now: number;
@@ -27,19 +27,19 @@ export interface Author {
  * server itself adds, such as a pod's tolerations: as in Kubernetes, nobody owns that.
  */
 export function trackUpdate(
-  row: ResourceRow,
+  resource: ResourceInfo,
   old: ApiObject | undefined,
   draft: ApiObject,
-  author: Author,
+  author: UpdateSource,
   asked = draft,
 ): void {
   const { manager, subresource, now } = author;
   const { added, modified, removed } = differenceOf(
-    old ? ownable(row, old, subresource) : {},
-    ownable(row, asked, subresource),
-    row.shape,
+    old ? ownableFields(resource, old, subresource) : {},
+    ownableFields(resource, asked, subresource),
+    resource.mergeSchema,
   );
-  const owner = ownerOf(manager, "Update", apiVersionOf(row), subresource);
+  const owner = ownerOf(manager, "Update", apiVersionOf(resource), subresource);
   const before = startingEntries(old, draft);
   const written = union(added, modified);
   const own = subtract(union(fieldsOwnedBy(before, owner), written), removed);
@@ -48,7 +48,7 @@ export function trackUpdate(
 }
 
 /** A writer may send managedFields itself, as kubectl does to hand fields over. `[{}]` clears them. */
-function startingEntries(old: ApiObject | undefined, draft: ApiObject): readonly Entry[] {
+function startingEntries(old: ApiObject | undefined, draft: ApiObject): readonly ManagerEntry[] {
   const sent = draft.metadata?.managedFields;
   const isReset = sent?.length === 1 && Object.keys(sent[0]!).length === 0;
   if (isReset) return [];
@@ -56,7 +56,7 @@ function startingEntries(old: ApiObject | undefined, draft: ApiObject): readonly
   return entries.length > 0 ? entries : entriesOf(old);
 }
 
-export function setEntries(draft: ApiObject, entries: readonly Entry[]): void {
+export function setEntries(draft: ApiObject, entries: readonly ManagerEntry[]): void {
   draft.metadata ??= {};
   if (entries.length > 0) draft.metadata.managedFields = inOrder(entries).map(encode);
   else delete draft.metadata.managedFields;

@@ -6,9 +6,9 @@
 import { ForeignStatusError } from "../errors.ts";
 import type { FieldSchema } from "../fields/schema.ts";
 import { isObject, type JsonObject } from "../json.ts";
+import { fieldOf, type ListMergeSchema, type MergeSchema } from "../merge-schema/merge-schema.ts";
 import { goFormat } from "../patch/go-format.ts";
-import { apiVersionOf, type ResourceRow } from "../resources/row.ts";
-import { fieldOf, type ListShape, type Shape } from "../shape/shape.ts";
+import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 import { isAssociative, keysOf } from "./elements.ts";
 
@@ -16,26 +16,26 @@ import { isAssociative, keysOf } from "./elements.ts";
 const MAX_PROBLEMS = 100;
 
 /** Throws the refusal of kube-apiserver, which has no reason and the code 500. */
-export function checkTyped(row: ResourceRow, config: ApiObject, schema: FieldSchema, address: string): void {
+export function checkTyped(resource: ResourceInfo, config: ApiObject, schema: FieldSchema, address: string): void {
   const problems: string[] = [];
-  check(config, schema, row.shape, "", problems);
+  check(config, schema, resource.mergeSchema, "", problems);
   if (problems.length === 0) return;
   const what = problems.length === 1 ? problems[0] : ["errors:", ...problems.slice(0, MAX_PROBLEMS)].join("\n  ");
-  const version = row.group === "" ? `/${row.version}` : apiVersionOf(row);
-  const message = `failed to create typed patch object (${address}; ${version}, Kind=${row.kind}): ${what}`;
+  const version = resource.group === "" ? `/${resource.version}` : apiVersionOf(resource);
+  const message = `failed to create typed patch object (${address}; ${version}, Kind=${resource.kind}): ${what}`;
   throw new ForeignStatusError({ code: 500, reason: "", message });
 }
 
-function check(value: unknown, schema: FieldSchema, shape: Shape, path: string, problems: string[]): void {
+function check(value: unknown, schema: FieldSchema, mergeSchema: MergeSchema, path: string, problems: string[]): void {
   if (schema.type === "any" || value === null || value === undefined) return;
   const found = mismatch(value, schema);
   if (found) problems.push(`${path}: ${found}`);
-  else if (schema.type === "array") checkItems(value as unknown[], schema.items, shape.list, path, problems);
+  else if (schema.type === "array") checkItems(value as unknown[], schema.items, mergeSchema.list, path, problems);
   else if (schema.type === "map" || schema.type === "struct")
     for (const [name, field] of Object.entries(value as JsonObject)) {
       const fieldPath = `${path}.${name}`;
       const known = schema.type === "map" ? schema.values : schema.field(name);
-      if (known) check(field, known, fieldOf(shape, name), fieldPath, problems);
+      if (known) check(field, known, fieldOf(mergeSchema, name), fieldPath, problems);
       else if (schema.type === "struct" && !schema.isFreeForm)
         problems.push(`${fieldPath}: field not declared in schema`);
     }
@@ -44,22 +44,22 @@ function check(value: unknown, schema: FieldSchema, shape: Shape, path: string, 
 function checkItems(
   list: readonly unknown[],
   items: FieldSchema,
-  shape: ListShape | undefined,
+  schema: ListMergeSchema | undefined,
   path: string,
   problems: string[],
 ): void {
   const seen = new Set<string>();
   for (const [index, item] of list.entries()) {
-    const element = isAssociative(shape) ? elementOf(shape, item) : `[${index}]`;
+    const element = isAssociative(schema) ? elementOf(schema, item) : `[${index}]`;
     if (seen.has(element)) problems.push(`${path}: duplicate entries for key ${element}`);
     seen.add(element);
-    check(item, items, shape?.item ?? {}, `${path}${element}`, problems);
+    check(item, items, schema?.item ?? {}, `${path}${element}`, problems);
   }
 }
 
 /** The step to an item: `[name="web"]`, or `[="a"]` in a set. */
-const elementOf = (shape: ListShape, item: unknown): string => {
-  const keys = Object.entries(shape.isSet ? { "": item } : keysOf(shape, item));
+const elementOf = (schema: ListMergeSchema, item: unknown): string => {
+  const keys = Object.entries(schema.isSet ? { "": item } : keysOf(schema, item));
   return `[${keys.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(",")}]`;
 };
 

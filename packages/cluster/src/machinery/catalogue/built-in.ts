@@ -45,9 +45,9 @@ import { statefulSet } from "../kinds/stateful-set.ts";
 import { storageClass } from "../kinds/storage-class.ts";
 import { validatingAdmissionPolicy, validatingAdmissionPolicyBinding } from "../kinds/validating-admission-policy.ts";
 import { mutatingWebhookConfiguration, validatingWebhookConfiguration } from "../kinds/webhook-configuration.ts";
+import { metadata } from "../merge-schema/merge-schema.ts";
 import type { Kind } from "../resources/kind.ts";
-import { keyOfResource, type ResourceRow } from "../resources/row.ts";
-import { metadata } from "../shape/shape.ts";
+import { keyOfResource, type ResourceInfo } from "../resources/resource-info.ts";
 
 export const allVerbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"] as const;
 
@@ -114,7 +114,7 @@ const kinds: readonly Kind[] = [
   fault,
 ];
 
-function rowOf(kind: Kind): ResourceRow {
+function infoOf(kind: Kind): ResourceInfo {
   const [version = "", group = ""] = kind.apiVersion.split("/").toReversed();
   return {
     key: keyOfResource({ group, plural: kind.plural }),
@@ -130,9 +130,9 @@ function rowOf(kind: Kind): ResourceRow {
     subresources: kind.subresources ?? [],
     hasExpressions: kind.hasExpressions ?? false,
     strategy: kind,
-    shape: { fields: { metadata, ...kind.shape } },
+    mergeSchema: { fields: { metadata, ...kind.mergeSchema } },
     ...(kind.printer && { printer: kind.printer }),
   };
 }
 
-export const builtInRows: readonly ResourceRow[] = kinds.map(rowOf);
+export const builtInResources: readonly ResourceInfo[] = kinds.map(infoOf);

@@ -1,30 +1,30 @@
 /** Builds the served resources, one for each version, from a CustomResourceDefinition. */
 import { hasRules } from "../cel/load.ts";
+import { items } from "../defaulting.ts";
 import { schemaOfOpenApi } from "../fields/openapi.ts";
-import { items } from "../fill.ts";
 import { isObject, type JsonObject } from "../json.ts";
+import { granular, listBy, type MergeSchema, metadata, setOfValues } from "../merge-schema/merge-schema.ts";
 import type { Strategy } from "../resources/kind.ts";
-import { keyOfResource, type ResourceRow } from "../resources/row.ts";
-import { granular, listBy, metadata, type Shape, setOfValues } from "../shape/shape.ts";
+import { keyOfResource, type ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 import { violations } from "../validation/structural.ts";
 import { allVerbs } from "./built-in.ts";
 
-/** One row for each served version of the definition, the stored version first. */
-export function rowsOfDefinition({ spec }: ApiObject): readonly ResourceRow[] {
+/** One resource for each served version of the definition, the stored version first. */
+export function resourcesOfDefinition({ spec }: ApiObject): readonly ResourceInfo[] {
   const versions = items(spec?.versions);
   const stored = versions.find(({ storage }) => storage)?.name;
   return versions
     .filter(({ served }) => served)
     .sort((a, b) => Number(b.storage ?? false) - Number(a.storage ?? false))
-    .map((version) => rowOfVersion(spec, version, stored ?? version.name));
+    .map((version) => resourceOfVersion(spec, version, stored ?? version.name));
 }
 
-function rowOfVersion(
+function resourceOfVersion(
   { group, names, scope, conversion }: ApiObject,
   version: ApiObject,
   storageVersion: string,
-): ResourceRow {
+): ResourceInfo {
   const { plural, kind, singular, shortNames = [], categories = [] } = names;
   const subresources = ["scale", "status"].filter((name) => isObject(version.subresources?.[name]));
   return {
@@ -41,7 +41,7 @@ function rowOfVersion(
     subresources,
     ...(subresources.includes("scale") && { scale: version.subresources.scale }),
     strategy: strategyOf(version),
-    shape: objectShape(version.schema?.openAPIV3Schema),
+    mergeSchema: objectMergeSchema(version.schema?.openAPIV3Schema),
     fields: schemaOfOpenApi(version.schema?.openAPIV3Schema),
     isCustom: true,
     storageVersion,
@@ -58,18 +58,18 @@ const strategyOf = ({ schema, selectableFields }: ApiObject): Strategy => ({
   validate: (object, old) => violations(object, schema?.openAPIV3Schema, old),
 });
 
-const objectShape = (schema: unknown): Shape => ({ fields: { ...shapeOfSchema(schema).fields, metadata } });
+const objectMergeSchema = (schema: unknown): MergeSchema => ({ fields: { ...mergeSchemaOf(schema).fields, metadata } });
 
 /** `x-kubernetes-list-type` says how lists merge, and `x-kubernetes-map-type` how maps merge. */
-function shapeOfSchema(schema: unknown): Shape {
+function mergeSchemaOf(schema: unknown): MergeSchema {
   if (!isObject(schema)) return granular;
   if (schema["x-kubernetes-map-type"] === "atomic") return { isAtomic: true };
   if (schema["x-kubernetes-list-type"] === "set") return setOfValues;
   if (schema["x-kubernetes-list-type"] === "map") return keyedList(schema);
   const fields = isObject(schema.properties) ? schema.properties : {};
-  const values = isObject(schema.additionalProperties) ? { values: shapeOfSchema(schema.additionalProperties) } : {};
+  const values = isObject(schema.additionalProperties) ? { values: mergeSchemaOf(schema.additionalProperties) } : {};
   return {
-    fields: Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, shapeOfSchema(field)])),
+    fields: Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, mergeSchemaOf(field)])),
     ...values,
   };
 }
@@ -86,9 +86,9 @@ function applyDefaults(value: unknown, schema: unknown): void {
   }
 }
 
-function keyedList(schema: JsonObject): Shape {
+function keyedList(schema: JsonObject): MergeSchema {
   const keys = (schema["x-kubernetes-list-map-keys"] as string[] | undefined) ?? [];
-  const { list } = listBy(keys, shapeOfSchema(schema.items));
+  const { list } = listBy(keys, mergeSchemaOf(schema.items));
   const fields = (schema.items as ApiObject | undefined)?.properties ?? {};
   return { list: { ...list, keyDefaults: Object.fromEntries(keys.map((key) => [key, fields[key]?.default])) } };
 }

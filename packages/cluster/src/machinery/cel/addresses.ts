@@ -4,7 +4,7 @@
  */
 import { BlockList, isIP } from "node:net";
 import type { Environment } from "@marcbachmann/cel-js";
-import { must, type Row, register } from "./functions.ts";
+import { type FunctionOverload, parseOrThrow, register } from "./functions.ts";
 
 class CelAddress {
   /** In its usual form, which is the same for all ways to write the address. */
@@ -46,8 +46,8 @@ function parseAddress(text: string): CelAddress | undefined {
   const address = isIP(text) > 0 && !text.includes("%") ? new CelAddress(text) : undefined;
   return address && /^::ffff:[^:]+:[^:]+$/.test(address.text) ? undefined : address;
 }
-const readAddress = must("IP address", parseAddress);
-const readRange = must("CIDR", parseRange);
+const readAddress = parseOrThrow("IP address", parseAddress);
+const readRange = parseOrThrow("CIDR", parseRange);
 
 const isWithin = (...ranges: readonly string[]) => {
   const all = ranges.map(readRange);
@@ -90,7 +90,7 @@ function partsOf({ family, text }: CelAddress): number[] {
 /** The receiver of `ip.isCanonical`. */
 class IpLibrary {}
 
-const functions: readonly Row[] = [
+const functions: readonly FunctionOverload[] = [
   ["IpLibrary.isCanonical(string): bool", (_: IpLibrary, text: string) => readAddress(text).text === text],
   ["isIP(string): bool", (text: string) => parseAddress(text) !== undefined],
   ["ip(string): IP", readAddress],

@@ -2,15 +2,15 @@
 import type { Environment } from "@marcbachmann/cel-js";
 
 /** A function's signature, in the syntax of the CEL library, and what it does. */
-export type Row = readonly [signature: string, handler: (...args: never[]) => unknown];
+export type FunctionOverload = readonly [signature: string, handler: (...args: never[]) => unknown];
 
-export function register(environment: Environment, functions: readonly Row[]): Environment {
+export function register(environment: Environment, functions: readonly FunctionOverload[]): Environment {
   for (const [signature, handler] of functions) environment.registerFunction(signature, handler as () => unknown);
   return environment;
 }
 
 /** The value that `parse` makes, or the error that ends the evaluation. */
-export const must =
+export const parseOrThrow =
   <T>(what: string, parse: (text: string) => T | undefined) =>
   (text: string): T => {
     const value = parse(text);

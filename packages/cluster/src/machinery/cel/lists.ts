@@ -1,7 +1,7 @@
 /** CEL's functions for lists and sets. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
 import { isSame } from "./equal.ts";
-import { type Row, register } from "./functions.ts";
+import { type FunctionOverload, register } from "./functions.ts";
 
 type Comparable = bigint | number | string;
 type List = readonly unknown[];
@@ -25,7 +25,7 @@ interface Addable {
 /** The receiver of `sets.contains` and the like. */
 class SetLibrary {}
 
-const functions: readonly Row[] = [
+const functions: readonly FunctionOverload[] = [
   ["list.isSorted(): bool", (list: Comparable[]) => list.every((item, i) => i === 0 || list[i - 1]! <= item)],
   ["list.sum(): dyn", sum],
   ["list.min(): dyn", (list: Comparable[]) => list.reduce((a, b) => (b < a ? b : a))],

@@ -12,7 +12,7 @@ export async function loadCel(): Promise<Cel> {
 }
 
 /** Undefined until `loadCel` has resolved once. */
-export const celAtHand = (): Cel | undefined => loaded;
+export const celIfLoaded = (): Cel | undefined => loaded;
 
 /** The field that holds the rules in schemas of custom resources. */
 export const RULES_FIELD = "x-kubernetes-validations";

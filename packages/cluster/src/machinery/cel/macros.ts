@@ -41,12 +41,12 @@ function nameOf(node: Call["args"][number] | undefined): string {
 }
 
 /** Evaluates an argument of the macro for one item. */
-type Ask = (argument: number) => unknown;
+type EvaluateArgument = (argument: number) => unknown;
 /** Runs the loop's body for each item, until `visit` returns true. */
-type Visit = (visit: (call: Ask, key: unknown) => boolean | undefined) => void;
+type ForEachItem = (visit: (call: EvaluateArgument, key: unknown) => boolean | undefined) => void;
 
 /** `bodies` are the arguments after the two names. */
-const loop = (returned: string, run: (each: Visit, bodies: number) => unknown) => (call: Call) => {
+const loop = (returned: string, run: (each: ForEachItem, bodies: number) => unknown) => (call: Call) => {
   const [first, second, ...bodies] = call.args;
   const names = [nameOf(first), nameOf(second)] as const;
   let keys: Context;
@@ -64,7 +64,7 @@ const loop = (returned: string, run: (each: Visit, bodies: number) => unknown) =
     },
     evaluate(evaluator: Evaluator, _: unknown, context: Context): unknown {
       const items = entriesOf(evaluator.run(call.receiver, context));
-      const visitAll: Visit = (visit) => {
+      const visitAll: ForEachItem = (visit) => {
         for (const [key, value] of items) {
           charge(TURN_PRICE);
           const outer = keys.reuse(context).setIterValue(key, evaluator);
@@ -88,7 +88,7 @@ function* entriesOf(items: unknown): Generator<readonly [unknown, unknown]> {
 }
 
 /** Whether `isWanted` holds for some item. An error only counts if no other item decides. */
-function some(each: Visit, isWanted: (call: Ask) => boolean): boolean {
+function some(each: ForEachItem, isWanted: (call: EvaluateArgument) => boolean): boolean {
   let failure: { readonly error: unknown } | undefined;
   let isFound = false;
   each((call) => {
@@ -103,7 +103,7 @@ function some(each: Visit, isWanted: (call: Ask) => boolean): boolean {
   return isFound;
 }
 
-const isOne = (each: Visit): boolean => {
+const isOne = (each: ForEachItem): boolean => {
   let count = 0;
   each((call) => {
     count += Number(call(0) === true);
@@ -113,26 +113,26 @@ const isOne = (each: Visit): boolean => {
 };
 
 /** With two bodies, the first one decides whether the item is taken. */
-const transform = <T>(each: Visit, bodies: number, take: (value: unknown, key: unknown) => T): void =>
+const transform = <T>(each: ForEachItem, bodies: number, take: (value: unknown, key: unknown) => T): void =>
   each((call, key) => {
     if (bodies === 1 || call(0) === true) take(call(bodies - 1), key);
     return undefined;
   });
 
-function toList(each: Visit, bodies: number): unknown[] {
+function toList(each: ForEachItem, bodies: number): unknown[] {
   const list: unknown[] = [];
   transform(each, bodies, (value) => list.push(value));
   return list;
 }
 
-function toMap(each: Visit, bodies: number): object {
+function toMap(each: ForEachItem, bodies: number): object {
   const entries: [string, unknown][] = [];
   transform(each, bodies, (value, key) => entries.push([String(key), value]));
   return Object.fromEntries(entries);
 }
 
 /** Each item becomes a map with one entry. */
-function mergeMaps(each: Visit, bodies: number): object {
+function mergeMaps(each: ForEachItem, bodies: number): object {
   const entries = new Map<string, unknown>();
   transform(each, bodies, (value) => {
     for (const [key, inner] of entriesOf(value)) {
@@ -145,8 +145,8 @@ function mergeMaps(each: Visit, bodies: number): object {
 }
 
 const loops = [
-  ["all", 1, "bool", (each: Visit) => !some(each, (call) => call(0) === false)],
-  ["exists", 1, "bool", (each: Visit) => some(each, (call) => call(0) === true)],
+  ["all", 1, "bool", (each: ForEachItem) => !some(each, (call) => call(0) === false)],
+  ["exists", 1, "bool", (each: ForEachItem) => some(each, (call) => call(0) === true)],
   ["exists_one", 1, "bool", isOne],
   ["existsOne", 1, "bool", isOne],
   ["transformList", 1, "list<dyn>", toList],

@@ -24,7 +24,7 @@ interface Node {
 const isNode = (value: object): value is Node => "setMeta" in value && "op" in value && "meta" in value;
 
 /** The fixed price of evaluating a node, whatever its values. */
-const prices: Readonly<Record<string, number>> = { id: 1, ".": 1, ".?": 1, "[]": 1, "[?]": 1, list: 10, map: 30 };
+const fixedCosts: Readonly<Record<string, number>> = { id: 1, ".": 1, ".?": 1, "[]": 1, "[?]": 1, list: 10, map: 30 };
 /** The price of one iteration of `all`, `exists`, `map` and the like, in addition to what it evaluates. */
 export const TURN_PRICE = 3;
 
@@ -38,7 +38,7 @@ export function addMeter(root: unknown): void {
     seen.add(value);
     if (Array.isArray(value)) for (const item of value) waiting.push(item);
     else if (isNode(value)) {
-      price(value);
+      meterNode(value);
       waiting.push(value.args, value.meta.alternate, value.meta.macro);
     } else if (Object.getPrototypeOf(value) === Object.prototype) waiting.push(...partsOf(value));
   }
@@ -47,21 +47,21 @@ export function addMeter(root: unknown): void {
 /** The nodes of a macro or of a loop. Each step of a loop is charged as an iteration. */
 function partsOf(value: object): unknown[] {
   if ("iterVarName" in value && "step" in value && "iterable" in value) {
-    pay(value.step as Node, TURN_PRICE);
-    payForKeys(value.iterable as Node);
+    chargeOnEvaluate(value.step as Node, TURN_PRICE);
+    chargeForKeys(value.iterable as Node);
   }
   return Object.values(value).filter(
     (part) => typeof part === "object" && part !== null && (Array.isArray(part) || isNode(part)),
   );
 }
 
-function price(node: Node): void {
-  const fixed = prices[node.op];
-  if (fixed !== undefined) pay(node, fixed);
+function meterNode(node: Node): void {
+  const fixed = fixedCosts[node.op];
+  if (fixed !== undefined) chargeOnEvaluate(node, fixed);
   const { handle } = node;
   if (handle === undefined) return;
   const costOf = Object.hasOwn(operatorCosts, node.op) ? operatorCosts[node.op] : undefined;
-  if (node.op === "call" || node.op === "rcall") node.handle = payingCall(String((node.args as unknown[])[0]), handle);
+  if (node.op === "call" || node.op === "rcall") node.handle = meteredCall(String((node.args as unknown[])[0]), handle);
   else if (costOf)
     node.handle = (a, b, c, d) => {
       charge(costOf(a, b));
@@ -69,7 +69,7 @@ function price(node: Node): void {
     };
 }
 
-function pay(node: Node, cost: number): void {
+function chargeOnEvaluate(node: Node, cost: number): void {
   const { evaluate } = node.meta;
   node.setMeta("evaluate", function (this: unknown, evaluator: unknown, inner: unknown, context: unknown) {
     charge(cost);
@@ -77,7 +77,7 @@ function pay(node: Node, cost: number): void {
   });
 }
 
-function payForKeys(node: Node): void {
+function chargeForKeys(node: Node): void {
   const { evaluate } = node.meta;
   node.setMeta("evaluate", function (this: unknown, evaluator: unknown, inner: unknown, context: unknown) {
     const value = evaluate.call(this, evaluator, inner, context);
@@ -86,7 +86,7 @@ function payForKeys(node: Node): void {
   });
 }
 
-function payingCall(name: string, handle: Handle): Handle {
+function meteredCall(name: string, handle: Handle): Handle {
   const costOf = Object.hasOwn(callCosts, name) ? callCosts[name] : undefined;
   const replaced = Object.hasOwn(replacements, name) ? replacements[name] : undefined;
   return (values, b, c, d) => {

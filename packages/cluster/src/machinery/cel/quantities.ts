@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Environment } from "@marcbachmann/cel-js";
 import { parseQuantity } from "../quantity.ts";
-import { must, type Row, register } from "./functions.ts";
+import { type FunctionOverload, parseOrThrow, register } from "./functions.ts";
 
 const NANO = 1_000_000_000n;
 
@@ -40,7 +40,7 @@ function parseUrl(text: string): CelUrl | undefined {
   return parts && (parts[1] || parts[4]) ? new CelUrl(parts) : undefined;
 }
 
-const readQuantity = must("quantity", (text) => {
+const readQuantity = parseOrThrow("quantity", (text) => {
   const amount = parseQuantity(text);
   return amount === undefined ? undefined : new CelQuantity(amount);
 });
@@ -57,7 +57,7 @@ function queryOf({ query }: CelUrl): Record<string, string[]> {
   return Object.fromEntries(values);
 }
 
-const functions: readonly Row[] = [
+const functions: readonly FunctionOverload[] = [
   ["isQuantity(string): bool", (text: string) => parseQuantity(text) !== undefined],
   ["quantity(string): Quantity", readQuantity],
   ["Quantity.sign(): int", (a: CelQuantity) => compare(a, new CelQuantity(0n))],
@@ -72,7 +72,7 @@ const functions: readonly Row[] = [
   ["Quantity.sub(Quantity): Quantity", (a: CelQuantity, b: CelQuantity) => new CelQuantity(a.amount - b.amount)],
   ["Quantity.sub(int): Quantity", (a: CelQuantity, b: bigint) => new CelQuantity(a.amount - b * NANO)],
   ["isURL(string): bool", (text: string) => parseUrl(text) !== undefined],
-  ["url(string): URL", must("URL", parseUrl)],
+  ["url(string): URL", parseOrThrow("URL", parseUrl)],
   ["URL.getScheme(): string", ({ scheme }: CelUrl) => scheme],
   ["URL.getHost(): string", ({ host, port }: CelUrl) => (port === "" ? host : `${host}:${port}`)],
   ["URL.getHostname(): string", ({ host }: CelUrl) => host.replace(/^\[|\]$/g, "")],

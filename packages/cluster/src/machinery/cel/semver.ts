@@ -1,6 +1,6 @@
 /** Semantic versions in CEL (https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-semver-library). */
 import type { Environment } from "@marcbachmann/cel-js";
-import { must, type Row, register } from "./functions.ts";
+import { type FunctionOverload, parseOrThrow, register } from "./functions.ts";
 
 class CelVersion {
   readonly numbers: readonly bigint[];
@@ -60,13 +60,13 @@ function compareEarly(a: readonly string[], b: readonly string[]): bigint {
   return a.length < b.length ? -1n : 0n;
 }
 
-const functions: readonly Row[] = [
+const functions: readonly FunctionOverload[] = [
   ["isSemver(string): bool", (text: string) => parse(text) !== undefined],
   ["isSemver(string, bool): bool", (text: string, isLoose: boolean) => parseAs(text, isLoose) !== undefined],
-  ["semver(string): Semver", must("semantic version", parse)],
+  ["semver(string): Semver", parseOrThrow("semantic version", parse)],
   [
     "semver(string, bool): Semver",
-    (text: string, isLoose: boolean) => must("semantic version", (each) => parseAs(each, isLoose))(text),
+    (text: string, isLoose: boolean) => parseOrThrow("semantic version", (each) => parseAs(each, isLoose))(text),
   ],
   ["Semver.major(): int", ({ numbers }: CelVersion) => numbers[0]],
   ["Semver.minor(): int", ({ numbers }: CelVersion) => numbers[1]],

@@ -1,6 +1,6 @@
 /** CEL's functions for text. Positions count characters, not the units of UTF-16. */
 import type { Environment } from "@marcbachmann/cel-js";
-import { type Row, register } from "./functions.ts";
+import { type FunctionOverload, register } from "./functions.ts";
 import { formatText, textOf } from "./string-format.ts";
 import { find, findAll, matches } from "./text.ts";
 
@@ -34,7 +34,7 @@ const escapes: Readonly<Record<string, string>> = {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters to escape.
 const quote = (text: string): string => `"${text.replace(/[\u0007-\r\\"]/g, (found) => escapes[found] ?? found)}"`;
 
-const functions: readonly Row[] = [
+const functions: readonly FunctionOverload[] = [
   ["string.charAt(int): string", charAt],
   ["string.replace(string, string): string", (text: string, from: string, to: string) => replace(text, from, to, -1n)],
   ["string.replace(string, string, int): string", replace],

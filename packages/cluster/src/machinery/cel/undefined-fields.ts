@@ -19,9 +19,9 @@ export function undefinedFields(expression: string, variables: VariableTypes): s
   return problems;
 }
 
-type Note = (offset: number, what: string) => void;
+type ReportField = (offset: number, what: string) => void;
 
-function typeOf(node: ASTNode, variables: VariableTypes, report: Note): FieldSchema {
+function typeOf(node: ASTNode, variables: VariableTypes, report: ReportField): FieldSchema {
   if (node.op === "id") return Object.hasOwn(variables, node.args) ? (variables[node.args] as FieldSchema) : any;
   if (node.op === "." || node.op === ".?") {
     const [inner, name] = node.args;
@@ -40,7 +40,7 @@ function typeOf(node: ASTNode, variables: VariableTypes, report: Note): FieldSch
 const loops = ["all", "exists", "exists_one", "filter", "map"];
 
 /** The first argument of a loop names the variable for the items. Loops with two variables are not checked. */
-function typeOfCall(node: ASTNode & { op: "rcall" }, variables: VariableTypes, report: Note): FieldSchema {
+function typeOfCall(node: ASTNode & { op: "rcall" }, variables: VariableTypes, report: ReportField): FieldSchema {
   const [name, receiver, args] = node.args;
   const list = typeOf(receiver, variables, report);
   const [item] = args;

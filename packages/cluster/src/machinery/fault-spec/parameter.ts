@@ -97,4 +97,4 @@ export const choice = <const T extends string | number>(help: string, choices: r
 });
 
 /** The same parameter, but required. */
-export const needed = <T>(parameter: Parameter<T>): Parameter<T, true> => ({ ...parameter, isRequired: true });
+export const required = <T>(parameter: Parameter<T>): Parameter<T, true> => ({ ...parameter, isRequired: true });

@@ -4,7 +4,7 @@ import { commonParameters, faultDescriptions, faultKinds } from "./table.ts";
 type Schema = Readonly<Record<string, unknown>>;
 
 /** A kind that has the parameter, and its description there. */
-interface Use {
+interface ParameterUse {
   readonly kind: string;
   readonly help: string;
   readonly schema: Schema;
@@ -43,8 +43,8 @@ export const faultSchema = (): Schema => ({
 
 const kindsText = (): string => faultKinds.map((kind) => `${kind}: ${faultDescriptions[kind].summary}.`).join(" ");
 
-function uses(): Map<string, Use[]> {
-  const found = new Map<string, Use[]>();
+function uses(): Map<string, ParameterUse[]> {
+  const found = new Map<string, ParameterUse[]>();
   for (const kind of faultKinds)
     for (const [name, { help, schema }] of Object.entries({
       ...faultDescriptions[kind].parameters,
@@ -54,15 +54,15 @@ function uses(): Map<string, Use[]> {
   return found;
 }
 
-function parameterSchema(all: readonly Use[]): Schema {
+function parameterSchema(all: readonly ParameterUse[]): Schema {
   const helps = [...new Set(all.map(({ help }) => help))];
-  const described = helps.map((help) => `${takers(all, help)}${help}.`).join(" ");
+  const described = helps.map((help) => `${kindsWithHelp(all, help)}${help}.`).join(" ");
   const isOneType = new Set(all.map(({ schema }) => schema.type)).size === 1;
   return { ...(isOneType ? all[0]?.schema : { "x-kubernetes-int-or-string": true }), description: described };
 }
 
 /** Lists the kinds to which a description applies. Empty if all kinds share it. */
-function takers(all: readonly Use[], help: string): string {
+function kindsWithHelp(all: readonly ParameterUse[], help: string): string {
   const kinds = all.filter((each) => each.help === help).map(({ kind }) => kind);
   return kinds.length === faultKinds.length ? "" : `${kinds.join(", ")}: `;
 }

@@ -11,13 +11,23 @@ import {
   errorCodes,
   podParameters,
 } from "./common-parameters.ts";
-import { boolean, choice, integer, needed, number, type Parameters, text, texts, type ValuesOf } from "./parameter.ts";
+import {
+  boolean,
+  choice,
+  integer,
+  number,
+  type Parameters,
+  required,
+  text,
+  texts,
+  type ValuesOf,
+} from "./parameter.ts";
 
 /** A fault needs at least one of these targets. */
-export type Aim = "pods" | "clients" | "askers" | "node";
+export type TargetKind = "pods" | "clients" | "askers" | "node";
 
 export interface FaultDescription<P extends Parameters> {
-  readonly aim: Aim;
+  readonly aim: TargetKind;
   /** Whether the pods that it is aimed at only feel it if their programs run on Node.js. */
   readonly needsNodeJs?: true;
   /** A summary of the effect, for help. */
@@ -31,7 +41,7 @@ export interface FaultDescription<P extends Parameters> {
 const row = <P extends Parameters>(given: FaultDescription<P>): FaultDescription<P> => given;
 
 const DAY_MS = 86_400_000;
-const delay = (help: string) => needed(integer(help, { min: 1, max: 600_000 }));
+const delay = (help: string) => required(integer(help, { min: 1, max: 600_000 }));
 const onVolume = {
   ...podParameters,
   volume: text("the volume's name in the pod (default: all folders that the pod writes to)"),
@@ -101,7 +111,7 @@ export const faultDescriptions = {
     summary: "answer API calls with an error",
     means: AT_SERVER,
     undone: RULE_GONE,
-    parameters: { ...clientParameters, code: needed(choice("the HTTP status", errorCodes)) },
+    parameters: { ...clientParameters, code: required(choice("the HTTP status", errorCodes)) },
   }),
   "api-lose-answer": row({
     aim: "clients",
@@ -151,7 +161,7 @@ export const faultDescriptions = {
     undone: "removes the rule and its zone",
     parameters: {
       ...dnsParameters,
-      ageMs: needed(
+      ageMs: required(
         integer("age of the answers in milliseconds, but at most that of the fault", { min: 1, max: DAY_MS }),
       ),
     },
@@ -164,7 +174,7 @@ export const faultDescriptions = {
     undone: "removes the rule and what it remembers",
     parameters: {
       ...dnsParameters,
-      ttlMs: needed(integer("how long to keep such an answer, in milliseconds", { min: 1, max: DAY_MS })),
+      ttlMs: required(integer("how long to keep such an answer, in milliseconds", { min: 1, max: DAY_MS })),
     },
   }),
   "clock-skew": row({
@@ -212,7 +222,7 @@ export const faultDescriptions = {
     means: "kills the node's pods and stops its kubelet, which then no longer renews its Lease",
     undone: "starts the node's kubelet, which deletes unwanted pods and restarts the others",
     parameters: {
-      node: needed(text("the node's name")),
+      node: required(text("the node's name")),
       outOfService: boolean("whether to taint the node out-of-service, so that its pods move at once (default false)"),
     },
   }),

@@ -21,7 +21,7 @@ export interface FieldProblem {
 }
 
 /** What is collected while an object is read. */
-interface Findings {
+interface CheckState {
   readonly problems: FieldProblem[];
   /** The paths of fields that occurred twice in the request's text and were not reported yet. */
   readonly duplicates: Set<string>;
@@ -39,12 +39,12 @@ export function findProblems(
   schema: FieldSchema,
   duplicates: readonly string[] = [],
 ): readonly FieldProblem[] {
-  const findings: Findings = { problems: [], duplicates: new Set(duplicates) };
+  const findings: CheckState = { problems: [], duplicates: new Set(duplicates) };
   read(object, schema, { path: "", goPath: "", struct: "" }, findings);
   return [...findings.problems, ...[...findings.duplicates].map((path) => ({ message: duplicateField(path) }))];
 }
 
-function read(value: unknown, schema: FieldSchema, context: FieldContext, findings: Findings): void {
+function read(value: unknown, schema: FieldSchema, context: FieldContext, findings: CheckState): void {
   if (schema.type === "any" || value === null || value === undefined) return;
   if (!accepts[schema.type](value)) throw mismatch(value, schema.goType, context);
   if (schema.type === "array") readItems(value as unknown[], schema.items, context, findings);
@@ -64,12 +64,12 @@ const accepts: Readonly<Record<Exclude<FieldSchema["type"], "any">, (value: unkn
   struct: isObject,
 };
 
-function readItems(list: readonly unknown[], items: FieldSchema, context: FieldContext, findings: Findings): void {
+function readItems(list: readonly unknown[], items: FieldSchema, context: FieldContext, findings: CheckState): void {
   for (const [index, item] of list.entries())
     read(item, items, { ...context, path: `${context.path}[${index}]` }, findings);
 }
 
-function readValues(map: JsonObject, values: FieldSchema, context: FieldContext, findings: Findings): void {
+function readValues(map: JsonObject, values: FieldSchema, context: FieldContext, findings: CheckState): void {
   for (const key of Object.keys(map)) read(map[key], values, { ...context, path: join(context.path, key) }, findings);
 }
 
@@ -77,7 +77,7 @@ function readFields(
   object: JsonObject,
   schema: FieldSchema & { type: "struct" },
   context: FieldContext,
-  findings: Findings,
+  findings: CheckState,
 ): void {
   const struct = schema.goType.split(".").at(-1) as string;
   for (const name of Object.keys(object)) {

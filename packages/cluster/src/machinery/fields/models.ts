@@ -49,9 +49,9 @@ const newerFields: Readonly<Record<string, Readonly<Record<string, string>>>> = 
   V1PodStatus: { allocatedResources: "{ [key: string]: string; }", resources: "V1ResourceRequirements" },
 };
 
-type Refer = (model: string) => FieldSchema;
+type ResolveModel = (model: string) => FieldSchema;
 
-function structOf(model: string, readModel: ModelReader, refer: Refer): FieldSchema | undefined {
+function structOf(model: string, readModel: ModelReader, refer: ResolveModel): FieldSchema | undefined {
   const found = readModel(model);
   if (!found) return undefined;
   const newer = Object.entries(newerFields[model] ?? {}).map(([name, type]) => ({ name, type, format: "int64" }));
@@ -89,7 +89,7 @@ const quantityFields = new Set([
 ]);
 const quantity: FieldSchema = { type: "quantity", goType: "resource.Quantity" };
 
-function fieldType(model: string, { name, type, format }: ModelField, refer: Refer): FieldSchema {
+function fieldType(model: string, { name, type, format }: ModelField, refer: ResolveModel): FieldSchema {
   const isQuantity = quantityFields.has(name) || (name === "value" && model.startsWith("V2Metric"));
   if (isQuantity && type === "string") return quantity;
   if (isQuantity && type.endsWith(": string; }")) return { type: "map", values: quantity, goType: "v1.ResourceList" };
@@ -110,7 +110,7 @@ const scalars: Readonly<Record<string, FieldSchema>> = {
   object: any,
 };
 
-function typeOf(type: string, format: string, refer: Refer): FieldSchema {
+function typeOf(type: string, format: string, refer: ResolveModel): FieldSchema {
   const list = /^Array<(.*)>$/.exec(type)?.[1];
   if (list !== undefined) {
     const items = typeOf(list, format, refer);

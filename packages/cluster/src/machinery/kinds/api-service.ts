@@ -1,4 +1,4 @@
-import { fill } from "../fill.ts";
+import { setDefaults } from "../defaulting.ts";
 import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
 import type { Kind, WriteContext } from "../resources/kind.ts";
@@ -17,7 +17,7 @@ export const apiService: Kind = {
   subresources: ["status"],
   nameRule: "pathSegment",
   defaults({ spec }) {
-    if (spec?.service) fill(spec.service, { port: 443 });
+    if (spec?.service) setDefaults(spec.service, { port: 443 });
   },
   prepare,
   validate,

@@ -4,7 +4,7 @@ import { checkBase64 } from "../base64.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { keepsImmutable, MAX_DATA_BYTES, sizeOfData, validateKeys } from "../validation/config-data.ts";
+import { MAX_DATA_BYTES, sizeOfData, validateImmutableData, validateKeys } from "../validation/config-data.ts";
 import { type FieldError, invalid, tooLong } from "../validation/field-error.ts";
 
 export const configMap: Kind = {
@@ -15,7 +15,7 @@ export const configMap: Kind = {
   shortNames: ["cm"],
   prepare: ({ binaryData }, _context, old) => checkBase64(binaryData, old?.binaryData),
   validate,
-  validateUpdate: keepsImmutable,
+  validateUpdate: validateImmutableData,
   printer: printer<ConfigMap>(
     nameColumn,
     count("Data", ({ data, binaryData }) => sizeOf(data) + sizeOf(binaryData)),

@@ -1,15 +1,15 @@
 /** The Kubernetes kind ControllerRevision: its merge rules and columns in `kubectl get`. */
 import type { ControllerRevision } from "kubernetes-types/apps/v1.js";
+import { atomic } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, count, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { atomic } from "../shape/shape.ts";
 
 export const controllerRevision: Kind = {
   apiVersion: "apps/v1",
   kind: "ControllerRevision",
   plural: "controllerrevisions",
   scope: "Namespaced",
-  shape: { data: atomic },
+  mergeSchema: { data: atomic },
   printer: printer<ControllerRevision>(
     nameColumn,
     column("Controller", controllerOf),

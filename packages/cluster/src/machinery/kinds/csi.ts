@@ -2,13 +2,13 @@
  * The kinds with which CSI drivers describe themselves and their volumes. This cluster runs no such drivers, so it only
  * stores the objects.
  */
-import { fill, items, specOf } from "../fill.ts";
+import { items, setDefaults, specOf } from "../defaulting.ts";
 import { jsonEqual } from "../json.ts";
 import { ageColumn, column, count, NONE, nameColumn, printer, sizeOf, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, required } from "../validation/field-error.ts";
-import { distinct, each, isSet, keepsSpec, listed, oneOf, present } from "../validation/rules.ts";
+import { distinct, each, isSet, listed, oneOf, present, validateSpecUnchanged } from "../validation/rules.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
 const API_VERSION = "storage.k8s.io/v1";
@@ -25,7 +25,7 @@ export const csiDriver: Kind = {
   scope: "Cluster",
   hasGeneration: true,
   defaults: (driver) =>
-    fill(specOf(driver), {
+    setDefaults(specOf(driver), {
       attachRequired: true,
       podInfoOnMount: false,
       storageCapacity: false,
@@ -104,7 +104,7 @@ export const volumeAttachment: Kind = {
       : [required("spec.source", "must specify exactly one of inlineVolumeSpec and persistentVolumeName")]),
     ...present("spec.nodeName", spec.nodeName),
   ],
-  validateUpdate: keepsSpec,
+  validateUpdate: validateSpecUnchanged,
   printer: printer<ApiObject>(
     nameColumn,
     column("Attacher", ({ spec }) => spec?.attacher ?? ""),
@@ -126,7 +126,7 @@ export const volumeAttributesClass: Kind = {
     ...present("driverName", driverName),
     ...present("parameters", Object.keys(parameters ?? {})),
   ],
-  validateUpdate: keepsAttributes,
+  validateUpdate: validateAttributesUpdate,
   printer: printer<ApiObject>(
     nameColumn,
     column("DriverName", ({ driverName }) => driverName ?? ""),
@@ -134,7 +134,7 @@ export const volumeAttributesClass: Kind = {
   ),
 };
 
-function keepsAttributes(next: ApiObject, old: ApiObject): FieldError[] {
+function validateAttributesUpdate(next: ApiObject, old: ApiObject): FieldError[] {
   return [
     ...(next.driverName === old.driverName ? [] : [forbidden("driverName", "updates to driverName are forbidden.")]),
     ...(jsonEqual(next.parameters, old.parameters)

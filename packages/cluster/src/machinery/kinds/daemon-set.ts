@@ -1,9 +1,15 @@
 /** The Kubernetes kind DaemonSet: its defaults, validation and columns in `kubectl get`. */
 import type { DaemonSet } from "kubernetes-types/apps/v1.js";
-import { fill, specOf } from "../fill.ts";
+import { setDefaults, specOf } from "../defaulting.ts";
 import { jsonEqual } from "../json.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
-import { keepsSelector, templateWarnings, validateWorkload, warnOfPods, workloadShape } from "../pod-spec/workload.ts";
+import {
+  templateWarnings,
+  validateSelectorUnchanged,
+  validateWorkload,
+  warnOfPodSecurity,
+  workloadMergeSchema,
+} from "../pod-spec/workload.ts";
 import {
   ageColumn,
   column,
@@ -19,7 +25,7 @@ import type { Kind, WriteContext } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { oneOf, validateAmount } from "../validation/rules.ts";
-import { beginStatus } from "./status.ts";
+import { initStatus } from "./status.ts";
 
 export const daemonSet: Kind = {
   apiVersion: "apps/v1",
@@ -30,12 +36,12 @@ export const daemonSet: Kind = {
   categories: ["all"],
   subresources: ["status"],
   hasGeneration: true,
-  shape: workloadShape,
+  mergeSchema: workloadMergeSchema,
   defaults,
-  admit: warnOfPods,
+  admit: warnOfPodSecurity,
   prepare,
   validate,
-  validateUpdate: keepsSelector,
+  validateUpdate: validateSelectorUnchanged,
   warnings: templateWarnings,
   printer: printer<DaemonSet>(
     nameColumn,
@@ -53,10 +59,10 @@ export const daemonSet: Kind = {
 };
 
 function defaults(set: ApiObject): void {
-  const spec = fill(specOf(set), { revisionHistoryLimit: 10, updateStrategy: {} });
-  fill(spec.updateStrategy, { type: "RollingUpdate" });
+  const spec = setDefaults(specOf(set), { revisionHistoryLimit: 10, updateStrategy: {} });
+  setDefaults(spec.updateStrategy, { type: "RollingUpdate" });
   if (spec.updateStrategy.type === "RollingUpdate")
-    spec.updateStrategy.rollingUpdate = fill(spec.updateStrategy.rollingUpdate ?? {}, {
+    spec.updateStrategy.rollingUpdate = setDefaults(spec.updateStrategy.rollingUpdate ?? {}, {
       maxUnavailable: 1,
       maxSurge: 0,
     });
@@ -65,7 +71,7 @@ function defaults(set: ApiObject): void {
 
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
-const begin = beginStatus({
+const begin = initStatus({
   currentNumberScheduled: 0,
   numberMisscheduled: 0,
   desiredNumberScheduled: 0,

@@ -1,8 +1,14 @@
 /** The Kubernetes kind Deployment: its defaults, validation and columns in `kubectl get`. */
 import type { Deployment } from "kubernetes-types/apps/v1.js";
-import { fill, specOf } from "../fill.ts";
+import { setDefaults, specOf } from "../defaulting.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
-import { keepsSelector, templateWarnings, validateWorkload, warnOfPods, workloadShape } from "../pod-spec/workload.ts";
+import {
+  templateWarnings,
+  validateSelectorUnchanged,
+  validateWorkload,
+  warnOfPodSecurity,
+  workloadMergeSchema,
+} from "../pod-spec/workload.ts";
 import {
   ageColumn,
   column,
@@ -17,7 +23,7 @@ import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid } from "../validation/field-error.ts";
 import { notNegative, oneOf, validateAmount } from "../validation/rules.ts";
-import { beginStatus } from "./status.ts";
+import { initStatus } from "./status.ts";
 
 export const deployment: Kind = {
   apiVersion: "apps/v1",
@@ -28,12 +34,12 @@ export const deployment: Kind = {
   categories: ["all"],
   subresources: ["scale", "status"],
   hasGeneration: true,
-  shape: workloadShape,
+  mergeSchema: workloadMergeSchema,
   defaults,
-  admit: warnOfPods,
-  prepare: beginStatus(),
+  admit: warnOfPodSecurity,
+  prepare: initStatus(),
   validate,
-  validateUpdate: keepsSelector,
+  validateUpdate: validateSelectorUnchanged,
   warnings: templateWarnings,
   printer: printer<Deployment>(
     nameColumn,
@@ -48,15 +54,18 @@ export const deployment: Kind = {
 };
 
 function defaults(object: ApiObject): void {
-  const spec = fill(specOf(object), {
+  const spec = setDefaults(specOf(object), {
     replicas: 1,
     revisionHistoryLimit: 10,
     progressDeadlineSeconds: 600,
     strategy: {},
   });
-  fill(spec.strategy, { type: "RollingUpdate" });
+  setDefaults(spec.strategy, { type: "RollingUpdate" });
   if (spec.strategy.type === "RollingUpdate")
-    spec.strategy.rollingUpdate = fill(spec.strategy.rollingUpdate ?? {}, { maxSurge: "25%", maxUnavailable: "25%" });
+    spec.strategy.rollingUpdate = setDefaults(spec.strategy.rollingUpdate ?? {}, {
+      maxSurge: "25%",
+      maxUnavailable: "25%",
+    });
   defaultTemplate(spec.template);
 }
 

@@ -5,7 +5,7 @@
 import { ageColumn, column, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { keepsSpec } from "../validation/rules.ts";
+import { validateSpecUnchanged } from "../validation/rules.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
 const API_VERSION = "resource.k8s.io/v1";
@@ -30,7 +30,7 @@ export const resourceClaim: Kind = {
   scope: "Namespaced",
   subresources: ["status"],
   admit,
-  validateUpdate: keepsSpec,
+  validateUpdate: validateSpecUnchanged,
   printer: printer<ApiObject>(nameColumn, column("State", stateOf), ageColumn),
 };
 
@@ -49,7 +49,7 @@ export const resourceClaimTemplate: Kind = {
   plural: "resourceclaimtemplates",
   scope: "Namespaced",
   admit,
-  validateUpdate: keepsSpec,
+  validateUpdate: validateSpecUnchanged,
   printer: printer<ApiObject>(nameColumn, ageColumn),
 };
 

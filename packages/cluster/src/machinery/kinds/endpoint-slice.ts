@@ -1,6 +1,6 @@
 /** The Kubernetes kind EndpointSlice: its defaults, validation and columns in `kubectl get`. */
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
-import { fill, items } from "../fill.ts";
+import { items, setDefaults } from "../defaulting.ts";
 import { ageColumn, column, firstThree, nameColumn, printer, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
@@ -37,7 +37,7 @@ export const endpointSlice: Kind = {
 
 function defaults(slice: ApiObject): void {
   slice.endpoints ??= [];
-  for (const port of items(slice.ports)) fill(port, { name: "", protocol: "TCP" });
+  for (const port of items(slice.ports)) setDefaults(port, { name: "", protocol: "TCP" });
 }
 
 function validate({ addressType, endpoints, ports }: ApiObject): FieldError[] {

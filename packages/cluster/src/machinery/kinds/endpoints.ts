@@ -1,7 +1,7 @@
 /** The Kubernetes kind Endpoints: its defaults, validation and columns in `kubectl get`. */
 import { isIPv6 } from "node:net";
 import type { Endpoints } from "kubernetes-types/core/v1.js";
-import { defaultPortProtocols, items } from "../fill.ts";
+import { defaultPortProtocols, items } from "../defaulting.ts";
 import { ageColumn, column, firstThree, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";

@@ -1,9 +1,9 @@
 /** The Kubernetes kind Event: its merge rules and columns in `kubectl get`. */
 import type { Event } from "kubernetes-types/core/v1.js";
+import { atomic } from "../merge-schema/merge-schema.ts";
 import { column, printer, wide } from "../print/columns.ts";
 import { since } from "../print/duration.ts";
 import type { Kind } from "../resources/kind.ts";
-import { atomic } from "../shape/shape.ts";
 
 export const event: Kind = {
   apiVersion: "v1",
@@ -25,7 +25,7 @@ export const event: Kind = {
     "type",
   ],
   isCreatedByPut: true,
-  shape: { involvedObject: atomic },
+  mergeSchema: { involvedObject: atomic },
   printer: printer<Event>(
     column("Last Seen", lastSeen),
     column("Type", ({ type }) => type ?? ""),

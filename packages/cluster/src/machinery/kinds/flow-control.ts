@@ -2,7 +2,7 @@
  * The kinds of API Priority and Fairness. This cluster serves requests in the order in which they come, so it only
  * stores the objects.
  */
-import { fill } from "../fill.ts";
+import { setDefaults } from "../defaulting.ts";
 import { ageColumn, column, count, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
@@ -23,7 +23,7 @@ export const flowSchema: Kind = {
   subresources: ["status"],
   hasGeneration: true,
   defaults({ spec }) {
-    if (spec) fill(spec, { matchingPrecedence: 1000 });
+    if (spec) setDefaults(spec, { matchingPrecedence: 1000 });
   },
   admit,
   validate: ({ spec = {} }) => [
@@ -81,13 +81,13 @@ export const priorityLevelConfiguration: Kind = {
 };
 
 function defaultLevel(level: ApiObject): void {
-  const { spec } = fill(level, { status: {} });
+  const { spec } = setDefaults(level, { status: {} });
   if (spec?.type === "Limited") {
-    spec.limited = fill(spec.limited ?? {}, { nominalConcurrencyShares: 30, lendablePercent: 0 });
+    spec.limited = setDefaults(spec.limited ?? {}, { nominalConcurrencyShares: 30, lendablePercent: 0 });
     const queuing = spec.limited.limitResponse?.queuing;
-    if (queuing) fill(queuing, { queues: 64, handSize: 8, queueLengthLimit: 50 });
+    if (queuing) setDefaults(queuing, { queues: 64, handSize: 8, queueLengthLimit: 50 });
   } else if (spec?.type === "Exempt")
-    spec.exempt = fill(spec.exempt ?? {}, { nominalConcurrencyShares: 0, lendablePercent: 0 });
+    spec.exempt = setDefaults(spec.exempt ?? {}, { nominalConcurrencyShares: 0, lendablePercent: 0 });
 }
 
 const queuingOf = ({ spec }: ApiObject): ApiObject => spec?.limited?.limitResponse?.queuing ?? {};

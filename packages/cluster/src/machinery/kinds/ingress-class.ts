@@ -1,6 +1,6 @@
 /** The Kubernetes kind IngressClass: its defaults, validation and columns in `kubectl get`. */
 import type { IngressClass } from "kubernetes-types/networking/v1.js";
-import { fill } from "../fill.ts";
+import { setDefaults } from "../defaulting.ts";
 import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, column, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
@@ -14,7 +14,7 @@ export const ingressClass: Kind = {
   plural: "ingressclasses",
   scope: "Cluster",
   hasGeneration: true,
-  defaults: ({ spec }) => void (spec?.parameters && fill(spec.parameters, { scope: "Cluster" })),
+  defaults: ({ spec }) => void (spec?.parameters && setDefaults(spec.parameters, { scope: "Cluster" })),
   validate,
   printer: printer<IngressClass>(
     nameColumn,

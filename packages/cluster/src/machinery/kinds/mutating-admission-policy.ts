@@ -1,8 +1,8 @@
-/** MutatingAdmissionPolicies, which change written objects by CEL, and their bindings. `gate/` evaluates them. */
-import { fill, items } from "../fill.ts";
+/** MutatingAdmissionPolicies, which change written objects by CEL, and their bindings. `admission/` evaluates them. */
+import { items, setDefaults } from "../defaulting.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { unreadable } from "../validation/expressions.ts";
+import { celSyntaxErrors } from "../validation/expressions.ts";
 import { type FieldError, notSupported, required } from "../validation/field-error.ts";
 import { defaultMatchResources, defaultPolicy, validatePolicy } from "../validation/matching.ts";
 import { each, isSet, oneOf, present } from "../validation/rules.ts";
@@ -17,7 +17,7 @@ export const mutatingAdmissionPolicy: Kind = {
   hasExpressions: true,
   defaults(policy) {
     defaultPolicy(policy);
-    fill(policy.spec, { reinvocationPolicy: "Never" });
+    setDefaults(policy.spec, { reinvocationPolicy: "Never" });
   },
   validate,
 };
@@ -49,7 +49,7 @@ function validate({ spec }: ApiObject): FieldError[] {
       if (field === undefined) return [notSupported(`${path}.patchType`, mutation.patchType, Object.keys(patchFields))];
       const { expression } = mutation[field] ?? {};
       const fieldPath = `${path}.${field}.expression`;
-      return isSet(expression) ? unreadable(fieldPath, expression) : [required(fieldPath)];
+      return isSet(expression) ? celSyntaxErrors(fieldPath, expression) : [required(fieldPath)];
     }),
   ];
 }

@@ -1,9 +1,9 @@
 /** The Kubernetes kind Namespace: its validation, merge rules and columns in `kubectl get`. */
 import type { Namespace } from "kubernetes-types/core/v1.js";
+import { statusWithConditions } from "../merge-schema/merge-schema.ts";
 import { admitNamespace, validatePodSecurityLabels } from "../pod-spec/security.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
 import type { Kind, WriteContext } from "../resources/kind.ts";
-import { statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 
 export const namespace: Kind = {
@@ -17,12 +17,12 @@ export const namespace: Kind = {
   verbs: ["create", "delete", "get", "list", "patch", "update", "watch"],
   selectableFields: ["status.phase", "name"],
   nameRule: "label",
-  shape: { status: statusWithConditions },
+  mergeSchema: { status: statusWithConditions },
   admit: admitNamespace,
   prepare,
   validate: validatePodSecurityLabels,
   deletion: {
-    refusal: ({ metadata }) => (lasting.includes(metadata.name) ? "this namespace may not be deleted" : undefined),
+    refusal: ({ metadata }) => (undeletable.includes(metadata.name) ? "this namespace may not be deleted" : undefined),
     // It remains until its contents are deleted. The namespace controller then empties `spec.finalizers`.
     isHeld: ({ spec }) => (spec?.finalizers?.length ?? 0) > 0,
     begin(draft) {
@@ -37,7 +37,7 @@ export const namespace: Kind = {
 };
 
 export const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
-const lasting = ["default", "kube-system", "kube-public"];
+const undeletable = ["default", "kube-system", "kube-public"];
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
 function prepare(object: ApiObject, _context: WriteContext, old?: ApiObject): void {

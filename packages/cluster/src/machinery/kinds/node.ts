@@ -1,9 +1,9 @@
 /** The Kubernetes kind Node: its defaults, merge rules and columns in `kubectl get`. */
 import type { Node } from "kubernetes-types/core/v1.js";
-import { canonicalQuantities, fill } from "../fill.ts";
+import { canonicalQuantities, setDefaults } from "../defaulting.ts";
+import { conditions, granular, mergedBy, setOfValues } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, NONE, nameColumn, printer, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { conditions, granular, mergedBy, setOfValues } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 
 const UNKNOWN = "<unknown>";
@@ -16,7 +16,7 @@ export const node: Kind = {
   shortNames: ["no"],
   subresources: ["status"],
   selectableFields: ["spec.unschedulable"],
-  shape: {
+  mergeSchema: {
     spec: { fields: { podCIDRs: setOfValues, configSource: granular } },
     status: { fields: { conditions, addresses: mergedBy("type") } },
   },
@@ -37,7 +37,7 @@ export const node: Kind = {
 
 function defaults({ status }: ApiObject): void {
   if (!status?.capacity) return;
-  fill(status, { allocatable: { ...status.capacity } });
+  setDefaults(status, { allocatable: { ...status.capacity } });
   canonicalQuantities(status.capacity);
   canonicalQuantities(status.allocatable);
 }

@@ -1,17 +1,17 @@
 /** The Kubernetes kind PersistentVolumeClaim: its defaults, validation and columns in `kubectl get`. */
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
-import { canonicalQuantities, fill } from "../fill.ts";
+import { canonicalQuantities, setDefaults } from "../defaulting.ts";
 import { jsonEqual } from "../json.ts";
+import { atomic, statusWithConditions } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, formatAccessModes, nameColumn, printer, UNSET, wide } from "../print/columns.ts";
 import { compareQuantities, isQuantity } from "../quantity.ts";
+import { forbiddenObject } from "../resources/errors.ts";
 import type { Kind, WriteContext } from "../resources/kind.ts";
-import { forbiddenObject } from "../resources/refusals.ts";
-import { atomic, statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, required } from "../validation/field-error.ts";
+import { ignoredFieldWarnings } from "../validation/ignored-fields.ts";
 import { objectName, oneOf } from "../validation/rules.ts";
-import { unserved } from "../validation/unserved.ts";
-import { attributesClassOf, beginVolume, classOf, phaseOf, positiveQuantity, validateAccessModes } from "./volumes.ts";
+import { attributesClassOf, classOf, initVolume, phaseOf, positiveQuantity, validateAccessModes } from "./volumes.ts";
 
 export const persistentVolumeClaim: Kind = {
   apiVersion: "v1",
@@ -20,12 +20,12 @@ export const persistentVolumeClaim: Kind = {
   scope: "Namespaced",
   shortNames: ["pvc"],
   subresources: ["status"],
-  shape: { spec: { fields: { selector: atomic, dataSource: atomic } }, status: statusWithConditions },
+  mergeSchema: { spec: { fields: { selector: atomic, dataSource: atomic } }, status: statusWithConditions },
   defaults,
   prepare,
   validate: ({ spec }) => validateClaimSpec("spec", spec),
   validateUpdate,
-  warnings: ({ spec }) => unserved(["dataSource", "dataSourceRef"], spec, "spec"),
+  warnings: ({ spec }) => ignoredFieldWarnings(["dataSource", "dataSourceRef"], spec, "spec"),
   printer: printer<PersistentVolumeClaim>(
     nameColumn,
     column("Status", phaseOf),
@@ -46,7 +46,7 @@ function defaults(claim: ApiObject): void {
 
 /** Also for the claim templates of StatefulSets. */
 export function defaultClaimSpec(spec: ApiObject): void {
-  fill(spec, { volumeMode: "Filesystem", resources: {} });
+  setDefaults(spec, { volumeMode: "Filesystem", resources: {} });
   canonicalQuantities(spec.resources.requests);
   canonicalQuantities(spec.resources.limits);
 }
@@ -64,7 +64,7 @@ function mirrorSource(spec: ApiObject): void {
 
 /** A claim that names no class gets the default class. Once it is bound, it keeps its volume. */
 function prepare(claim: ApiObject, context: WriteContext, old?: ApiObject): void {
-  if (!old) beginVolume(claim, "kubernetes.io/pvc-protection");
+  if (!old) initVolume(claim, "kubernetes.io/pvc-protection");
   const { spec } = claim;
   mirrorSource(spec);
   if (old && spec.volumeName === undefined && old.spec.volumeName) spec.volumeName = old.spec.volumeName;

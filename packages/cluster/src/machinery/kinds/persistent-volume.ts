@@ -1,16 +1,16 @@
 /** The Kubernetes kind PersistentVolume: its defaults, validation and columns in `kubectl get`. */
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
-import { canonicalQuantities, fill, items } from "../fill.ts";
+import { canonicalQuantities, items, setDefaults } from "../defaulting.ts";
+import { atomic } from "../merge-schema/merge-schema.ts";
 import { nodeTermWarnings } from "../pod-spec/label-warnings.ts";
 import { validateNodeSelector } from "../pod-spec/settings-validation.ts";
 import { ageColumn, column, formatAccessModes, nameColumn, printer, UNSET, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { atomic } from "../shape/shape.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, notSupported, required } from "../validation/field-error.ts";
 import { objectName, oneOf, present } from "../validation/rules.ts";
-import { attributesClassOf, beginVolume, classOf, phaseOf, positiveQuantity, validateAccessModes } from "./volumes.ts";
+import { attributesClassOf, classOf, initVolume, phaseOf, positiveQuantity, validateAccessModes } from "./volumes.ts";
 
 export const persistentVolume: Kind = {
   apiVersion: "v1",
@@ -19,10 +19,10 @@ export const persistentVolume: Kind = {
   scope: "Cluster",
   shortNames: ["pv"],
   subresources: ["status"],
-  shape: { spec: { fields: { claimRef: atomic, nodeAffinity: { fields: { required: atomic } } } } },
+  mergeSchema: { spec: { fields: { claimRef: atomic, nodeAffinity: { fields: { required: atomic } } } } },
   defaults,
   prepare(volume, { now }, old) {
-    if (!old) beginVolume(volume, "kubernetes.io/pv-protection");
+    if (!old) initVolume(volume, "kubernetes.io/pv-protection");
     if (volume.status?.phase !== old?.status?.phase) volume.status.lastPhaseTransitionTime = timestamp(now);
   },
   validate,
@@ -44,13 +44,13 @@ export const persistentVolume: Kind = {
 
 function defaults(volume: ApiObject): void {
   volume.spec ??= {};
-  fill(volume.spec, { volumeMode: "Filesystem", persistentVolumeReclaimPolicy: "Retain" });
-  if (volume.spec.hostPath) fill(volume.spec.hostPath, { type: "" });
+  setDefaults(volume.spec, { volumeMode: "Filesystem", persistentVolumeReclaimPolicy: "Retain" });
+  if (volume.spec.hostPath) setDefaults(volume.spec.hostPath, { type: "" });
   canonicalQuantities(volume.spec.capacity);
 }
 
 /** The fields that describe the volume. Any other field says what it is made of. */
-const describing = [
+const nonSourceFields = [
   "capacity",
   "accessModes",
   "claimRef",
@@ -63,7 +63,7 @@ const describing = [
 ];
 
 function validate({ spec }: ApiObject): FieldError[] {
-  const sources = Object.keys(spec).filter((field) => !describing.includes(field));
+  const sources = Object.keys(spec).filter((field) => !nonSourceFields.includes(field));
   return [
     ...validateAccessModes("spec.accessModes", spec.accessModes),
     ...present("spec.capacity", spec.capacity),

@@ -1,13 +1,13 @@
 /** The Kubernetes kind PodDisruptionBudget: its validation, merge rules and columns in `kubectl get`. */
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
+import { atomic, statusWithConditions } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, count, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { atomic, statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
 import { oneOf, validateAmount } from "../validation/rules.ts";
 import { validateSelector } from "../validation/selector.ts";
-import { beginStatus } from "./status.ts";
+import { initStatus } from "./status.ts";
 
 export const podDisruptionBudget: Kind = {
   apiVersion: "policy/v1",
@@ -18,8 +18,8 @@ export const podDisruptionBudget: Kind = {
   subresources: ["status"],
   hasGeneration: true,
   isVersionRequired: true,
-  shape: { spec: { fields: { selector: atomic } }, status: statusWithConditions },
-  prepare: beginStatus({ disruptionsAllowed: 0, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 }),
+  mergeSchema: { spec: { fields: { selector: atomic } }, status: statusWithConditions },
+  prepare: initStatus({ disruptionsAllowed: 0, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 }),
   validate,
   printer: printer<PodDisruptionBudget>(
     nameColumn,

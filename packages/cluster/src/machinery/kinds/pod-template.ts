@@ -2,7 +2,7 @@
 
 import type { PodTemplate } from "kubernetes-types/core/v1.js";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
-import { podTemplate as templateShape } from "../pod-spec/shape.ts";
+import { podTemplate as templateMergeSchema } from "../pod-spec/merge-schema.ts";
 import { validateTemplate } from "../pod-spec/validation.ts";
 import { column, formatLabels, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
@@ -13,7 +13,7 @@ export const podTemplate: Kind = {
   plural: "podtemplates",
   scope: "Namespaced",
   hasGeneration: true,
-  shape: { template: templateShape },
+  mergeSchema: { template: templateMergeSchema },
   defaults: ({ template }) => defaultTemplate(template),
   validate: ({ template }) => validateTemplate("template", template),
   printer: printer<PodTemplate>(

@@ -1,9 +1,9 @@
 /** The Kubernetes kind PriorityClass: its defaults, validation and columns in `kubectl get`. */
 import type { PriorityClass } from "kubernetes-types/scheduling/v1.js";
-import { fill } from "../fill.ts";
+import { setDefaults } from "../defaulting.ts";
 import { ageColumn, column, count, nameColumn, printer } from "../print/columns.ts";
+import { forbiddenObject } from "../resources/errors.ts";
 import type { Kind, WriteContext } from "../resources/kind.ts";
-import { forbiddenObject } from "../resources/refusals.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden } from "../validation/field-error.ts";
 import { immutable, oneOf } from "../validation/rules.ts";
@@ -15,7 +15,7 @@ export const priorityClass: Kind = {
   scope: "Cluster",
   shortNames: ["pc"],
   hasGeneration: true,
-  defaults: (object) => fill(object, { preemptionPolicy: "PreemptLowerPriority" }),
+  defaults: (object) => setDefaults(object, { preemptionPolicy: "PreemptLowerPriority" }),
   admit,
   validate,
   validateUpdate: (next, old) => [

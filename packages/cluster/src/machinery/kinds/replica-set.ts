@@ -1,18 +1,18 @@
 /** The Kubernetes kind ReplicaSet: its defaults, validation and columns in `kubectl get`. */
 import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
-import { fill, specOf } from "../fill.ts";
+import { setDefaults, specOf } from "../defaulting.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
 import {
-  keepsSelector,
   replicaColumns,
   templateWarnings,
+  validateSelectorUnchanged,
   validateWorkload,
-  warnOfPods,
-  workloadShape,
+  warnOfPodSecurity,
+  workloadMergeSchema,
 } from "../pod-spec/workload.ts";
 import { printer, selectorColumn } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { beginStatus } from "./status.ts";
+import { initStatus } from "./status.ts";
 
 export const replicaSet: Kind = {
   apiVersion: "apps/v1",
@@ -24,13 +24,13 @@ export const replicaSet: Kind = {
   subresources: ["scale", "status"],
   selectableFields: ["status.replicas"],
   hasGeneration: true,
-  shape: workloadShape,
-  defaults: (object) => defaultTemplate(fill(specOf(object), { replicas: 1 }).template),
-  admit: warnOfPods,
-  prepare: beginStatus({ replicas: 0 }),
+  mergeSchema: workloadMergeSchema,
+  defaults: (object) => defaultTemplate(setDefaults(specOf(object), { replicas: 1 }).template),
+  admit: warnOfPodSecurity,
+  prepare: initStatus({ replicas: 0 }),
   // Kubernetes' message names a deployment here.
   validate: ({ spec }) => validateWorkload(spec, "deployment"),
-  validateUpdate: keepsSelector,
+  validateUpdate: validateSelectorUnchanged,
   warnings: templateWarnings,
   printer: printer<ReplicaSet>(...replicaColumns, selectorColumn),
 };

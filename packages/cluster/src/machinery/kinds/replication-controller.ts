@@ -1,14 +1,20 @@
 /** The Kubernetes kind ReplicationController: its defaults, validation, merge rules and columns in `kubectl get`. */
 
 import type { ReplicationController } from "kubernetes-types/core/v1.js";
-import { fill, specOf } from "../fill.ts";
+import { setDefaults, specOf } from "../defaulting.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
-import { replicaColumns, templateWarnings, validateWorkload, warnOfPods, workloadShape } from "../pod-spec/workload.ts";
+import {
+  replicaColumns,
+  templateWarnings,
+  validateWorkload,
+  warnOfPodSecurity,
+  workloadMergeSchema,
+} from "../pod-spec/workload.ts";
 import { formatLabels, printer, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, required } from "../validation/field-error.ts";
-import { beginStatus } from "./status.ts";
+import { initStatus } from "./status.ts";
 
 export const replicationController: Kind = {
   apiVersion: "v1",
@@ -21,10 +27,10 @@ export const replicationController: Kind = {
   selectableFields: ["status.replicas"],
   hasGeneration: true,
   propagation: "Orphan",
-  shape: workloadShape,
+  mergeSchema: workloadMergeSchema,
   defaults,
-  admit: warnOfPods,
-  prepare: beginStatus({ replicas: 0 }),
+  admit: warnOfPodSecurity,
+  prepare: initStatus({ replicas: 0 }),
   validate,
   warnings: templateWarnings,
   printer: printer<ReplicationController>(
@@ -35,10 +41,10 @@ export const replicationController: Kind = {
 
 /** The selector and the labels default to the labels of the template. */
 function defaults(controller: ApiObject): void {
-  const spec = fill(specOf(controller), { replicas: 1 });
+  const spec = setDefaults(specOf(controller), { replicas: 1 });
   defaultTemplate(spec.template);
   const labels = spec.template?.metadata?.labels;
-  if (labels) fill(spec, { selector: { ...labels } });
+  if (labels) setDefaults(spec, { selector: { ...labels } });
   if (labels && controller.metadata) controller.metadata.labels ??= { ...labels };
 }
 

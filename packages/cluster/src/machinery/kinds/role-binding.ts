@@ -1,10 +1,10 @@
 /** RoleBindings and ClusterRoleBindings: who holds a role. */
 import type { RoleBinding, Subject } from "kubernetes-types/rbac/v1.js";
-import { fill, items } from "../fill.ts";
+import { items, setDefaults } from "../defaulting.ts";
 import { jsonEqual } from "../json.ts";
+import { atomic, granular } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, nameColumn, printer, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { atomic, granular } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { each, objectName, oneOf, present } from "../validation/rules.ts";
@@ -18,7 +18,7 @@ export const roleBinding: Kind = {
   scope: "Namespaced",
   nameRule: "pathSegment",
   isCreatedByPut: true,
-  shape: { roleRef: atomic, subjects: granular },
+  mergeSchema: { roleRef: atomic, subjects: granular },
   defaults,
   validate: (object) => validate(object, ["Role", "ClusterRole"], true),
   validateUpdate: ({ roleRef }, old) =>
@@ -45,9 +45,9 @@ export const clusterRoleBinding: Kind = {
 const quoted = ({ apiGroup, kind, name }: ApiObject) => ({ APIGroup: apiGroup, Kind: kind, Name: name });
 
 function defaults(binding: ApiObject): void {
-  if (binding.roleRef) fill(binding.roleRef, { apiGroup: RBAC_GROUP });
+  if (binding.roleRef) setDefaults(binding.roleRef, { apiGroup: RBAC_GROUP });
   for (const subject of items(binding.subjects))
-    if (subject.kind === "User" || subject.kind === "Group") fill(subject, { apiGroup: RBAC_GROUP });
+    if (subject.kind === "User" || subject.kind === "Group") setDefaults(subject, { apiGroup: RBAC_GROUP });
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Roles and ClusterRoles: what their holders may do. */
 import type { ClusterRole } from "kubernetes-types/rbac/v1.js";
-import { fill, items } from "../fill.ts";
+import { items, setDefaults } from "../defaulting.ts";
 import { createdColumn, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
@@ -15,7 +15,7 @@ export const role: Kind = {
   nameRule: "pathSegment",
   isCreatedByPut: true,
   // Kubernetes shows a role without rules in this way.
-  defaults: (object) => void fill(object, { rules: null }),
+  defaults: (object) => void setDefaults(object, { rules: null }),
   validate: ({ rules }) => each("rules", items(rules), (path, rule) => validateRule(path, rule, true)),
   printer: printer<ClusterRole>(nameColumn, createdColumn),
 };

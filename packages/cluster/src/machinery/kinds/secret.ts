@@ -1,12 +1,12 @@
 /** The Kubernetes kind Secret: its defaults, validation and columns in `kubectl get`. */
 import type { Secret } from "kubernetes-types/core/v1.js";
 import { checkBase64 } from "../base64.ts";
-import { fill } from "../fill.ts";
+import { setDefaults } from "../defaulting.ts";
 import { jsonSyntaxError } from "../json-error.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { keepsImmutable, MAX_DATA_BYTES, sizeOfData, validateKeys } from "../validation/config-data.ts";
+import { MAX_DATA_BYTES, sizeOfData, validateImmutableData, validateKeys } from "../validation/config-data.ts";
 import { type FieldError, invalid, required, tooLong } from "../validation/field-error.ts";
 import { immutable, present } from "../validation/rules.ts";
 
@@ -19,7 +19,7 @@ export const secret: Kind = {
   defaults,
   prepare: ({ data }, _context, old) => checkBase64(data, old?.data),
   validate,
-  validateUpdate: (object, old) => [...immutable("type", object.type, old.type), ...keepsImmutable(object, old)],
+  validateUpdate: (object, old) => [...immutable("type", object.type, old.type), ...validateImmutableData(object, old)],
   printer: printer<Secret>(
     nameColumn,
     column("Type", ({ type }) => type ?? ""),
@@ -30,7 +30,7 @@ export const secret: Kind = {
 
 /** `stringData` can only be written: it becomes part of `data`. */
 function defaults(object: ApiObject): void {
-  fill(object, { type: "Opaque" });
+  setDefaults(object, { type: "Opaque" });
   if (!object.stringData) return;
   object.data ??= {};
   for (const [key, text] of Object.entries(object.stringData))

@@ -1,8 +1,8 @@
 /** The Kubernetes kind ServiceAccount: its merge rules and columns in `kubectl get`. */
 import type { ServiceAccount } from "kubernetes-types/core/v1.js";
+import { listBy } from "../merge-schema/merge-schema.ts";
 import { ageColumn, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
-import { listBy } from "../shape/shape.ts";
 
 export const serviceAccount: Kind = {
   apiVersion: "v1",
@@ -11,6 +11,6 @@ export const serviceAccount: Kind = {
   scope: "Namespaced",
   shortNames: ["sa"],
   subresources: ["token"],
-  shape: { secrets: listBy(["name"]) },
+  mergeSchema: { secrets: listBy(["name"]) },
   printer: printer<ServiceAccount>(nameColumn, ageColumn),
 };

@@ -1,16 +1,16 @@
 /** The Kubernetes kind StatefulSet: its defaults, validation and columns in `kubectl get`. */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { fill, items, specOf } from "../fill.ts";
+import { items, setDefaults, specOf } from "../defaulting.ts";
 import { jsonEqual } from "../json.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
-import { templateWarnings, validateWorkload, warnOfPods, workloadShape } from "../pod-spec/workload.ts";
+import { templateWarnings, validateWorkload, warnOfPodSecurity, workloadMergeSchema } from "../pod-spec/workload.ts";
 import { ageColumn, column, containersColumn, imagesColumn, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden } from "../validation/field-error.ts";
 import { labelName, notNegative, oneOf } from "../validation/rules.ts";
 import { defaultClaimSpec, validateClaimSpec } from "./persistent-volume-claim.ts";
-import { beginStatus } from "./status.ts";
+import { initStatus } from "./status.ts";
 
 export const statefulSet: Kind = {
   apiVersion: "apps/v1",
@@ -21,10 +21,10 @@ export const statefulSet: Kind = {
   categories: ["all"],
   subresources: ["scale", "status"],
   hasGeneration: true,
-  shape: workloadShape,
+  mergeSchema: workloadMergeSchema,
   defaults,
-  admit: warnOfPods,
-  prepare: beginStatus({ replicas: 0, availableReplicas: 0 }),
+  admit: warnOfPodSecurity,
+  prepare: initStatus({ replicas: 0, availableReplicas: 0 }),
   validate,
   validateUpdate,
   warnings: templateWarnings,
@@ -38,25 +38,25 @@ export const statefulSet: Kind = {
 };
 
 function defaults(set: ApiObject): void {
-  const spec = fill(specOf(set), {
+  const spec = setDefaults(specOf(set), {
     replicas: 1,
     podManagementPolicy: "OrderedReady",
     revisionHistoryLimit: 10,
     updateStrategy: {},
     persistentVolumeClaimRetentionPolicy: {},
   });
-  fill(spec.persistentVolumeClaimRetentionPolicy, { whenDeleted: "Retain", whenScaled: "Retain" });
+  setDefaults(spec.persistentVolumeClaimRetentionPolicy, { whenDeleted: "Retain", whenScaled: "Retain" });
   // Kubernetes adds the partition only if the type is not given.
-  if (!spec.updateStrategy.type) fill(spec.updateStrategy, { type: "RollingUpdate", rollingUpdate: {} });
+  if (!spec.updateStrategy.type) setDefaults(spec.updateStrategy, { type: "RollingUpdate", rollingUpdate: {} });
   const { type, rollingUpdate } = spec.updateStrategy;
-  if (type === "RollingUpdate" && rollingUpdate) fill(rollingUpdate, { partition: 0 });
+  if (type === "RollingUpdate" && rollingUpdate) setDefaults(rollingUpdate, { partition: 0 });
   defaultTemplate(spec.template);
   items(spec.volumeClaimTemplates).forEach(defaultClaimTemplate);
 }
 
 function defaultClaimTemplate(claim: ApiObject): void {
-  fill(claim, { apiVersion: "v1", kind: "PersistentVolumeClaim", status: {} });
-  fill(claim.status, { phase: "Pending" });
+  setDefaults(claim, { apiVersion: "v1", kind: "PersistentVolumeClaim", status: {} });
+  setDefaults(claim.status, { phase: "Pending" });
   claim.spec ??= {};
   defaultClaimSpec(claim.spec);
 }

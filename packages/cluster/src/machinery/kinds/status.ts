@@ -5,7 +5,7 @@ import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 
 /** Sets the initial status if there is none. An empty status stays in the object as `{}`. */
-export const beginStatus =
+export const initStatus =
   (status: Readonly<Record<string, unknown>> = {}) =>
   (object: ApiObject): void => {
     object.status ??= { ...status };

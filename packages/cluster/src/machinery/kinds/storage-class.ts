@@ -1,6 +1,6 @@
 /** The Kubernetes kind StorageClass: its defaults, validation and columns in `kubectl get`. */
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
-import { fill } from "../fill.ts";
+import { setDefaults } from "../defaulting.ts";
 import { jsonEqual } from "../json.ts";
 import { ageColumn, column, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
@@ -14,7 +14,7 @@ export const storageClass: Kind = {
   plural: "storageclasses",
   scope: "Cluster",
   shortNames: ["sc"],
-  defaults: (object) => fill(object, { reclaimPolicy: "Delete", volumeBindingMode: "Immediate" }),
+  defaults: (object) => setDefaults(object, { reclaimPolicy: "Delete", volumeBindingMode: "Immediate" }),
   validate,
   validateUpdate,
   printer: printer<StorageClass>(

@@ -1,9 +1,9 @@
-/** ValidatingAdmissionPolicies, which deny writes by CEL, and their bindings. `gate/` evaluates them. */
-import { items } from "../fill.ts";
+/** ValidatingAdmissionPolicies, which deny writes by CEL, and their bindings. `admission/` evaluates them. */
+import { items } from "../defaulting.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { unreadable } from "../validation/expressions.ts";
+import { celSyntaxErrors } from "../validation/expressions.ts";
 import { duplicate, type FieldError, invalid, required } from "../validation/field-error.ts";
 import { defaultMatchResources, defaultPolicy, validatePolicy } from "../validation/matching.ts";
 import { each, isSet, oneOf, present, repeatsIn } from "../validation/rules.ts";
@@ -56,7 +56,7 @@ function validate({ spec }: ApiObject): FieldError[] {
     ...(hasRules ? [] : [required("spec.validations", mustJudge), required("spec.auditAnnotations", mustJudge)]),
     ...each("spec.validations", items(validations), (path, { expression, reason }) => [
       ...(isSet(expression)
-        ? unreadable(`${path}.expression`, expression)
+        ? celSyntaxErrors(`${path}.expression`, expression)
         : [required(`${path}.expression`, "expression is not specified")]),
       ...oneOf(`${path}.reason`, reason, ["Forbidden", "Invalid", "RequestEntityTooLarge", "Unauthorized"]),
     ]),

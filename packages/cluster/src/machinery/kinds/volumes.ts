@@ -7,7 +7,7 @@ import { type FieldError, invalid, notSupported, required } from "../validation/
 import { notNegativeQuantity } from "../validation/rules.ts";
 
 /** The finalizer is Kubernetes' storage-object-in-use protection. A controller removes it. */
-export function beginVolume(object: ApiObject, finalizer: string): void {
+export function initVolume(object: ApiObject, finalizer: string): void {
   object.status = { phase: "Pending" };
   const finalizers = object.metadata!.finalizers ?? [];
   object.metadata!.finalizers = finalizers.includes(finalizer) ? finalizers : [...finalizers, finalizer];

@@ -1,8 +1,8 @@
 /**
- * The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration, which register admission webhooks. `gate/`
+ * The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration, which register admission webhooks. `admission/`
  * calls them.
  */
-import { fill, items } from "../fill.ts";
+import { items, setDefaults } from "../defaulting.ts";
 import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
@@ -41,15 +41,15 @@ export const mutatingWebhookConfiguration: Kind = {
   defaults({ webhooks }) {
     for (const hook of items(webhooks)) {
       defaultWebhook(hook);
-      fill(hook, { reinvocationPolicy: "Never" });
+      setDefaults(hook, { reinvocationPolicy: "Never" });
     }
   },
 };
 
 function defaultWebhook(hook: ApiObject): void {
-  fill(hook, { failurePolicy: "Fail", timeoutSeconds: 10 });
+  setDefaults(hook, { failurePolicy: "Fail", timeoutSeconds: 10 });
   defaultMatching(hook);
-  if (hook.clientConfig?.service) fill(hook.clientConfig.service, { port: 443 });
+  if (hook.clientConfig?.service) setDefaults(hook.clientConfig.service, { port: 443 });
   defaultRules(hook.rules);
 }
 

@@ -1,7 +1,7 @@
 /** JSON Patch, RFC 6902. */
 import { depthOf, isObject, jsonClone, jsonEqual, setOwn } from "../json.ts";
 import { MAX_NESTING } from "../json-text.ts";
-import { badPatch, unappliedPatch } from "./refusals.ts";
+import { badPatch, unappliedPatch } from "./errors.ts";
 
 interface Operation {
   readonly op: string;

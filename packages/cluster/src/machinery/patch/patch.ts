@@ -2,12 +2,12 @@
 
 import type { PatchType } from "../api-registry.ts";
 import { isObject, jsonClone } from "../json.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
+import { badPatch, unsupportedPatch } from "./errors.ts";
 import { goFormat } from "./go-format.ts";
 import { applyJsonPatch } from "./json-patch.ts";
 import { applyMergePatch } from "./merge-patch.ts";
-import { badPatch, unsupportedPatch } from "./refusals.ts";
 import { applyStrategicPatch } from "./strategic.ts";
 
 /**
@@ -15,12 +15,12 @@ import { applyStrategicPatch } from "./strategic.ts";
  */
 export type PlainPatchType = Exclude<PatchType, "apply">;
 
-const appliers: Readonly<Record<PlainPatchType, (copy: ApiObject, body: unknown, row: ResourceRow) => unknown>> = {
+const appliers: Readonly<Record<PlainPatchType, (copy: ApiObject, body: unknown, row: ResourceInfo) => unknown>> = {
   json: applyJsonPatch,
   merge: applyMergePatch,
   strategic: (copy, body, row) => {
     if (row.isCustom) throw unsupportedPatch();
-    return applyStrategicPatch(copy, body, row.shape);
+    return applyStrategicPatch(copy, body, row.mergeSchema);
   },
 };
 
@@ -31,7 +31,7 @@ export const quotePatch =
     type === "strategic" ? goFormat(body) : JSON.stringify(patched);
 
 /** Returns the patched object as a new object. Throws BadRequest, Invalid or UnsupportedMediaType. */
-export function patched(row: ResourceRow, old: StoredObject, type: PlainPatchType, body: unknown): ApiObject {
+export function patched(row: ResourceInfo, old: StoredObject, type: PlainPatchType, body: unknown): ApiObject {
   const result = appliers[type](jsonClone<ApiObject>(old), body, row);
   if (!isObject(result)) throw badPatch("the patched document is not an object");
   return result as ApiObject;

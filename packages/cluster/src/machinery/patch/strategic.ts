@@ -3,9 +3,9 @@
  * See "Update API Objects in Place Using kubectl patch" and the design document "Strategic merge patch" of Kubernetes.
  */
 import { isObject, type JsonObject, jsonClone, jsonEqual, setOwn } from "../json.ts";
-import { interleave } from "../shape/interleave.ts";
-import { fieldOf, type ListShape, type Shape } from "../shape/shape.ts";
-import { badPatch } from "./refusals.ts";
+import { interleave } from "../merge-schema/interleave.ts";
+import { fieldOf, type ListMergeSchema, type MergeSchema } from "../merge-schema/merge-schema.ts";
+import { badPatch } from "./errors.ts";
 
 const DIRECTIVE = "$patch";
 const RETAIN_KEYS = "$retainKeys";
@@ -16,41 +16,41 @@ const ORDER_PREFIX = "$setElementOrder/";
  * Merges `patch` into `target` in place. Returns `target`, or the object that replaced it. Throws BadRequest for
  * invalid directives.
  */
-export function applyStrategicPatch(target: JsonObject, patch: unknown, shape: Shape): JsonObject {
+export function applyStrategicPatch(target: JsonObject, patch: unknown, schema: MergeSchema): JsonObject {
   if (!isObject(patch)) throw badPatch("a strategic merge patch is an object");
-  return mergeMap(target, patch, shape);
+  return mergeMap(target, patch, schema);
 }
 
-function mergeMap(target: JsonObject, patch: JsonObject, shape: Shape): JsonObject {
+function mergeMap(target: JsonObject, patch: JsonObject, schema: MergeSchema): JsonObject {
   const action = patch[DIRECTIVE];
   if (action === "delete") return {};
-  if (action === "replace") return mergeMap({}, without(patch, DIRECTIVE), shape);
+  if (action === "replace") return mergeMap({}, without(patch, DIRECTIVE), schema);
   if (action !== undefined && action !== "merge")
     throw badPatch(`Unknown patch type: ${JSON.stringify(action)} found in a map`);
   retain(target, patch[RETAIN_KEYS]);
   const before = { ...target };
   for (const key of Object.keys(patch)) {
     if (key.startsWith(DELETE_PREFIX)) removeValues(target, key.slice(DELETE_PREFIX.length), patch[key]);
-    else if (!key.startsWith("$")) mergeField(target, key, patch[key], fieldOf(shape, key));
+    else if (!key.startsWith("$")) mergeField(target, key, patch[key], fieldOf(schema, key));
   }
   for (const key of Object.keys(patch))
-    if (key.startsWith(ORDER_PREFIX)) reorder(target, before, key.slice(ORDER_PREFIX.length), patch[key], shape);
+    if (key.startsWith(ORDER_PREFIX)) reorder(target, before, key.slice(ORDER_PREFIX.length), patch[key], schema);
   return target;
 }
 
-function mergeField(target: JsonObject, key: string, value: unknown, shape: Shape): void {
+function mergeField(target: JsonObject, key: string, value: unknown, schema: MergeSchema): void {
   if (value === null) {
     delete target[key];
     return;
   }
   const old = Object.hasOwn(target, key) ? target[key] : undefined;
-  setOwn(target, key, mergeValue(old, value, shape));
+  setOwn(target, key, mergeValue(old, value, schema));
 }
 
-function mergeValue(old: unknown, value: unknown, shape: Shape): unknown {
-  if (isObject(value)) return mergeMap(isObject(old) ? old : {}, value, shape);
+function mergeValue(old: unknown, value: unknown, schema: MergeSchema): unknown {
+  if (isObject(value)) return mergeMap(isObject(old) ? old : {}, value, schema);
   if (!Array.isArray(value)) return value;
-  const { list } = shape;
+  const { list } = schema;
   const present = Array.isArray(old) ? old : [];
   if (list?.mergeKey) return mergeItems(present, value, list.mergeKey, list);
   if (list?.isSet) return arrange([...present, ...value.filter(isOutside(present))], present, value);
@@ -73,7 +73,12 @@ function isOutside(list: readonly unknown[]): (value: unknown) => boolean {
   return (value) => !known.has(value) && !others.some((item) => jsonEqual(item, value));
 }
 
-function mergeItems(present: readonly unknown[], patch: readonly unknown[], key: string, list: ListShape): unknown[] {
+function mergeItems(
+  present: readonly unknown[],
+  patch: readonly unknown[],
+  key: string,
+  list: ListMergeSchema,
+): unknown[] {
   const changes = patch.map((item) => requireObject(item, key));
   const isReplacement = changes.some((item) => item[DIRECTIVE] === "replace");
   const result = new KeyedList(isReplacement ? [] : present, key);
@@ -120,12 +125,12 @@ function requireObject(item: unknown, key: string): JsonObject {
   return item;
 }
 
-function mergeItem(list: KeyedList, change: JsonObject, key: string, shape: Shape): void {
+function mergeItem(list: KeyedList, change: JsonObject, key: string, schema: MergeSchema): void {
   const wanted = change[key];
   if (wanted === undefined)
     throw badPatch(`map: ${JSON.stringify(change)} does not contain declared merge key: ${key}`);
   const isGone = change[DIRECTIVE] === "delete";
-  list.set(wanted, isGone ? undefined : mergeMap(list.get(wanted) ?? {}, without(change, DIRECTIVE), shape));
+  list.set(wanted, isGone ? undefined : mergeMap(list.get(wanted) ?? {}, without(change, DIRECTIVE), schema));
 }
 
 function without(map: JsonObject, key: string): JsonObject {
@@ -146,11 +151,11 @@ function removeValues(target: JsonObject, field: string, values: unknown): void 
 }
 
 /** A `$setElementOrder` directive lists all items that its author knows of. */
-function reorder(target: JsonObject, before: JsonObject, field: string, order: unknown, shape: Shape): void {
+function reorder(target: JsonObject, before: JsonObject, field: string, order: unknown, schema: MergeSchema): void {
   const list = target[field];
   if (!Array.isArray(order) || !Array.isArray(list)) return;
   const present = before[field];
-  target[field] = arrange(list, Array.isArray(present) ? present : [], order, fieldOf(shape, field).list?.mergeKey);
+  target[field] = arrange(list, Array.isArray(present) ? present : [], order, fieldOf(schema, field).list?.mergeKey);
 }
 
 /**

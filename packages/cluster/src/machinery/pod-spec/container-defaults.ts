@@ -1,16 +1,16 @@
 /** Defaults of containers, as in `pkg/apis/core/v1/defaults.go`. */
 
-import { canonicalQuantities, fill, items } from "../fill.ts";
+import { canonicalQuantities, items, setDefaults } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 
 export function defaultContainer(container: ApiObject): void {
-  fill(container, {
+  setDefaults(container, {
     terminationMessagePath: "/dev/termination-log",
     terminationMessagePolicy: "File",
     imagePullPolicy: pullPolicyOf(container.image),
     resources: {},
   });
-  for (const port of items(container.ports)) fill(port, { protocol: "TCP" });
+  for (const port of items(container.ports)) setDefaults(port, { protocol: "TCP" });
   for (const variable of items(container.env)) defaultFieldRef(variable.valueFrom);
   for (const probe of ["livenessProbe", "readinessProbe", "startupProbe"]) defaultProbe(container[probe]);
   for (const hook of ["postStart", "preStop"]) defaultHttpGet(container.lifecycle?.[hook]);
@@ -29,22 +29,22 @@ function pullPolicyOf(image: unknown): string {
 }
 
 export function defaultFieldRef(source: ApiObject | undefined): void {
-  if (source?.fieldRef) fill(source.fieldRef, { apiVersion: "v1" });
-  if (source?.resourceFieldRef) fill(source.resourceFieldRef, { divisor: "0" });
+  if (source?.fieldRef) setDefaults(source.fieldRef, { apiVersion: "v1" });
+  if (source?.resourceFieldRef) setDefaults(source.resourceFieldRef, { divisor: "0" });
 }
 
 function defaultProbe(probe: ApiObject | undefined): void {
   if (!probe) return;
   for (const [field, value] of Object.entries(probeNumbers)) if (!probe[field]) probe[field] = value;
   defaultHttpGet(probe);
-  if (probe.grpc) fill(probe.grpc, { service: "" });
+  if (probe.grpc) setDefaults(probe.grpc, { service: "" });
 }
 
 /** Zero counts as unset here. */
 const probeNumbers = { timeoutSeconds: 1, periodSeconds: 10, successThreshold: 1, failureThreshold: 3 };
 
 function defaultHttpGet(handler: ApiObject | undefined): void {
-  if (handler?.httpGet) fill(handler.httpGet, { path: "/", scheme: "HTTP" });
+  if (handler?.httpGet) setDefaults(handler.httpGet, { path: "/", scheme: "HTTP" });
 }
 
 /** Requests default to limits; this is done for pods, not for templates. */

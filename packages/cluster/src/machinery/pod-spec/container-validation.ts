@@ -1,5 +1,5 @@
 /** Validation of the containers in a pod's spec. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import { qualifiedNameProblems } from "../name-formats.ts";
 import { compareQuantities } from "../quantity.ts";
 import type { ApiObject } from "../types.ts";
@@ -174,8 +174,8 @@ export function localPath(field: string, path: string): FieldError[] {
 
 export function validateResources(path: string, { requests = {}, limits = {} }: ApiObject): FieldError[] {
   const amounts = [
-    ...Object.entries(limits).map(pathed(`${path}.limits`)),
-    ...Object.entries(requests).map(pathed(`${path}.requests`)),
+    ...Object.entries(limits).map(withResourcePath(`${path}.limits`)),
+    ...Object.entries(requests).map(withResourcePath(`${path}.requests`)),
   ];
   const names = [...Object.keys(limits).map(withPath("limits")), ...Object.keys(requests).map(withPath("requests"))];
   const bad = [
@@ -203,7 +203,7 @@ function resourceName(field: string, name: string): FieldError[] {
   return problems.map((problem) => invalid(field, name, problem));
 }
 
-const pathed =
+const withResourcePath =
   (path: string) =>
   ([name, amount]: [string, unknown]) =>
     [`${path}[${name}]`, amount] as const;

@@ -1,6 +1,7 @@
 /** Defaults of pods and of the pod templates in workloads. */
-import { pick } from "../amounts.ts";
-import { checkQuantity, fill, items } from "../fill.ts";
+
+import { checkQuantity, items, setDefaults } from "../defaulting.ts";
+import { pick } from "../resource-list.ts";
 import type { ApiObject } from "../types.ts";
 import { defaultContainer, defaultFieldRef, defaultRequests } from "./container-defaults.ts";
 import { containersTotal } from "./total.ts";
@@ -9,7 +10,7 @@ export function defaultPod(pod: ApiObject): void {
   pod.spec ??= {};
   const spec = pod.spec;
   defaultPodSpec(spec);
-  fill(spec, { enableServiceLinks: true });
+  setDefaults(spec, { enableServiceLinks: true });
   for (const container of containersOf(spec)) defaultRequests(container);
   if (spec.resources?.limits) defaultWholeRequests(spec);
 }
@@ -35,7 +36,7 @@ export const containersOf = (spec: ApiObject): ApiObject[] => [
 ];
 
 function defaultPodSpec(spec: ApiObject): void {
-  fill(spec, {
+  setDefaults(spec, {
     restartPolicy: "Always",
     terminationGracePeriodSeconds: 30,
     dnsPolicy: "ClusterFirst",
@@ -57,7 +58,7 @@ function mirrorServiceAccount(spec: ApiObject): void {
 }
 
 function defaultHostPorts(container: ApiObject): void {
-  for (const port of items(container.ports)) fill(port, { hostPort: port.containerPort });
+  for (const port of items(container.ports)) setDefaults(port, { hostPort: port.containerPort });
 }
 
 const FILE_MODE = 0o644;
@@ -67,13 +68,13 @@ const volumeDefaults: Readonly<Record<string, (source: ApiObject) => void>> = {
   emptyDir: ({ sizeLimit }) => {
     if (sizeLimit !== undefined) checkQuantity(sizeLimit);
   },
-  secret: (source) => fill(source, { defaultMode: FILE_MODE }),
-  configMap: (source) => fill(source, { defaultMode: FILE_MODE }),
-  hostPath: (source) => fill(source, { type: "" }),
+  secret: (source) => setDefaults(source, { defaultMode: FILE_MODE }),
+  configMap: (source) => setDefaults(source, { defaultMode: FILE_MODE }),
+  hostPath: (source) => setDefaults(source, { type: "" }),
   downwardAPI: defaultDownwardApi,
   projected: defaultProjected,
   ephemeral: (source) => {
-    if (source.volumeClaimTemplate?.spec) fill(source.volumeClaimTemplate.spec, { volumeMode: "Filesystem" });
+    if (source.volumeClaimTemplate?.spec) setDefaults(source.volumeClaimTemplate.spec, { volumeMode: "Filesystem" });
   },
 };
 
@@ -84,14 +85,14 @@ function defaultVolume(volume: ApiObject): void {
 }
 
 function defaultDownwardApi(source: ApiObject): void {
-  fill(source, { defaultMode: FILE_MODE });
+  setDefaults(source, { defaultMode: FILE_MODE });
   items(source.items).forEach(defaultFieldRef);
 }
 
 function defaultProjected(source: ApiObject): void {
-  fill(source, { defaultMode: FILE_MODE });
+  setDefaults(source, { defaultMode: FILE_MODE });
   for (const { serviceAccountToken, downwardAPI } of items(source.sources)) {
-    if (serviceAccountToken) fill(serviceAccountToken, { expirationSeconds: 3600 });
+    if (serviceAccountToken) setDefaults(serviceAccountToken, { expirationSeconds: 3600 });
     if (downwardAPI) items(downwardAPI.items).forEach(defaultFieldRef);
   }
 }

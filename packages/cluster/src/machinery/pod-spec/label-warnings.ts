@@ -1,5 +1,5 @@
 /** Warnings about pod specs that use deprecated node labels. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 
 const formerLabels: Readonly<Record<string, string>> = {

@@ -4,7 +4,7 @@
  * and Windows) are not checked.
  */
 
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 import { containersOf } from "./defaults.ts";
 
@@ -36,7 +36,7 @@ function containersThat(spec: ApiObject, test: (container: ApiObject) => boolean
 const security = ({ securityContext }: ApiObject): ApiObject => securityContext ?? {};
 const added = (container: ApiObject): string[] => security(container).capabilities?.add ?? [];
 
-const usual = new Set(
+const baselineCapabilities = new Set(
   "AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT".split(
     " ",
   ),
@@ -67,12 +67,12 @@ function hostPorts(spec: ApiObject): string[] {
   return containersThat(spec, (container) => portsOf(container).length > 0, says);
 }
 
-const freeVolumes =
+const unrestrictedVolumes =
   "name configMap csi downwardAPI emptyDir ephemeral persistentVolumeClaim projected secret image".split(" ");
 
 function restrictedVolumes(spec: ApiObject): string[] {
   const bad = items(spec.volumes).flatMap((volume) => {
-    const type = Object.keys(volume).find((key) => !freeVolumes.includes(key));
+    const type = Object.keys(volume).find((key) => !unrestrictedVolumes.includes(key));
     return type ? [{ name: volume.name, type }] : [];
   });
   if (bad.length === 0) return [];
@@ -146,7 +146,10 @@ const always: readonly Check[] = [
 const checks: Readonly<Record<Level, readonly Check[]>> = {
   privileged: [],
   baseline: [
-    { reason: "non-default capabilities", find: (spec) => refusedCapabilities(spec, (name) => usual.has(name)) },
+    {
+      reason: "non-default capabilities",
+      find: (spec) => refusedCapabilities(spec, (name) => baselineCapabilities.has(name)),
+    },
     always[0] as Check,
     { reason: "hostPath volumes", find: hostPathVolumes },
     ...always.slice(1),

@@ -1,8 +1,9 @@
 /**
  * The PodSecurity admission plug-in: a namespace's labels say which pods are allowed in it, and which cause a warning.
  */
+
+import { forbiddenObject } from "../resources/errors.ts";
 import type { WriteContext } from "../resources/kind.ts";
-import { forbiddenObject } from "../resources/refusals.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
 import { type Level, type Violation, violationsOf } from "./security-checks.ts";

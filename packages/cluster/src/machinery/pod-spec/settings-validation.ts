@@ -1,6 +1,6 @@
 /** Validation of the settings of a pod other than containers and volumes: names, DNS, security, placement. */
 import { isIP } from "node:net";
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import { qualifiedNameProblems, subdomainProblems } from "../name-formats.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, invalid, required } from "../validation/field-error.ts";

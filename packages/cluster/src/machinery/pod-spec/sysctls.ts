@@ -1,5 +1,5 @@
 /** Validation of a pod's sysctls. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, invalid, required } from "../validation/field-error.ts";
 import { repeatsIn } from "../validation/rules.ts";

@@ -1,5 +1,5 @@
 /** Validation of pods and pod templates. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import { isObject } from "../json.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid, required } from "../validation/field-error.ts";

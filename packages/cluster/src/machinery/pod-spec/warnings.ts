@@ -1,8 +1,8 @@
 /** Kubernetes' warnings about pods that are valid, but have settings without effect or with a surprising one. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import { quantityMilli } from "../quantity.ts";
 import type { ApiObject } from "../types.ts";
-import { unserved } from "../validation/unserved.ts";
+import { ignoredFieldWarnings } from "../validation/ignored-fields.ts";
 import { labelWarning, nodeTermWarnings } from "./label-warnings.ts";
 
 /**
@@ -89,8 +89,8 @@ const checks: readonly Check[] = [
           `${path}spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
         ]
       : [],
-  ({ spec }, path) => unserved(withoutEffect, spec, `${path}spec`),
-  ({ spec }, path) => unserved(unmountable, spec, `${path}spec`, NEVER_MOUNTED),
+  ({ spec }, path) => ignoredFieldWarnings(withoutEffect, spec, `${path}spec`),
+  ({ spec }, path) => ignoredFieldWarnings(unmountable, spec, `${path}spec`, NEVER_MOUNTED),
 ];
 
 /**
@@ -178,12 +178,12 @@ const MAX_PORTS = 200;
 
 function repeatedPorts(containers: readonly [ApiObject, string][]): string[] {
   const all = containers.flatMap(([{ ports }, path]) =>
-    items(ports).map((port, i) => ({ port, place: `${path}.ports[${i}]` })),
+    items(ports).map((port, i) => ({ port, fieldPath: `${path}.ports[${i}]` })),
   );
-  return all.slice(0, MAX_PORTS).flatMap(({ port, place: fieldPath }, index) =>
+  return all.slice(0, MAX_PORTS).flatMap(({ port, fieldPath }, index) =>
     all.slice(0, index).flatMap((other) => {
       const how = overlap(port, other.port);
-      return how ? [`${fieldPath}: ${how} port definition with ${other.place}`] : [];
+      return how ? [`${fieldPath}: ${how} port definition with ${other.fieldPath}`] : [];
     }),
   );
 }

@@ -2,25 +2,25 @@
 
 import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { PodTemplateSpec, ReplicationController } from "kubernetes-types/core/v1.js";
+import { atomic, type MergeSchema, statusWithConditions } from "../merge-schema/merge-schema.ts";
 import { ageColumn, containersColumn, count, imagesColumn, nameColumn } from "../print/columns.ts";
 import { matchesSelector, selectorOf } from "../selectors.ts";
-import { atomic, type Shape, statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { immutable, notNegative, oneOf } from "../validation/rules.ts";
 import { validateSelector } from "../validation/selector.ts";
+import { podTemplate } from "./merge-schema.ts";
 import { warnOfTemplate } from "./security.ts";
-import { podTemplate } from "./shape.ts";
 import { validateTemplate } from "./validation.ts";
 import { podWarnings } from "./warnings.ts";
 
-export const workloadShape: Readonly<Record<string, Shape>> = {
+export const workloadMergeSchema: Readonly<Record<string, MergeSchema>> = {
   spec: { fields: { selector: atomic, template: podTemplate } },
   status: statusWithConditions,
 };
 
 /** Warns if the pods would violate the security level of their namespace. */
-export const warnOfPods = warnOfTemplate(({ spec }) => spec?.template);
+export const warnOfPodSecurity = warnOfTemplate(({ spec }) => spec?.template);
 
 export const templateWarnings = ({ spec }: ApiObject): readonly string[] =>
   spec?.template?.spec ? podWarnings(spec.template, "spec.template.") : [];
@@ -51,7 +51,7 @@ function selectsTemplate({ selector, template }: ApiObject, kind: string): Field
 }
 
 /** The selector finds the pods that a workload owns. If it changed, the workload would lose them. */
-export const keepsSelector = ({ spec }: ApiObject, old: ApiObject): FieldError[] =>
+export const validateSelectorUnchanged = ({ spec }: ApiObject, old: ApiObject): FieldError[] =>
   immutable("spec.selector", spec.selector, old.spec.selector);
 
 type Replicated = Pick<ReplicaSet | ReplicationController, "metadata" | "status"> & {

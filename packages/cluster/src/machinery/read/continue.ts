@@ -1,5 +1,5 @@
 /** The token for the next page of a list: the version that the list shows, and the last key that was returned. */
-import { badRequest } from "../resources/refusals.ts";
+import { badRequest } from "../resources/errors.ts";
 
 export interface Continuation {
   readonly version: number;

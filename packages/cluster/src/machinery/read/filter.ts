@@ -1,6 +1,6 @@
 /** Combines the label and field selectors of a request into one test. */
 import { type FieldSelector, matchesFields, parseFieldSelector } from "../field-selectors.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import { matchesSelector, parseSelector, type Selector } from "../selectors.ts";
 import type { ApiObject } from "../types.ts";
 
@@ -14,11 +14,11 @@ export type Filter = (object: ApiObject) => boolean;
 
 /** Undefined if everything passes. Throws BadRequest if a selector does not parse. */
 export function filterOf(
-  row: ResourceRow,
+  resource: ResourceInfo,
   { namespace, labelSelector, fieldSelector }: FilterOptions,
 ): Filter | undefined {
   const labels = labelSelector ? parseSelector(labelSelector) : [];
-  const fields = fieldSelector ? parseFieldSelector(fieldSelector, selectableFields(row)) : [];
+  const fields = fieldSelector ? parseFieldSelector(fieldSelector, selectableFields(resource)) : [];
   if (labels.length + fields.length === 0 && !namespace) return undefined;
   return (object) => isInNamespace(object, namespace) && selects(labels, fields, object);
 }
@@ -29,7 +29,7 @@ const isInNamespace = (object: ApiObject, namespace: string | undefined) =>
 const selects = (labels: Selector, fields: FieldSelector, object: ApiObject) =>
   matchesSelector(labels, object.metadata?.labels) && matchesFields(fields, object);
 
-const selectableFields = ({ namespaced, strategy }: ResourceRow) => [
+const selectableFields = ({ namespaced, strategy }: ResourceInfo) => [
   "metadata.name",
   ...(namespaced ? ["metadata.namespace"] : []),
   ...(strategy.selectableFields ?? []),

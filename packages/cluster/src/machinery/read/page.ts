@@ -5,25 +5,33 @@
 
 import type { Page, PageOptions } from "../api-registry.ts";
 import { StatusError } from "../errors.ts";
-import { badRequest } from "../resources/refusals.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import { badRequest } from "../resources/errors.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import { keyOf } from "../storage/history.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { StoredObject } from "../types.ts";
-import type { Versions } from "../versions/versions.ts";
+import type { VersionConverter } from "../versions/versions.ts";
 import { decodeContinue, encodeContinue } from "./continue.ts";
 import { filterOf } from "./filter.ts";
 import { checkNotFuture, parseVersion } from "./version.ts";
 
 type Items = readonly StoredObject[];
 
-export function readPage(storage: Storage, versions: Versions, row: ResourceRow, options: PageOptions): Page {
+export function readPage(
+  storage: Storage,
+  versions: VersionConverter,
+  resource: ResourceInfo,
+  options: PageOptions,
+): Page {
   const start = options.continueToken ? decodeContinue(options.continueToken) : undefined;
   const version = start?.version ?? wantedVersion(storage, options);
-  const filter = filterOf(row, options);
-  const items = versions.all(row, itemsAt(storage, row, options.namespace ?? "", version, start !== undefined));
+  const filter = filterOf(resource, options);
+  const items = versions.all(
+    resource,
+    itemsAt(storage, resource, options.namespace ?? "", version, start !== undefined),
+  );
   const selected = filter && (options.labelSelector || options.fieldSelector) ? items.filter(filter) : items;
-  return cut(selected, version, start?.after, options);
+  return paginate(selected, version, start?.after, options);
 }
 
 /** Checks the requested version. The list shows the current version, unless the request asks for an exact one. */
@@ -38,10 +46,16 @@ function wantedVersion(storage: Storage, { resourceVersion, resourceVersionMatch
   return resourceVersionMatch === "Exact" ? version : storage.version;
 }
 
-function itemsAt(storage: Storage, row: ResourceRow, namespace: string, version: number, isContinued: boolean): Items {
-  const current = storage.collection(row.key).list(namespace);
+function itemsAt(
+  storage: Storage,
+  resource: ResourceInfo,
+  namespace: string,
+  version: number,
+  isContinued: boolean,
+): Items {
+  const current = storage.collection(resource.key).list(namespace);
   if (version === storage.version) return current;
-  const rewound = storage.history(row.key).rewind(storage.collection(row.key).list(), version);
+  const rewound = storage.history(resource.key).rewind(storage.collection(resource.key).list(), version);
   if (!rewound) throw expired(isContinued);
   return [...rewound.entries()]
     .filter(([, item]) => namespace === "" || item.metadata.namespace === namespace)
@@ -57,7 +71,7 @@ const expired = (isContinued: boolean) =>
       : "The resourceVersion for the provided list is too old.",
   );
 
-function cut(
+function paginate(
   items: Items,
   version: number,
   after: string | undefined,

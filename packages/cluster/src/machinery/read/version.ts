@@ -1,6 +1,6 @@
 /** Parses and checks the `resourceVersion` of list and watch requests. */
 import { StatusError } from "../errors.ts";
-import { badRequest } from "../resources/refusals.ts";
+import { badRequest } from "../resources/errors.ts";
 
 /** Throws BadRequest if the text is not a version. */
 export function parseVersion(text: string): number {

@@ -4,12 +4,12 @@
 
 import type { WatchMessage, WatchOptions } from "../api-registry.ts";
 import { StatusError } from "../errors.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { ObjectChange } from "../storage/history.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { Clock, StoredObject } from "../types.ts";
 import { inOrder } from "../versions/unconverted.ts";
-import type { Versions } from "../versions/versions.ts";
+import type { VersionConverter } from "../versions/versions.ts";
 import { type Filter, filterOf } from "./filter.ts";
 import { checkNotFuture, parseVersion } from "./version.ts";
 
@@ -17,36 +17,36 @@ type Listener = (message: WatchMessage) => void;
 
 const BOOKMARK_INTERVAL_MS = 60_000;
 
-interface Sources {
+interface WatchSources {
   readonly storage: Storage;
   readonly clock: Clock;
-  readonly versions: Versions;
+  readonly versions: VersionConverter;
 }
 
 /** Starts a watch; returns its stop function. */
 export function startWatch(
-  { storage, clock, versions }: Sources,
-  row: ResourceRow,
+  { storage, clock, versions }: WatchSources,
+  resource: ResourceInfo,
   options: WatchOptions,
   listener: Listener,
 ): () => void {
-  const filter = filterOf(row, options);
+  const filter = filterOf(resource, options);
   // Custom resources may have to be converted first. All others are delivered at once.
   const run = inOrder((error) => listener({ type: "ERROR", error: asStatus(error) }));
   const deliver = (change: ObjectChange) =>
     run(() => {
-      const seen = row.isCustom ? inVersion(versions, row, change) : change;
+      const seen = resource.isCustom ? inVersion(versions, resource, change) : change;
       const message = filter ? view(seen, filter) : seen;
       if (message) listener({ type: message.type, object: message.object });
     });
-  const backlog = missedChanges(storage, row, options);
+  const backlog = missedChanges(storage, resource, options);
   if (backlog) backlog.forEach(deliver);
   else {
-    const present = storage.collection(row.key).list(options.namespace);
+    const present = storage.collection(resource.key).list(options.namespace);
     const version = storage.version;
-    run(() => sendPresent(versions.all(row, present), version, options, filter, listener));
+    run(() => sendInitialEvents(versions.all(resource, present), version, options, filter, listener));
   }
-  const unlisten = storage.listen(row.key, deliver);
+  const unlisten = storage.listen(resource.key, deliver);
   const bookmark = () => {
     const resourceVersion = String(storage.version); // the changes that follow may have to wait for a conversion
     run(() => listener({ type: "BOOKMARK", resourceVersion }));
@@ -62,29 +62,33 @@ const asStatus = (error: Error): StatusError =>
   error instanceof StatusError ? error : new StatusError("InternalError", error.message, undefined, { cause: error });
 
 const inVersion = (
-  versions: Versions,
-  row: ResourceRow,
+  versions: VersionConverter,
+  resource: ResourceInfo,
   { object, previous, ...rest }: ObjectChange,
 ): ObjectChange => ({
   ...rest,
-  object: versions.one(row, object),
-  ...(previous && { previous: versions.one(row, previous) }),
+  object: versions.one(resource, object),
+  ...(previous && { previous: versions.one(resource, previous) }),
 });
 
 /** Undefined if the watch begins with the present objects. */
-function missedChanges(storage: Storage, row: ResourceRow, options: WatchOptions): readonly ObjectChange[] | undefined {
+function missedChanges(
+  storage: Storage,
+  resource: ResourceInfo,
+  options: WatchOptions,
+): readonly ObjectChange[] | undefined {
   const { resourceVersion, sendInitialEvents } = options;
   if (!resourceVersion || resourceVersion === "0") return sendInitialEvents === false ? [] : undefined;
   const version = parseVersion(resourceVersion);
   checkNotFuture(version, storage.version);
   if (sendInitialEvents) return undefined;
-  const history = storage.history(row.key);
+  const history = storage.history(resource.key);
   const changes = history.since(version);
   if (!changes) throw new StatusError("Expired", `too old resource version: ${version} (${history.floor})`);
   return changes;
 }
 
-function sendPresent(
+function sendInitialEvents(
   objects: readonly StoredObject[],
   version: number,
   options: WatchOptions,

@@ -5,8 +5,8 @@
 
 import type { AddressPlan, AddressRange } from "../address-plan.ts";
 import type { ResourceDescriptor, ResourceKey } from "../descriptor.ts";
+import type { MergeSchema } from "../merge-schema/merge-schema.ts";
 import type { Printer } from "../print/columns.ts";
-import type { Shape } from "../shape/shape.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
 import type { FieldError } from "../validation/field-error.ts";
 import type { NameRule } from "../validation/metadata.ts";
@@ -92,9 +92,9 @@ export interface DeletionRules {
   readonly begin?: (draft: ApiObject) => void;
 }
 
-type Traits = Partial<Pick<ResourceDescriptor, "shortNames" | "categories" | "subresources" | "verbs">>;
+type DiscoveryFields = Partial<Pick<ResourceDescriptor, "shortNames" | "categories" | "subresources" | "verbs">>;
 
-export interface Kind extends Traits, Strategy {
+export interface Kind extends DiscoveryFields, Strategy {
   readonly apiVersion: string;
   readonly kind: string;
   /** Lower-case plural, as in URLs. */
@@ -103,7 +103,7 @@ export interface Kind extends Traits, Strategy {
   /** Whether its objects contain CEL expressions. */
   readonly hasExpressions?: true;
   /** How the lists and maps in its fields merge. `metadata` is the same for all kinds. */
-  readonly shape?: Readonly<Record<string, Shape>>;
+  readonly mergeSchema?: Readonly<Record<string, MergeSchema>>;
   /** The columns of `kubectl get`. If absent, these are the name and the time of creation. */
   readonly printer?: Printer;
 }

@@ -29,7 +29,7 @@ export function decodeRecord(bytes: Uint8Array): DecodedRecord {
   const second = buffer.indexOf(NEWLINE, first + 1);
   const operation = buffer.toString("utf8", 0, first);
   if (first < 0 || second < 0 || (operation !== "put" && operation !== "drop"))
-    throw unreadable("a record is of no known kind");
+    throw unreadableStateError("a record is of no known kind");
   return {
     operation,
     resource: buffer.toString("utf8", first + 1, second),
@@ -42,13 +42,13 @@ export function parseObject(json: string): StoredObject {
   try {
     object = JSON.parse(json);
   } catch (cause) {
-    throw unreadable("an object is not JSON", cause);
+    throw unreadableStateError("an object is not JSON", cause);
   }
-  if (!isObject(object) || !isObject(object.metadata)) throw unreadable("an object has no metadata");
+  if (!isObject(object) || !isObject(object.metadata)) throw unreadableStateError("an object has no metadata");
   return object as StoredObject;
 }
 
-export const unreadable = (why: string, cause?: unknown) =>
+export const unreadableStateError = (why: string, cause?: unknown) =>
   new ClusterError(
     "unreadable-state",
     `The cluster's state cannot be read: ${why}. Put the state folder back from a copy, or move it away to begin with an empty cluster.`,

@@ -14,8 +14,8 @@ import { openWal, reserveRoomFor, type Wal } from "@coracle/wal";
 import { inBackground } from "../background.ts";
 import { StatusError } from "../errors.ts";
 import type { StoredObject } from "../types.ts";
-import { decodeRecord, encodeRecord, unreadable } from "./codec.ts";
-import { DiskRoom } from "./disk-room.ts";
+import { decodeRecord, encodeRecord, unreadableStateError } from "./codec.ts";
+import { DiskSpaceTracker } from "./disk-space.ts";
 import type { Journal, JournalRecord } from "./journal.ts";
 import { entryBytes, readSnapshot, type SnapshotEntry, writeSnapshot } from "./snapshot.ts";
 import type { Storage } from "./storage.ts";
@@ -47,7 +47,7 @@ const LOG_TO_SNAPSHOT = 2;
 
 export class DiskJournal implements Journal {
   readonly #wal: Wal;
-  readonly #room: DiskRoom;
+  readonly #space: DiskSpaceTracker;
   readonly #watch: NodeJS.Timeout;
   readonly #path: string;
   readonly #minBytes: number;
@@ -59,16 +59,16 @@ export class DiskJournal implements Journal {
   /** The running task that writes a snapshot or reserves room for one. */
   #snapshot: Promise<void> | undefined;
   #hasWarned = false;
-  #looksAtFull = 0;
+  #checksWhileFull = 0;
   /**
    * The last time that waiting changes were removed from the log. Changes that began before it and were not durable
    * then are refused.
    */
   #withdrawal: Promise<void> = Promise.resolve();
 
-  private constructor(wal: Wal, room: DiskRoom, { dir, snapshotBytes, pollMs }: DiskOptions) {
+  private constructor(wal: Wal, room: DiskSpaceTracker, { dir, snapshotBytes, pollMs }: DiskOptions) {
     this.#wal = wal;
-    this.#room = room;
+    this.#space = room;
     this.#watch = setInterval(() => inBackground(() => this.#check()), pollMs).unref();
     this.#path = join(dir, "snapshot");
     this.#minBytes = snapshotBytes;
@@ -76,7 +76,7 @@ export class DiskJournal implements Journal {
 
   static async open(options: DiskOptions): Promise<DiskJournal> {
     await mkdir(options.dir, { recursive: true, mode: 0o700 });
-    const room = new DiskRoom(options.dir);
+    const room = new DiskSpaceTracker(options.dir);
     await room.check();
     const onFull = (isFull: boolean): void => {
       room.isFull = isFull;
@@ -89,23 +89,23 @@ export class DiskJournal implements Journal {
   }
 
   check(growthBytes: number): void {
-    if (this.#room.hasRoomFor(growthBytes)) return;
+    if (this.#space.hasRoomFor(growthBytes)) return;
     // A snapshot frees the room of the log, so a later attempt may succeed.
     if (this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
-    throw this.#room.refusal();
+    throw this.#space.refusal();
   }
 
   async #check(): Promise<void> {
     const storage = this.#storage;
-    if (!this.#room.isFull) this.#looksAtFull = 0;
+    if (!this.#space.isFull) this.#checksWhileFull = 0;
     // Don't count while a snapshot is being written: it may free room.
-    else if (storage && !this.#snapshot && ++this.#looksAtFull > MAX_POLLS) this.#withdraw(storage);
+    else if (storage && !this.#snapshot && ++this.#checksWhileFull > MAX_POLLS) this.#withdraw(storage);
     // A snapshot that is being written would be counted twice: the space it already takes, and the space it needs.
     if (this.#snapshot || !storage) return;
-    await this.#room.check().catch(() => {});
+    await this.#space.check().catch(() => {});
     if (this.#snapshot) return;
-    if (this.#room.isShort && this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
-    else if (this.#room.isFull || Math.abs(this.#room.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2) this.#reserve();
+    if (this.#space.isShort && this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
+    else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2) this.#reserve();
   }
 
   /**
@@ -114,11 +114,11 @@ export class DiskJournal implements Journal {
    * they are removed with it.
    */
   #withdraw(storage: Storage): void {
-    this.#looksAtFull = 0;
+    this.#checksWhileFull = 0;
     this.#withdrawal = this.#wal.truncateAfter(storage.version - this.#offset);
     this.#withdrawal.catch(() => {});
     storage.withdraw();
-    this.#room.stateBytes = sizeOf(storage);
+    this.#space.stateBytes = sizeOf(storage);
   }
 
   /** Reserves room for a snapshot of the current state. */
@@ -130,7 +130,7 @@ export class DiskJournal implements Journal {
   }
 
   async #reserveRoom(): Promise<void> {
-    const room = this.#room;
+    const room = this.#space;
     const reserved = await sizeOfFile(`${this.#path}.new`);
     await room.check();
     room.reservedBytes = reserved;
@@ -155,8 +155,8 @@ export class DiskJournal implements Journal {
     }
     this.#offset = storage.version - this.#wal.lastIndex;
     this.#snapshotSize = await sizeOfFile(this.#path);
-    this.#room.reservedBytes = await sizeOfFile(`${this.#path}.new`);
-    this.#room.stateBytes = sizeOf(storage);
+    this.#space.reservedBytes = await sizeOfFile(`${this.#path}.new`);
+    this.#space.stateBytes = sizeOf(storage);
     this.#storage = storage;
   }
 
@@ -166,30 +166,30 @@ export class DiskJournal implements Journal {
     this.#logged += bytes.length;
     if (version <= storage.version) return;
     if (version !== storage.version + 1)
-      throw unreadable(`changes ${storage.version + 1} to ${version - 1} are missing`);
+      throw unreadableStateError(`changes ${storage.version + 1} to ${version - 1} are missing`);
     storage.replay(record);
   }
 
   async append(record: JournalRecord): Promise<void> {
     const bytes = encodeRecord(record);
     const withdrawal = this.#withdrawal;
-    this.#room.stateBytes += record.growthBytes;
+    this.#space.stateBytes += record.growthBytes;
     try {
-      await this.#room.spend(bytes.length, () => this.#wal.append([bytes]));
+      await this.#space.spend(bytes.length, () => this.#wal.append([bytes]));
       // Refuse the change only once it is gone from the log, or a restart could bring it back.
       if (withdrawal !== this.#withdrawal) await this.#withdrawal;
     } catch (error) {
       throw new StatusError("InternalError", `the change could not be made durable: ${(error as Error).message}`);
     }
-    if (withdrawal !== this.#withdrawal) throw this.#room.refusal();
+    if (withdrawal !== this.#withdrawal) throw this.#space.refusal();
     this.#logged += bytes.length;
     if (this.#logged > this.#worthSnapshot) this.#startSnapshot();
   }
 
   /** How many bytes must be logged before a snapshot is worthwhile. */
   get #worthSnapshot(): number {
-    if (this.#room.isShort) return SHORT_LOG_BYTES;
-    return Math.max(Math.min(this.#minBytes, this.#room.shareBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
+    if (this.#space.isShort) return SHORT_LOG_BYTES;
+    return Math.max(Math.min(this.#minBytes, this.#space.shareBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
   }
 
   #startSnapshot(): void {
@@ -225,7 +225,7 @@ export class DiskJournal implements Journal {
    */
   async #takeSnapshot(): Promise<void> {
     const storage = this.#storage;
-    const room = this.#room;
+    const room = this.#space;
     this.#logged = 0;
     if (!storage) return;
     await room.check();

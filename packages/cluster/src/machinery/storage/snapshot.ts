@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { replaceFile } from "@coracle/wal";
 import type { StoredObject } from "../types.ts";
-import { parseObject, unreadable } from "./codec.ts";
+import { parseObject, unreadableStateError } from "./codec.ts";
 
 export interface SnapshotEntry {
   readonly resource: string;
@@ -24,9 +24,9 @@ const END_MARK = "end ";
 
 /** Resolves with the file's size when the snapshot is durable. */
 export const writeSnapshot = (path: string, version: number, entries: Iterable<SnapshotEntry>): Promise<number> =>
-  replaceFile(path, sealed(chunksOf(version, entries)));
+  replaceFile(path, withChecksum(chunksOf(version, entries)));
 
-function* sealed(chunks: Iterable<Buffer>): Generator<Buffer> {
+function* withChecksum(chunks: Iterable<Buffer>): Generator<Buffer> {
   const digest = createHash("sha256");
   for (const chunk of chunks) {
     digest.update(chunk);
@@ -66,17 +66,17 @@ export async function readSnapshot(path: string, reader: SnapshotReader): Promis
   let isWhole = false;
   let lineNumber = 0;
   for await (const line of linesOf(path)) {
-    if (isWhole) throw unreadable(`${path} goes on after its end`);
+    if (isWhole) throw unreadableStateError(`${path} goes on after its end`);
     if (line.startsWith(END_MARK)) {
       isWhole = line.slice(END_MARK.length) === digest.digest("hex");
-      if (!isWhole) throw unreadable(`${path} does not match its digest`);
+      if (!isWhole) throw unreadableStateError(`${path} does not match its digest`);
       continue;
     }
     digest.update(line).update(lineEnd);
     if (lineNumber++ === 0) reader.begin(parseHead(line, path));
     else readEntry(line, reader);
   }
-  if (lineNumber > 0 && !isWhole) throw unreadable(`${path} is cut short`);
+  if (lineNumber > 0 && !isWhole) throw unreadableStateError(`${path} is cut short`);
 }
 
 /** Splits lines without readline, which also ends lines at U+2028. JSON does not escape that character. */
@@ -109,10 +109,11 @@ function parseHead(line: string, path: string): number {
   try {
     head = JSON.parse(line);
   } catch (cause) {
-    throw unreadable(`${path} has no head`, cause);
+    throw unreadableStateError(`${path} has no head`, cause);
   }
-  if (head.format !== FORMAT) throw unreadable(`${path} has format ${head.format}, this program reads ${FORMAT}`);
-  if (!Number.isSafeInteger(head.resourceVersion)) throw unreadable(`${path} names no version`);
+  if (head.format !== FORMAT)
+    throw unreadableStateError(`${path} has format ${head.format}, this program reads ${FORMAT}`);
+  if (!Number.isSafeInteger(head.resourceVersion)) throw unreadableStateError(`${path} names no version`);
   return head.resourceVersion as number;
 }
 

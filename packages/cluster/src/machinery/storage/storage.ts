@@ -30,7 +30,7 @@ export type Unversioned = ApiObject & { metadata: { name: string; namespace?: st
 
 type ObjectRecord = Pick<JournalRecord, "operation" | "resource" | "object">;
 
-interface Shelf {
+interface ResourceStore {
   readonly committed: Collection;
   readonly history: History;
   readonly listeners: Set<ChangeListener>;
@@ -49,7 +49,7 @@ export interface StorageOptions {
 }
 
 export class Storage {
-  readonly #shelves = new Map<string, Shelf>();
+  readonly #stores = new Map<string, ResourceStore>();
   readonly #pending = new Map<string, Pending>();
   readonly #json = new WeakMap<StoredObject, Buffer>();
   readonly #options: StorageOptions;
@@ -69,15 +69,15 @@ export class Storage {
   }
 
   collection(resource: string): Collection {
-    return this.#shelf(resource).committed;
+    return this.#storeOf(resource).committed;
   }
 
   history(resource: string): History {
-    return this.#shelf(resource).history;
+    return this.#storeOf(resource).history;
   }
 
   resources(): readonly string[] {
-    return [...this.#shelves.keys()];
+    return [...this.#stores.keys()];
   }
 
   /** The object as the next writer must see it: either committed, or on its way to the disk. */
@@ -129,7 +129,7 @@ export class Storage {
    * function that stops this.
    */
   listen(resource: string, listener: ChangeListener): () => void {
-    const { listeners } = this.#shelf(resource);
+    const { listeners } = this.#storeOf(resource);
     listeners.add(listener);
     return () => listeners.delete(listener);
   }
@@ -177,7 +177,7 @@ export class Storage {
     const object = deepFreeze(draft) as StoredObject;
     const record = { operation, resource, object };
     const { journal } = this.#options;
-    if (journal) await this.#log(journal, version, { ...record, ...this.#weigh(record) });
+    if (journal) await this.#log(journal, version, { ...record, ...this.#measureGrowth(record) });
     else {
       this.#assigned = version;
       this.#commit(record);
@@ -185,7 +185,7 @@ export class Storage {
     return object;
   }
 
-  #weigh({ operation, resource, object }: ObjectRecord) {
+  #measureGrowth({ operation, resource, object }: ObjectRecord) {
     const { namespace = "", name } = object.metadata;
     const old = this.latest(resource, namespace, name);
     const json = this.json(object);
@@ -219,7 +219,7 @@ export class Storage {
   }
 
   #commit({ operation, resource, object }: ObjectRecord): void {
-    const { committed, history, listeners } = this.#shelf(resource);
+    const { committed, history, listeners } = this.#storeOf(resource);
     const { namespace = "", name } = object.metadata;
     const previous = committed.get(namespace, name);
     if (operation === "put") committed.set(object);
@@ -244,14 +244,14 @@ export class Storage {
     }
   }
 
-  #shelf(resource: string): Shelf {
-    let shelf = this.#shelves.get(resource);
-    if (!shelf) {
+  #storeOf(resource: string): ResourceStore {
+    let store = this.#stores.get(resource);
+    if (!store) {
       const history = new History(this.#options.historyLimit, this.#floor);
-      shelf = { committed: new Collection(), history, listeners: new Set() };
-      this.#shelves.set(resource, shelf);
+      store = { committed: new Collection(), history, listeners: new Set() };
+      this.#stores.set(resource, store);
     }
-    return shelf;
+    return store;
   }
 }
 

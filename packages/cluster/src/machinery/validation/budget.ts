@@ -21,7 +21,7 @@ export const newBudget = (rules: CostBudget): ValidationBudget => ({ rules, step
 const VALUE_STEPS = 50;
 
 /** Charges for checking a value whose schema has an `enum` of that length. Returns false if the budget is used up. */
-export function canPay(budget: ValidationBudget, enumLength: number): boolean {
+export function chargeForValue(budget: ValidationBudget, enumLength: number): boolean {
   budget.steps -= VALUE_STEPS + enumLength * 2;
   return budget.steps >= 0;
 }

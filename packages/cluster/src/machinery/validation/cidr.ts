@@ -2,13 +2,13 @@
 import { BlockList, isIP } from "node:net";
 import { type FieldError, invalid } from "./field-error.ts";
 
-export interface Range {
+export interface Cidr {
   readonly address: string;
   readonly prefix: number;
   readonly family: "ipv4" | "ipv6";
 }
 
-export function rangeOf(text: unknown): Range | undefined {
+export function parseCidr(text: unknown): Cidr | undefined {
   const [, address = "", digits = ""] = /^([^/]+)\/(\d{1,3})$/.exec(String(text)) ?? [];
   const version = isIP(address);
   const prefix = Number(digits);
@@ -16,12 +16,12 @@ export function rangeOf(text: unknown): Range | undefined {
   return { address, prefix, family: version === 4 ? "ipv4" : "ipv6" };
 }
 
-export const NOT_RANGE = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
+export const INVALID_CIDR = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
 
 export const validateCidr = (field: string, text: unknown): FieldError[] =>
-  rangeOf(text) ? [] : [invalid(field, text, NOT_RANGE)];
+  parseCidr(text) ? [] : [invalid(field, text, INVALID_CIDR)];
 
-export function isWithin(part: Range, whole: Range): boolean {
+export function isWithin(part: Cidr, whole: Cidr): boolean {
   if (part.family !== whole.family || part.prefix <= whole.prefix) return false;
   const list = new BlockList();
   list.addSubnet(whole.address, whole.prefix, whole.family);

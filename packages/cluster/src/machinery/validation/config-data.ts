@@ -30,7 +30,7 @@ export const sizeOfData = (data: ApiObject = {}, encoding: "utf8" | "base64" = "
   Object.values(data).reduce((sum: number, value) => sum + Buffer.byteLength(String(value), encoding), 0);
 
 /** Refuses changes of data that its author has declared immutable. */
-export function keepsImmutable(object: ApiObject, old: ApiObject): FieldError[] {
+export function validateImmutableData(object: ApiObject, old: ApiObject): FieldError[] {
   if (!old.immutable) return [];
   const fields = ["immutable", "data", "binaryData"].filter((field) => !jsonEqual(object[field], old[field]));
   return fields.map((field) => forbidden(field, "field is immutable when `immutable` is set"));

@@ -1,7 +1,7 @@
 /** `x-kubernetes-validations`: the CEL rules in the schema of a custom resource. */
 import type { CostBudget } from "../cel/budget.ts";
-import { celAtHand, RULES_FIELD } from "../cel/load.ts";
-import { items } from "../fill.ts";
+import { celIfLoaded, RULES_FIELD } from "../cel/load.ts";
+import { items } from "../defaulting.ts";
 import type { JsonObject } from "../json.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, forbidden, invalid, required } from "./field-error.ts";
@@ -13,13 +13,13 @@ interface FieldContext {
 }
 
 /** Checks a value against the rules at one place of a schema, and returns an error for each broken rule. */
-export function brokenRules({ path, old, budget }: FieldContext, value: unknown, schema: JsonObject): FieldError[] {
+export function celRuleErrors({ path, old, budget }: FieldContext, value: unknown, schema: JsonObject): FieldError[] {
   const rules = items(schema[RULES_FIELD]).filter(
     // Rules that compare with the old value don't apply to new values.
     ({ rule, optionalOldSelf }) => old !== undefined || optionalOldSelf === true || !/\boldSelf\b/.test(rule),
   );
   if (rules.length === 0 || budget.rules.left < 0) return [];
-  const cel = celAtHand();
+  const cel = celIfLoaded();
   if (cel === undefined) return [refusal(path, {}, "its rules can't be evaluated yet; try again", schema)];
   const variables = { self: cel.toCel(value, schema), oldSelf: old === undefined ? null : cel.toCel(old, schema) };
   const run = (expression: string) => cel.run(expression, variables, budget.rules);
@@ -60,18 +60,18 @@ function refusal(path: string, { reason }: ApiObject, problem: string, { type = 
 }
 
 /** Errors for the rules at one place of a schema that are not valid expressions. */
-export const unreadableRules = (path: string, schema: JsonObject): FieldError[] =>
+export const celRuleSyntaxErrors = (path: string, schema: JsonObject): FieldError[] =>
   items(schema[RULES_FIELD]).flatMap(({ rule }, index) =>
-    unreadable(`${path}.${RULES_FIELD}[${index}].rule`, String(rule ?? "")),
+    celSyntaxErrors(`${path}.${RULES_FIELD}[${index}].rule`, String(rule ?? "")),
   );
 
 /**
  * Finds no errors while the expression language is not loaded. So it must be loaded before an object with expressions
  * is stored.
  */
-export function unreadable(field: string, expression: string): FieldError[] {
+export function celSyntaxErrors(field: string, expression: string): FieldError[] {
   try {
-    celAtHand()?.compile(expression);
+    celIfLoaded()?.compile(expression);
     return [];
   } catch (error) {
     return [invalid(field, expression, `compilation failed: ERROR: ${firstLine(error)}`)];

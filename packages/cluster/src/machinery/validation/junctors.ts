@@ -1,5 +1,5 @@
 /** Validates `allOf`, `anyOf`, `oneOf` and `not` of a schema, with the messages of Kubernetes. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import { isObject, type JsonObject } from "../json.ts";
 import { type FieldError, invalid } from "./field-error.ts";
 

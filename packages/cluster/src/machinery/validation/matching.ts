@@ -1,17 +1,17 @@
 /** How webhooks and admission policies select the requests that they want to see. */
-import { fill, items } from "../fill.ts";
+import { items, setDefaults } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
-import { unreadable } from "./expressions.ts";
+import { celSyntaxErrors } from "./expressions.ts";
 import { type FieldError, invalid, notSupported, required, tooMany } from "./field-error.ts";
 import { distinct, each, isSet, oneOf, present } from "./rules.ts";
 
 /** Sets the fields that webhooks and policies share. */
 export function defaultMatching(target: ApiObject): void {
-  fill(target, { matchPolicy: "Equivalent", namespaceSelector: {}, objectSelector: {} });
+  setDefaults(target, { matchPolicy: "Equivalent", namespaceSelector: {}, objectSelector: {} });
 }
 
 export function defaultRules(rules: unknown): void {
-  for (const rule of items(rules)) fill(rule, { scope: "*" });
+  for (const rule of items(rules)) setDefaults(rule, { scope: "*" });
 }
 
 const operations = ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"];
@@ -44,7 +44,7 @@ export const validateConditions = (field: string, conditions: unknown): FieldErr
   ...(items(conditions).length > MAX_CONDITIONS ? [tooMany(field, items(conditions).length, MAX_CONDITIONS)] : []),
   ...each(field, items(conditions), (path, { name, expression }) => [
     ...present(`${path}.name`, name),
-    ...(isSet(expression) ? unreadable(`${path}.expression`, expression) : [required(`${path}.expression`)]),
+    ...(isSet(expression) ? celSyntaxErrors(`${path}.expression`, expression) : [required(`${path}.expression`)]),
   ]),
   ...distinct(field, items(conditions), "name"),
 ];
@@ -58,7 +58,7 @@ export function defaultMatchResources(match: ApiObject | undefined): void {
 
 export function defaultPolicy(policy: ApiObject): void {
   policy.spec ??= {};
-  fill(policy.spec, { failurePolicy: "Fail" });
+  setDefaults(policy.spec, { failurePolicy: "Fail" });
   defaultMatchResources(policy.spec.matchConstraints);
 }
 
@@ -76,7 +76,7 @@ export function validatePolicy({
     ...oneOf("spec.failurePolicy", failurePolicy, ["Fail", "Ignore"]),
     ...validateConditions("spec.matchConditions", matchConditions),
     ...each("spec.variables", items(variables), (path, { expression }) =>
-      isSet(expression) ? unreadable(`${path}.expression`, expression) : [required(`${path}.expression`)],
+      isSet(expression) ? celSyntaxErrors(`${path}.expression`, expression) : [required(`${path}.expression`)],
     ),
   ];
 }

@@ -13,7 +13,7 @@ import { type FieldError, forbidden, invalid, required, tooLong } from "./field-
 
 export type NameRule = "subdomain" | "label" | "label1035" | "pathSegment";
 
-interface Naming {
+interface WithNameRule {
   readonly nameRule?: NameRule;
 }
 
@@ -26,7 +26,7 @@ const nameRules: Readonly<Record<NameRule, (value: string) => string[]>> = {
 
 const MAX_ANNOTATIONS_BYTES = 256 * 1024;
 
-export function validateMetadata(kind: Naming, object: ApiObject, old?: ApiObject): FieldError[] {
+export function validateMetadata(kind: WithNameRule, object: ApiObject, old?: ApiObject): FieldError[] {
   const { name, labels, annotations, finalizers } = object.metadata ?? {};
   return [
     ...(old ? [] : validateName(kind, name)),
@@ -40,7 +40,7 @@ export function validateMetadata(kind: Naming, object: ApiObject, old?: ApiObjec
   ];
 }
 
-function validateName({ nameRule = "subdomain" }: Naming, name: string | undefined): FieldError[] {
+function validateName({ nameRule = "subdomain" }: WithNameRule, name: string | undefined): FieldError[] {
   if (!name) return [required("metadata.name", "name or generateName is required")];
   return nameRules[nameRule](name).map((problem) => invalid("metadata.name", name, problem));
 }

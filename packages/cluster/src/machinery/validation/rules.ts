@@ -132,5 +132,5 @@ export function domainName(field: string, name: unknown): FieldError[] {
   return plain === "" ? [required(field)] : subdomainProblems(plain).map((problem) => invalid(field, name, problem));
 }
 
-export const keepsSpec = ({ spec }: ApiObject, old: ApiObject): FieldError[] =>
+export const validateSpecUnchanged = ({ spec }: ApiObject, old: ApiObject): FieldError[] =>
   jsonEqual(spec, old.spec) ? [] : [invalid("spec", spec, "field is immutable")];

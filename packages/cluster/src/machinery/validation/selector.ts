@@ -1,5 +1,5 @@
 /** Validation of label selectors, for all kinds that have one. */
-import { items } from "../fill.ts";
+import { items } from "../defaulting.ts";
 import { labelValueProblems, qualifiedNameProblems } from "../name-formats.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid, required } from "./field-error.ts";

@@ -5,8 +5,8 @@
 
 import { ruleBudget } from "../cel/budget.ts";
 import { isObject, type JsonObject, jsonEqual } from "../json.ts";
-import { canPay, mismatchOf, newBudget, type ValidationBudget } from "./budget.ts";
-import { brokenRules } from "./expressions.ts";
+import { chargeForValue, mismatchOf, newBudget, type ValidationBudget } from "./budget.ts";
+import { celRuleErrors } from "./expressions.ts";
 import { type FieldError, forbidden, invalid, notSupported, required, tooLong, tooMany } from "./field-error.ts";
 import { junctorErrors } from "./junctors.ts";
 
@@ -33,7 +33,8 @@ const tooLarge = (path: string) => forbidden(path, "the object is too large to b
 
 function check(value: unknown, schema: unknown, context: FieldContext): readonly FieldError[] {
   if (!isObject(schema) || value === undefined || context.budget.steps < 0) return [];
-  if (!canPay(context.budget, Array.isArray(schema.enum) ? schema.enum.length : 0)) return [tooLarge(context.path)];
+  if (!chargeForValue(context.budget, Array.isArray(schema.enum) ? schema.enum.length : 0))
+    return [tooLarge(context.path)];
   if (context.old !== undefined && jsonEqual(value, context.old)) return [];
   if (value === null && schema.nullable === true) return [];
   const type = typeError(value, schema, context.path);
@@ -46,7 +47,7 @@ function check(value: unknown, schema: unknown, context: FieldContext): readonly
     ...junctorErrors(context.path, schema, judge),
   ];
   // Rules run only if the schema holds, since they may rely on it.
-  return errors.length > 0 ? errors : brokenRules(context, value, schema);
+  return errors.length > 0 ? errors : celRuleErrors(context, value, schema);
 }
 
 function ownErrors(value: unknown, schema: JsonObject, context: FieldContext): FieldError[] {

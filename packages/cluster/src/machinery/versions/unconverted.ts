@@ -1,8 +1,8 @@
 /** Reading is synchronous, but some custom resources must first be converted by a webhook. */
 
 /** Thrown by a read that needs objects in a version that only a webhook can make. */
-export class Unconverted extends Error {
-  override readonly name = "Unconverted";
+export class ConversionNeededError extends Error {
+  override readonly name = "ConversionNeededError";
   /** Has the objects converted. Afterwards, the same read succeeds. */
   readonly convert: () => Promise<void>;
 
@@ -18,7 +18,7 @@ export async function whenConverted<T>(work: () => T | Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      if (!(error instanceof Unconverted)) throw error;
+      if (!(error instanceof ConversionNeededError)) throw error;
       await error.convert();
     }
 }
@@ -34,7 +34,7 @@ export function inOrder(fail: (error: Error) => void): (task: () => void) => voi
       try {
         return task();
       } catch (error) {
-        if (!(error instanceof Unconverted)) throw error;
+        if (!(error instanceof ConversionNeededError)) throw error;
       }
     const mine = (last ?? Promise.resolve()).then(() => whenConverted(task));
     last = mine;

@@ -1,9 +1,9 @@
 /** Calls the conversion webhook of a CustomResourceDefinition, which converts objects between its versions. */
 
 import { randomUUID } from "node:crypto";
+import { items as listOf } from "../defaulting.ts";
 import { StatusError } from "../errors.ts";
-import { items as listOf } from "../fill.ts";
-import { apiVersionOf, qualifiedKind, type ResourceRow } from "../resources/row.ts";
+import { apiVersionOf, qualifiedKind, type ResourceInfo } from "../resources/resource-info.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
 import { askWebhook } from "../webhooks/call.ts";
@@ -18,11 +18,11 @@ const MAX_PART_BYTES = 1 << 20;
 
 export async function convertByWebhook(
   storage: Storage,
-  row: ResourceRow,
+  resource: ResourceInfo,
   objects: readonly StoredObject[],
 ): Promise<readonly StoredObject[]> {
   const converted: (readonly StoredObject[])[] = [];
-  for (const part of partsOf(storage, objects)) converted.push(await convertPart(storage, row, part));
+  for (const part of partsOf(storage, objects)) converted.push(await convertPart(storage, resource, part));
   return converted.flat();
 }
 
@@ -43,36 +43,36 @@ function partsOf(storage: Storage, objects: readonly StoredObject[]): readonly (
 
 async function convertPart(
   storage: Storage,
-  row: ResourceRow,
+  resource: ResourceInfo,
   objects: readonly StoredObject[],
 ): Promise<readonly StoredObject[]> {
   const uid = randomUUID();
-  const { clientConfig, conversionReviewVersions } = row.converter ?? {};
+  const { clientConfig, conversionReviewVersions } = resource.converter ?? {};
   const version = listOf(conversionReviewVersions).find((each) => reviewVersions.includes(String(each))) ?? "v1";
   const review = {
     kind: "ConversionReview",
     apiVersion: `apiextensions.k8s.io/${version}`,
-    request: { uid, desiredAPIVersion: apiVersionOf(row), objects },
+    request: { uid, desiredAPIVersion: apiVersionOf(resource), objects },
   };
   try {
     const { response = {} } = await askWebhook(destinationOf(storage, clientConfig ?? {}, TIMEOUT_SECONDS), review);
     const { result = {}, convertedObjects } = response as ApiObject;
-    if (response.uid !== uid) throw refuse(row, "the answer has the uid of another request");
-    if (result.status !== "Success") throw refuse(row, result.message ?? "the webhook gives no reason");
+    if (response.uid !== uid) throw refuse(resource, "the answer has the uid of another request");
+    if (result.status !== "Success") throw refuse(resource, result.message ?? "the webhook gives no reason");
     const converted = listOf(convertedObjects);
     if (converted.length !== objects.length)
-      throw refuse(row, `webhook returned ${converted.length} objects, expected ${objects.length}`);
-    return objects.map((object, index) => accept(row, object, converted[index] as ApiObject));
+      throw refuse(resource, `webhook returned ${converted.length} objects, expected ${objects.length}`);
+    return objects.map((object, index) => accept(resource, object, converted[index] as ApiObject));
   } catch (error) {
     if (error instanceof ConversionError) throw error;
-    throw refuse(row, (error as Error).message);
+    throw refuse(resource, (error as Error).message);
   }
 }
 
 /** A webhook may only change the labels and annotations of the metadata. */
-function accept(row: ResourceRow, object: StoredObject, converted: ApiObject): StoredObject {
-  if (converted.apiVersion !== apiVersionOf(row))
-    throw refuse(row, `the webhook returned an object of ${converted.apiVersion}`);
+function accept(resource: ResourceInfo, object: StoredObject, converted: ApiObject): StoredObject {
+  if (converted.apiVersion !== apiVersionOf(resource))
+    throw refuse(resource, `the webhook returned an object of ${converted.apiVersion}`);
   const { labels: _, annotations: __, ...kept } = object.metadata;
   const { labels, annotations } = converted.metadata ?? {};
   const metadata = { ...kept, ...(labels && { labels }), ...(annotations && { annotations }) };
@@ -81,5 +81,5 @@ function accept(row: ResourceRow, object: StoredObject, converted: ApiObject): S
 
 class ConversionError extends StatusError {}
 
-const refuse = (row: ResourceRow, why: string): ConversionError =>
-  new ConversionError("InternalError", `conversion webhook for ${qualifiedKind(row)} failed: ${why}`);
+const refuse = (resource: ResourceInfo, why: string): ConversionError =>
+  new ConversionError("InternalError", `conversion webhook for ${qualifiedKind(resource)} failed: ${why}`);

@@ -27,7 +27,7 @@ function findFree({ holders, size, at }: Pool, first = 0, isReserved = never): s
 }
 
 /** What a service holds: addresses as they are, ports as `TCP/30080`. */
-function holdingsOf(service: ApiObject): { addresses: string[]; ports: string[] } {
+function allocationsOf(service: ApiObject): { addresses: string[]; ports: string[] } {
   const { clusterIPs = [], ports = [], healthCheckNodePort } = service.spec ?? {};
   const nodePorts = ports
     .filter((port: ApiObject) => port.nodePort)
@@ -38,7 +38,7 @@ function holdingsOf(service: ApiObject): { addresses: string[]; ports: string[] 
   };
 }
 
-export class Allocator {
+export class ServiceAllocator {
   readonly #addresses = new Map<string, string>();
   readonly #ports = new Map<string, string>();
   readonly #plan: AddressPlan;
@@ -49,15 +49,15 @@ export class Allocator {
 
   /** Records what a stored service holds. */
   adopt(owner: string, service: ApiObject): void {
-    const { addresses, ports } = holdingsOf(service);
+    const { addresses, ports } = allocationsOf(service);
     for (const address of addresses) this.#addresses.set(address, owner);
     for (const port of ports) this.#ports.set(port, owner);
   }
 
   /** Frees what `before` held and `after` no longer holds. */
   settle(owner: string, before: ApiObject, after: ApiObject | undefined): void {
-    const old = holdingsOf(before);
-    const kept = after ? holdingsOf(after) : { addresses: [], ports: [] };
+    const old = allocationsOf(before);
+    const kept = after ? allocationsOf(after) : { addresses: [], ports: [] };
     release(this.#addresses, owner, old.addresses, kept.addresses);
     release(this.#ports, owner, old.ports, kept.ports);
   }

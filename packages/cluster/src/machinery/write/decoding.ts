@@ -6,8 +6,8 @@ import type { RequestOptions } from "../api-registry.ts";
 import { DecodeError, type StatusError } from "../errors.ts";
 import { findProblems } from "../fields/check.ts";
 import type { FieldSchema } from "../fields/schema.ts";
-import { badRequest } from "../resources/refusals.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import { badRequest } from "../resources/errors.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 import { invalid, invalidObject } from "../validation/field-error.ts";
 
@@ -21,14 +21,14 @@ export interface DecodeOptions extends Pick<RequestOptions, "fieldValidation" | 
  * BadRequest, or Invalid for a patch.
  */
 export function readFields(
-  row: ResourceRow,
+  resource: ResourceInfo,
   draft: ApiObject,
   schema: FieldSchema,
   { fieldValidation, duplicates, quotePatch }: DecodeOptions,
   warn: (message: string) => void,
 ): void {
-  const refuse = (why: string) => (quotePatch ? unpatchable(quotePatch(draft), why) : undecodable(row, why));
-  const problems = decoding(refuse, () => findProblems(draft, schema, duplicates));
+  const refuse = (why: string) => (quotePatch ? unpatchable(quotePatch(draft), why) : undecodable(resource, why));
+  const problems = mapDecodeError(refuse, () => findProblems(draft, schema, duplicates));
   if (problems.length === 0) return;
   const messages = problems.map(({ message }) => message);
   if (fieldValidation === "Strict") throw refuse(`strict decoding error: ${messages.join(", ")}`);
@@ -37,7 +37,7 @@ export function readFields(
 }
 
 /** Turns a DecodeError of `read` into the refusal that `refuse` makes. */
-export function decoding<T>(refuse: (why: string) => StatusError, read: () => T): T {
+export function mapDecodeError<T>(refuse: (why: string) => StatusError, read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -45,7 +45,7 @@ export function decoding<T>(refuse: (why: string) => StatusError, read: () => T)
   }
 }
 
-export const undecodable = ({ kind, version }: ResourceRow, why: string): StatusError =>
+export const undecodable = ({ kind, version }: ResourceInfo, why: string): StatusError =>
   badRequest(`${kind} in version ${JSON.stringify(version)} cannot be handled as a ${kind}: ${why}`);
 
 const unpatchable = (quote: string, why: string) => invalidObject("", "", [invalid("patch", quote, why)]);

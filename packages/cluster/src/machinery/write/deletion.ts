@@ -1,8 +1,8 @@
 /** Decides what a deletion does to an object. Pure. */
 
 import { jsonClone } from "../json.ts";
-import { conflict } from "../resources/refusals.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import { conflict } from "../resources/errors.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject, DeleteOptions, StoredObject } from "../types.ts";
 
@@ -21,7 +21,7 @@ const FOREGROUND_FINALIZER = "foregroundDeletion";
 const ORPHAN_FINALIZER = "orphan";
 
 export function checkPreconditions(
-  row: Pick<ResourceRow, "group" | "plural">,
+  resource: Pick<ResourceInfo, "group" | "plural">,
   object: StoredObject,
   options: DeleteOptions,
 ): void {
@@ -29,34 +29,34 @@ export function checkPreconditions(
   const { metadata } = object;
   if (uid !== undefined && uid !== metadata.uid)
     throw conflict(
-      row,
+      resource,
       metadata.name,
       `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${metadata.uid}`,
     );
   if (resourceVersion !== undefined && resourceVersion !== metadata.resourceVersion)
     throw conflict(
-      row,
+      resource,
       metadata.name,
       `Precondition failed: ResourceVersion in precondition: ${resourceVersion}, ResourceVersion in object meta: ${metadata.resourceVersion}`,
     );
 }
 
 /** Whether nothing holds back a marked object any more, so that it can be removed. */
-export function isReleased(row: ResourceRow, object: ApiObject): boolean {
+export function isReadyForRemoval(resource: ResourceInfo, object: ApiObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = object.metadata ?? {};
   if (!deletionTimestamp || finalizers?.length || (deletionGracePeriodSeconds ?? 0) > 0) return false;
-  return !row.strategy.deletion?.isHeld?.(object);
+  return !resource.strategy.deletion?.isHeld?.(object);
 }
 
 export function decideDeletion(
-  row: ResourceRow,
+  resource: ResourceInfo,
   object: StoredObject,
   options: DeleteOptions & { readonly finalizers?: readonly string[] },
   now: number,
 ): Deletion {
-  const { deletion: rules = {} } = row.strategy;
+  const { deletion: rules = {} } = resource.strategy;
   const graceSeconds = rules.graceSeconds?.(object, options.gracePeriodSeconds) ?? 0;
-  const finalizers = [...new Set([...deletionFinalizers(row, object, options), ...(options.finalizers ?? [])])];
+  const finalizers = [...new Set([...deletionFinalizers(resource, object, options), ...(options.finalizers ?? [])])];
   const isHeld = graceSeconds > 0 || finalizers.length > 0 || rules.isHeld?.(object);
   if (!isHeld) return { kind: "drop" };
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = object.metadata;
@@ -84,9 +84,9 @@ function setFinalizers(draft: ApiObject, finalizers: readonly string[]): void {
   else delete draft.metadata!.finalizers;
 }
 
-function deletionFinalizers(row: ResourceRow, object: ApiObject, options: DeleteOptions): string[] {
+function deletionFinalizers(resource: ResourceInfo, object: ApiObject, options: DeleteOptions): string[] {
   const others = (object.metadata?.finalizers ?? []).filter((name) => !policyFinalizers.includes(name));
-  const policy = options.propagationPolicy ?? inheritedPolicy(object) ?? row.strategy.propagation;
+  const policy = options.propagationPolicy ?? inheritedPolicy(object) ?? resource.strategy.propagation;
   if (policy === "Foreground") return [...others, FOREGROUND_FINALIZER];
   if (policy === "Orphan") return [...others, ORPHAN_FINALIZER];
   return others;

@@ -1,7 +1,7 @@
 /** Checks that the body of a request matches its URL. */
 import { dropNulls, isObject } from "../json.ts";
-import { badRequest } from "../resources/refusals.ts";
-import { apiVersionOf, type ResourceRow } from "../resources/row.ts";
+import { badRequest } from "../resources/errors.ts";
+import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 
 /** An object on its way to the registry; its metadata exists. */
@@ -11,16 +11,16 @@ export type Draft = ApiObject & { metadata: NonNullable<ApiObject["metadata"]> }
  * Checks apiVersion, kind and namespace against the request, and fills them in if absent. Returns the same fields, with
  * apiVersion and kind first. Throws BadRequest.
  */
-export function identify(row: ResourceRow, namespace: string, body: ApiObject): Draft {
+export function withIdentity(resource: ResourceInfo, namespace: string, body: ApiObject): Draft {
   if (!isObject(body)) throw badRequest("the body of the request is not an object");
   const { apiVersion: givenVersion, kind: givenKind, metadata: givenMetadata, ...rest } = body;
-  const apiVersion = apiVersionOf(row);
-  checkType(row, apiVersion, givenVersion, givenKind);
+  const apiVersion = apiVersionOf(resource);
+  checkType(resource, apiVersion, givenVersion, givenKind);
   if (givenMetadata !== undefined && givenMetadata !== null && !isObject(givenMetadata))
     throw badRequest("metadata is not an object");
   const metadata = { ...givenMetadata };
-  applyNamespace(row, namespace, metadata);
-  return { apiVersion, kind: row.kind, metadata, ...rest };
+  applyNamespace(resource, namespace, metadata);
+  return { apiVersion, kind: resource.kind, metadata, ...rest };
 }
 
 /** For typed fields outside of the metadata, null means not set. Call this once unknown fields have been reported. */
@@ -32,19 +32,19 @@ export function dropNullFields(draft: Draft): void {
   draft.metadata = metadata;
 }
 
-function checkType(row: ResourceRow, apiVersion: string, givenVersion?: string, givenKind?: string): void {
+function checkType(resource: ResourceInfo, apiVersion: string, givenVersion?: string, givenKind?: string): void {
   if (givenVersion && givenVersion !== apiVersion)
     throw badRequest(
       `the API version in the data (${givenVersion}) does not match the expected API version (${apiVersion})`,
     );
-  if (givenKind && givenKind !== row.kind)
+  if (givenKind && givenKind !== resource.kind)
     throw badRequest(
-      `${givenKind} in version ${JSON.stringify(row.version)} cannot be handled as a ${row.kind}: the kind in the data does not match the resource`,
+      `${givenKind} in version ${JSON.stringify(resource.version)} cannot be handled as a ${resource.kind}: the kind in the data does not match the resource`,
     );
 }
 
-function applyNamespace(row: ResourceRow, namespace: string, metadata: Draft["metadata"]): void {
-  if (!row.namespaced) {
+function applyNamespace(resource: ResourceInfo, namespace: string, metadata: Draft["metadata"]): void {
+  if (!resource.namespaced) {
     delete metadata.namespace;
     return;
   }

@@ -2,13 +2,13 @@
 import { randomUUID } from "node:crypto";
 import { jsonEqual } from "../json.ts";
 import { generateName } from "../names.ts";
-import type { ResourceRow } from "../resources/row.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import type { Draft } from "./identity.ts";
 
 /** Sets the metadata of a new object. Fields that only the server may set are discarded from the body. */
-export function beginMetadata(row: ResourceRow, draft: Draft, now: number): void {
+export function initMetadata(resource: ResourceInfo, draft: Draft, now: number): void {
   const { metadata } = draft;
   if (!metadata.name && metadata.generateName) metadata.name = generateName(metadata.generateName);
   metadata.uid = randomUUID();
@@ -17,7 +17,7 @@ export function beginMetadata(row: ResourceRow, draft: Draft, now: number): void
   delete metadata.selfLink;
   delete metadata.deletionTimestamp;
   delete metadata.deletionGracePeriodSeconds;
-  if (row.strategy.hasGeneration) metadata.generation = 1;
+  if (resource.strategy.hasGeneration) metadata.generation = 1;
   else delete metadata.generation;
   dropEmpty(metadata);
 }
@@ -33,7 +33,7 @@ const serverFields = [
 ] as const;
 
 /** Sets the metadata of a replaced object: the server's fields come from the old one. */
-export function carryMetadata(draft: Draft, old: ApiObject): void {
+export function preserveMetadata(draft: Draft, old: ApiObject): void {
   const { metadata } = draft as { metadata: Record<string, unknown> };
   for (const field of serverFields) {
     const value = old.metadata?.[field];

@@ -2,8 +2,8 @@
 
 import type { ResourceDescriptor, ScalePaths } from "../descriptor.ts";
 import { isObject } from "../json.ts";
-import { badRequest } from "../resources/refusals.ts";
-import { keyOfResource, qualifiedKind } from "../resources/row.ts";
+import { badRequest } from "../resources/errors.ts";
+import { keyOfResource, qualifiedKind } from "../resources/resource-info.ts";
 import { formatSelector, selectorOf, selectorOfLabels } from "../selectors.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
 import { invalid, invalidObject } from "../validation/field-error.ts";

@@ -2,59 +2,64 @@
 
 import { jsonClone, jsonEqual } from "../json.ts";
 import type { Strategy, WriteContext } from "../resources/kind.ts";
-import { qualifiedKind, type ResourceRow } from "../resources/row.ts";
+import { qualifiedKind, type ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
 import { type FieldError, invalidObject } from "../validation/field-error.ts";
 import { validateMetadata } from "../validation/metadata.ts";
-import { decoding, undecodable } from "./decoding.ts";
+import { mapDecodeError, undecodable } from "./decoding.ts";
 import type { Draft } from "./identity.ts";
-import { newErrors, templateOf } from "./new-errors.ts";
+import { ratchetedErrors, templateOf } from "./ratcheting.ts";
 
 /** Throws BadRequest if the defaults find a value that they can't read. */
-export const applyDefaults = (row: ResourceRow, draft: ApiObject): void =>
-  decoding(
-    (why) => undecodable(row, why),
-    () => row.strategy.defaults?.(draft),
+export const applyDefaults = (resource: ResourceInfo, draft: ApiObject): void =>
+  mapDecodeError(
+    (why) => undecodable(resource, why),
+    () => resource.strategy.defaults?.(draft),
   );
 
 /**
  * Applies the rules of the kind to a new object, or to one that replaces `old`. The hooks run in the order in which
  * `Strategy` lists them. Throws BadRequest, Forbidden or Invalid.
  */
-export function applyStrategy(row: ResourceRow, draft: Draft, context: WriteContext, old?: StoredObject): void {
-  const { admit, prepare, validate, allocate } = row.strategy;
-  applyDefaults(row, draft);
+export function applyStrategy(resource: ResourceInfo, draft: Draft, context: WriteContext, old?: StoredObject): void {
+  const { admit, prepare, validate, allocate } = resource.strategy;
+  applyDefaults(resource, draft);
   admit?.(draft, context, old);
-  decoding(
-    (why) => undecodable(row, why),
+  mapDecodeError(
+    (why) => undecodable(resource, why),
     () => prepare?.(draft, context, old),
   );
   const findKnown = () => old ?? templateOf(draft, context);
-  refuse(row, draft, [
-    ...validateMetadata(row.strategy, draft, old),
-    ...(validate ? newErrors((object) => validate(object, old), draft, findKnown) : []),
-    ...(old ? changeErrors(row, draft, old, context) : []),
+  refuse(resource, draft, [
+    ...validateMetadata(resource.strategy, draft, old),
+    ...(validate ? ratchetedErrors((object) => validate(object, old), draft, findKnown) : []),
+    ...(old ? changeErrors(resource, draft, old, context) : []),
   ]);
-  refuse(row, draft, allocate?.(draft, context) ?? []);
-  if (!context.isInternal) for (const text of warningsOf(row.strategy, draft, old)) context.warn(text);
+  refuse(resource, draft, allocate?.(draft, context) ?? []);
+  if (!context.isInternal) for (const text of warningsOf(resource.strategy, draft, old)) context.warn(text);
 }
 
 /**
  * An earlier version may have stored the object with other defaults, and they do not count as changes. So if a change
  * is not allowed, the stored object is compared once more, with the defaults of this version.
  */
-function changeErrors(row: ResourceRow, draft: Draft, old: StoredObject, context: WriteContext): readonly FieldError[] {
-  const errorsSince = (known: ApiObject) => row.strategy.validateUpdate?.(draft, known, context) ?? [];
+function changeErrors(
+  resource: ResourceInfo,
+  draft: Draft,
+  old: StoredObject,
+  context: WriteContext,
+): readonly FieldError[] {
+  const errorsSince = (known: ApiObject) => resource.strategy.validateUpdate?.(draft, known, context) ?? [];
   const errors = errorsSince(old);
   if (errors.length === 0) return errors;
   const current = jsonClone<ApiObject>(old);
-  applyDefaults(row, current);
+  applyDefaults(resource, current);
   return errorsSince(current);
 }
 
 /** Throws Invalid if there are errors. */
-export function refuse(row: ResourceRow, draft: Draft, errors: readonly FieldError[]): void {
-  if (errors.length > 0) throw invalidObject(qualifiedKind(row), draft.metadata.name ?? "", errors);
+export function refuse(resource: ResourceInfo, draft: Draft, errors: readonly FieldError[]): void {
+  if (errors.length > 0) throw invalidObject(qualifiedKind(resource), draft.metadata.name ?? "", errors);
 }
 
 /**

@@ -1,9 +1,9 @@
 /** Which part of an object a write through a subresource may change. The rest is kept from the stored object. */
 
-import type { ResourceRow } from "../resources/row.ts";
+import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
 import type { Draft } from "./identity.ts";
-import { carryMetadata } from "./metadata.ts";
+import { preserveMetadata } from "./metadata.ts";
 
 type Merge = (draft: Draft, old: StoredObject) => ApiObject;
 
@@ -26,7 +26,7 @@ const merges: Readonly<Record<string, Merge>> = {
  * built-in kinds is the exception: as in Kubernetes, whoever writes it can also set labels and annotations.
  */
 export function mergeSubresource(
-  { isCustom }: Pick<ResourceRow, "isCustom">,
+  { isCustom }: Pick<ResourceInfo, "isCustom">,
   subresource: string,
   draft: Draft,
   old: StoredObject,
@@ -34,7 +34,7 @@ export function mergeSubresource(
   const merge = merges[subresource];
   if (!merge) return undefined;
   if (subresource === "status" && !isCustom) {
-    carryMetadata(draft, old);
+    preserveMetadata(draft, old);
     return { ...merge(draft, old), metadata: draft.metadata };
   }
   const { managedFields } = draft.metadata;

@@ -37,14 +37,14 @@ export class AnswerCache {
     const key = `${question.type} ${canonical(question.name)}`;
     const now = this.#clock.now();
     const known = this.#entries.get(key);
-    if (known && known.untilMs > now) return retold(known.resolution, question, (known.untilMs - now) / 1000);
+    if (known && known.untilMs > now) return withRemainingTtl(known.resolution, question, (known.untilMs - now) / 1000);
     const resolution = query();
     if (!resolution) return undefined;
-    this.#keep(key, { resolution, untilMs: now + this.#seconds * 1000 });
-    return retold(resolution, question, this.#seconds);
+    this.#put(key, { resolution, untilMs: now + this.#seconds * 1000 });
+    return withRemainingTtl(resolution, question, this.#seconds);
   }
 
-  #keep(key: string, entry: Entry): void {
+  #put(key: string, entry: Entry): void {
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     const [oldest] = this.#entries.keys();
@@ -53,15 +53,15 @@ export class AnswerCache {
 }
 
 /** The answer with its remaining time to live, and with the name spelled as in this question. */
-function retold(resolution: Resolution, { name }: Question, secondsLeft: number): Resolution {
+function withRemainingTtl(resolution: Resolution, { name }: Question, secondsLeft: number): Resolution {
   const ttl = Math.floor(secondsLeft);
   const asked = canonical(name);
-  const retell = (record: Answer): Answer =>
+  const adjust = (record: Answer): Answer =>
     record.type === "OPT" ? record : { ...record, ttl, ...(canonical(record.name) === asked && { name }) };
   return {
     ...resolution,
-    answers: resolution.answers.map(retell),
-    authorities: resolution.authorities.map(retell),
-    additionals: resolution.additionals.map(retell),
+    answers: resolution.answers.map(adjust),
+    authorities: resolution.authorities.map(adjust),
+    additionals: resolution.additionals.map(adjust),
   };
 }

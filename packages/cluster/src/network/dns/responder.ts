@@ -69,7 +69,7 @@ export function createResponder(authority: Authority, forwarder: Forwarder, cach
     const local = resolveHere(query.question);
     if (!local) return forwardOutside(forwarder, bytes, query, transport);
     const maxBytes = transport === "tcp" ? MAX_TCP_BYTES : query.udpBytes;
-    return writeResponse(query, await completed(forwarder, local, query.question), maxBytes);
+    return writeResponse(query, await withExternalRecords(forwarder, local, query.question), maxBytes);
   };
 }
 
@@ -88,7 +88,7 @@ async function forwardOutside(
  * Adds the records of the external name to which an ExternalName Service refers. If they can't be resolved, only the
  * alias is returned.
  */
-async function completed(forwarder: Forwarder, local: Resolution, { type }: Question): Promise<Resolution> {
+async function withExternalRecords(forwarder: Forwarder, local: Resolution, { type }: Question): Promise<Resolution> {
   if (!local.continueAt || !forwarder.available) return local;
   const query = encode({ type: "query", id: 0, flags: 0x100, questions: [{ name: local.continueAt, type }] });
   const reply = await forwarder.forward(query);

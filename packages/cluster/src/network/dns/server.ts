@@ -9,8 +9,8 @@ import type { Clock, Registry } from "../../machinery/types.ts";
 import { NetworkError } from "../errors.ts";
 import { AnswerCache } from "./cache.ts";
 import { followCluster } from "./cluster-zone.ts";
+import { delayedWatch } from "./delayed-watch.ts";
 import { Forwarder, hostResolvers, type Upstream } from "./forward.ts";
-import { lateChanges } from "./late-changes.ts";
 import { reverseDomainOf } from "./resolve.ts";
 import {
   createInterceptedResponder,
@@ -86,7 +86,7 @@ export async function startDns(options: DnsOptions): Promise<{ stop(): Promise<v
 
 function lateEndpoints(registry: DnsOptions["registry"], clock: Clock, delayMs: number): DnsOptions["registry"] {
   if (delayMs === 0) return registry;
-  const late = lateChanges(registry, clock, delayMs);
+  const late = delayedWatch(registry, clock, delayMs);
   return {
     subscribe: (resource, listener) =>
       (resource === "endpointslices.discovery.k8s.io" ? late : registry).subscribe(resource, listener),

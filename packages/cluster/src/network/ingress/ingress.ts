@@ -67,7 +67,7 @@ class IngressController {
   readonly #options: IngressOptions;
   readonly #statuses: IngressStatuses;
   readonly #addresses: readonly string[];
-  readonly #slices = new SliceIndex((service) => this.#touchIfUsed(`services/${service}`));
+  readonly #slices = new SliceIndex((service) => this.#refreshIfUsed(`services/${service}`));
   readonly #reports = new Map<string, FrontendReport>();
   readonly #fallback: IngressOptions["issueCertificate"];
   #groups: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
@@ -88,18 +88,18 @@ class IngressController {
     const used =
       (kind: "services" | "secrets") =>
       ({ object: { metadata } }: Change<{ metadata?: { namespace?: string } }>): void =>
-        this.#touchIfUsed(`${kind}/${metadata.namespace}/${metadata.name}`);
-    thread.onFrontend((report) => this.#hear(report));
+        this.#refreshIfUsed(`${kind}/${metadata.namespace}/${metadata.name}`);
+    thread.onFrontend((report) => this.#onFrontendReport(report));
     const stops = [
       registry.subscribe("endpointslices.discovery.k8s.io", (change: Change<EndpointSlice>) =>
         this.#slices.apply(change),
       ),
       registry.subscribe("services", used("services")),
       registry.subscribe("secrets", used("secrets")),
-      registry.subscribe(CLASSES, () => this.#touch()),
+      registry.subscribe(CLASSES, () => this.#scheduleRefresh()),
       registry.subscribe(INGRESSES, ({ type, object }) => {
         if (type === "DELETED") this.#statuses.forget(object);
-        this.#touch();
+        this.#scheduleRefresh();
       }),
     ];
     return () => {
@@ -169,16 +169,16 @@ class IngressController {
     return this.#addresses.includes(status?.loadBalancer?.ingress?.[0]?.ip ?? "");
   }
 
-  #hear(report: FrontendReport): void {
+  #onFrontendReport(report: FrontendReport): void {
     this.#reports.set(report.address, report);
     this.#writeStatuses();
   }
 
-  #touchIfUsed(object: string): void {
-    if (this.#uses.has(object)) this.#touch();
+  #refreshIfUsed(object: string): void {
+    if (this.#uses.has(object)) this.#scheduleRefresh();
   }
 
-  #touch(): void {
+  #scheduleRefresh(): void {
     this.#scheduled ??= inNextTurn(() => this.refresh());
   }
 }

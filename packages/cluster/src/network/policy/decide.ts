@@ -88,14 +88,14 @@ export const resets = (table: PolicyTable, own: string, flow: Flow): boolean =>
   !allows(table, own, flow, ({ faults = [] }) => faults.filter((fault) => fault.resets));
 
 /** Chooses the policies of a pod that count. */
-type Choice = (pod: PodPolicy) => readonly FaultPolicy[];
+type PolicyFilter = (pod: PodPolicy) => readonly FaultPolicy[];
 
-function allows(table: PolicyTable, own: string, flow: Flow, choose: Choice): boolean {
+function allows(table: PolicyTable, own: string, flow: Flow, choose: PolicyFilter): boolean {
   const { peer, direction } = flow;
   if (table.nodeAddresses?.includes(peer)) return true;
   const passes = (from: string, to: string): boolean =>
-    choose(table.pods[to] ?? {}).every(({ ingress }) => opens(table, ingress, flow, from)) &&
-    choose(table.pods[from] ?? {}).every(({ egress }) => opens(table, egress, flow, to));
+    choose(table.pods[to] ?? {}).every(({ ingress }) => anyRuleAllows(table, ingress, flow, from)) &&
+    choose(table.pods[from] ?? {}).every(({ egress }) => anyRuleAllows(table, egress, flow, to));
   if (direction === "ingress") return passes(peer, own);
   const endpoints = table.services?.[`${peer}:${flow.port}`];
   if (endpoints === undefined) return passes(own, peer);
@@ -103,11 +103,16 @@ function allows(table: PolicyTable, own: string, flow: Flow, choose: Choice): bo
 }
 
 /** Whether one of the rules allows `peer` and the port. If there is no list of rules, everything is allowed. */
-const opens = ({ rules }: PolicyTable, indices: readonly number[] | undefined, flow: Flow, peer: string): boolean =>
+const anyRuleAllows = (
+  { rules }: PolicyTable,
+  indices: readonly number[] | undefined,
+  flow: Flow,
+  peer: string,
+): boolean =>
   !indices ||
   indices.some((index) => {
     const rule = rules[index];
-    return rule !== undefined && opensPort(rule.ports, flow) && matchesPeer(rule, peer);
+    return rule !== undefined && allowsPort(rule.ports, flow) && matchesPeer(rule, peer);
   });
 
 function at(flow: Flow, endpoint: string): Flow {
@@ -115,7 +120,7 @@ function at(flow: Flow, endpoint: string): Flow {
   return { ...flow, peer: endpoint.slice(0, colon), port: Number(endpoint.slice(colon + 1)) };
 }
 
-const opensPort = (ports: readonly PortRange[] | undefined, { port, protocol }: Flow): boolean =>
+const allowsPort = (ports: readonly PortRange[] | undefined, { port, protocol }: Flow): boolean =>
   !ports ||
   ports.some((range) => (!range.protocol || range.protocol === protocol) && port >= range.from && port <= range.to);
 

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
 import { systemClock } from "../../machinery/clock.ts";
 import type { Change, Clock, Registry } from "../../machinery/types.ts";
-import { LiveFiles } from "../live-files.ts";
+import { PodConfigFiles } from "../pod-config-files.ts";
 import { addressKey } from "../proxy/messages.ts";
 import { serviceRows } from "../proxy/service-rows.ts";
 import { SliceIndex } from "../slices.ts";
@@ -40,7 +40,7 @@ const DEBOUNCE_MS = 50;
 const DEBOUNCE_MS_PER_POD = 2;
 
 export function startNetworkPolicies({ registry, dir, clock = systemClock }: NetworkPoliciesOptions): NetworkPolicies {
-  const files = new LiveFiles(dir);
+  const files = new PodConfigFiles(dir);
   const file = join(dir, "policies.json");
   const slices = new SliceIndex(() => touch());
   /** The addresses of pods that are about to start, by uid. Used until the pod's status contains the address. */
@@ -64,11 +64,11 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   const stops = [
     registry.subscribe("pods", (change) => {
       if (change.type === "DELETED") starting.delete(change.object.metadata.uid);
-      if (isNews(change, (pod) => policyPod(pod))) touch();
+      if (hasChanged(change, (pod) => policyPod(pod))) touch();
     }),
-    registry.subscribe("namespaces", (change) => isNews(change, ({ metadata }) => metadata?.labels) && touch()),
-    registry.subscribe("nodes", (change) => isNews(change, addressesOf) && touch()),
-    registry.subscribe("services", (change) => isNews(change, ({ spec, status }) => ({ spec, status })) && touch()),
+    registry.subscribe("namespaces", (change) => hasChanged(change, ({ metadata }) => metadata?.labels) && touch()),
+    registry.subscribe("nodes", (change) => hasChanged(change, addressesOf) && touch()),
+    registry.subscribe("services", (change) => hasChanged(change, ({ spec, status }) => ({ spec, status })) && touch()),
     registry.subscribe("endpointslices.discovery.k8s.io", (change) => slices.apply(change)),
     registry.subscribe(POLICIES_RESOURCE, () => {
       // Changed policies take effect at once, which matters for network partitions.
@@ -97,7 +97,7 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
 }
 
 /** Whether the part of the object that `project` returns has changed. Ignores heartbeats and the like. */
-function isNews<T>({ type, object, previous }: Change<T>, project: (object: T) => unknown): boolean {
+function hasChanged<T>({ type, object, previous }: Change<T>, project: (object: T) => unknown): boolean {
   return type !== "MODIFIED" || !previous || !isDeepStrictEqual(project(object), project(previous));
 }
 

@@ -41,7 +41,7 @@ export interface TcpHandle extends Handle {
 /**
  * The parts of `net.Socket` that are used here. `resetAndDestroy` sets `resetAndClosing` before it destroys the socket.
  */
-export interface Owner {
+export interface HandleOwner {
   destroy(error: Error): void;
   readonly destroyed: boolean;
   readonly writableEnded: boolean;
@@ -58,11 +58,11 @@ export function tcpHandleOf(socket: object): TcpHandle | undefined {
  * The open socket that belongs to a handle. Node.js stores it under a symbol that it does not export. A socket that
  * tries several addresses closes a handle for each.
  */
-export function ownerOf(handle: object | undefined): Owner | undefined {
+export function ownerOf(handle: object | undefined): HandleOwner | undefined {
   const key = handle && Object.getOwnPropertySymbols(handle).find(({ description }) => description === "owner_symbol");
   const owner: unknown = key && Reflect.get(handle, key);
   const isOwner = typeof owner === "object" && owner !== null && "destroy" in owner && "destroyed" in owner;
-  return isOwner && !owner.destroyed && tcpHandleOf(owner) === handle ? (owner as Owner) : undefined;
+  return isOwner && !owner.destroyed && tcpHandleOf(owner) === handle ? (owner as HandleOwner) : undefined;
 }
 
 export interface ConnectRequest {
@@ -115,7 +115,7 @@ export function patchBind(prototype: Handle, podIp: string): WeakSet<Handle> {
 }
 
 /** What a handle returns if a datagram was sent immediately: its size plus one. */
-export function lost([, buffers]: readonly unknown[]): number {
+export function pretendSent([, buffers]: readonly unknown[]): number {
   const parts = Array.isArray(buffers) ? buffers : [];
   return parts.reduce((sum: number, part: { length: number }) => sum + part.length, 1);
 }

@@ -40,14 +40,17 @@ export function statusOf(change: () => void): number {
 }
 
 /** Calls `getsockname` or `getpeername`. The port is 0 if that fails. */
-export function call<H>(handle: H, method: (this: H, into: object) => number): Address {
+export function readSocketName<H>(handle: H, method: (this: H, into: object) => number): Address {
   const found = { address: "", port: 0 };
   method.call(handle, found);
   return found;
 }
 
 /** Returns a `getsockname` or `getpeername` that answers with the name, for handles that have one. */
-export function answering<H>(method: (this: H, into: object) => number, nameOf: (handle: H) => Address | undefined) {
+export function withTranslatedName<H>(
+  method: (this: H, into: object) => number,
+  nameOf: (handle: H) => Address | undefined,
+) {
   return function (this: H, into: object): number {
     const status = method.call(this, into);
     const name = nameOf(this);

@@ -5,13 +5,13 @@ import { type ConnectRequest, type TcpHandle, tcpPrototype } from "./handles.ts"
 import { LOCALHOST, type Source } from "./port-map.ts";
 import {
   addressInUse,
-  answering,
   type Binding,
-  call,
   connectionRefused,
   type FindMap,
   portToBind,
+  readSocketName,
   statusOf,
+  withTranslatedName,
 } from "./sockets.ts";
 
 export function translateTcp(findMap: FindMap): void {
@@ -31,7 +31,7 @@ export function translateTcp(findMap: FindMap): void {
 
   function nameAccepted(client: TcpHandle, server: Binding): void {
     bindings.set(client, server);
-    const sender = server.map.sender(`tcp-${call(client, getpeername).port}-${server.port}`);
+    const sender = server.map.sender(`tcp-${readSocketName(client, getpeername).port}-${server.port}`);
     if (sender) peers.set(client, sender);
   }
 
@@ -56,7 +56,7 @@ export function translateTcp(findMap: FindMap): void {
       const wanted = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
       if (wanted === undefined) return addressInUse;
       const status = bind.call(this, LOCALHOST, wanted, flags);
-      const actual = wanted || call(this, getsockname).port;
+      const actual = wanted || readSocketName(this, getsockname).port;
       if (status === 0) bindings.set(this, { map, name: { address, port: port || actual }, port: actual });
       return status;
     },
@@ -87,8 +87,8 @@ export function translateTcp(findMap: FindMap): void {
     },
     close: withdrawing(close),
     reset: withdrawing(reset),
-    getsockname: answering(getsockname, (handle: TcpHandle) => bindings.get(handle)?.name),
-    getpeername: answering(getpeername, (handle: TcpHandle) => peers.get(handle)),
+    getsockname: withTranslatedName(getsockname, (handle: TcpHandle) => bindings.get(handle)?.name),
+    getpeername: withTranslatedName(getpeername, (handle: TcpHandle) => peers.get(handle)),
   });
 }
 

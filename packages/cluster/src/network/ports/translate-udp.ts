@@ -1,17 +1,17 @@
 /** Translates the virtual addresses ("names") of UDP sockets to ports of 127.0.0.1; see translate.ts. */
 
 import type { Address } from "../socket-address.ts";
-import { lost, type UdpHandle, udpPrototype } from "./handles.ts";
+import { pretendSent, type UdpHandle, udpPrototype } from "./handles.ts";
 import { LOCALHOST, type PortMap } from "./port-map.ts";
 import {
   addressInUse,
-  answering,
   type Binding,
-  call,
   connectionRefused,
   type FindMap,
   portToBind,
+  readSocketName,
   statusOf,
+  withTranslatedName,
 } from "./sockets.ts";
 
 /** What is known of a socket that was bound to a name or has sent to one. */
@@ -54,7 +54,7 @@ export function translateUdp(findMap: FindMap): void {
       // Without flags: with `reuseAddr`, the system could choose a port that another name has.
       const status = bind.call(this, LOCALHOST, wanted, 0);
       if (status !== 0) return status;
-      const actual = call(this, getsockname).port;
+      const actual = readSocketName(this, getsockname).port;
       const name = { address, port: port || actual };
       stateOf(this, map).binding = { map, name, port: actual };
       return statusOf(() => {
@@ -84,7 +84,7 @@ export function translateUdp(findMap: FindMap): void {
       if (actual !== undefined) return send.call(this, request, buffers, count, actual, LOCALHOST, args.at(-1));
       // This is how a connected socket learns that nobody listens.
       if (state.peer) setImmediate(() => states.has(this) && this.onmessage(connectionRefused, this));
-      return lost(args);
+      return pretendSent(args);
     },
     recvStart(this: UdpHandle): number {
       const deliver = this.onmessage;
@@ -103,7 +103,7 @@ export function translateUdp(findMap: FindMap): void {
       binding?.map.removeSender(`udp-${binding.port}`);
       return close.apply(this, args);
     },
-    getsockname: answering(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.name),
+    getsockname: withTranslatedName(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.name),
     getpeername(this: UdpHandle, into: object): number {
       const peer = states.get(this)?.peer;
       if (!peer) return getpeername.call(this, into);

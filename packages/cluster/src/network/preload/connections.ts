@@ -3,8 +3,8 @@ import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
 import type { Flow } from "../policy/decide.ts";
 import { ownerOf, type TcpHandle } from "../ports/handles.ts";
+import type { Blackholes } from "./blackholes.ts";
 import type { PolicyGuard } from "./guard.ts";
-import type { Silences } from "./silences.ts";
 
 interface Connection {
   readonly flow: Flow;
@@ -19,12 +19,12 @@ const SWEEP_EVERY = 256;
 export class Connections {
   readonly #connections = new Map<WeakRef<TcpHandle>, Connection>();
   readonly #guard: PolicyGuard;
-  readonly #silences: Silences;
+  readonly #blackholes: Blackholes;
   #sinceSweep = 0;
 
-  constructor(guard: PolicyGuard, silences: Silences) {
+  constructor(guard: PolicyGuard, blackholes: Blackholes) {
     this.#guard = guard;
-    this.#silences = silences;
+    this.#blackholes = blackholes;
     guard.onChange(() => {
       for (const [handle, connection] of this.#sweep()) this.#enforce(handle, connection);
     });
@@ -41,7 +41,7 @@ export class Connections {
    */
   reject(handle: TcpHandle, flow: Flow): void {
     if (!this.#guard.resets(flow)) {
-      this.#silences.begin(handle);
+      this.#blackholes.begin(handle);
       this.add(handle, flow);
     }
     handle.reset();
@@ -52,7 +52,7 @@ export class Connections {
     this.#sinceSweep = 0;
     return [...this.#connections].flatMap(([ref, connection]) => {
       const handle = ref.deref();
-      if (handle && (ownerOf(handle) || this.#silences.of(handle))) return [[handle, connection] as const];
+      if (handle && (ownerOf(handle) || this.#blackholes.of(handle))) return [[handle, connection] as const];
       this.#connections.delete(ref);
       return [];
     });
@@ -61,12 +61,12 @@ export class Connections {
   #enforce(handle: TcpHandle, connection: Connection): void {
     const { flow } = connection;
     const isPod = this.#guard.isPod(flow.peer);
-    // Policies forget a deleted pod within milliseconds. Silence would then hide that its programs have ended.
+    // Policies forget a deleted pod within milliseconds. A blackhole would then hide that its programs have ended.
     const isPeerGone = connection.isWithPod && !isPod;
     connection.isWithPod ||= isPod;
-    if (this.#guard.permits(flow)) this.#silences.of(handle)?.end();
+    if (this.#guard.permits(flow)) this.#blackholes.of(handle)?.end();
     else if (isPeerGone || this.#guard.resets(flow)) this.#cut(handle);
-    else if (ownerOf(handle)) this.#silences.begin(handle);
+    else if (ownerOf(handle)) this.#blackholes.begin(handle);
   }
 
   /**
@@ -74,7 +74,7 @@ export class Connections {
    * handle of a TLS socket can't be reset; there, the peer notices that the closing alert is missing.
    */
   #cut(handle: TcpHandle): void {
-    this.#silences.of(handle)?.abandon();
+    this.#blackholes.of(handle)?.abandon();
     const owner = ownerOf(handle);
     if (owner === undefined) return;
     const isPlain = Reflect.get(owner, "_handle") === handle;

@@ -3,9 +3,9 @@ import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
 import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "../ports/handles.ts";
 import { announcedName } from "../ports/translate.ts";
+import { Blackholes } from "./blackholes.ts";
 import { Connections } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { Silences } from "./silences.ts";
 
 /** libuv's error code for a timeout. */
 const timedOut = -constants.errno.ETIMEDOUT;
@@ -13,7 +13,7 @@ const timedOut = -constants.errno.ETIMEDOUT;
 export function patchTcp(podIp: string, guard: PolicyGuard): void {
   const prototype = tcpPrototype();
   const bound = patchBind(prototype, podIp);
-  const connections = new Connections(guard, new Silences(prototype));
+  const connections = new Connections(guard, new Blackholes(prototype));
   const { connect, connect6, listen } = prototype;
   const connectTo = function (this: TcpHandle, request: ConnectRequest, peer: string, port: number): number {
     const flow: Flow = { direction: "egress", peer, port, protocol: "TCP" };

@@ -1,19 +1,19 @@
 /** Patches Node's UDP handles to use the pod's address and to obey NetworkPolicies; see ../ports/handles.ts. */
 
-import { lost, ownAddress, ownTarget, patchBind, type UdpHandle, udpPrototype } from "../ports/handles.ts";
+import { ownAddress, ownTarget, patchBind, pretendSent, type UdpHandle, udpPrototype } from "../ports/handles.ts";
 import type { Address } from "../socket-address.ts";
-import { Conversations } from "./conversations.ts";
 import type { PolicyGuard } from "./guard.ts";
+import { UdpConntrack } from "./udp-conntrack.ts";
 
 export function patchUdp(podIp: string, guard: PolicyGuard): void {
   const prototype = udpPrototype();
-  const conversations = new Conversations(guard);
+  const conntrack = new UdpConntrack(guard);
   const connected = new WeakMap<UdpHandle, Address>();
   patchBind(prototype, podIp);
   const { connect, connect6, send, send6, recvStart } = prototype;
   const isSent = (handle: UdpHandle, args: readonly unknown[]): boolean => {
     const peer = typeof args[4] === "string" ? { address: args[4], port: Number(args[3]) } : connected.get(handle);
-    return !peer || conversations.permits(handle, "egress", peer, peer.port);
+    return !peer || conntrack.permits(handle, "egress", peer, peer.port);
   };
   Object.assign(prototype, {
     connect(this: UdpHandle, address: string, port: number): number {
@@ -26,7 +26,7 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
     },
     send(this: UdpHandle, ...args: unknown[]): number {
       const changed = withTarget(args, podIp);
-      return isSent(this, changed) ? send.apply(this, changed) : lost(changed);
+      return isSent(this, changed) ? send.apply(this, changed) : pretendSent(changed);
     },
     send6(this: UdpHandle, ...args: unknown[]): number {
       const changed = withTarget(args, podIp);
@@ -37,7 +37,7 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
       const own: { port?: number } = {};
       this.onmessage = (size, handle, bytes, sender) => {
         if (own.port === undefined) handle.getsockname(own);
-        const isPermitted = !sender || conversations.permits(handle, "ingress", sender, own.port ?? 0);
+        const isPermitted = !sender || conntrack.permits(handle, "ingress", sender, own.port ?? 0);
         if (isPermitted) deliver(size, handle, bytes, sender);
       };
       return recvStart.call(this);

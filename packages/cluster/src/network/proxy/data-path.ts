@@ -4,7 +4,7 @@
  */
 import { systemCode } from "../errors.ts";
 import { addressKey, endpointsFor, type FromWorker, type ListenAddress, type ProxyRow } from "./messages.ts";
-import { type Budget, TcpPort } from "./tcp.ts";
+import { type ConnectionBudget, TcpPort } from "./tcp.ts";
 import { UdpPort } from "./udp.ts";
 
 const MAX_CONNECTIONS = 8192;
@@ -19,7 +19,7 @@ interface Port {
 
 export class DataPath {
   readonly #ports = new Map<string, Port>();
-  readonly #budget: Budget = { left: MAX_CONNECTIONS };
+  readonly #budget: ConnectionBudget = { left: MAX_CONNECTIONS };
   readonly #send: (message: FromWorker) => void;
   readonly #retries = new Set<NodeJS.Timeout>();
   /** Addresses that could not be opened. Each is reported once, until it can be opened. */

@@ -24,7 +24,7 @@ export function serviceRows(service: Service, slices: readonly EndpointSlice[], 
     const protocol = port.protocol ?? "TCP";
     if (protocol !== "TCP" && protocol !== "UDP") return [];
     const affinitySeconds = affinityOf(service);
-    const nodeOfPod = isByClient(service) ? Object.fromEntries(context.nodeOfPod ?? []) : undefined;
+    const nodeOfPod = hasLocalTrafficPolicy(service) ? Object.fromEntries(context.nodeOfPod ?? []) : undefined;
     return [
       {
         id: `${namespace}/${name}/${port.port}/${protocol}`,
@@ -45,7 +45,7 @@ export function affinityOf({ spec }: Service): number | undefined {
 }
 
 /** For internalTrafficPolicy: Local. */
-export const isByClient = ({ spec }: Service): boolean => spec?.internalTrafficPolicy === "Local";
+export const hasLocalTrafficPolicy = ({ spec }: Service): boolean => spec?.internalTrafficPolicy === "Local";
 
 /**
  * For externalTrafficPolicy: Local. Only affects node ports: a load balancer knows which nodes have endpoints, and
@@ -55,7 +55,7 @@ const isByNode = ({ spec }: Service): boolean => spec?.externalTrafficPolicy ===
 
 function listenAddresses(service: Service, port: ServicePort, context: TableContext): ListenAddress[] {
   const { clusterIP, type } = service.spec ?? {};
-  const byClient = isByClient(service) && ({ isByClient: true } as const);
+  const byClient = hasLocalTrafficPolicy(service) && ({ isByClient: true } as const);
   const own = clusterIP ? [{ address: clusterIP, port: port.port, optional: false, ...byClient }] : [];
   return [
     ...own,
@@ -90,9 +90,9 @@ export function backendsOf(
 ): { readonly endpoints: Endpoint[]; readonly draining: Address[] } {
   const all = slices.flatMap((slice) => endpointsFor(port, slice));
   const ready = all.filter(({ endpoint }) => service.spec?.publishNotReadyAddresses || isReady(endpoint));
-  const chosen = ready.length > 0 ? ready : all.filter(({ endpoint }) => isServingItsLast(endpoint));
+  const chosen = ready.length > 0 ? ready : all.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
   const rest = all.filter((candidate) => !chosen.includes(candidate));
-  const isLocal = isByClient(service) || isByNode(service);
+  const isLocal = hasLocalTrafficPolicy(service) || isByNode(service);
   const placed = ({ endpoint: { nodeName: node }, ...each }: Candidate) => ({
     ...addressOf(each),
     ...(node && { node }),
@@ -118,5 +118,5 @@ const addressOf = ({ address, port }: Address): Address => ({ address, port });
 
 const isReady = ({ conditions }: SliceEndpoint): boolean => conditions?.ready !== false;
 
-const isServingItsLast = ({ conditions }: SliceEndpoint): boolean =>
+const isServingWhileTerminating = ({ conditions }: SliceEndpoint): boolean =>
   conditions?.terminating === true && conditions.serving !== false;

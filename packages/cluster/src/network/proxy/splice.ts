@@ -6,11 +6,11 @@ import type { Socket } from "node:net";
  * other is too.
  */
 export function splice(a: Socket, b: Socket): void {
-  carry(a, b);
-  carry(b, a);
+  pipeOneWay(a, b);
+  pipeOneWay(b, a);
 }
 
-function carry(from: Socket, to: Socket): void {
+function pipeOneWay(from: Socket, to: Socket): void {
   from.pipe(to);
   from.on("error", () => reset(to));
   from.once("close", () => {

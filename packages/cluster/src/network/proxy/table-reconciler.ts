@@ -7,14 +7,14 @@ import type { Change, Registry } from "../../machinery/types.ts";
 import { isLoopback } from "../addresses.ts";
 import { SliceIndex } from "../slices.ts";
 import type { ProxyRow } from "./messages.ts";
-import { isByClient, serviceRows } from "./service-rows.ts";
+import { hasLocalTrafficPolicy, serviceRows } from "./service-rows.ts";
 
 export type PostRows = (rows: readonly ProxyRow[], removed: readonly string[]) => void;
 
 /** Follows Services, slices and nodes. Sends only the rows that have changed, many in one batch. */
 export class TableReconciler {
   readonly #services = new Map<string, Service>();
-  readonly #slices = new SliceIndex((key) => this.#touch(key));
+  readonly #slices = new SliceIndex((key) => this.#markDirty(key));
   readonly #nodeAddresses = new Map<string, readonly string[]>();
   readonly #nodeOfPod = new Map<string, string>();
   readonly #posted = new Map<string, readonly ProxyRow[]>();
@@ -80,14 +80,14 @@ export class TableReconciler {
     const key = `${object.metadata.namespace}/${object.metadata.name}`;
     if (type === "DELETED") this.#services.delete(key);
     else this.#services.set(key, object);
-    this.#touch(key);
+    this.#markDirty(key);
   }
 
   #node({ type, object }: Change<Node>): void {
     const addresses = type === "DELETED" ? [] : loopbackAddresses(object);
     if (isDeepStrictEqual(addresses, this.#nodeAddresses.get(object.metadata.name) ?? [])) return;
     this.#nodeAddresses.set(object.metadata.name, addresses);
-    for (const key of this.#services.keys()) this.#touch(key);
+    for (const key of this.#services.keys()) this.#markDirty(key);
   }
 
   #pod({ type, object: { spec, status }, previous }: Change<Pod>): void {
@@ -97,10 +97,10 @@ export class TableReconciler {
     if (!podIP || spec?.hostNetwork || this.#nodeOfPod.get(podIP) === node) return;
     if (node) this.#nodeOfPod.set(podIP, node);
     else this.#nodeOfPod.delete(podIP);
-    for (const [key, service] of this.#services) if (isByClient(service)) this.#touch(key);
+    for (const [key, service] of this.#services) if (hasLocalTrafficPolicy(service)) this.#markDirty(key);
   }
 
-  #touch(key: string): void {
+  #markDirty(key: string): void {
     this.#dirty.add(key);
     if (this.#isScheduled) return;
     this.#isScheduled = true;

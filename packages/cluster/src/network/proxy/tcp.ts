@@ -7,7 +7,7 @@ import { addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./m
 import { reset, splice } from "./splice.ts";
 
 /** How many more connections the whole proxy can hold. Beyond this, new ones are reset. */
-export interface Budget {
+export interface ConnectionBudget {
   left: number;
 }
 
@@ -22,10 +22,10 @@ export class TcpPort {
   readonly #balancer = new Balancer();
   /** Open connections by endpoint. They are closed when the endpoint is removed. */
   readonly #connections = new Map<string, Set<() => void>>();
-  readonly #budget: Budget;
+  readonly #budget: ConnectionBudget;
   #row: ProxyRow;
 
-  constructor(row: ProxyRow, budget: Budget) {
+  constructor(row: ProxyRow, budget: ConnectionBudget) {
     this.#row = row;
     this.#budget = budget;
   }

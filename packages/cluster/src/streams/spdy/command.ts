@@ -3,7 +3,7 @@
  * the header `streamtype`.
  */
 import type { ExecSession } from "../../kubelet/types.ts";
-import { type CommandRequest, carry, openSession, readCommandRequest, resize } from "../command.ts";
+import { type CommandRequest, openSession, pipeSession, readCommandRequest, resize } from "../command.ts";
 import { StreamError } from "../errors.ts";
 import type { StreamContext } from "../types.ts";
 import type { SpdyConnection } from "./connection.ts";
@@ -29,7 +29,7 @@ export async function commandOverSpdy(context: StreamContext, upgrade: () => Spd
   const streams = await collect(connection, expected(request));
   const status = streams.get("error");
   readSizes(streams.get("resize"), session);
-  await carry(session, {
+  await pipeSession(session, {
     stdin: streams.get("stdin"),
     stdout: streams.get("stdout"),
     stderr: streams.get("stderr"),

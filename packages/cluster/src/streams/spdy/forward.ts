@@ -2,7 +2,7 @@
  * Port-forward over SPDY. For each connection, the client opens an error stream and a data stream with the same
  * `requestid`.
  */
-import { dialError, join, readPort } from "../forward.ts";
+import { dialError, pipeBothWays, readPort } from "../forward.ts";
 import type { StreamContext } from "../types.ts";
 import type { SpdyConnection } from "./connection.ts";
 import type { SpdyStream } from "./stream.ts";
@@ -60,7 +60,7 @@ async function forward({ kubelet, pod, signal }: StreamContext, data: SpdyStream
   try {
     const target = await kubelet.dial(pod, readPort(port), signal);
     error.resume().end();
-    await join(data, target);
+    await pipeBothWays(data, target);
   } catch (cause) {
     error.resume().end(dialError(pod, Number(port), cause));
     data.resume().end();

@@ -4,7 +4,7 @@
  */
 import { Readable, Writable } from "node:stream";
 import type { WebSocket } from "ws";
-import { carry, openSession, readCommandRequest, resize } from "../command.ts";
+import { openSession, pipeSession, readCommandRequest, resize } from "../command.ts";
 import type { StreamContext } from "../types.ts";
 
 export const commandProtocols = ["v5.channel.k8s.io", "v4.channel.k8s.io"] as const;
@@ -27,7 +27,7 @@ export async function commandOverWebSocket(context: StreamContext, upgrade: () =
   });
   // An empty message tells the client that the process is connected.
   socket.send(Buffer.of(stdout ? channel.stdout : stderr ? channel.stderr : channel.error));
-  await carry(session, {
+  await pipeSession(session, {
     stdin,
     stdout,
     stderr,

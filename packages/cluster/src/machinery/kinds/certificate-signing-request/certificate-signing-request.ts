@@ -1,9 +1,9 @@
 import type { CertificateSigningRequest } from "kubernetes-types/certificates/v1.js";
+import { ownedBy } from "../../merge-schema/merge-schema.ts";
 import { ageColumn, column, NONE, nameColumn, printer } from "../../print/columns.ts";
 import { humanDuration } from "../../print/duration.ts";
+import { forbiddenObject } from "../../resources/errors.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
-import { forbiddenObject } from "../../resources/refusals.ts";
-import { ownedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid, required } from "../../validation/field-error.ts";
 import { present } from "../../validation/rules.ts";
@@ -20,7 +20,7 @@ export const certificateSigningRequest: Kind = {
   scope: "Cluster",
   shortNames: ["csr"],
   subresources: ["approval", "status"],
-  shape: { status: { fields: { conditions: ownedBy(["type"]) } } },
+  mergeSchema: { status: { fields: { conditions: ownedBy(["type"]) } } },
   admit,
   prepare,
   validate,

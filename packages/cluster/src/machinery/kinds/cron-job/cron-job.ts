@@ -1,6 +1,7 @@
 /** The Kubernetes kind CronJob: its defaults, validation and columns in `kubectl get`. */
 import type { CronJob } from "kubernetes-types/batch/v1.js";
-import { fill, specOf } from "../../fill.ts";
+import { setDefaults, specOf } from "../../defaulting.ts";
+import { metadata } from "../../merge-schema/merge-schema.ts";
 import { defaultTemplate } from "../../pod-spec/defaults.ts";
 import { warnOfTemplate } from "../../pod-spec/security.ts";
 import { podWarnings } from "../../pod-spec/warnings.ts";
@@ -19,12 +20,11 @@ import {
 } from "../../print/columns.ts";
 import { since } from "../../print/duration.ts";
 import type { Kind } from "../../resources/kind.ts";
-import { metadata } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid, required } from "../../validation/field-error.ts";
 import { notNegative, oneOf } from "../../validation/rules.ts";
 import { jobSpec, validateJobTemplate } from "../job/job.ts";
-import { beginStatus } from "../status.ts";
+import { initStatus } from "../status.ts";
 import { validateSchedule, validateTimeZone } from "./schedule.ts";
 
 export const cronJob: Kind = {
@@ -36,10 +36,10 @@ export const cronJob: Kind = {
   categories: ["all"],
   subresources: ["status"],
   hasGeneration: true,
-  shape: { spec: { fields: { jobTemplate: { fields: { metadata, spec: jobSpec } } } } },
+  mergeSchema: { spec: { fields: { jobTemplate: { fields: { metadata, spec: jobSpec } } } } },
   defaults,
   admit: warnOfTemplate(({ spec }) => spec?.jobTemplate?.spec?.template),
-  prepare: beginStatus(),
+  prepare: initStatus(),
   validate,
   warnings: ({ spec }) => podWarnings(spec.jobTemplate.spec.template, "spec.jobTemplate.spec.template."),
   printer: printer<CronJob>(
@@ -59,7 +59,7 @@ export const cronJob: Kind = {
 };
 
 function defaults(object: ApiObject): void {
-  const spec = fill(specOf(object), {
+  const spec = setDefaults(specOf(object), {
     concurrencyPolicy: "Allow",
     suspend: false,
     successfulJobsHistoryLimit: 3,

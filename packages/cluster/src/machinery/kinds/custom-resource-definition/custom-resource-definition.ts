@@ -1,7 +1,7 @@
-import { fill, items } from "../../fill.ts";
+import { items, setDefaults } from "../../defaulting.ts";
+import { ownedBy } from "../../merge-schema/merge-schema.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
-import { keyOfResource } from "../../resources/row.ts";
-import { ownedBy } from "../../shape/shape.ts";
+import { keyOfResource } from "../../resources/resource-info.ts";
 import { timestamp } from "../../time.ts";
 import type { ApiObject } from "../../types.ts";
 import { validateCustomResourceDefinition } from "./validation.ts";
@@ -18,7 +18,7 @@ export const customResourceDefinition: Kind = {
   hasGeneration: true,
   isVersionRequired: true,
   hasExpressions: true,
-  shape: { status: { fields: { conditions: ownedBy(["type"]) } } },
+  mergeSchema: { status: { fields: { conditions: ownedBy(["type"]) } } },
   defaults,
   prepare,
   validate: validateCustomResourceDefinition,
@@ -34,8 +34,8 @@ const instancesOf = ({ spec }: ApiObject) => keyOfResource({ group: spec?.group,
 
 function defaults({ spec }: ApiObject): void {
   if (!spec?.names?.kind) return;
-  fill(spec, { conversion: { strategy: "None" } });
-  fill(spec.names, { singular: String(spec.names.kind).toLowerCase(), listKind: `${spec.names.kind}List` });
+  setDefaults(spec, { conversion: { strategy: "None" } });
+  setDefaults(spec.names, { singular: String(spec.names.kind).toLowerCase(), listKind: `${spec.names.kind}List` });
 }
 
 /**

@@ -1,10 +1,10 @@
 /** Validation of CustomResourceDefinitions, with the messages of Kubernetes. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { isObject, type JsonObject, jsonEqual } from "../../json.ts";
 import { compilePattern } from "../../patterns.ts";
 import type { ApiObject } from "../../types.ts";
 import { validateClientConfig } from "../../validation/client-config.ts";
-import { unreadableRules } from "../../validation/expressions.ts";
+import { celRuleSyntaxErrors } from "../../validation/expressions.ts";
 import { type FieldError, forbidden, invalid, required } from "../../validation/field-error.ts";
 import { each, oneOf, present } from "../../validation/rules.ts";
 
@@ -69,7 +69,7 @@ function validateSchema(root: string, schema: unknown): FieldError[] {
   const errors: FieldError[] = [];
   let size = 0;
   for (const [path, part] of schemasIn(root, schema)) {
-    errors.push(...unreadableRules(path, part), ...unsupported(path, part));
+    errors.push(...celRuleSyntaxErrors(path, part), ...unsupported(path, part));
     if (typeof part.pattern !== "string") continue;
     try {
       size += compilePattern(part.pattern).programSize();

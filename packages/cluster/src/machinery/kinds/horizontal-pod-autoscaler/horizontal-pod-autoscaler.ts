@@ -1,11 +1,11 @@
 /** The Kubernetes kind HorizontalPodAutoscaler: its defaults, validation and columns in `kubectl get`. */
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
-import { fill, items, specOf } from "../../fill.ts";
+import { items, setDefaults, specOf } from "../../defaulting.ts";
+import { ownedBy } from "../../merge-schema/merge-schema.ts";
 import { ageColumn, column, count, nameColumn, printer, UNSET } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
-import { ownedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
-import { beginStatus } from "../status.ts";
+import { initStatus } from "../status.ts";
 import { formatTargets } from "./targets.ts";
 import { validateHorizontalPodAutoscaler } from "./validation.ts";
 
@@ -17,9 +17,9 @@ export const horizontalPodAutoscaler: Kind = {
   shortNames: ["hpa"],
   categories: ["all"],
   subresources: ["status"],
-  shape: { status: { fields: { conditions: ownedBy(["type"]) } } },
+  mergeSchema: { status: { fields: { conditions: ownedBy(["type"]) } } },
   defaults,
-  prepare: beginStatus({ desiredReplicas: 0 }),
+  prepare: initStatus({ desiredReplicas: 0 }),
   validate: validateHorizontalPodAutoscaler,
   printer: printer<HorizontalPodAutoscaler>(
     nameColumn,
@@ -38,13 +38,13 @@ const cpuAtEightyPercent = () => ({
 });
 
 function defaults(autoscaler: ApiObject): void {
-  const spec = fill(specOf(autoscaler), { minReplicas: 1 });
+  const spec = setDefaults(specOf(autoscaler), { minReplicas: 1 });
   if (items(spec.metrics).length === 0) spec.metrics = [cpuAtEightyPercent()];
   if (spec.behavior) defaultScaling(spec.behavior);
 }
 
 function defaultScaling(behavior: ApiObject): void {
-  behavior.scaleUp = fill(behavior.scaleUp ?? {}, {
+  behavior.scaleUp = setDefaults(behavior.scaleUp ?? {}, {
     stabilizationWindowSeconds: 0,
     selectPolicy: "Max",
     policies: [
@@ -52,7 +52,7 @@ function defaultScaling(behavior: ApiObject): void {
       { type: "Percent", value: 100, periodSeconds: 15 },
     ],
   });
-  behavior.scaleDown = fill(behavior.scaleDown ?? {}, {
+  behavior.scaleDown = setDefaults(behavior.scaleDown ?? {}, {
     selectPolicy: "Max",
     policies: [{ type: "Percent", value: 100, periodSeconds: 15 }],
   });

@@ -1,5 +1,5 @@
 /** Validation of HorizontalPodAutoscalers. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { compareQuantities, isQuantity } from "../../quantity.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, forbidden, invalid, notSupported, required } from "../../validation/field-error.ts";

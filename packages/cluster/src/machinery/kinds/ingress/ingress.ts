@@ -2,11 +2,11 @@
 
 import type { LoadBalancerStatus } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
+import { atomic } from "../../merge-schema/merge-schema.ts";
 import { ageColumn, column, firstThree, formatIngress, NONE, nameColumn, printer } from "../../print/columns.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
-import { atomic } from "../../shape/shape.ts";
 import type { ApiObject, StoredObject } from "../../types.ts";
-import { beginStatus } from "../status.ts";
+import { initStatus } from "../status.ts";
 import { validateIngress } from "./validation.ts";
 
 export const ingress: Kind = {
@@ -17,9 +17,9 @@ export const ingress: Kind = {
   shortNames: ["ing"],
   subresources: ["status"],
   hasGeneration: true,
-  shape: { spec: { fields: { defaultBackend: { fields: { resource: atomic } } } } },
+  mergeSchema: { spec: { fields: { defaultBackend: { fields: { resource: atomic } } } } },
   admit,
-  prepare: beginStatus({ loadBalancer: {} }),
+  prepare: initStatus({ loadBalancer: {} }),
   validate: validateIngress,
   warnings,
   printer: printer<Ingress>(

@@ -1,6 +1,6 @@
 /** Validation of Ingresses. */
 import { isIP } from "node:net";
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { label1035Problems, subdomainProblems, wildcardProblems } from "../../name-formats.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid, required } from "../../validation/field-error.ts";

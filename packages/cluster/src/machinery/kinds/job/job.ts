@@ -1,10 +1,11 @@
 /** The Kubernetes kind Job: its defaults, validation and columns in `kubectl get`. */
 import type { Job } from "kubernetes-types/batch/v1.js";
-import { fill, items, specOf } from "../../fill.ts";
+import { items, setDefaults, specOf } from "../../defaulting.ts";
+import { atomic, type MergeSchema, statusWithConditions } from "../../merge-schema/merge-schema.ts";
 import { defaultTemplate } from "../../pod-spec/defaults.ts";
-import { podTemplate } from "../../pod-spec/shape.ts";
+import { podTemplate } from "../../pod-spec/merge-schema.ts";
 import { validateTemplate } from "../../pod-spec/validation.ts";
-import { templateWarnings, warnOfPods } from "../../pod-spec/workload.ts";
+import { templateWarnings, warnOfPodSecurity } from "../../pod-spec/workload.ts";
 import {
   ageColumn,
   column,
@@ -16,14 +17,13 @@ import {
 } from "../../print/columns.ts";
 import { humanDuration } from "../../print/duration.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
-import { atomic, type Shape, statusWithConditions } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, required } from "../../validation/field-error.ts";
 import { immutable, notNegative, oneOf } from "../../validation/rules.ts";
-import { beginStatus } from "../status.ts";
+import { initStatus } from "../status.ts";
 import { validateJobPolicies } from "./policies.ts";
 
-export const jobSpec: Shape = { fields: { selector: atomic, template: podTemplate } };
+export const jobSpec: MergeSchema = { fields: { selector: atomic, template: podTemplate } };
 
 export const job: Kind = {
   apiVersion: "batch/v1",
@@ -35,9 +35,9 @@ export const job: Kind = {
   selectableFields: ["status.successful"],
   hasGeneration: true,
   propagation: "Orphan",
-  shape: { spec: jobSpec, status: statusWithConditions },
+  mergeSchema: { spec: jobSpec, status: statusWithConditions },
   defaults,
-  admit: warnOfPods,
+  admit: warnOfPodSecurity,
   prepare,
   validate,
   validateUpdate,
@@ -57,7 +57,7 @@ export const job: Kind = {
 function defaults(object: ApiObject): void {
   const spec = specOf(object);
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
-  fill(spec, {
+  setDefaults(spec, {
     parallelism: 1,
     backoffLimit: spec.backoffLimitPerIndex === undefined ? 6 : 2 ** 31 - 1,
     completionMode: "NonIndexed",
@@ -66,15 +66,15 @@ function defaults(object: ApiObject): void {
     podReplacementPolicy: spec.podFailurePolicy ? "Failed" : "TerminatingOrFailed",
   });
   for (const { onPodConditions } of items(spec.podFailurePolicy?.rules))
-    for (const condition of items(onPodConditions)) fill(condition, { status: "True" });
+    for (const condition of items(onPodConditions)) setDefaults(condition, { status: "True" });
   defaultTemplate(spec.template);
 }
 
-const begin = beginStatus();
+const begin = initStatus();
 
 function prepare(object: ApiObject, _context: WriteContext, old?: ApiObject): void {
   if (!old) {
-    selectOwnPods(object);
+    generateSelector(object);
     copyLabels(object);
   }
   begin(object);
@@ -87,7 +87,7 @@ function copyLabels({ metadata, spec }: ApiObject): void {
 }
 
 /** A job selects its own pods by its uid, unless its author chose a selector. */
-function selectOwnPods({ metadata: { uid, name } = {}, spec }: ApiObject): void {
+function generateSelector({ metadata: { uid, name } = {}, spec }: ApiObject): void {
   if (spec.manualSelector || !spec.template) return;
   const { metadata = {} } = spec.template;
   const own = {

@@ -1,5 +1,5 @@
 /** Validates a Job's policies for failure and success, such as `podFailurePolicy` and `successPolicy`. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import type { ApiObject } from "../../types.ts";
 import { duplicate, type FieldError, invalid, required, tooMany } from "../../validation/field-error.ts";
 import { each, isSet, notNegative, oneOf, repeatsIn } from "../../validation/rules.ts";
@@ -12,18 +12,18 @@ export function validateJobPolicies(spec: ApiObject): FieldError[] {
   const rules = "spec.successPolicy.rules";
   return [
     ...validateIndexLimits(spec),
-    ...few("spec.podFailurePolicy.rules", items(failures?.rules), MAX_RULES, (path, rule) =>
+    ...eachUpTo("spec.podFailurePolicy.rules", items(failures?.rules), MAX_RULES, (path, rule) =>
       validateFailureRule(path, rule, spec),
     ),
     ...(success && !isSet(success.rules)
       ? [required(rules, "at least one rules must be specified when the successPolicy is specified")]
       : []),
-    ...few(rules, items(success?.rules), MAX_RULES, validateSuccessRule),
+    ...eachUpTo(rules, items(success?.rules), MAX_RULES, validateSuccessRule),
   ];
 }
 
 /** Checks the items only if there are not too many. */
-const few = (field: string, list: readonly ApiObject[], max: number, rules: Parameters<typeof each>[2]) =>
+const eachUpTo = (field: string, list: readonly ApiObject[], max: number, rules: Parameters<typeof each>[2]) =>
   list.length > max ? [tooMany(field, list.length, max)] : each(field, list, rules);
 
 const ONLY_INDEXED = "requires indexed completion mode";

@@ -1,4 +1,4 @@
-import { canonicalQuantities, items } from "../../fill.ts";
+import { canonicalQuantities, items } from "../../defaulting.ts";
 import { compareQuantities } from "../../quantity.ts";
 import type { Kind } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";

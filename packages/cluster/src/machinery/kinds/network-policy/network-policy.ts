@@ -1,9 +1,9 @@
 /** The Kubernetes kind NetworkPolicy: its defaults, validation and columns in `kubectl get`. */
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
-import { defaultPortProtocols, fill, items, specOf } from "../../fill.ts";
+import { defaultPortProtocols, items, setDefaults, specOf } from "../../defaulting.ts";
+import { atomic } from "../../merge-schema/merge-schema.ts";
 import { ageColumn, column, formatSelector, nameColumn, printer } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
-import { atomic } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { validateNetworkPolicy } from "./validation.ts";
 
@@ -14,7 +14,7 @@ export const networkPolicy: Kind = {
   scope: "Namespaced",
   shortNames: ["netpol"],
   hasGeneration: true,
-  shape: { spec: { fields: { podSelector: atomic } } },
+  mergeSchema: { spec: { fields: { podSelector: atomic } } },
   defaults,
   validate: validateNetworkPolicy,
   printer: printer<NetworkPolicy>(
@@ -25,7 +25,7 @@ export const networkPolicy: Kind = {
 };
 
 function defaults(policy: ApiObject): void {
-  const spec = fill(specOf(policy), { podSelector: {} });
+  const spec = setDefaults(specOf(policy), { podSelector: {} });
   const types = items(spec.egress).length > 0 ? ["Ingress", "Egress"] : ["Ingress"];
   if (!spec.policyTypes?.length) spec.policyTypes = types;
   for (const rule of [...items(spec.ingress), ...items(spec.egress)]) defaultPortProtocols(rule.ports);

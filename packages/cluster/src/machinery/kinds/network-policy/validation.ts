@@ -1,7 +1,7 @@
 /** Validation of NetworkPolicies. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import type { ApiObject } from "../../types.ts";
-import { isWithin, NOT_RANGE, rangeOf } from "../../validation/cidr.ts";
+import { INVALID_CIDR, isWithin, parseCidr } from "../../validation/cidr.ts";
 import { type FieldError, forbidden, invalid, required } from "../../validation/field-error.ts";
 import { each, isSet, oneOf, portReference, protocols } from "../../validation/rules.ts";
 import { validateSelector } from "../../validation/selector.ts";
@@ -51,12 +51,12 @@ function validatePeer(path: string, { podSelector, namespaceSelector, ipBlock }:
 
 function validateBlock(path: string, { cidr, except }: ApiObject): FieldError[] {
   if (!isSet(cidr)) return [required(`${path}.cidr`)];
-  const whole = rangeOf(cidr);
-  if (!whole) return [invalid(`${path}.cidr`, cidr, NOT_RANGE)];
+  const whole = parseCidr(cidr);
+  if (!whole) return [invalid(`${path}.cidr`, cidr, INVALID_CIDR)];
   return ((except as unknown[] | undefined) ?? []).flatMap((text, index) => {
     const field = `${path}.except[${index}]`;
-    const part = rangeOf(text);
-    if (!part) return [invalid(field, text, NOT_RANGE)];
+    const part = parseCidr(text);
+    if (!part) return [invalid(field, text, INVALID_CIDR)];
     return isWithin(part, whole) ? [] : [invalid(field, text, "must be a strict subset of `cidr`")];
   });
 }

@@ -1,10 +1,10 @@
 /** Admission of pods, in the order of kube-apiserver's default plug-ins. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { admitPodSecurity } from "../../pod-spec/security.ts";
 import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { applyLimitDefaults } from "../limit-range/bounds.ts";
-import { keepPriority, resolvePriority } from "./priority.ts";
+import { preservePriority, resolvePriority } from "./priority.ts";
 import { admitRuntimeClass } from "./runtime-class.ts";
 import { admitServiceAccount } from "./service-account.ts";
 
@@ -12,7 +12,7 @@ export function admitPod(pod: ApiObject, context: WriteContext, old?: ApiObject)
   // Also for updates: whoever applies a manifest again leaves out what was added to it.
   tolerateLostNodes(pod.spec);
   if (old) {
-    keepPriority(pod, old);
+    preservePriority(pod, old);
     return;
   }
   admitServiceAccount(pod, context);

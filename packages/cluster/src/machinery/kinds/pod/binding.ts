@@ -1,6 +1,6 @@
 /** The binding subresource: assigns a pod to a node, once. */
 
-import { badRequest, conflict } from "../../resources/refusals.ts";
+import { badRequest, conflict } from "../../resources/errors.ts";
 import { timestamp } from "../../time.ts";
 import type { ApiObject, StoredObject } from "../../types.ts";
 

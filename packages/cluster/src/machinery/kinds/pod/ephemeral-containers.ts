@@ -2,7 +2,7 @@
  * Validation of the ephemeral containers that `kubectl debug` adds to a pod. They can be added, but never changed or
  * removed.
  */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { jsonEqual } from "../../json.ts";
 import { validateContainer } from "../../pod-spec/container-validation.ts";
 import { containersOf } from "../../pod-spec/defaults.ts";
@@ -11,7 +11,7 @@ import { duplicate, type FieldError, forbidden, notFound } from "../../validatio
 import { each } from "../../validation/rules.ts";
 
 const LIST = "spec.ephemeralContainers";
-const unfit = ["ports", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle", "resizePolicy"];
+const forbiddenFields = ["ports", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle", "resizePolicy"];
 
 export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject): FieldError[] {
   const volumes = new Set(items(spec.volumes).map(({ name }) => name));
@@ -21,7 +21,7 @@ export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject)
   return [
     ...each(LIST, added, (path, container) => [
       ...validateContainer(path, container, volumes),
-      ...unfit
+      ...forbiddenFields
         .filter((field) => container[field] !== undefined)
         .map((field) => forbidden(`${path}.${field}`, "cannot be set for an Ephemeral Container")),
       ...(container.targetContainerName && !lasting.includes(container.targetContainerName)
@@ -29,7 +29,7 @@ export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject)
         : []),
     ]),
     ...repeatedNames(lasting, added),
-    ...items(old.spec.ephemeralContainers).flatMap((before) => keeps(before, byName.get(before.name))),
+    ...items(old.spec.ephemeralContainers).flatMap((before) => validateUnchanged(before, byName.get(before.name))),
   ];
 }
 
@@ -42,7 +42,7 @@ function repeatedNames(lasting: readonly unknown[], added: readonly ApiObject[])
   });
 }
 
-function keeps(before: ApiObject, after: ApiObject | undefined): FieldError[] {
+function validateUnchanged(before: ApiObject, after: ApiObject | undefined): FieldError[] {
   if (after && jsonEqual(after, before)) return [];
   const what = after ? "changed" : "removed";
   return [forbidden(LIST, `existing ephemeral containers ${JSON.stringify(before.name)} may not be ${what}\n`)];

@@ -2,7 +2,7 @@
  * `matchLabelKeys` and `mismatchLabelKeys`: constraints on pods that have the same, or another, value of a label as the
  * pod itself. As in Kubernetes, they become part of the selector when the pod is created.
  */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import type { ApiObject } from "../../types.ts";
 
 const rules = [
@@ -10,7 +10,7 @@ const rules = [
   "preferredDuringSchedulingIgnoredDuringExecution",
 ] as const;
 
-export function selectOwnLabels({ metadata, spec }: ApiObject): void {
+export function mergeLabelKeys({ metadata, spec }: ApiObject): void {
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
   const terms = [podAffinity, podAntiAffinity].flatMap((affinity) =>
     rules.flatMap((rule) => items(affinity?.[rule]).map((term) => term.podAffinityTerm ?? term)),

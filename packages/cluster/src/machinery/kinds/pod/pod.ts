@@ -1,18 +1,18 @@
 /** The Kubernetes kind Pod: its defaults, validation and columns in `kubectl get`. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
+import { conditions, granular, listBy, mergedBy } from "../../merge-schema/merge-schema.ts";
 import { defaultPod } from "../../pod-spec/defaults.ts";
-import { podSpec } from "../../pod-spec/shape.ts";
+import { podSpec } from "../../pod-spec/merge-schema.ts";
 import { validatePodSpec } from "../../pod-spec/validation.ts";
 import { podWarnings } from "../../pod-spec/warnings.ts";
 import { ageColumn, column, NONE, nameColumn, printer, wide } from "../../print/columns.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
-import { conditions, granular, listBy, mergedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, forbidden } from "../../validation/field-error.ts";
 import { admitPod } from "./admission.ts";
 import { validateEphemeralContainers } from "./ephemeral-containers.ts";
-import { selectOwnLabels } from "./label-keys.ts";
+import { mergeLabelKeys } from "./label-keys.ts";
 import { qosClassOf } from "./qos.ts";
 import { validateResize } from "./resize.ts";
 import { hasCondition, type PodSummary, summarizePod } from "./summary.ts";
@@ -48,7 +48,7 @@ export const pod: Kind = {
     "status.nominatedNodeName",
   ],
   hasGeneration: true,
-  shape: {
+  mergeSchema: {
     spec: podSpec,
     status: {
       fields: {
@@ -81,7 +81,7 @@ export const pod: Kind = {
   ),
 };
 
-const gated = {
+const schedulingGatedCondition = {
   type: "PodScheduled",
   status: "False",
   lastProbeTime: null,
@@ -93,8 +93,8 @@ const gated = {
 function prepare(object: ApiObject, _context: WriteContext, old?: ApiObject): void {
   if (old) return;
   object.status = { phase: "Pending", qosClass: qosClassOf(object.spec) };
-  if (items(object.spec.schedulingGates).length > 0) object.status.conditions = [gated];
-  selectOwnLabels(object);
+  if (items(object.spec.schedulingGates).length > 0) object.status.conditions = [schedulingGatedCondition];
+  mergeLabelKeys(object);
 }
 
 function validate({ spec = {} }: ApiObject, old?: ApiObject): FieldError[] {

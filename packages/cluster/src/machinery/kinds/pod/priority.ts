@@ -1,9 +1,9 @@
 /** The Priority admission plug-in: a new pod gets the priority of its class, and keeps it. */
 
-import { pick } from "../../amounts.ts";
-import { fill } from "../../fill.ts";
+import { setDefaults } from "../../defaulting.ts";
+import { pick } from "../../resource-list.ts";
+import { forbiddenObject } from "../../resources/errors.ts";
 import type { WriteContext } from "../../resources/kind.ts";
-import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
 import { systemPriorityClasses } from "../priority-class.ts";
 
@@ -11,16 +11,16 @@ const CLASSES = "priorityclasses.scheduling.k8s.io";
 const pods = { group: "", plural: "pods" };
 
 /** Pods without a class have this one's values. */
-const usual = { value: 0, preemptionPolicy: "PreemptLowerPriority" };
+const defaultPriority = { value: 0, preemptionPolicy: "PreemptLowerPriority" };
 
-export const keepPriority = ({ spec }: ApiObject, old: ApiObject): void =>
-  void fill(spec, pick(old.spec, ["priority", "preemptionPolicy"]));
+export const preservePriority = ({ spec }: ApiObject, old: ApiObject): void =>
+  void setDefaults(spec, pick(old.spec, ["priority", "preemptionPolicy"]));
 
 export function resolvePriority(pod: ApiObject, context: WriteContext): void {
   const { spec } = pod;
   const found = spec.priorityClassName ? classNamed(pod, context) : defaultClass(context);
   if (found) spec.priorityClassName ??= found.metadata?.name;
-  const { value, preemptionPolicy = usual.preemptionPolicy } = found ?? usual;
+  const { value, preemptionPolicy = defaultPriority.preemptionPolicy } = found ?? defaultPriority;
   Object.assign(spec, { priority: value, preemptionPolicy });
 }
 

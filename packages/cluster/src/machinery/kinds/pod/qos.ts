@@ -1,7 +1,8 @@
 /** Quality of service: how a pod is treated when memory runs out. */
-import type { Amounts } from "../../amounts.ts";
-import { items } from "../../fill.ts";
+
+import { items } from "../../defaulting.ts";
 import { compareQuantities, parseQuantity } from "../../quantity.ts";
+import type { ResourceList } from "../../resource-list.ts";
 import type { ApiObject } from "../../types.ts";
 
 const measured = ["cpu", "memory"];
@@ -10,11 +11,11 @@ export type QosClass = "Guaranteed" | "Burstable" | "BestEffort";
 
 const isPositive = (amount: string | undefined) => amount !== undefined && (parseQuantity(amount) ?? 0n) > 0n;
 
-const namesAny = (amounts: Amounts = {}) => measured.some((name) => isPositive(amounts[name]));
+const namesAny = (amounts: ResourceList = {}) => measured.some((name) => isPositive(amounts[name]));
 
 /** Whether the container's requests equal its limits, for both CPU and memory. */
 const isGuaranteed = ({ resources = {} }: ApiObject) => {
-  const { limits = {}, requests = limits } = resources as { limits?: Amounts; requests?: Amounts };
+  const { limits = {}, requests = limits } = resources as { limits?: ResourceList; requests?: ResourceList };
   return measured.every(
     (name) => isPositive(limits[name]) && compareQuantities(limits[name]!, requests[name] ?? limits[name]!) === 0,
   );

@@ -2,7 +2,7 @@
  * Validation of the resize subresource: it changes the CPU and memory of containers and sidecars, and nothing else
  * (https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/).
  */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { jsonClone, jsonEqual } from "../../json.ts";
 import { validateResources } from "../../pod-spec/container-validation.ts";
 import type { ApiObject } from "../../types.ts";
@@ -21,7 +21,7 @@ export function validateResize({ spec }: ApiObject, old: ApiObject): FieldError[
       : [invalid("spec", before, "Pod QOS Class may not change as a result of resizing")]),
     ...lists.flatMap((list) => validateList(list, items(spec[list]), items(old.spec[list]))),
   ];
-  if (errors.length > 0 || jsonEqual(fixedPart(spec), fixedPart(old.spec))) return errors;
+  if (errors.length > 0 || jsonEqual(immutablePart(spec), immutablePart(old.spec))) return errors;
   return [forbidden("spec", "only cpu and memory resources are mutable")];
 }
 
@@ -41,7 +41,7 @@ function validateList(list: string, next: readonly ApiObject[], old: readonly Ap
 }
 
 /** The spec without what may change. Ordinary init containers have ended, so their resources are fixed too. */
-function fixedPart(given: ApiObject): ApiObject {
+function immutablePart(given: ApiObject): ApiObject {
   const spec = jsonClone<ApiObject>(given);
   const sidecars = items(spec.initContainers).filter(({ restartPolicy }) => restartPolicy === "Always");
   for (const container of [...items(spec.containers), ...sidecars]) {

@@ -1,8 +1,8 @@
 /** The RuntimeClass admission plug-in: a pod gets the overhead of its class, and runs where the class says. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { jsonEqual } from "../../json.ts";
+import { forbiddenObject } from "../../resources/errors.ts";
 import type { WriteContext } from "../../resources/kind.ts";
-import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
 
 const reject = ({ metadata }: ApiObject, why: string) =>

@@ -2,10 +2,10 @@
  * The ServiceAccount admission plug-in: every pod runs as a service account, with its token mounted unless that is
  * turned off.
  */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { randomSuffix } from "../../names.ts";
+import { forbiddenObject } from "../../resources/errors.ts";
 import type { WriteContext } from "../../resources/kind.ts";
-import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
 
 const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";

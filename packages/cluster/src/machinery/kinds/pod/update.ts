@@ -1,5 +1,5 @@
 /** Which parts of an existing pod may change. */
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { jsonClone, jsonEqual } from "../../json.ts";
 import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
@@ -15,18 +15,18 @@ const ONLY_THESE =
  */
 export function validatePodUpdate(pod: ApiObject, old: ApiObject, context: WriteContext): FieldError[] {
   const isBinding = context.isInternal && !old.spec.nodeName;
-  const fixed = (spec: ApiObject) => fixedPart(spec, isBinding);
-  const tolerated = new Set(items(pod.spec.tolerations).map(printOf));
-  if (!items(old.spec.tolerations).every((toleration) => tolerated.has(printOf(toleration))))
+  const fixed = (spec: ApiObject) => immutablePart(spec, isBinding);
+  const tolerated = new Set(items(pod.spec.tolerations).map(tolerationKey));
+  if (!items(old.spec.tolerations).every((toleration) => tolerated.has(tolerationKey(toleration))))
     return [forbidden("spec.tolerations", "existing toleration can not be modified except its tolerationSeconds")];
   return jsonEqual(fixed(pod.spec), fixed(old.spec)) ? [] : [forbidden("spec", ONLY_THESE)];
 }
 
 /** The same text for all tolerations that differ only in their time. */
-const printOf = ({ key = "", operator = "", value = "", effect = "" }: ApiObject): string =>
+const tolerationKey = ({ key = "", operator = "", value = "", effect = "" }: ApiObject): string =>
   JSON.stringify([key, operator, value, effect]);
 
-function fixedPart(spec: ApiObject, isBinding: boolean): ApiObject {
+function immutablePart(spec: ApiObject, isBinding: boolean): ApiObject {
   const { activeDeadlineSeconds: _, tolerations: __, ...rest } = jsonClone(spec);
   for (const container of [...items(rest.containers), ...items(rest.initContainers)]) delete container.image;
   if (isBinding) delete rest.nodeName;

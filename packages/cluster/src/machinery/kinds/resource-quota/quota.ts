@@ -1,8 +1,15 @@
 /** ResourceQuota: how much of a quota is used, and whether another object still fits. Pure. */
 
-import { type Amounts, add, formatAmounts, isMore, pick, subtractQuantities } from "../../amounts.ts";
+import { items } from "../../defaulting.ts";
 import type { ResourceKey } from "../../descriptor.ts";
-import { items } from "../../fill.ts";
+import {
+  add,
+  formatResourceList,
+  isGreater,
+  pick,
+  type ResourceList,
+  subtractQuantities,
+} from "../../resource-list.ts";
 import type { ApiObject } from "../../types.ts";
 import { computeUsage, countedKinds, usageOf } from "./usage.ts";
 
@@ -23,31 +30,31 @@ function isOverdue({ metadata }: ApiObject, now: number): boolean {
   return deletionTimestamp !== undefined && now > Date.parse(deletionTimestamp) + deletionGracePeriodSeconds * 1000;
 }
 
-const hardOf = (quota: ApiObject): Amounts => quota.spec?.hard ?? {};
+const hardOf = (quota: ApiObject): ResourceList => quota.spec?.hard ?? {};
 
 /** The usage of each resource that the quota limits. */
-export function usedOf(quota: ApiObject, list: ListKind): Amounts {
+export function usedOf(quota: ApiObject, list: ListKind): ResourceList {
   const names = Object.keys(hardOf(quota));
   const none = Object.fromEntries(names.map((name) => [name, "0"]));
   return countedKinds(names).reduce(
     (used, key) =>
       list(key)
         .filter((object) => isInScope(quota, key, object))
-        .reduce((sum: Amounts, object) => add(sum, pick(usageOf(key, object), names)), used),
-    none as Amounts,
+        .reduce((sum: ResourceList, object) => add(sum, pick(usageOf(key, object), names)), used),
+    none as ResourceList,
   );
 }
 
 /** How much more an object asks for than before. */
-const growth = (wanted: Amounts, had: Amounts): Amounts =>
+const growth = (wanted: ResourceList, had: ResourceList): ResourceList =>
   Object.fromEntries(
     Object.entries(wanted)
-      .filter(([name, amount]) => isMore(amount, had[name] ?? "0"))
+      .filter(([name, amount]) => isGreater(amount, had[name] ?? "0"))
       .map(([name, amount]) => [name, subtractQuantities(amount, had[name] ?? "0")]),
   );
 
 /** Why the quota refuses a new object, or the increase of a changed one, in Kubernetes' words. Undefined if it fits. */
-export function refusalOf(
+export function quotaViolationOf(
   quota: ApiObject,
   key: ResourceKey,
   object: ApiObject,
@@ -66,21 +73,21 @@ export function refusalOf(
   const used = usedOf(quota, list);
   const next = add(used, requested);
   const exceeded = Object.keys(requested).filter(
-    (each) => isMore(requested[each] ?? "0", "0") && isMore(next[each] ?? "0", hard[each] ?? "0"),
+    (each) => isGreater(requested[each] ?? "0", "0") && isGreater(next[each] ?? "0", hard[each] ?? "0"),
   );
   if (exceeded.length === 0) return undefined;
-  const part = (amounts: Amounts) => formatAmounts(pick(amounts, exceeded));
+  const part = (amounts: ResourceList) => formatResourceList(pick(amounts, exceeded));
   return `exceeded quota: ${name}, requested: ${part(requested)}, used: ${part(used)}, limited: ${part(hard)}`;
 }
 
-const compulsory = ["cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
+const mustBeSpecified = ["cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
 
 /**
  * Lists the requests and limits that the quota requires and containers leave out: `limits.cpu for: web; memory for:
  * web`.
  */
 function unspecified({ spec }: ApiObject, names: readonly string[]): string {
-  const wanted = compulsory.filter((name) => names.includes(name)).sort();
+  const wanted = mustBeSpecified.filter((name) => names.includes(name)).sort();
   const containers = [...items(spec?.containers), ...items(spec?.initContainers)];
   return wanted
     .map((name) => {
@@ -99,7 +106,7 @@ const scopes: Readonly<Record<string, (pod: ApiObject) => boolean>> = {
   BestEffort: isBestEffort,
   NotBestEffort: (pod) => !isBestEffort(pod),
   PriorityClass: ({ spec }) => Boolean(spec?.priorityClassName),
-  CrossNamespacePodAffinity: ({ spec }) => looksElsewhere(spec?.affinity ?? {}),
+  CrossNamespacePodAffinity: ({ spec }) => hasCrossNamespaceAffinity(spec?.affinity ?? {}),
 };
 
 /** `scopes` is the short form of a `scopeSelector` whose scopes must all exist. */
@@ -120,7 +127,7 @@ function isSelected({ scopeName, operator, values = [] }: ApiObject, pod: ApiObj
 }
 
 /** Whether any term of the affinity is about pods in other namespaces. */
-const looksElsewhere = ({ podAffinity, podAntiAffinity }: ApiObject): boolean =>
+const hasCrossNamespaceAffinity = ({ podAffinity, podAntiAffinity }: ApiObject): boolean =>
   [podAffinity, podAntiAffinity]
     .flatMap((affinity) => Object.values(affinity ?? {}).flatMap(items))
     .map((term) => term.podAffinityTerm ?? term)

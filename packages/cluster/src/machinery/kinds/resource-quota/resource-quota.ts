@@ -1,11 +1,11 @@
 import type { ResourceQuota } from "kubernetes-types/core/v1.js";
-import { canonicalQuantities } from "../../fill.ts";
+import { canonicalQuantities } from "../../defaulting.ts";
 import { qualifiedNameProblems } from "../../name-formats.ts";
 import { ageColumn, column, nameColumn, printer } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
-import { beginStatus } from "../status.ts";
+import { initStatus } from "../status.ts";
 
 /** The kind ResourceQuota. `quota.ts` decides whether an object still fits into the quotas of its namespace. */
 export const resourceQuota: Kind = {
@@ -16,7 +16,7 @@ export const resourceQuota: Kind = {
   shortNames: ["quota"],
   subresources: ["status"],
   defaults: ({ spec }) => canonicalQuantities(spec?.hard),
-  prepare: beginStatus(),
+  prepare: initStatus(),
   validate,
   printer: printer<ResourceQuota>(
     nameColumn,

@@ -1,13 +1,13 @@
 /** How much an object uses of each resource that a ResourceQuota can limit. Pure. */
 
-import type { Amounts } from "../../amounts.ts";
+import { items } from "../../defaulting.ts";
 import type { ResourceKey } from "../../descriptor.ts";
-import { items } from "../../fill.ts";
 import { podTotal } from "../../pod-spec/total.ts";
+import type { ResourceList } from "../../resource-list.ts";
 import type { ApiObject } from "../../types.ts";
 
 const ONE = "1";
-const measured: Readonly<Record<ResourceKey, (object: ApiObject) => Amounts>> = {
+const measured: Readonly<Record<ResourceKey, (object: ApiObject) => ResourceList>> = {
   pods: podUsage,
   services: serviceUsage,
   persistentvolumeclaims: claimUsage,
@@ -18,7 +18,7 @@ const measured: Readonly<Record<ResourceKey, (object: ApiObject) => Amounts>> = 
 };
 
 /** The usage of all resources, whichever of them a quota limits. */
-export const usageOf = (key: ResourceKey, object: ApiObject): Amounts => ({
+export const usageOf = (key: ResourceKey, object: ApiObject): ResourceList => ({
   [`count/${key}`]: ONE,
   ...measured[key]?.(object),
 });
@@ -37,13 +37,13 @@ export function countedKinds(names: readonly string[]): ResourceKey[] {
 
 const isTerminal = ({ status }: ApiObject): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
 
-function podUsage(pod: ApiObject): Amounts {
+function podUsage(pod: ApiObject): ResourceList {
   if (isTerminal(pod)) return {};
   return { pods: ONE, ...computeUsage(podTotal(pod.spec, "requests"), podTotal(pod.spec, "limits")) };
 }
 
 /** `cpu` is another name for `requests.cpu`; so are `memory` and `ephemeral-storage` for their requests. */
-export function computeUsage(requests: Amounts, limits: Amounts): Amounts {
+export function computeUsage(requests: ResourceList, limits: ResourceList): ResourceList {
   const usage: Record<string, string> = {};
   for (const [name, quantity] of Object.entries(requests)) usage[`requests.${name}`] = quantity;
   for (const name of ["cpu", "memory", "ephemeral-storage"]) {
@@ -53,7 +53,7 @@ export function computeUsage(requests: Amounts, limits: Amounts): Amounts {
   return usage;
 }
 
-function serviceUsage({ spec }: ApiObject): Amounts {
+function serviceUsage({ spec }: ApiObject): ResourceList {
   return {
     services: ONE,
     "services.nodeports": String(nodePortsOf(spec ?? {})),
@@ -68,7 +68,7 @@ function nodePortsOf({ type, ports, allocateLoadBalancerNodePorts }: ApiObject):
   return items(ports).filter(({ nodePort }) => !isSpared || nodePort).length;
 }
 
-function claimUsage({ spec }: ApiObject): Amounts {
+function claimUsage({ spec }: ApiObject): ResourceList {
   const storage: string = spec?.resources?.requests?.storage ?? "0";
   const { storageClassName } = spec ?? {};
   const prefix = `${storageClassName}.storageclass.storage.k8s.io`;

@@ -1,13 +1,13 @@
 /** Addresses and node ports of Services: kept from the old object, or allocated if a new one needs them. */
 
 import type { AddressRange } from "../../address-plan.ts";
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { jsonEqual } from "../../json.ts";
 import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 import { isHeadless, setFamilies } from "./families.ts";
-import { allocateHealthPort, carryHealthPort } from "./health-port.ts";
+import { allocateHealthPort, preserveHealthPort } from "./health-port.ts";
 import { nodePortProblem } from "./node-ports.ts";
 import { serviceRange } from "./ranges.ts";
 
@@ -21,7 +21,7 @@ const hasNodePorts = ({ type, allocateLoadBalancerNodePorts }: ApiObject) =>
 export function prepareService(service: ApiObject, _context: WriteContext, old?: ApiObject): void {
   const { spec } = service;
   service.status ??= { loadBalancer: {} };
-  if (old) carry(spec, old.spec);
+  if (old) preserveAllocations(spec, old.spec);
   if (spec.type === "ExternalName") dropAddressing(spec);
   else setFamilies(spec);
   mirrorAddress(spec);
@@ -31,7 +31,7 @@ export function prepareService(service: ApiObject, _context: WriteContext, old?:
 const balancerFields = ["allocateLoadBalancerNodePorts", "loadBalancerClass"];
 
 /** Keeps what the server allocated, unless the request changes it or the new type has no use for it. */
-function carry(spec: ApiObject, old: ApiObject): void {
+function preserveAllocations(spec: ApiObject, old: ApiObject): void {
   // If a request, such as a patch, changes only one of the two fields, it means both.
   if (spec.clusterIP && spec.clusterIP !== old.clusterIP && jsonEqual(spec.clusterIPs, old.clusterIPs))
     spec.clusterIPs = [spec.clusterIP];
@@ -46,14 +46,14 @@ function carry(spec: ApiObject, old: ApiObject): void {
   if (!isExternal(spec) && spec.externalTrafficPolicy === old.externalTrafficPolicy) delete spec.externalTrafficPolicy;
   if (spec.type !== "LoadBalancer" && old.type === "LoadBalancer")
     for (const field of balancerFields) if (spec[field] === old[field]) delete spec[field];
-  carryHealthPort(spec, old);
-  if (hasNodePorts(spec) && hasNodePorts(old)) carryNodePorts(items(spec.ports), items(old.ports));
+  preserveHealthPort(spec, old);
+  if (hasNodePorts(spec) && hasNodePorts(old)) preserveNodePorts(items(spec.ports), items(old.ports));
   else if (!hasNodePorts(spec)) dropSamePorts(items(spec.ports), items(old.ports));
 }
 
 const portKey = ({ protocol, port }: ApiObject) => `${protocol}/${port}`;
 
-function carryNodePorts(ports: ApiObject[], oldPorts: ApiObject[]): void {
+function preserveNodePorts(ports: ApiObject[], oldPorts: ApiObject[]): void {
   const known = new Map(oldPorts.map((port) => [portKey(port), port.nodePort]));
   const named = new Set(ports.map(({ nodePort }) => nodePort));
   for (const port of ports) {

@@ -14,7 +14,7 @@ const isNeeded = ({ type, externalTrafficPolicy }: ApiObject): boolean =>
   type === "LoadBalancer" && externalTrafficPolicy === "Local";
 
 /** Keeps the port that the server allocated, and drops it once the Service no longer needs one. */
-export function carryHealthPort(spec: ApiObject, old: ApiObject): void {
+export function preserveHealthPort(spec: ApiObject, old: ApiObject): void {
   if (isNeeded(spec)) spec.healthCheckNodePort ||= old.healthCheckNodePort;
   else if (spec.healthCheckNodePort === old.healthCheckNodePort) delete spec.healthCheckNodePort;
 }
@@ -31,7 +31,7 @@ export const validateHealthPort = (spec: ApiObject): FieldError[] =>
       ];
 
 /** A Service that an earlier version stored without a port may still get one. */
-export const keepHealthPort = (spec: ApiObject, old: ApiObject): FieldError[] =>
+export const validateHealthPortUpdate = (spec: ApiObject, old: ApiObject): FieldError[] =>
   isNeeded(spec) && old.healthCheckNodePort && spec.healthCheckNodePort !== old.healthCheckNodePort
     ? [forbidden(FIELD, "field is immutable")]
     : [];

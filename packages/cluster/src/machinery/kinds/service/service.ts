@@ -1,6 +1,7 @@
 /** The Kubernetes kind Service: its defaults, validation and columns in `kubectl get`. */
 import type { Service, ServicePort } from "kubernetes-types/core/v1.js";
-import { fill, items, specOf } from "../../fill.ts";
+import { items, setDefaults, specOf } from "../../defaulting.ts";
+import { atomic, conditions, listBy } from "../../merge-schema/merge-schema.ts";
 import {
   ageColumn,
   column,
@@ -12,9 +13,8 @@ import {
   wide,
 } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
-import { atomic, conditions, listBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
-import { unserved } from "../../validation/unserved.ts";
+import { ignoredFieldWarnings } from "../../validation/ignored-fields.ts";
 import { allocateService, prepareService } from "./addresses.ts";
 import { validateService, validateServiceUpdate } from "./validation.ts";
 
@@ -29,7 +29,7 @@ export const service: Kind = {
   selectableFields: ["spec.clusterIP", "spec.type"],
   nameRule: "label1035",
   isCreatedByPut: true,
-  shape: {
+  mergeSchema: {
     spec: { fields: { ports: listBy(["port", "protocol"]), selector: atomic } },
     status: { fields: { conditions } },
   },
@@ -51,22 +51,24 @@ export const service: Kind = {
 };
 
 function defaults(object: ApiObject): void {
-  const spec = fill(specOf(object), { type: "ClusterIP", sessionAffinity: "None" });
+  const spec = setDefaults(specOf(object), { type: "ClusterIP", sessionAffinity: "None" });
   if (spec.sessionAffinity === "ClientIP") defaultAffinity(spec);
   for (const port of items(spec.ports)) {
-    fill(port, { protocol: "TCP" });
+    setDefaults(port, { protocol: "TCP" });
     port.targetPort ||= port.port;
   }
-  if (spec.type !== "ExternalName") fill(spec, { internalTrafficPolicy: "Cluster" });
+  if (spec.type !== "ExternalName") setDefaults(spec, { internalTrafficPolicy: "Cluster" });
   const isExternal = spec.type === "NodePort" || spec.type === "LoadBalancer";
   if (isExternal || (spec.type === "ClusterIP" && items(spec.externalIPs).length > 0))
-    fill(spec, { externalTrafficPolicy: "Cluster" });
-  if (spec.type === "LoadBalancer") fill(spec, { allocateLoadBalancerNodePorts: true });
+    setDefaults(spec, { externalTrafficPolicy: "Cluster" });
+  if (spec.type === "LoadBalancer") setDefaults(spec, { allocateLoadBalancerNodePorts: true });
 }
 
 function defaultAffinity(spec: ApiObject): void {
   spec.sessionAffinityConfig ??= {};
-  spec.sessionAffinityConfig.clientIP = fill(spec.sessionAffinityConfig.clientIP ?? {}, { timeoutSeconds: 10800 });
+  spec.sessionAffinityConfig.clientIP = setDefaults(spec.sessionAffinityConfig.clientIP ?? {}, {
+    timeoutSeconds: 10800,
+  });
 }
 
 const withoutEffect = ["externalIPs", "loadBalancerSourceRanges", "trafficDistribution"];
@@ -82,7 +84,7 @@ function warnings({ spec = {} }: ApiObject): string[] {
     ...outer.flatMap((address, i) => leadingZeroWarning(`spec.externalIPs[${i}]`, String(address))),
     ...(isExternal && outer.length > 0 ? ['spec.externalIPs is ignored when spec.type is "ExternalName"'] : []),
     ...(!isExternal && externalName ? ['spec.externalName is ignored when spec.type is not "ExternalName"'] : []),
-    ...unserved(withoutEffect, spec, "spec"),
+    ...ignoredFieldWarnings(withoutEffect, spec, "spec"),
   ];
 }
 

@@ -1,6 +1,6 @@
 /** Validation of Services. */
 import { isIP } from "node:net";
-import { items } from "../../fill.ts";
+import { items } from "../../defaulting.ts";
 import { jsonEqual } from "../../json.ts";
 import type { ApiObject } from "../../types.ts";
 import { validateCidr } from "../../validation/cidr.ts";
@@ -21,7 +21,7 @@ import {
   qualifiedName,
 } from "../../validation/rules.ts";
 import { validateFamilies } from "./families.ts";
-import { keepHealthPort, validateHealthPort } from "./health-port.ts";
+import { validateHealthPort, validateHealthPortUpdate } from "./health-port.ts";
 
 export function validateService({ spec }: ApiObject): FieldError[] {
   const ports = items(spec.ports);
@@ -106,6 +106,6 @@ export function validateServiceUpdate({ spec }: ApiObject, old: ApiObject): Fiel
     ...(jsonEqual(spec.clusterIPs, old.spec.clusterIPs)
       ? []
       : [invalid("spec.clusterIPs[0]", spec.clusterIPs ?? [], "may not change once set")]),
-    ...keepHealthPort(spec, old.spec),
+    ...validateHealthPortUpdate(spec, old.spec),
   ];
 }

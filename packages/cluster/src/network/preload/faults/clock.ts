@@ -2,12 +2,12 @@
  * A `Date` that can be wrong. Timers, `performance.now` and `process.hrtime` use monotonic clocks and stay correct, as
  * on a real machine.
  */
-import { type Skew, skewed } from "./pod-faults.ts";
+import { type ClockSkew, skewedTime } from "./pod-faults.ts";
 
-export function wrapClock(skews: () => readonly Skew[] | undefined): void {
+export function wrapClock(skews: () => readonly ClockSkew[] | undefined): void {
   const Right = Date;
   const rightNow = Right.now;
-  const now = (): number => skewed(skews(), rightNow());
+  const now = (): number => skewedTime(skews(), rightNow());
   // Use a proxy, so that the prototype stays the same as that of dates which Node.js itself creates (`stat.mtime
   // instanceof Date`).
   const Wrong = new Proxy(Right, {

@@ -7,7 +7,7 @@ import { constants, devNull } from "node:os";
 import { SystemError } from "../../errors.ts";
 import { type Method, wrap } from "../wrap.ts";
 import { type OpenFiles, trackOpenFiles } from "./open-files.ts";
-import { type DiskFault, diskVerdict } from "./pod-faults.ts";
+import { type DiskFault, diskFaultEffect } from "./pod-faults.ts";
 
 interface Operation {
   readonly name: string;
@@ -35,15 +35,15 @@ export function wrapDisk(faults: Faults): void {
   // The class FileHandle is not exported, so its prototype is taken from the first handle that is opened.
   let hasWrappedHandles = false;
   const files = trackOpenFiles((handle) => {
-    if (!hasWrappedHandles) wrapHandle(Object.getPrototypeOf(handle), meet);
+    if (!hasWrappedHandles) wrapHandle(Object.getPrototypeOf(handle), findFault);
     hasWrappedHandles = true;
   });
-  const meet = verdicts(faults, files);
+  const findFault = faultFinder(faults, files);
   for (const operation of operations) {
     const { name, at = 0 } = operation;
-    wrap(fs, name, (original) => withCallback(original, (args) => meet(operation, args[at])));
-    wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => meet(operation, args[at])));
-    wrap(fs.promises, name, (original) => withPromise(original, (_, args) => meet(operation, args[at])));
+    wrap(fs, name, (original) => withCallback(original, (args) => findFault(operation, args[at])));
+    wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => findFault(operation, args[at])));
+    wrap(fs.promises, name, (original) => withPromise(original, (_, args) => findFault(operation, args[at])));
   }
   // With the option `flush`, these sync a handle of their own, which may be the program's first.
   for (const name of ["writeFile", "appendFile"])
@@ -53,16 +53,16 @@ export function wrapDisk(faults: Faults): void {
     });
   wrapFreeSpace((path) => {
     const present = faults();
-    return present !== undefined && diskVerdict(present, "write", files.pathOf(path)).code === "ENOSPC";
+    return present !== undefined && diskFaultEffect(present, "write", files.pathOf(path)).code === "ENOSPC";
   });
 }
 
-function wrapHandle(prototype: object, meet: Meet): void {
+function wrapHandle(prototype: object, findFault: FindFault): void {
   for (const operation of operations) {
     const { ofHandle } = operation;
     if (ofHandle === undefined) continue;
     wrap(prototype, ofHandle, (original) =>
-      withPromise(original, (handle) => meet(operation, (handle as { readonly fd: number }).fd)),
+      withPromise(original, (handle) => findFault(operation, (handle as { readonly fd: number }).fd)),
     );
   }
 }
@@ -95,7 +95,7 @@ function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
   });
 }
 
-interface Verdict {
+interface FaultEffect {
   readonly delayMs: number;
   readonly error: SystemError | undefined;
 }
@@ -103,15 +103,15 @@ interface Verdict {
 /** A container's output belongs to the node, not to a volume, so it is never affected. */
 const [STDOUT, STDERR] = [1, 2];
 
-type Meet = (operation: Operation, place: unknown) => Verdict | undefined;
+type FindFault = (operation: Operation, file: unknown) => FaultEffect | undefined;
 
-function verdicts(faults: Faults, files: OpenFiles): Meet {
-  return ({ name, on }, place) => {
+function faultFinder(faults: Faults, files: OpenFiles): FindFault {
+  return ({ name, on }, file) => {
     const present = faults();
-    if (present === undefined || place === STDOUT || place === STDERR) return undefined;
-    const path = files.pathOf(place);
-    const own = diskVerdict(present, on, path);
-    const sync = on === "write" && files.syncsOnWrite(place) ? diskVerdict(present, "sync", path) : undefined;
+    if (present === undefined || file === STDOUT || file === STDERR) return undefined;
+    const path = files.pathOf(file);
+    const own = diskFaultEffect(present, on, path);
+    const sync = on === "write" && files.syncsOnWrite(file) ? diskFaultEffect(present, "sync", path) : undefined;
     const delayMs = own.delayMs + (sync?.delayMs ?? 0);
     const code = own.code ?? sync?.code;
     if (delayMs === 0 && code === undefined) return undefined;
@@ -124,22 +124,22 @@ function systemError(syscall: string, code: string): SystemError {
   return new SystemError(syscall, code, -errno);
 }
 
-function synchronous(original: Method, meet: (args: readonly unknown[]) => Verdict | undefined): Method {
+function synchronous(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
   return function (...args) {
-    const verdict = meet(args);
-    if (verdict === undefined) return original.apply(this, args);
-    if (verdict.delayMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, verdict.delayMs);
-    if (verdict.error !== undefined) throw verdict.error;
+    const effect = findFault(args);
+    if (effect === undefined) return original.apply(this, args);
+    if (effect.delayMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, effect.delayMs);
+    if (effect.error !== undefined) throw effect.error;
     return original.apply(this, args);
   };
 }
 
-function withCallback(original: Method, meet: (args: readonly unknown[]) => Verdict | undefined): Method {
+function withCallback(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
   return function (...args) {
-    const verdict = meet(args);
-    if (verdict === undefined) return original.apply(this, args);
+    const effect = findFault(args);
+    if (effect === undefined) return original.apply(this, args);
     const callback = args.at(-1);
-    const { error, delayMs } = verdict;
+    const { error, delayMs } = effect;
     const proceed = (): unknown =>
       error !== undefined && typeof callback === "function" ? callback(error) : original.apply(this, args);
     setTimeout(proceed, delayMs);
@@ -147,12 +147,15 @@ function withCallback(original: Method, meet: (args: readonly unknown[]) => Verd
   };
 }
 
-function withPromise(original: Method, meet: (self: unknown, args: readonly unknown[]) => Verdict | undefined): Method {
+function withPromise(
+  original: Method,
+  findFault: (self: unknown, args: readonly unknown[]) => FaultEffect | undefined,
+): Method {
   return function (...args) {
-    const verdict = meet(this, args);
-    if (verdict === undefined) return original.apply(this, args);
-    return new Promise((resolve) => setTimeout(resolve, verdict.delayMs)).then(() => {
-      if (verdict.error !== undefined) throw verdict.error;
+    const effect = findFault(this, args);
+    if (effect === undefined) return original.apply(this, args);
+    return new Promise((resolve) => setTimeout(resolve, effect.delayMs)).then(() => {
+      if (effect.error !== undefined) throw effect.error;
       return original.apply(this, args);
     });
   };

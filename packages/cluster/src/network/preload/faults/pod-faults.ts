@@ -4,7 +4,7 @@
  */
 
 /** The pod's clock is `offsetMs` ahead of the real time. Since `sinceMs`, it also runs `rate` times as fast. */
-export interface Skew {
+export interface ClockSkew {
   readonly offsetMs: number;
   readonly rate: number;
   /** In real time, in milliseconds since the epoch. */
@@ -28,13 +28,13 @@ export interface DelayFault {
 }
 
 export interface PodFaults {
-  readonly clock?: readonly Skew[];
+  readonly clock?: readonly ClockSkew[];
   readonly disk?: readonly DiskFault[];
   readonly network?: readonly DelayFault[];
 }
 
 /** The pod's time when the real time is `nowMs`. */
-export const skewed = (skews: readonly Skew[] | undefined, nowMs: number): number =>
+export const skewedTime = (skews: readonly ClockSkew[] | undefined, nowMs: number): number =>
   skews === undefined
     ? nowMs
     : Math.floor(
@@ -42,15 +42,15 @@ export const skewed = (skews: readonly Skew[] | undefined, nowMs: number): numbe
       );
 
 /** The result of all faults for one call on a file: delays are added, and the first error counts. */
-export function diskVerdict(
+export function diskFaultEffect(
   faults: readonly DiskFault[],
   on: DiskFault["on"],
   path: string | undefined,
 ): { readonly delayMs: number; readonly code: string | undefined } {
-  const met = faults.filter((fault) => fault.on === on && isBelow(path, fault.folders));
+  const matching = faults.filter((fault) => fault.on === on && isBelow(path, fault.folders));
   return {
-    delayMs: met.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
-    code: met.find(({ code }) => code !== undefined)?.code,
+    delayMs: matching.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
+    code: matching.find(({ code }) => code !== undefined)?.code,
   };
 }
 
@@ -67,7 +67,7 @@ export const delayFrom = (faults: readonly DelayFault[] | undefined, peer: strin
         .reduce((sum, { delayMs }) => sum + delayMs, 0);
 
 /** Combines all faults of one pod. */
-export const joined = (parts: readonly PodFaults[]): PodFaults => {
+export const mergeFaults = (parts: readonly PodFaults[]): PodFaults => {
   const clock = parts.flatMap((part) => part.clock ?? []);
   const disk = parts.flatMap((part) => part.disk ?? []);
   const network = parts.flatMap((part) => part.network ?? []);

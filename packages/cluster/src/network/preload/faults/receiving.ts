@@ -13,41 +13,41 @@ const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
 
 type Push = (this: net.Socket, chunk: Buffer | null, encoding?: BufferEncoding) => boolean;
 
-interface Parcel {
+interface DelayedChunk {
   readonly chunk: Buffer | null;
   readonly encoding: BufferEncoding | undefined;
   readonly dueMs: number;
 }
 
 /** The data that a socket has received but not yet passed on, in order. */
-class Flight {
+class DelayQueue {
   bytes = 0;
-  readonly #parcels: Parcel[] = [];
-  readonly #deliver: (parcel: Parcel) => void;
+  readonly #chunks: DelayedChunk[] = [];
+  readonly #deliver: (delayed: DelayedChunk) => void;
 
-  constructor(deliver: (parcel: Parcel) => void) {
+  constructor(deliver: (delayed: DelayedChunk) => void) {
     this.#deliver = deliver;
   }
 
   get isEmpty(): boolean {
-    return this.#parcels.length === 0;
+    return this.#chunks.length === 0;
   }
 
   add(chunk: Buffer | null, encoding: BufferEncoding | undefined, delayMs: number): void {
     this.bytes += chunk?.length ?? 0;
     const isFirst = this.isEmpty;
-    this.#parcels.push({ chunk, encoding, dueMs: performance.now() + delayMs });
+    this.#chunks.push({ chunk, encoding, dueMs: performance.now() + delayMs });
     if (isFirst) this.#wait(delayMs);
   }
 
   /** Uses one timer at a time, so that the order stays the same if the delay changes. */
   #wait(ms: number): void {
     setTimeout(() => {
-      const parcel = this.#parcels.shift();
-      if (parcel === undefined) return;
-      this.bytes -= parcel.chunk?.length ?? 0;
-      this.#deliver(parcel);
-      const [next] = this.#parcels;
+      const delayed = this.#chunks.shift();
+      if (delayed === undefined) return;
+      this.bytes -= delayed.chunk?.length ?? 0;
+      this.#deliver(delayed);
+      const [next] = this.#chunks;
       if (next !== undefined) this.#wait(Math.max(0, next.dueMs - performance.now()));
     }, ms);
   }
@@ -96,15 +96,15 @@ function readThroughPush(socket: net.Socket): void {
 }
 
 function wrapPush(faults: () => readonly DelayFault[] | undefined): void {
-  const flights = new WeakMap<net.Socket, Flight>();
+  const queues = new WeakMap<net.Socket, DelayQueue>();
   const push: Push = net.Socket.prototype.push;
   const late: Push = function (chunk, encoding) {
     const delayMs = delayFrom(faults(), this.remoteAddress);
-    const flight = flights.get(this);
-    if (delayMs === 0 && (flight === undefined || flight.isEmpty)) return push.call(this, chunk, encoding);
+    const queue = queues.get(this);
+    if (delayMs === 0 && (queue === undefined || queue.isEmpty)) return push.call(this, chunk, encoding);
     const own =
-      flight ?? new Flight((parcel) => void (this.destroyed || push.call(this, parcel.chunk, parcel.encoding)));
-    flights.set(this, own);
+      queue ?? new DelayQueue((delayed) => void (this.destroyed || push.call(this, delayed.chunk, delayed.encoding)));
+    queues.set(this, own);
     own.add(chunk, encoding, delayMs);
     return own.bytes < MAX_IN_FLIGHT_BYTES;
   };

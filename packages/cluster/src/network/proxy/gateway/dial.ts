@@ -3,7 +3,7 @@ import { type ClientRequest, type IncomingMessage, request as startRequest } fro
 import { systemCode } from "../../errors.ts";
 import type { Address } from "../../socket-address.ts";
 import { addressKey } from "../messages.ts";
-import type { Gate, Refusal } from "./gate.ts";
+import type { ErrorStatus, IngressListener } from "./listener.ts";
 
 const MAX_ATTEMPTS = 3;
 const CONNECT_MS = 5_000;
@@ -13,38 +13,38 @@ const ANSWER_MS = 60_000;
 /** Requests that can safely be sent again if a reused connection turns out to be closed. */
 const repeatable = new Set(["GET", "HEAD", "OPTIONS"]);
 
-export interface Dial {
+export interface DialOptions {
   readonly headers: string[];
   /** An upgrade needs its own connection, which can't be reused. */
   readonly isUpgrade: boolean;
   /** Called when the request is being sent. Its body can follow. */
   connected(upstream: ClientRequest, endpoint: Address, backend: string): void;
   /** Called if no endpoint accepted the request. Not called once a response has begun. */
-  refused(status: Refusal): void;
+  refused(status: ErrorStatus): void;
 }
 
 /**
  * If an endpoint refuses the connection, for example because its process just ended, another one is tried. The client
  * does not notice.
  */
-export function dial(gate: Gate, request: IncomingMessage, options: Dial): void {
-  const backend = gate.route(request);
+export function dial(listener: IngressListener, request: IncomingMessage, options: DialOptions): void {
+  const backend = listener.route(request);
   if (backend === undefined) options.refused(404);
-  else attempt({ gate, request, options, backend, tried: new Set(), isRepeat: false });
+  else attempt({ listener, request, options, backend, tried: new Set(), isRepeat: false });
 }
 
 interface Attempt {
-  readonly gate: Gate;
+  readonly listener: IngressListener;
   readonly request: IncomingMessage;
-  readonly options: Dial;
+  readonly options: DialOptions;
   readonly backend: string;
   readonly tried: ReadonlySet<string>;
   readonly isRepeat: boolean;
 }
 
 function attempt(state: Attempt): void {
-  const { gate, request, options, backend, tried } = state;
-  const endpoint = gate.upstreams.choose(backend, request.socket.remoteAddress ?? "", tried);
+  const { listener, request, options, backend, tried } = state;
+  const endpoint = listener.upstreams.choose(backend, request.socket.remoteAddress ?? "", tried);
   if (!endpoint || tried.size >= MAX_ATTEMPTS) {
     options.refused(tried.size > 0 ? 502 : 503);
     return;
@@ -79,7 +79,7 @@ function attempt(state: Attempt): void {
  * Undefined if Node.js refuses to send the request. It accepts some things when parsing that it does not allow when
  * sending, such as certain bytes in a path.
  */
-function begin({ gate, request, options }: Attempt, { address, port }: Address): ClientRequest | undefined {
+function begin({ listener, request, options }: Attempt, { address, port }: Address): ClientRequest | undefined {
   try {
     return startRequest({
       host: address,
@@ -87,7 +87,7 @@ function begin({ gate, request, options }: Attempt, { address, port }: Address):
       method: request.method ?? "GET",
       path: request.url ?? "/",
       headers: options.headers,
-      agent: options.isUpgrade ? false : gate.upstreams.agent,
+      agent: options.isUpgrade ? false : listener.upstreams.agent,
       timeout: CONNECT_MS,
     });
   } catch {

@@ -1,13 +1,13 @@
 /** Proxies an HTTP request from an Ingress to its backend, and the response back. For upgrades, see upgrade.ts. */
 import { type ClientRequest, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import { dial } from "./dial.ts";
-import { type Gate, type Refusal, refusals } from "./gate.ts";
 import { endToEnd, requestHeaders } from "./headers.ts";
+import { type ErrorStatus, errorPages, type IngressListener } from "./listener.ts";
 
-export function forward(gate: Gate, request: IncomingMessage, response: ServerResponse): void {
+export function forward(listener: IngressListener, request: IncomingMessage, response: ServerResponse): void {
   response.on("error", () => response.destroy());
-  dial(gate, request, {
-    headers: requestHeaders(request, gate),
+  dial(listener, request, {
+    headers: requestHeaders(request, listener),
     isUpgrade: false,
     connected: (upstream) => exchange(upstream, request, response),
     refused: (status) => refuse(response, status),
@@ -67,13 +67,13 @@ const pairs = (raw: readonly string[]): [string, string][] =>
   raw.flatMap((name, index): [string, string][] => (index % 2 === 0 ? [[name, raw[index + 1] ?? ""]] : []));
 
 /** If a response has already begun, it can only be cut off. */
-function refuse(response: ServerResponse, status: Refusal): void {
+function refuse(response: ServerResponse, status: ErrorStatus): void {
   if (response.headersSent) {
     response.destroy();
     return;
   }
-  const headers = { "Content-Type": "text/plain", "Content-Length": Buffer.byteLength(refusals[status]) };
+  const headers = { "Content-Type": "text/plain", "Content-Length": Buffer.byteLength(errorPages[status]) };
   // Pass the reason phrase explicitly: a response that failed to begin may have left its own.
   response.writeHead(status, STATUS_CODES[status], headers);
-  response.end(refusals[status]);
+  response.end(errorPages[status]);
 }

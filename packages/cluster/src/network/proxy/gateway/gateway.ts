@@ -3,11 +3,11 @@
  * in the proxy's worker thread and does not depend on Kubernetes.
  */
 import type { FrontendReport, IngressTable } from "../ingress-table.ts";
-import { Site } from "./site.ts";
+import { Frontend } from "./frontend.ts";
 import { Upstreams } from "./upstreams.ts";
 
 export class Gateway {
-  readonly #sites = new Map<string, Site>();
+  readonly #frontends = new Map<string, Frontend>();
   readonly #upstreams = new Upstreams();
   readonly #report: (report: FrontendReport) => void;
 
@@ -18,27 +18,27 @@ export class Gateway {
   /** Serves exactly what is in `table`. Resolves when all sites listen where they can and have been reported. */
   async apply({ sites, backends }: IngressTable): Promise<void> {
     this.#upstreams.update(backends);
-    const wanted = new Map(sites.map((site) => [site.address, site]));
-    for (const [address, site] of this.#sites) if (!wanted.has(address)) this.#close(address, site);
-    await Promise.all(sites.map((site) => this.#put(site)));
+    const wanted = new Map(sites.map((frontend) => [frontend.address, frontend]));
+    for (const [address, frontend] of this.#frontends) if (!wanted.has(address)) this.#close(address, frontend);
+    await Promise.all(sites.map((frontend) => this.#put(frontend)));
   }
 
   stop(): void {
-    for (const [address, site] of this.#sites) this.#close(address, site);
+    for (const [address, frontend] of this.#frontends) this.#close(address, frontend);
     this.#upstreams.stop();
   }
 
   async #put(row: IngressTable["sites"][number]): Promise<void> {
-    const known = this.#sites.get(row.address);
+    const known = this.#frontends.get(row.address);
     if (known) return known.update(row);
-    const site = new Site(row, this.#upstreams);
-    this.#sites.set(row.address, site);
-    const urls = await site.listen();
-    if (this.#sites.get(row.address) === site) this.#report({ address: row.address, urls });
+    const frontend = new Frontend(row, this.#upstreams);
+    this.#frontends.set(row.address, frontend);
+    const urls = await frontend.listen();
+    if (this.#frontends.get(row.address) === frontend) this.#report({ address: row.address, urls });
   }
 
-  #close(address: string, site: Site): void {
-    this.#sites.delete(address);
-    site.close();
+  #close(address: string, frontend: Frontend): void {
+    this.#frontends.delete(address);
+    frontend.close();
   }
 }

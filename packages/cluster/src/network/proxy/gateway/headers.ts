@@ -24,13 +24,13 @@ export function endToEnd({ rawHeaders, headers }: IncomingMessage, also: readonl
   );
 }
 
-export interface Arrival {
+export interface ListenerAddress {
   readonly scheme: string;
   readonly port: number;
 }
 
 /** The headers for the backend: those of the client, including Host, and the origin of the request. */
-export function requestHeaders(request: IncomingMessage, { scheme, port }: Arrival): string[] {
+export function requestHeaders(request: IncomingMessage, { scheme, port }: ListenerAddress): string[] {
   const { headers, socket } = request;
   const client = socket.remoteAddress ?? "";
   return [

@@ -8,25 +8,26 @@ import type { Duplex } from "node:stream";
 import type { Address } from "../../socket-address.ts";
 import { reset, splice } from "../splice.ts";
 import { dial } from "./dial.ts";
-import { type Gate, type Refusal, refusals } from "./gate.ts";
 import { endToEnd, requestHeaders, upgradeHeaders } from "./headers.ts";
+import { type ErrorStatus, errorPages, type IngressListener } from "./listener.ts";
 
 /** The connection is closed if there was no data in either direction for this long. */
 const IDLE_MS = 3_600_000;
 
-export function upgrade(gate: Gate, request: IncomingMessage, duplex: Duplex, head: Buffer): void {
+export function upgrade(listener: IngressListener, request: IncomingMessage, duplex: Duplex, head: Buffer): void {
   const client = duplex as Socket;
   client.on("error", () => client.destroy());
-  dial(gate, request, {
-    headers: [...requestHeaders(request, gate), ...upgradeHeaders(request)],
+  dial(listener, request, {
+    headers: [...requestHeaders(request, listener), ...upgradeHeaders(request)],
     isUpgrade: true,
-    connected: (upstream, endpoint, backend) => agree({ gate, upstream, endpoint, backend, client, head }),
+    connected: (upstream, endpoint, backend) =>
+      awaitUpgradeResponse({ listener, upstream, endpoint, backend, client, head }),
     refused: (status) => refuse(client, status),
   });
 }
 
 interface Handshake {
-  readonly gate: Gate;
+  readonly listener: IngressListener;
   readonly upstream: ClientRequest;
   readonly endpoint: Address;
   readonly backend: string;
@@ -35,7 +36,7 @@ interface Handshake {
   readonly head: Buffer;
 }
 
-function agree(handshake: Handshake): void {
+function awaitUpgradeResponse(handshake: Handshake): void {
   const { upstream, client } = handshake;
   const abandon = (): void => void upstream.destroy();
   client.once("close", abandon);
@@ -53,7 +54,7 @@ function agree(handshake: Handshake): void {
 }
 
 function join(
-  { gate, backend, endpoint, client, head }: Handshake,
+  { listener, backend, endpoint, client, head }: Handshake,
   answer: IncomingMessage,
   server: Socket,
   serverHead: Buffer,
@@ -62,7 +63,7 @@ function join(
   if (serverHead.length > 0) client.write(serverHead);
   if (head.length > 0) server.write(head);
   for (const socket of [client, server]) socket.setTimeout(IDLE_MS, () => socket.destroy());
-  const forget = gate.upstreams.hold(backend, endpoint, () => {
+  const forget = listener.upstreams.hold(backend, endpoint, () => {
     reset(client);
     reset(server);
   });
@@ -75,8 +76,8 @@ function responseHead({ statusCode = 502, statusMessage = "" }: IncomingMessage,
   return `${[`HTTP/1.1 ${statusCode} ${statusMessage}`, ...lines].join("\r\n")}\r\n\r\n`;
 }
 
-function refuse(client: Socket, status: Refusal): void {
-  const body = refusals[status];
+function refuse(client: Socket, status: ErrorStatus): void {
+  const body = errorPages[status];
   const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}`;
   client.end(`${head}\r\nConnection: close\r\n\r\n${body}`);
 }

@@ -1,0 +1,75 @@
+/**
+ * Starts and stops drills (fault-injection runs) for the dashboard. Each is a process of its own, as if started in a
+ * terminal.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { join } from "node:path";
+import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
+import { drillPluginOf } from "../drill-plugin.ts";
+import { CliError } from "../errors.ts";
+import { type ClusterRef, coracleCommand, quoted, sameCluster } from "../hints.ts";
+import { programsRoot } from "../home.ts";
+import type { System } from "../systems.ts";
+import type { DrillChoice } from "./protocol.ts";
+
+const program = join(programsRoot, "packages/cli/bin/coracle.js");
+/** Few, since the browser needs this machine too. */
+const CLIENTS = 4;
+
+const wordsOf = (system: string, fault: string): readonly string[] => [
+  ...["drill", system, "--fault", fault],
+  ...["--clients", String(CLIENTS)],
+];
+
+export async function drillChoice(system: System, clusterRef: ClusterRef): Promise<DrillChoice> {
+  const plugin = await drillPluginOf(system);
+  const known = isScenarioPlugin(plugin)
+    ? Object.entries(plugin.scenarios).map(([name, { summary }]) => ({ name, summary }))
+    : faultNames
+        .filter((name) => (name !== "heavy" || plugin.heavy) && (name !== "reshard" || plugin.shards))
+        .map((name) => ({ name, summary: faults[name].summary }));
+  const words = [coracleCommand(clusterRef.home), ...wordsOf(quoted(system.name), "{fault}")];
+  return { faults: known, command: `${words.join(" ")}${sameCluster(clusterRef.context)}` };
+}
+
+export class DrillLauncher {
+  readonly #clusterRef: ClusterRef;
+  #child: ChildProcess | undefined;
+
+  constructor(clusterRef: ClusterRef) {
+    this.#clusterRef = clusterRef;
+  }
+
+  get isRunning(): boolean {
+    return this.#child !== undefined;
+  }
+
+  /** Throws CliError if a drill that was started here is still running. */
+  start(system: string, fault: string): void {
+    if (this.#child) throw new CliError("A drill is running already. Stop it first.");
+    const { home, context } = this.#clusterRef;
+    const cluster = context === undefined ? [] : ["--context", context];
+    const child = spawn(process.execPath, [program, ...wordsOf(system, fault), ...cluster], {
+      stdio: "ignore",
+      // Ctrl-C in a terminal reaches all processes of a group. The drill must only get the signal from `stop`.
+      detached: true,
+      env: { ...process.env, CORACLE_HOME: home.dir },
+    });
+    this.#child = child;
+    const ended = (): void => {
+      this.#child = undefined;
+    };
+    child.once("exit", ended);
+    child.once("error", ended);
+  }
+
+  /** Breaks the drill off. It undoes its fault before it ends. */
+  async stop(): Promise<void> {
+    const child = this.#child;
+    if (!child) return;
+    const ended = new Promise((resolve) => child.once("exit", resolve));
+    // A second signal would end the drill before it has undone its fault.
+    if (!child.killed) child.kill("SIGINT");
+    await ended;
+  }
+}

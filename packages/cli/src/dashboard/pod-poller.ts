@@ -1,0 +1,75 @@
+/** Polls pods for their roles, details and shards while the dashboard shows them. `access` is how to reach them. */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import type { SystemDeployment } from "../deployment.ts";
+import { type ClusterAccess, detailsOf } from "../details.ts";
+import type { ClusterRef } from "../hints.ts";
+import { rolesOf } from "../roles.ts";
+import { shardsOf } from "../shards.ts";
+import type { PodReports } from "./cards.ts";
+
+/** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
+const REST_FACTOR = 15;
+const MIN_MS = 2_000;
+const MAX_MS = 30_000;
+/** How soon to ask again after pods have changed. */
+const POLL_SOON_MS = 500;
+
+export class PodPoller {
+  readonly #deployment: SystemDeployment;
+  readonly #access: ClusterAccess & ClusterRef;
+  readonly #pods: () => readonly Pod[];
+  readonly #onReports: (reports: PodReports) => void;
+  #timer: NodeJS.Timeout | undefined;
+  #dueAt = 0;
+  #isPolling = false;
+  #isStopped = true;
+
+  constructor(
+    deployment: SystemDeployment,
+    access: ClusterAccess & ClusterRef,
+    pods: () => readonly Pod[],
+    reports: (reports: PodReports) => void,
+  ) {
+    this.#deployment = deployment;
+    this.#access = access;
+    this.#pods = pods;
+    this.#onReports = reports;
+  }
+
+  start(): void {
+    this.#isStopped = false;
+    this.#schedule(0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  /** Call this when pods have changed, because another one may lead now. */
+  pollSoon(): void {
+    const isSoon = this.#dueAt < performance.now() + POLL_SOON_MS;
+    if (!this.#isPolling && !this.#isStopped && !isSoon) this.#schedule(POLL_SOON_MS);
+  }
+
+  #schedule(inMs: number): void {
+    clearTimeout(this.#timer);
+    this.#dueAt = performance.now() + inMs;
+    this.#timer = setTimeout(() => void this.#poll(), inMs);
+  }
+
+  async #poll(): Promise<void> {
+    this.#isPolling = true;
+    const begun = performance.now();
+    const pods = this.#pods();
+    const reports = await Promise.all([
+      rolesOf(this.#deployment, pods, this.#access),
+      detailsOf(this.#deployment.system.details, pods, this.#access),
+      shardsOf(this.#deployment, pods),
+    ]).catch(() => undefined);
+    this.#isPolling = false;
+    if (this.#isStopped) return;
+    if (reports) this.#onReports({ roles: reports[0], details: reports[1], shards: reports[2] });
+    this.#schedule(Math.min(MAX_MS, Math.max(MIN_MS, REST_FACTOR * (performance.now() - begun))));
+  }
+}

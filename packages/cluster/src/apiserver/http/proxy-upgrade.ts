@@ -1,0 +1,48 @@
+/** Proxies an HTTP Upgrade request, such as a WebSocket handshake, to another server. */
+import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { splice } from "../../network/proxy/splice.ts";
+import { closeSoon } from "./limits.ts";
+
+/** The headers of an upgrade. They only apply to one connection, but the other server must get them. */
+export const upgradeHeaders = ({ headers }: IncomingMessage): OutgoingHttpHeaders => ({
+  connection: "Upgrade",
+  upgrade: headers.upgrade,
+});
+
+/** Connects the client with the server that `outgoing` asks. Rejects if that server does not answer. */
+export function proxyUpgrade(outgoing: ClientRequest, duplex: Duplex, head: Buffer): Promise<void> {
+  const client = duplex as Socket;
+  return new Promise((resolve, reject) => {
+    outgoing.on("error", reject);
+    if (client.destroyed) return void outgoing.destroy();
+    outgoing.on("upgrade", (answer: IncomingMessage, server: Socket, first: Buffer) => {
+      server.on("error", () => server.destroy());
+      client.write(headOf(answer, answer.rawHeaders), "latin1");
+      if (first.length > 0) client.write(first);
+      if (head.length > 0) server.write(head);
+      splice(client, server);
+      resolve();
+    });
+    // The server refuses with an ordinary response. It is the last one on this connection.
+    outgoing.on("response", (answer: IncomingMessage) => {
+      const kept = answer.rawHeaders.filter((_, index, all) => !isOfConnection(all[index - (index % 2)] ?? ""));
+      client.write(headOf(answer, [...kept, "Connection", "close"]), "latin1");
+      answer.on("error", () => client.destroy());
+      answer.pipe(client);
+      answer.on("end", () => closeSoon(client));
+      resolve();
+    });
+    client.once("close", () => outgoing.destroy());
+    outgoing.end();
+  });
+}
+
+const isOfConnection = (name: string): boolean => /^(?:connection|keep-alive|transfer-encoding|upgrade)$/i.test(name);
+
+/** To be written in Latin-1, as Node reads headers. So their bytes stay the same. */
+function headOf({ statusCode = 502, statusMessage = "" }: IncomingMessage, headers: readonly string[]): string {
+  const lines = headers.flatMap((name, index) => (index % 2 === 0 ? [`${name}: ${headers[index + 1]}`] : []));
+  return `${[`HTTP/1.1 ${statusCode} ${statusMessage}`, ...lines].join("\r\n")}\r\n\r\n`;
+}

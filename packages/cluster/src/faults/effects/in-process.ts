@@ -1,0 +1,101 @@
+/**
+ * Faults inside pods. Node.js programs cause them themselves: a module that is preloaded into them (`network/preload`)
+ * watches a file that describes the faults.
+ */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { hasProc } from "../../kubelet/process/proc.ts";
+import type { ProcessControl } from "../../kubelet/types.ts";
+import type { diskCodes } from "../../machinery/fault-spec/common-parameters.ts";
+import type { Registry, Stored } from "../../machinery/types.ts";
+import type { DiskFault, PodFaults } from "../../network/preload/faults/pod-faults.ts";
+import { FaultError } from "../errors.ts";
+import { labelOf, namespaceOf, type PodTarget, podFilter, podsOf, refOf, targetsPods } from "../targets.ts";
+import type { ActiveFault, FaultEnvironment } from "../types.ts";
+
+export function skewClock(
+  { offsetMs = 0, rate = 1, ...target }: PodTarget & { offsetMs?: number | undefined; rate?: number | undefined },
+  environment: FaultEnvironment,
+): ActiveFault {
+  const skew = { offsetMs, rate, sinceMs: environment.clock.now() };
+  return notify(target, environment, () => ({ clock: [skew] }));
+}
+
+interface VolumeTarget extends PodTarget {
+  readonly volume?: string | undefined;
+}
+
+export const fillVolume = (target: VolumeTarget, environment: FaultEnvironment): ActiveFault =>
+  injectDiskFault(target, environment, { on: "write", code: "ENOSPC" });
+
+export const slowSync = (
+  { delayMs, ...target }: VolumeTarget & { readonly delayMs: number },
+  environment: FaultEnvironment,
+) => injectDiskFault(target, environment, { on: "sync", delayMs });
+
+export const failSync = (
+  { code = "EIO", ...target }: VolumeTarget & { readonly code?: (typeof diskCodes)[number] | undefined },
+  environment: FaultEnvironment,
+) => injectDiskFault(target, environment, { on: "sync", code });
+
+function injectDiskFault(
+  { volume, ...target }: VolumeTarget,
+  environment: FaultEnvironment,
+  fault: DiskFault,
+): ActiveFault {
+  if (volume !== undefined && !hasProc)
+    throw new FaultError("refused", "Without /proc, the volume of an open file is unknown. Name no volume.");
+  return notify(target, environment, (pod) => {
+    const folders = volume === undefined ? undefined : foldersOf(pod, volume, environment.processes);
+    return { disk: [{ ...fault, ...(folders && { folders }) }] };
+  });
+}
+
+/**
+ * The folders in which programs see the volume: its mount paths and, for pods without a private root, the host folders
+ * behind them.
+ */
+function foldersOf(pod: Stored<Pod>, volume: string, processes: ProcessControl): string[] {
+  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+  const paths = containers
+    .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ name }) => name === volume))
+    .map(({ mountPath }) => mountPath.replace(/\/$/, ""));
+  // A volume can also be reached through the folder above it.
+  const behind = processes
+    .mountsOf(refOf(pod))
+    .flatMap(({ mountPath, hostPath }) =>
+      paths
+        .filter((path) => `${path}/`.startsWith(`${mountPath}/`))
+        .map((path) => hostPath + path.slice(mountPath.length)),
+    );
+  return [...new Set([...paths, ...behind])];
+}
+
+interface NetworkTarget extends PodTarget {
+  readonly delayMs: number;
+  readonly from?: readonly string[] | undefined;
+  readonly fromSelector?: string | undefined;
+}
+
+export function delayNetwork(
+  { delayMs, from, fromSelector, ...target }: NetworkTarget,
+  environment: FaultEnvironment,
+): ActiveFault {
+  const others: PodTarget = { namespace: namespaceOf(target), pods: from, selector: fromSelector };
+  return notify(target, environment, () => {
+    const peers = targetsPods(others) ? addressesOf(environment.registry, others) : undefined;
+    return { network: [{ delayMs, ...(peers && { peers }) }] };
+  });
+}
+
+const addressesOf = (registry: Registry, target: PodTarget): string[] =>
+  podsOf(registry, target).flatMap(({ status }) => (status?.podIP ? [status.podIP] : []));
+
+function notify(
+  target: PodTarget,
+  { live, registry }: FaultEnvironment,
+  faults: (pod: Stored<Pod>) => PodFaults,
+): ActiveFault {
+  const isHit = podFilter(target);
+  const undo = live.add((pod) => (isHit(pod) ? faults(pod) : undefined));
+  return { affected: podsOf(registry, target).map(labelOf), undo };
+}

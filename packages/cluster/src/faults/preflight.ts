@@ -1,0 +1,142 @@
+/**
+ * Finds the reasons why a fault would do nothing, or less than it says. A test that passes under such a fault proves
+ * nothing, so it is refused unless it has `force`. Each check returns sentences for the user.
+ */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { virtualResources } from "../apiserver/resources/virtual.ts";
+import { apiVerbs } from "../machinery/fault-spec/common-parameters.ts";
+import type { FaultSpec } from "../machinery/fault-spec/table.ts";
+import type { Stored } from "../machinery/types.ts";
+import { accountNameOf, type ClientTarget } from "./effects/api.ts";
+import { findFaultRow } from "./kinds.ts";
+import {
+  labelOf,
+  namespaceOf,
+  noRunningPodMessage,
+  type PodTarget,
+  podFilter,
+  podsOf,
+  refOf,
+  targetsPods,
+} from "./targets.ts";
+import type { FaultEnvironment } from "./types.ts";
+
+/** The settings of any kind that the checks look at. */
+interface Settings extends ClientTarget {
+  readonly kind: string;
+  readonly from?: readonly string[] | undefined;
+  readonly fromSelector?: string | undefined;
+  readonly volume?: string | undefined;
+  readonly container?: string | undefined;
+  readonly offsetMs?: number | undefined;
+  readonly rate?: number | undefined;
+}
+
+type CheckEnvironment = Pick<FaultEnvironment, "registry"> & {
+  readonly processes: Pick<FaultEnvironment["processes"], "programsOf">;
+};
+type Check = (settings: Settings, environment: CheckEnvironment) => readonly string[];
+
+const MAX_REASONS = 3;
+
+/** The message of the first check that fails. Undefined if all pass. */
+export function whyIneffective(spec: FaultSpec, environment: CheckEnvironment): string | undefined {
+  for (const check of [
+    checkSettingsHaveEffect,
+    checkPodsExist,
+    checkVolumeAndContainerExist,
+    checkProgramsAreNodeJs,
+    checkClientsExist,
+  ]) {
+    const found = check(spec, environment);
+    if (found.length > 0) return found.slice(0, MAX_REASONS).join(" ");
+  }
+  return undefined;
+}
+
+const checkSettingsHaveEffect: Check = ({ kind, offsetMs = 0, rate = 1, probability, verbs = ["watch"] }) => [
+  ...(kind === "clock-skew" && offsetMs === 0 && rate === 1 ? ["The clock would be right. Set offsetMs or rate."] : []),
+  ...(probability === 0 ? ["With probability=0, no call is affected."] : []),
+  ...(kind === "api-drop-watches" && !verbs.includes("watch") ? ["Without the verb watch, no watch is closed."] : []),
+];
+
+/** The pods that the fault is aimed at, and those on the other side of a network fault. */
+const sidesOf = (settings: Settings): PodTarget[] =>
+  [settings, { namespace: settings.namespace, pods: settings.from, selector: settings.fromSelector }].filter(
+    targetsPods,
+  );
+
+const checkPodsExist: Check = (settings, { registry, processes }) => {
+  const sides = sidesOf(settings);
+  const absent = sides.flatMap((side) => {
+    const pods = podsOf(registry, side);
+    const missing = (side.pods ?? []).filter((name) => !pods.some(({ metadata }) => metadata.name === name));
+    const isRunning = pods.some((pod) => processes.programsOf(refOf(pod)) !== "not-running");
+    if (!isRunning) return [noRunningPodMessage(side, registry, side === settings ? undefined : "the pods of from")];
+    return missing.map((name) => `There is no pod ${name} in the namespace ${namespaceOf(side)}.`);
+  });
+  const [own, other] = sides.map((side) => podsOf(registry, side));
+  const isAlone = own?.length === 1 && other?.every(podFilter(settings)) === true;
+  return absent.length === 0 && isAlone
+    ? ["A pod always reaches itself. Name other pods in from."]
+    : absent.slice(0, 1);
+};
+
+const containersOf = ({ spec }: Pod) => [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+
+const volumesOf = (pod: Pod): string[] =>
+  containersOf(pod).flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name));
+
+const checkVolumeAndContainerExist: Check = (settings, { registry }) =>
+  podsOf(registry, settings).flatMap((pod) => [
+    ...lacks(pod, "volume", settings.volume, volumesOf(pod)),
+    ...lacks(
+      pod,
+      "container",
+      settings.container,
+      containersOf(pod).map(({ name }) => name),
+    ),
+  ]);
+
+function lacks(pod: Stored<Pod>, what: string, wanted: string | undefined, present: readonly string[]): string[] {
+  if (wanted === undefined || present.includes(wanted)) return [];
+  return [`${labelOf(pod)} has no ${what} ${wanted}; it has ${[...new Set(present)].join(", ") || "none"}.`];
+}
+
+/** Both sides of a network fault count: only a Node.js program connects from its pod's address. */
+const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
+  if (!findFaultRow(settings.kind)?.needsNodeJs) return [];
+  const [first, ...others] = [...new Set(sidesOf(settings).flatMap((side) => podsOf(registry, side)))].flatMap(
+    (pod) => {
+      const programs = processes.programsOf(refOf(pod));
+      if (typeof programs === "string") return [];
+      const names = new Set(programs.filter(({ isNodeJs }) => !isNodeJs).map(({ name }) => name));
+      if (names.size > 0) return [`${labelOf(pod)} runs ${[...names].join(" and ")}`];
+      return programs.length === 0 ? [`${labelOf(pod)} runs none`] : [];
+    },
+  );
+  if (first === undefined) return [];
+  const more = others.length > 0 ? ` (and ${others.length} more of the pods run others)` : "";
+  return [
+    `${settings.kind} only affects Node.js programs that keep the pod's NODE_OPTIONS, but ${first}${more}.`,
+    "kill, pause, node-stop and the faults of the API affect every program.",
+  ];
+};
+
+const checkClientsExist: Check = (settings, { registry }) => {
+  const { verbs = [], resources = [] } = settings;
+  const plurals = new Set([...registry.descriptors(), ...virtualResources].map(({ plural }) => plural));
+  const account = accountNameOf(settings);
+  return [
+    ...(account && !registry.get("serviceaccounts", account.namespace, account.name)
+      ? [`There is no service account ${account.name} in the namespace ${account.namespace}.`]
+      : []),
+    ...verbs
+      .filter((verb) => !apiVerbs.includes(verb))
+      .map((verb) => `There is no verb ${verb}; there are ${apiVerbs.join(", ")}.`),
+    ...resources
+      .filter((plural) => !plurals.has(plural))
+      .map((plural) => `There is no resource ${plural}. See the plurals in: kubectl api-resources`),
+    ...(resources.includes("faults") ? ["Calls for faults are never affected."] : []),
+  ];
+};

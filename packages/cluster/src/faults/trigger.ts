@@ -1,0 +1,33 @@
+/** Limits how often an injected fault takes effect: by a count, and by a seeded probability. */
+
+export interface TriggerLimits {
+  readonly count?: number | undefined;
+  readonly probability?: number | undefined;
+  readonly seed?: number | undefined;
+}
+
+/** Returns a function to call for each occasion. It says whether the fault takes effect this time. */
+export function createTrigger({
+  count = Number.POSITIVE_INFINITY,
+  probability = 1,
+  seed = 1,
+}: TriggerLimits): () => boolean {
+  const random = generator(seed);
+  let left = count;
+  return () => {
+    if (left <= 0 || random() >= probability) return false;
+    left--;
+    return true;
+  };
+}
+
+/** The Mulberry32 generator: uniform numbers in [0, 1). The same seed gives the same sequence. */
+function generator(seed: number): () => number {
+  let state = seed >>> 0;
+  return () => {
+    state = (state + 0x6d2b79f5) >>> 0;
+    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
+    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
+    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
+  };
+}

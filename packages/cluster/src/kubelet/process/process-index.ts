@@ -1,0 +1,69 @@
+/**
+ * Finds the processes of containers cheaply enough to do it every few seconds. Besides the descendants of a container's
+ * first process, these are the processes that carry its environment variable (`container-mark.ts`). Without a process
+ * namespace, nothing else tells to whom a process belongs whose parent has ended.
+ */
+import * as proc from "./proc.ts";
+
+interface TrackedContainer {
+  readonly containerID: string;
+  /** The container's first process. */
+  readonly process: { readonly identity: { readonly pid: number } };
+}
+
+interface KnownProcess {
+  readonly containerID: string | undefined;
+  /** Tells the process of a container from a later one with the same pid. */
+  readonly startTicks: string | undefined;
+  /** Whether it was seen twice. Before, it may be about to be replaced by another program. */
+  readonly isSettled: boolean;
+}
+
+type Processes = Pick<typeof proc, "allPids" | "containerIdOf" | "newestPid" | "pidsBelow" | "statOf">;
+
+export class ContainerProcessIndex {
+  readonly #processes: Processes;
+  #known = new Map<number, KnownProcess>();
+  #newest: number | undefined;
+
+  constructor(processes: Processes = proc) {
+    this.#processes = processes;
+  }
+
+  /** Looks for new processes. Returns false if nothing can have changed since the last time. */
+  refresh(): boolean {
+    const { allPids, newestPid } = this.#processes;
+    const newest = newestPid();
+    const isSettled = [...this.#known.values()].every((each) => each.isSettled || each.containerID !== undefined);
+    if (newest !== undefined && newest === this.#newest && isSettled) return false;
+    this.#newest = newest;
+    const before = this.#known;
+    this.#known = new Map(
+      allPids().map((pid) => {
+        const old = before.get(pid);
+        return [
+          pid,
+          old && this.#isStill(pid, old) ? old : this.#inspect(pid, old !== undefined && old.containerID === undefined),
+        ];
+      }),
+    );
+    return true;
+  }
+
+  #isStill(pid: number, { containerID, startTicks, isSettled }: KnownProcess): boolean {
+    return containerID === undefined ? isSettled : this.#processes.statOf(pid)?.startTicks === startTicks;
+  }
+
+  #inspect(pid: number, isSettled: boolean): KnownProcess {
+    const containerID = this.#processes.containerIdOf(pid);
+    const startTicks = containerID === undefined ? undefined : this.#processes.statOf(pid)?.startTicks;
+    return { containerID, startTicks, isSettled };
+  }
+
+  /** The pids of the container, as of the last refresh. */
+  of({ containerID, process }: TrackedContainer): number[] {
+    const bare = proc.bareID(containerID);
+    const marked = [...this.#known].flatMap(([pid, owner]) => (owner.containerID === bare ? [pid] : []));
+    return [...new Set([...this.#processes.pidsBelow(process.identity.pid), ...marked])];
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The admission policies that have bindings: which writes they match, with which parameters, and the values of their
+ * expressions.
+ */
+
+import { ruleBudget } from "../cel/budget.ts";
+import { loadCel } from "../cel/load.ts";
+import { items } from "../defaulting.ts";
+import { matchesSelector, selectorOf } from "../selectors.ts";
+import type { Storage } from "../storage/storage.ts";
+import type { ApiObject } from "../types.ts";
+import { attempt } from "../validation/expressions.ts";
+import { type AdmissionAttributes, matchesScope } from "./attributes.ts";
+import { matchConditionsHold, variablesOf } from "./match-conditions.ts";
+
+/** Maps the `apiVersion` and `kind` of a policy's parameters to the key of their resource. */
+export type FindKind = (apiVersion: string, kind: string) => string | undefined;
+
+interface BoundPolicy {
+  readonly policy: ApiObject;
+  readonly binding: ApiObject;
+}
+
+/** A policy that applies to a write. */
+export interface MatchedPolicy extends BoundPolicy {
+  /** Evaluates one of the policy's expressions; its variables are available. */
+  value(expression: string): unknown;
+}
+
+const GROUP = "admissionregistration.k8s.io";
+
+export class BoundPolicies {
+  readonly #storage: Storage;
+  readonly #findKind: FindKind;
+  #bound: readonly BoundPolicy[] = [];
+
+  /** `kind` is the plural of the policies, such as `validatingadmissionpolicies`. */
+  constructor(storage: Storage, findKind: FindKind, kind: string) {
+    this.#storage = storage;
+    this.#findKind = findKind;
+    const policies = `${kind}.${GROUP}`;
+    const bindings = `${kind.replace(/ies$/, "y")}bindings.${GROUP}`;
+    const read = () => {
+      this.#bound = storage
+        .collection(bindings)
+        .list()
+        .flatMap((binding: ApiObject) => {
+          const policy = storage.latest(policies, "", binding.spec?.policyName ?? "");
+          return policy ? [{ policy, binding }] : [];
+        });
+    };
+    storage.listen(policies, read);
+    storage.listen(bindings, read);
+    read();
+  }
+
+  get isEmpty(): boolean {
+    return this.#bound.length === 0;
+  }
+
+  matches(attributes: AdmissionAttributes): boolean {
+    return this.#bound.some((each) => bindingMatches(each, attributes));
+  }
+
+  /**
+   * Yields each policy that applies, once for every parameter object of its binding. Calls `attributes` again for each,
+   * since policies before it may have changed the object.
+   */
+  async *matching(attributes: () => AdmissionAttributes): AsyncGenerator<MatchedPolicy> {
+    for (const each of this.#bound) {
+      if (!bindingMatches(each, attributes())) continue;
+      for (const params of this.#paramsOf(each, attributes())) {
+        const { spec, metadata } = each.policy;
+        if (await matchConditionsHold({ ...spec, name: metadata?.name }, attributes(), params))
+          yield { ...each, value: await valuesOf(spec, attributes(), params) };
+      }
+    }
+  }
+
+  /** A single `undefined` if the policy takes no parameters. */
+  #paramsOf({ policy, binding }: BoundPolicy, { namespace }: AdmissionAttributes): readonly (ApiObject | undefined)[] {
+    const { paramKind } = policy.spec;
+    if (!paramKind) return [undefined];
+    const { name, namespace: fixed, selector, parameterNotFoundAction } = binding.spec?.paramRef ?? {};
+    const key = this.#findKind(paramKind.apiVersion, paramKind.kind);
+    const all = key === undefined ? [] : this.#storage.collection(key).list();
+    const found = all.filter(
+      ({ metadata }) =>
+        (metadata.namespace === undefined || metadata.namespace === (fixed ?? namespace)) &&
+        (name === undefined ? matchesSelector(selectorOf(selector), metadata.labels) : metadata.name === name),
+    );
+    if (found.length > 0) return found;
+    return parameterNotFoundAction === "Allow" ? [] : [undefined];
+  }
+}
+
+function bindingMatches({ policy, binding }: BoundPolicy, attributes: AdmissionAttributes): boolean {
+  const { matchConstraints = {} } = policy.spec;
+  const { matchResources } = binding.spec ?? {};
+  const narrows = matchResources && {
+    ...scopeOf(matchResources),
+    rules: items(matchResources.resourceRules ?? matchConstraints.resourceRules),
+  };
+  return matchesScope(scopeOf(matchConstraints), attributes) && (!narrows || matchesScope(narrows, attributes));
+}
+
+const scopeOf = ({ resourceRules, excludeResourceRules, namespaceSelector, objectSelector }: ApiObject) => ({
+  rules: items(resourceRules),
+  excluded: items(excludeResourceRules),
+  namespaceSelector,
+  objectSelector,
+});
+
+async function valuesOf(
+  spec: ApiObject,
+  attributes: AdmissionAttributes,
+  params: ApiObject | undefined,
+): Promise<MatchedPolicy["value"]> {
+  const { run, toCel } = await loadCel();
+  const variables = { ...(toCel(variablesOf(attributes, params)) as object), variables: {} };
+  const budget = ruleBudget();
+  const value = (expression: string) => run(expression, variables, budget);
+  // A variable that fails to evaluate stays undefined, so only the expressions that use it fail.
+  for (const { name, expression } of items(spec.variables))
+    variables.variables = { ...variables.variables, [name]: attempt(() => value(expression)) };
+  return value;
+}

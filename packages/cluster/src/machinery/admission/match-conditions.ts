@@ -1,0 +1,39 @@
+/** `matchConditions`: a webhook or a policy is consulted only if all these expressions are true. */
+import { conditionBudget } from "../cel/budget.ts";
+import { loadCel } from "../cel/load.ts";
+import { items } from "../defaulting.ts";
+import { StatusError } from "../errors.ts";
+import type { ApiObject } from "../types.ts";
+import { type AdmissionAttributes, requestOf } from "./attributes.ts";
+
+/** The variables that expressions about a write can use. */
+export const variablesOf = (
+  attributes: AdmissionAttributes,
+  params?: ApiObject,
+): Readonly<Record<string, unknown>> => ({
+  object: attributes.object ?? null,
+  oldObject: attributes.old ?? null,
+  request: requestOf(attributes, ""),
+  namespaceObject: attributes.namespaceObject ?? null,
+  params: params ?? null,
+});
+
+/** If a condition can't be evaluated, the write is refused, unless the failure policy is `Ignore`. */
+export async function matchConditionsHold(
+  owner: ApiObject,
+  attributes: AdmissionAttributes,
+  params?: ApiObject,
+): Promise<boolean> {
+  const conditions = items(owner.matchConditions);
+  if (conditions.length === 0) return true;
+  const { run, toCel } = await loadCel();
+  const variables = toCel(variablesOf(attributes, params)) as Record<string, unknown>;
+  const budget = conditionBudget();
+  try {
+    return conditions.every(({ expression }) => run(expression, variables, budget) === true);
+  } catch (error) {
+    if (owner.failurePolicy === "Ignore") return false;
+    const why = (error as Error).message;
+    throw new StatusError("Forbidden", `matchConditions of ${JSON.stringify(owner.name ?? "")} failed: ${why}`);
+  }
+}

@@ -1,0 +1,79 @@
+/** MutatingAdmissionPolicies: changes written in CEL. They are made before webhooks are called. */
+
+import { items } from "../defaulting.ts";
+import { StatusError } from "../errors.ts";
+import { isObject, jsonClone, jsonEqual } from "../json.ts";
+import { applyJsonPatch } from "../patch/json-patch.ts";
+import { applyStrategicPatch } from "../patch/strategic.ts";
+import type { Storage } from "../storage/storage.ts";
+import type { ApiObject } from "../types.ts";
+import type { AdmissionAttributes } from "./attributes.ts";
+import { BoundPolicies, type FindKind, type MatchedPolicy } from "./bound-policies.ts";
+
+export class MutatingPolicies {
+  readonly #policies: BoundPolicies;
+
+  constructor(storage: Storage, findKind: FindKind) {
+    this.#policies = new BoundPolicies(storage, findKind, "mutatingadmissionpolicies");
+  }
+
+  get isEmpty(): boolean {
+    return this.#policies.isEmpty;
+  }
+
+  matches(attributes: AdmissionAttributes): boolean {
+    return attributes.object !== undefined && this.#policies.matches(attributes);
+  }
+
+  /**
+   * Runs the policies one after the other; each sees the changes of those before it. If anything changed, policies with
+   * the reinvocation policy `IfNeeded` run a second time.
+   */
+  async mutate(attributes: AdmissionAttributes): Promise<ApiObject | undefined> {
+    const first = await this.#round(attributes, () => true);
+    if (jsonEqual(first, attributes.object)) return first;
+    return this.#round({ ...attributes, object: first }, ({ reinvocationPolicy }) => reinvocationPolicy === "IfNeeded");
+  }
+
+  async #round(attributes: AdmissionAttributes, isAsked: (spec: ApiObject) => boolean): Promise<ApiObject | undefined> {
+    let { object } = attributes;
+    if (object === undefined) return undefined;
+    for await (const matched of this.#policies.matching(() => ({ ...attributes, object })))
+      if (isAsked(matched.policy.spec)) object = changed(matched, object as ApiObject, attributes);
+    return object;
+  }
+}
+
+function changed(matched: MatchedPolicy, object: ApiObject, attributes: AdmissionAttributes): ApiObject {
+  const { policy, binding, value } = matched;
+  try {
+    return items(policy.spec.mutations).reduce<ApiObject>(
+      (each, mutation) => applyMutation(mutation, each, value, attributes),
+      object,
+    );
+  } catch (error) {
+    if (policy.spec.failurePolicy === "Ignore") return object;
+    const names = `'${policy.metadata?.name}' with binding '${binding.metadata?.name}'`;
+    const why = (error as Error).message.split("\n")[0];
+    throw new StatusError("Invalid", `policy ${names} denied request: ${why}`);
+  }
+}
+
+/** Converts the value of an expression to plain JSON. */
+const plain = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value, (_, inner: unknown) => (typeof inner === "bigint" ? Number(inner) : inner)));
+
+/** An apply configuration describes the wanted fields; a JSON patch lists operations. */
+function applyMutation(
+  mutation: ApiObject,
+  object: ApiObject,
+  value: MatchedPolicy["value"],
+  { resource }: AdmissionAttributes,
+): ApiObject {
+  const isPatch = mutation.patchType === "JSONPatch";
+  const change = plain(value((isPatch ? mutation.jsonPatch : mutation.applyConfiguration).expression));
+  const copy = jsonClone<ApiObject>(object);
+  const result = isPatch ? applyJsonPatch(copy, change) : applyStrategicPatch(copy, change, resource.mergeSchema);
+  if (!isObject(result)) throw new StatusError("Invalid", "the mutation leaves no object");
+  return result as ApiObject;
+}

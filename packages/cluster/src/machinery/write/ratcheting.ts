@@ -1,0 +1,44 @@
+import type { WriteContext } from "../resources/kind.ts";
+import type { ApiObject } from "../types.ts";
+import type { FieldError } from "../validation/field-error.ts";
+
+/**
+ * The errors of an object, without those that the old one has too. An earlier version may have accepted an object that
+ * breaks a rule of this one. Such an object can still be changed, as long as it breaks no other rule.
+ */
+export function ratchetedErrors(
+  validate: (object: ApiObject) => readonly FieldError[],
+  object: ApiObject,
+  findOld: () => ApiObject | undefined,
+): readonly FieldError[] {
+  const errors = validate(object);
+  const old = errors.length === 0 ? undefined : findOld();
+  if (!old) return errors;
+  const known = new Set(validate(old).map(textOf));
+  return errors.filter((error) => !known.has(textOf(error)));
+}
+
+/** Without the places in lists, since other items may have come or gone. */
+const textOf = ({ field, body }: FieldError): string => `${field.replace(/\[\d+\]/g, "[]")}: ${body}`;
+
+const controllers: Readonly<Record<string, string>> = {
+  CronJob: "cronjobs.batch",
+  DaemonSet: "daemonsets.apps",
+  Deployment: "deployments.apps",
+  Job: "jobs.batch",
+  ReplicaSet: "replicasets.apps",
+  ReplicationController: "replicationcontrollers",
+  StatefulSet: "statefulsets.apps",
+};
+
+/**
+ * What a controller makes the object of. Its faults may be as old as those of a stored object, and the workload must
+ * still get its pods.
+ */
+export function templateOf({ metadata }: ApiObject, { isInternal, latest }: WriteContext): ApiObject | undefined {
+  const owner = metadata?.ownerReferences?.find(({ controller }) => controller);
+  const resource = controllers[owner?.kind ?? ""];
+  if (!isInternal || !owner || !resource) return undefined;
+  const found = latest(resource, metadata?.namespace ?? "", owner.name);
+  return owner.kind === "Deployment" ? found : (found?.spec?.jobTemplate ?? found?.spec?.template);
+}

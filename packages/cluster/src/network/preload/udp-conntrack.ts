@@ -1,0 +1,45 @@
+/**
+ * Allows answers to permitted UDP datagrams. UDP has no connections, so this does what the connection tracking of a
+ * firewall does.
+ */
+import type { Direction } from "../policy/decide.ts";
+import type { PolicyGuard } from "./guard.ts";
+
+/**
+ * How many peers are remembered for each socket. Beyond this, the one that was silent for the longest time is dropped.
+ */
+const MAX_PEERS = 1024;
+const IDLE_TIMEOUT_MS = 120_000;
+
+interface Peer {
+  readonly address: string;
+  readonly port: number;
+}
+
+export class UdpConntrack {
+  readonly #guard: PolicyGuard;
+  /** For each socket, its peers (`address:port`) and when the last datagram was sent to them or received from them. */
+  #known = new WeakMap<object, Map<string, number>>();
+
+  constructor(guard: PolicyGuard) {
+    this.#guard = guard;
+    // When the policy changes, every peer must be checked again.
+    guard.onChange(() => {
+      this.#known = new WeakMap();
+    });
+  }
+
+  /** `port` is the destination port: the peer's for egress, the socket's own for ingress. */
+  permits(socket: object, direction: Direction, peer: Peer, port: number): boolean {
+    const key = `${peer.address}:${peer.port}`;
+    const known = this.#known.get(socket) ?? new Map<string, number>();
+    const now = performance.now();
+    const isAnswer = (known.get(key) ?? Number.NEGATIVE_INFINITY) > now - IDLE_TIMEOUT_MS;
+    if (!isAnswer && !this.#guard.permits({ direction, peer: peer.address, port, protocol: "UDP" })) return false;
+    known.delete(key);
+    this.#known.set(socket, known.set(key, now));
+    const [oldest] = known.keys();
+    if (known.size > MAX_PEERS && oldest !== undefined) known.delete(oldest);
+    return true;
+  }
+}

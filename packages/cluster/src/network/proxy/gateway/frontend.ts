@@ -1,0 +1,100 @@
+/** One address for Ingresses, with its listeners, routes and certificates. */
+import { createServer, type Server, type ServerOptions } from "node:http";
+import { createServer as createSecureServer, Server as SecureServer } from "node:https";
+import { actualAddress } from "../../ports/translate.ts";
+import type { IngressFrontend } from "../ingress-table.ts";
+import { forward } from "./forward.ts";
+import { type IngressListener, route } from "./listener.ts";
+import { ServerNames, secureOptions } from "./server-names.ts";
+import { upgrade } from "./upgrade.ts";
+import type { Upstreams } from "./upstreams.ts";
+
+/** For each listener. Further connections are closed at once. */
+const MAX_CONNECTIONS = 2048;
+/**
+ * Limits for slow clients. The headers of a request must arrive within a minute. The body may take any time, as long as
+ * data keeps arriving.
+ */
+const timeouts: ServerOptions = { headersTimeout: 60_000, requestTimeout: 0, keepAliveTimeout: 75_000 };
+const IDLE_MS = 75_000;
+
+/** The second port is used if another program has the first one, or if this process may not open it. */
+const ports = { http: [80, 8080], https: [443, 8443] } as const;
+type Scheme = keyof typeof ports;
+
+export class Frontend {
+  readonly #upstreams: Upstreams;
+  readonly #names = new ServerNames();
+  readonly #servers: Server[] = [];
+  /** Connections that were upgraded. The server does not close them itself. */
+  readonly #upgraded = new Set<{ destroy(): void }>();
+  #row: IngressFrontend;
+  #isClosed = false;
+
+  constructor(row: IngressFrontend, upstreams: Upstreams) {
+    this.#row = row;
+    this.#upstreams = upstreams;
+    this.#names.update(row.certificates);
+  }
+
+  update(row: IngressFrontend): void {
+    this.#row = row;
+    this.#names.update(row.certificates);
+    for (const server of this.#servers)
+      if (server instanceof SecureServer) server.setSecureContext(this.#names.fallback);
+  }
+
+  /** Opens the listeners: http and https on each host, each on the first available port. Returns their URLs. */
+  async listen(): Promise<string[]> {
+    const hosts = [this.#row.address, ...(this.#row.isOnLoopback ? ["127.0.0.1"] : [])];
+    const opened = hosts.flatMap((host) => [this.#open(host, "http"), this.#open(host, "https")]);
+    return (await Promise.all(opened)).filter((url) => url !== undefined);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const server of this.#servers.splice(0)) {
+      server.close();
+      server.closeAllConnections();
+    }
+    for (const socket of this.#upgraded) socket.destroy();
+  }
+
+  async #open(host: string, scheme: Scheme): Promise<string | undefined> {
+    for (const port of ports[scheme]) {
+      const server = this.#createServer(scheme, port);
+      const isOpen = await listening(server, host, port);
+      if (isOpen && this.#isClosed) server.close();
+      if (!isOpen || this.#isClosed) continue;
+      this.#servers.push(server);
+      const actual = actualAddress({ address: host, port }) ?? { address: host, port };
+      return `${scheme}://${actual.address}${actual.port === ports[scheme][0] ? "" : `:${actual.port}`}`;
+    }
+    return undefined;
+  }
+
+  #createServer(scheme: Scheme, port: number): Server {
+    const server =
+      scheme === "http" ? createServer(timeouts) : createSecureServer({ ...timeouts, ...secureOptions(this.#names) });
+    const listener: IngressListener = {
+      scheme,
+      port,
+      upstreams: this.#upstreams,
+      route: (request) => route(this.#row.routes, request),
+    };
+    server.maxConnections = MAX_CONNECTIONS;
+    server.setTimeout(IDLE_MS);
+    server.on("request", (request, response) => forward(listener, request, response));
+    server.on("upgrade", (request, socket, head) => {
+      this.#upgraded.add(socket.once("close", () => this.#upgraded.delete(socket)));
+      upgrade(listener, request, socket, head);
+    });
+    return server;
+  }
+}
+
+const listening = (server: Server, host: string, port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    server.once("error", () => resolve(false));
+    server.listen({ host, port, exclusive: true }, () => resolve(true));
+  });
