@@ -3,7 +3,7 @@
 import type { DrillContext, FaultContext, PodFaultContext } from "./context.ts";
 import { type FaultName, faults as table } from "./faults/faults.ts";
 import { onlyEachOtherPolicy } from "./faults/partition.ts";
-import type { Fault, Injection, FaultInput } from "./faults/types.ts";
+import type { Fault, FaultInput, Injection } from "./faults/types.ts";
 import { findLaggingMember, measureRecovery, withRetries } from "./scenarios/steps.ts";
 
 /** @deprecated Use `ScenarioContext`. */

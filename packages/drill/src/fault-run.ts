@@ -8,7 +8,7 @@ import type { DrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import { hasRestarted } from "./faults/signals.ts";
-import type { FaultReport, Injection, FaultInput } from "./faults/types.ts";
+import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
 import type { Members } from "./members.ts";
 import { missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
@@ -200,13 +200,7 @@ export class FaultRun {
     return term ? [term.holder, ...this.#leadersAfter(term.transitions)] : [];
   }
 
-  #reportOf(
-    fault: FaultName,
-    { leader }: FaultInput,
-    injection: Injection,
-    atMs: number,
-    before: number,
-  ): FaultReport {
+  #reportOf(fault: FaultName, { leader }: FaultInput, injection: Injection, atMs: number, before: number): FaultReport {
     const { failureTimes, writeTimes } = this.#recorder;
     const term = this.#terms.after(before);
     const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);

@@ -38,14 +38,14 @@ export class FaultInjector {
   async start(): Promise<void> {
     const { registry } = this.#environment;
     for (const fault of registry.list(FAULT_RESOURCE)) {
-      if (fault.spec?.kind === "pause") this.#thaw(fault);
+      if (fault.spec?.kind === "pause") this.#resumePausedPods(fault);
       await registry.delete(FAULT_RESOURCE, "", fault.metadata.name);
     }
     this.#unsubscribe = registry.subscribe(FAULT_RESOURCE, (change) => this.#changed(change));
   }
 
   /** Resumes paused pods. If a cluster crashes, its pods continue to exist and would stay paused. */
-  #thaw({ status }: Fault): void {
+  #resumePausedPods({ status }: Fault): void {
     for (const pod of status?.affected ?? []) {
       const [namespace = "", name = ""] = pod.split("/");
       this.#environment.processes.thawPod({ namespace, name });
@@ -75,10 +75,10 @@ export class FaultInjector {
 
   #queue(uid: string, work: () => Promise<void>): void {
     const before = this.#workByFault.get(uid) ?? Promise.resolve();
-    const turn = before.then(work).catch((error) => this.#report(error));
-    this.#workByFault.set(uid, turn);
-    void turn.then(() => {
-      if (this.#workByFault.get(uid) === turn) this.#workByFault.delete(uid);
+    const queued = before.then(work).catch((error) => this.#report(error));
+    this.#workByFault.set(uid, queued);
+    void queued.then(() => {
+      if (this.#workByFault.get(uid) === queued) this.#workByFault.delete(uid);
     });
   }
 
@@ -94,16 +94,16 @@ export class FaultInjector {
       const affected = (injected?.affected ?? []).slice(0, MAX_LISTED);
       const phase = injected?.undo ? "Active" : "Over";
       await this.#write(fault, { phase, affected, startTime, ...(message && { message }) });
-      if (injected?.undo) this.#hold(fault, injected, durationMs);
-      else this.#forgetLater(fault);
+      if (injected?.undo) this.#keepActive(fault, injected, durationMs);
+      else this.#deleteLater(fault);
     } catch (error) {
       if (!(error instanceof FaultError)) this.#report(error);
       await this.#write(fault, { phase: "Failed", message: messageOf(error), startTime });
-      this.#forgetLater(fault);
+      this.#deleteLater(fault);
     }
   }
 
-  #hold(fault: Stored<Fault>, injected: ActiveFault, durationMs: number | undefined): void {
+  #keepActive(fault: Stored<Fault>, injected: ActiveFault, durationMs: number | undefined): void {
     const { uid } = fault.metadata;
     this.#active.set(uid, injected);
     if (durationMs === undefined) return;
@@ -118,7 +118,7 @@ export class FaultInjector {
     await this.#undo(fault.metadata.uid);
     const endTime = timestamp(this.#environment.clock.now());
     await this.#write(fault, { phase: "Over", endTime });
-    this.#forgetLater(fault);
+    this.#deleteLater(fault);
   }
 
   async #undo(uid: string): Promise<void> {
@@ -129,7 +129,7 @@ export class FaultInjector {
     await injected?.undo?.();
   }
 
-  #forgetLater({ metadata }: Stored<Fault>): void {
+  #deleteLater({ metadata }: Stored<Fault>): void {
     const { registry, clock } = this.#environment;
     const preconditions = { uid: metadata.uid };
     const forget = () =>

@@ -10,12 +10,12 @@ import type { Stored } from "../machinery/types.ts";
 import { accountNameOf, type ClientTarget } from "./effects/api.ts";
 import { findFaultRow } from "./kinds.ts";
 import {
-  labelOf,
   namespaceOf,
   noRunningPodMessage,
   type PodTarget,
   podFilter,
   podsOf,
+  qualifiedNameOf,
   refOf,
   targetsPods,
 } from "./targets.ts";
@@ -100,7 +100,7 @@ const checkVolumeAndContainerExist: Check = (settings, { registry }) =>
 
 function lacks(pod: Stored<Pod>, what: string, wanted: string | undefined, present: readonly string[]): string[] {
   if (wanted === undefined || present.includes(wanted)) return [];
-  return [`${labelOf(pod)} has no ${what} ${wanted}; it has ${[...new Set(present)].join(", ") || "none"}.`];
+  return [`${qualifiedNameOf(pod)} has no ${what} ${wanted}; it has ${[...new Set(present)].join(", ") || "none"}.`];
 }
 
 /** Both sides of a network fault count: only a Node.js program connects from its pod's address. */
@@ -111,8 +111,8 @@ const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
       const programs = processes.programsOf(refOf(pod));
       if (typeof programs === "string") return [];
       const names = new Set(programs.filter(({ isNodeJs }) => !isNodeJs).map(({ name }) => name));
-      if (names.size > 0) return [`${labelOf(pod)} runs ${[...names].join(" and ")}`];
-      return programs.length === 0 ? [`${labelOf(pod)} runs none`] : [];
+      if (names.size > 0) return [`${qualifiedNameOf(pod)} runs ${[...names].join(" and ")}`];
+      return programs.length === 0 ? [`${qualifiedNameOf(pod)} runs none`] : [];
     },
   );
   if (first === undefined) return [];

@@ -28,7 +28,7 @@ export const podsOf = (registry: Pick<Registry, "list">, target: PodTarget): Sto
 
 export const refOf = ({ metadata }: Stored<Pod>) => ({ namespace: metadata.namespace ?? "", name: metadata.name });
 
-export const labelOf = ({ metadata }: Stored<Pod>): string => `${metadata.namespace}/${metadata.name}`;
+export const qualifiedNameOf = ({ metadata }: Stored<Pod>): string => `${metadata.namespace}/${metadata.name}`;
 
 /** Says that none of the pods runs, and where they are if another namespace has them. */
 export function noRunningPodMessage(target: PodTarget, registry: Pick<Registry, "list">, which = "these pods"): string {
@@ -36,7 +36,7 @@ export function noRunningPodMessage(target: PodTarget, registry: Pick<Registry, 
     pod.metadata.namespace !== namespaceOf(target) && podFilter({ ...target, namespace: pod.metadata.namespace })(pod);
   const elsewhere = registry.list("pods").find(isElsewhere);
   const advice = elsewhere
-    ? `To reach ${labelOf(elsewhere)}, set namespace=${elsewhere.metadata.namespace}.`
+    ? `To reach ${qualifiedNameOf(elsewhere)}, set namespace=${elsewhere.metadata.namespace}.`
     : "See: kubectl get pods --all-namespaces";
   return `None of ${which} runs in the namespace ${namespaceOf(target)}. ${advice}`;
 }

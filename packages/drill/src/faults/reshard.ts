@@ -161,11 +161,7 @@ class Resharding {
   }
 
   async #report(): Promise<ShardsReport | undefined> {
-    const report = await readShards(
-      this.#input.context.kube,
-      this.#plugin.rule,
-      this.#input.pods(),
-    );
+    const report = await readShards(this.#input.context.kube, this.#plugin.rule, this.#input.pods());
     return report?.isCoordinator ? report : undefined;
   }
 }

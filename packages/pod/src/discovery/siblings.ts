@@ -41,8 +41,8 @@ export function siblingSearch(
   if (set === undefined || port === undefined || !hasAddress || !namesOf) return undefined;
   const beganAt = clock.now();
   const names = Array.from({ length: MAX_SIBLINGS + 1 }, (_, n) => `${set}-${n}`).filter((each) => each !== name);
-  const query = remembering(clock, (host) => hasAddress(host));
-  const askZone = remembering(clock, async (address) => zoneIn(await namesOf(address), name));
+  const query = cachedQuery(clock, (host) => hasAddress(host));
+  const askZone = cachedQuery(clock, async (address) => zoneIn(await namesOf(address), name));
   return async () => {
     const turn = Math.floor((clock.now() - beganAt - FIRST_QUERY_MS) / STEP_MS);
     if (turn < 0) return [];
@@ -63,7 +63,7 @@ const zoneIn = (names: readonly string[], pod: string): string | undefined =>
   names.find((each) => each.startsWith(`${pod}.`))?.slice(pod.length + 1);
 
 /** Asks the same question only once per `ANSWER_MS`, even if it failed. */
-function remembering<T>(
+function cachedQuery<T>(
   clock: PodClock,
   query: (what: string) => Promise<T>,
 ): (what: string) => Promise<T | undefined> {

@@ -6,12 +6,12 @@ import type { ApiRegistry } from "../../machinery/api-registry.ts";
 
 const SCHEDULER_NAME = "default-scheduler";
 
-const programOf = (component: string | undefined): string =>
+const managerOf = (component: string | undefined): string =>
   component === SCHEDULER_NAME ? "kube-scheduler" : "kube-controller-manager";
 
-const sign = <O extends { readonly fieldManager?: string }>(options: O) => ({
+const withManager = <O extends { readonly fieldManager?: string }>(options: O) => ({
   ...options,
-  fieldManager: programOf(options.fieldManager),
+  fieldManager: managerOf(options.fieldManager),
 });
 
 /** Wraps the registry so that every write carries the name of the controller's program. */
@@ -29,14 +29,15 @@ export const withFieldManager = (registry: ApiRegistry): ApiRegistry => ({
   get: (...rest) => registry.get(...rest),
   list: (...rest) => registry.list(...rest),
   subscribe: (...rest) => registry.subscribe(...rest),
-  post: (resource, namespace, body, options) => registry.post(resource, namespace, body, sign(options)),
-  put: (resource, namespace, name, body, options) => registry.put(resource, namespace, name, body, sign(options)),
+  post: (resource, namespace, body, options) => registry.post(resource, namespace, body, withManager(options)),
+  put: (resource, namespace, name, body, options) =>
+    registry.put(resource, namespace, name, body, withManager(options)),
   patch: (resource, namespace, name, type, body, options) =>
-    registry.patch(resource, namespace, name, type, body, sign(options)),
-  create: (resource, object, options) => registry.create(resource, object, sign(options ?? {})),
-  update: (resource, object, options) => registry.update(resource, object, sign(options ?? {})),
+    registry.patch(resource, namespace, name, type, body, withManager(options)),
+  create: (resource, object, options) => registry.create(resource, object, withManager(options ?? {})),
+  update: (resource, object, options) => registry.update(resource, object, withManager(options ?? {})),
   modify: (resource, namespace, name, change, options) =>
-    registry.modify(resource, namespace, name, change, sign(options ?? {})),
+    registry.modify(resource, namespace, name, change, withManager(options ?? {})),
   remove: (...rest) => registry.remove(...rest),
   connect: (...rest) => registry.connect(...rest),
   delete: (...rest) => registry.delete(...rest),

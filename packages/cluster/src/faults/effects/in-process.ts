@@ -9,7 +9,7 @@ import type { diskCodes } from "../../machinery/fault-spec/common-parameters.ts"
 import type { Registry, Stored } from "../../machinery/types.ts";
 import type { DiskFault, PodFaults } from "../../network/preload/faults/pod-faults.ts";
 import { FaultError } from "../errors.ts";
-import { labelOf, namespaceOf, type PodTarget, podFilter, podsOf, refOf, targetsPods } from "../targets.ts";
+import { namespaceOf, type PodTarget, podFilter, podsOf, qualifiedNameOf, refOf, targetsPods } from "../targets.ts";
 import type { ActiveFault, FaultEnvironment } from "../types.ts";
 
 export function skewClock(
@@ -97,5 +97,5 @@ function notify(
 ): ActiveFault {
   const isHit = podFilter(target);
   const undo = live.add((pod) => (isHit(pod) ? faults(pod) : undefined));
-  return { affected: podsOf(registry, target).map(labelOf), undo };
+  return { affected: podsOf(registry, target).map(qualifiedNameOf), undo };
 }

@@ -9,7 +9,7 @@ import { FAULT_API_VERSION, RESET_ANNOTATION } from "../../machinery/fault-spec/
 import { parseSelector } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
-import { labelOf, namespaceOf, type PodTarget, podFilter, podsOf, targetsPods } from "../targets.ts";
+import { namespaceOf, type PodTarget, podFilter, podsOf, qualifiedNameOf, targetsPods } from "../targets.ts";
 import type { ActiveFault, FaultEnvironment, FaultRef } from "../types.ts";
 
 export interface PartitionTarget extends PodTarget {
@@ -40,7 +40,7 @@ export async function partition(
   await write();
   const unfollow = follow(registry, others, write);
   return {
-    affected: pods.map(labelOf),
+    affected: pods.map(qualifiedNameOf),
     async undo() {
       unfollow();
       await registry.delete(POLICIES, namespaceOf(target), name).catch(() => undefined);

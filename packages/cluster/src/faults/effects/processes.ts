@@ -3,7 +3,7 @@ import type { Taint } from "kubernetes-types/core/v1.js";
 import { OUT_OF_SERVICE } from "../../controllers/node/health.ts";
 import { timestamp } from "../../machinery/time.ts";
 import { FaultError } from "../errors.ts";
-import { labelOf, noRunningPodMessage, type PodTarget, podsOf, refOf } from "../targets.ts";
+import { noRunningPodMessage, type PodTarget, podsOf, qualifiedNameOf, refOf } from "../targets.ts";
 import type { ActiveFault, FaultEnvironment } from "../types.ts";
 
 /** Throws FaultError if none of the pods is running. */
@@ -14,7 +14,7 @@ export function kill(
   const hit = podsOf(environment.registry, target).filter((pod) =>
     environment.processes.killPod(refOf(pod), target.container),
   );
-  return { affected: requireAffected(hit.map(labelOf), target, environment) };
+  return { affected: requireAffected(hit.map(qualifiedNameOf), target, environment) };
 }
 
 /** Throws FaultError if none of the pods is running. */
@@ -22,7 +22,7 @@ export function pause(target: PodTarget, environment: FaultEnvironment): ActiveF
   const { registry, processes } = environment;
   const hit = podsOf(registry, target).filter((pod) => processes.freezePod(refOf(pod)));
   return {
-    affected: requireAffected(hit.map(labelOf), target, environment),
+    affected: requireAffected(hit.map(qualifiedNameOf), target, environment),
     undo: () => {
       for (const pod of hit) processes.thawPod(refOf(pod));
     },

@@ -1,6 +1,7 @@
 /** The entries of `metadata.managedFields`: who owns which fields. Entries are never changed, only replaced. */
-import { jsonEqual } from "../json.ts";
+
 import type { ManagedFieldsEntry } from "kubernetes-types/meta/v1.js";
+import { jsonEqual } from "../json.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldSet, isEmptySet, isFields, noFields, subtract, union } from "./fields.ts";
 

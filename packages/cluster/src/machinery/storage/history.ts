@@ -13,16 +13,16 @@ const versionOf = (change: ObjectChange): number => Number(change.object.metadat
 export class History {
   readonly #limit: number;
   #changes: ObjectChange[] = [];
-  #floor: number;
+  #oldestVersion: number;
 
   constructor(limit: number, floor: number) {
     this.#limit = limit;
-    this.#floor = floor;
+    this.#oldestVersion = floor;
   }
 
   /** The oldest version from which a watch can resume. */
   get floor(): number {
-    return this.#floor;
+    return this.#oldestVersion;
   }
 
   /** Drops the older half at twice the limit, so that a push costs almost nothing on average. */
@@ -30,13 +30,13 @@ export class History {
     this.#changes.push(change);
     if (this.#changes.length < 2 * this.#limit) return;
     const dropped = this.#changes[this.#limit - 1] as ObjectChange;
-    this.#floor = versionOf(dropped);
+    this.#oldestVersion = versionOf(dropped);
     this.#changes = this.#changes.slice(this.#limit);
   }
 
   /** The changes after `version`, or undefined if some of them were dropped. */
   since(version: number): readonly ObjectChange[] | undefined {
-    if (version < this.#floor) return undefined;
+    if (version < this.#oldestVersion) return undefined;
     return this.#changes.slice(this.#firstAfter(version));
   }
 

@@ -57,7 +57,7 @@ export class Storage {
   readonly #deliveries: { readonly listeners: Set<ChangeListener>; readonly change: ObjectChange }[] = [];
   #assigned = 1;
   #committed = 1;
-  #floor = 1;
+  #oldestVersion = 1;
 
   constructor(options: StorageOptions) {
     this.#options = options;
@@ -143,7 +143,7 @@ export class Storage {
   startAt(version: number): void {
     this.#assigned = version;
     this.#committed = version;
-    this.#floor = version;
+    this.#oldestVersion = version;
   }
 
   /**
@@ -247,7 +247,7 @@ export class Storage {
   #storeOf(resource: string): ResourceStore {
     let store = this.#stores.get(resource);
     if (!store) {
-      const history = new History(this.#options.historyLimit, this.#floor);
+      const history = new History(this.#options.historyLimit, this.#oldestVersion);
       store = { committed: new Collection(), history, listeners: new Set() };
       this.#stores.set(resource, store);
     }

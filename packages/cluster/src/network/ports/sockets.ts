@@ -47,7 +47,7 @@ export function readSocketName<H>(handle: H, method: (this: H, into: object) => 
 }
 
 /** Returns a `getsockname` or `getpeername` that answers with the name, for handles that have one. */
-export function withTranslatedName<H>(
+export function withVirtualAddress<H>(
   method: (this: H, into: object) => number,
   nameOf: (handle: H) => Address | undefined,
 ) {

@@ -11,7 +11,7 @@ import {
   portToBind,
   readSocketName,
   statusOf,
-  withTranslatedName,
+  withVirtualAddress,
 } from "./sockets.ts";
 
 export function translateTcp(findMap: FindMap): void {
@@ -87,8 +87,8 @@ export function translateTcp(findMap: FindMap): void {
     },
     close: withdrawing(close),
     reset: withdrawing(reset),
-    getsockname: withTranslatedName(getsockname, (handle: TcpHandle) => bindings.get(handle)?.name),
-    getpeername: withTranslatedName(getpeername, (handle: TcpHandle) => peers.get(handle)),
+    getsockname: withVirtualAddress(getsockname, (handle: TcpHandle) => bindings.get(handle)?.name),
+    getpeername: withVirtualAddress(getpeername, (handle: TcpHandle) => peers.get(handle)),
   });
 }
 

@@ -11,11 +11,11 @@ import {
   portToBind,
   readSocketName,
   statusOf,
-  withTranslatedName,
+  withVirtualAddress,
 } from "./sockets.ts";
 
 /** What is known of a socket that was bound to a name or has sent to one. */
-interface State {
+interface UdpSocketState {
   readonly map: PortMap;
   binding?: Binding;
   /** The socket itself is never connected, because its peer may get its port later, or get another one. */
@@ -24,16 +24,16 @@ interface State {
    * The ports of senders without a name. To a pod they are at 127.0.0.1, which means the pod itself. So its answers to
    * them are addressed to the pod.
    */
-  readonly outsiders: Set<number>;
+  readonly hostSenderPorts: Set<number>;
 }
 
 export function translateUdp(findMap: FindMap): void {
   const prototype = udpPrototype();
   const { bind, connect, disconnect, send, recvStart, close, getsockname, getpeername } = prototype;
-  const states = new WeakMap<UdpHandle, State>();
+  const states = new WeakMap<UdpHandle, UdpSocketState>();
 
-  function stateOf(handle: UdpHandle, map: PortMap): State {
-    const state = states.get(handle) ?? { map, outsiders: new Set() };
+  function stateOf(handle: UdpHandle, map: PortMap): UdpSocketState {
+    const state = states.get(handle) ?? { map, hostSenderPorts: new Set() };
     states.set(handle, state);
     return state;
   }
@@ -92,7 +92,7 @@ export function translateUdp(findMap: FindMap): void {
         const state = states.get(handle);
         if (!state || !sender) return deliver(size, handle, bytes, sender);
         if (state.peer && sender.port !== portFor(state, state.peer)) return;
-        deliver(size, handle, bytes, { ...sender, ...(state.peer ?? nameOfSender(state, sender)) });
+        deliver(size, handle, bytes, { ...sender, ...(state.peer ?? virtualAddressOfSender(state, sender)) });
       };
       return recvStart.call(this);
     },
@@ -103,7 +103,7 @@ export function translateUdp(findMap: FindMap): void {
       binding?.map.removeSender(`udp-${binding.port}`);
       return close.apply(this, args);
     },
-    getsockname: withTranslatedName(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.name),
+    getsockname: withVirtualAddress(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.name),
     getpeername(this: UdpHandle, into: object): number {
       const peer = states.get(this)?.peer;
       if (!peer) return getpeername.call(this, into);
@@ -113,14 +113,14 @@ export function translateUdp(findMap: FindMap): void {
   });
 }
 
-function portFor({ map, binding, outsiders }: State, target: Address): number | undefined {
-  const isAnswer = target.address === binding?.name.address && outsiders.has(target.port);
+function portFor({ map, binding, hostSenderPorts }: UdpSocketState, target: Address): number | undefined {
+  const isAnswer = target.address === binding?.name.address && hostSenderPorts.has(target.port);
   return map.portOf("udp", target) ?? (isAnswer ? target.port : undefined);
 }
 
-function nameOfSender({ map, outsiders }: State, sender: Address): Address | undefined {
+function virtualAddressOfSender({ map, hostSenderPorts }: UdpSocketState, sender: Address): Address | undefined {
   if (sender.address !== LOCALHOST) return undefined;
   const name = map.sender(`udp-${sender.port}`);
-  if (!name) outsiders.add(sender.port);
+  if (!name) hostSenderPorts.add(sender.port);
   return name;
 }

@@ -43,19 +43,19 @@ interface Requirements {
 /** Why the range refuses a new pod. Empty if the pod is within bounds. */
 export function podLimitErrors({ spec }: ApiObject, range: ApiObject): string[] {
   const containers = [...items(spec?.containers), ...items(spec?.initContainers)].map(requirementsOf);
-  const whole = items(spec?.containers).map(requirementsOf).reduce(join, { requests: {}, limits: {} });
+  const podTotal = items(spec?.containers).map(requirementsOf).reduce(sumRequirements, { requests: {}, limits: {} });
   return items(range.spec?.limits).flatMap((item) => {
     if (item.type === "Container") return containers.flatMap((container) => boundErrors(item, container));
-    return item.type === "Pod" ? boundErrors(item, whole) : [];
+    return item.type === "Pod" ? boundErrors(item, podTotal) : [];
   });
 }
 
 /** Why the range refuses a new claim. Empty if the claim is within bounds. */
 export function claimLimitErrors({ spec }: ApiObject, range: ApiObject): string[] {
-  const subject = requirementsOf({ resources: spec?.resources });
+  const requirements = requirementsOf({ resources: spec?.resources });
   return items(range.spec?.limits)
     .filter(({ type }) => type === "PersistentVolumeClaim")
-    .flatMap((item) => boundErrors(item, subject));
+    .flatMap((item) => boundErrors(item, requirements));
 }
 
 const requirementsOf = ({ resources }: ApiObject): Requirements => ({
@@ -63,14 +63,18 @@ const requirementsOf = ({ resources }: ApiObject): Requirements => ({
   limits: resources?.limits ?? {},
 });
 
-const join = (a: Requirements, b: Requirements): Requirements => ({
+const sumRequirements = (a: Requirements, b: Requirements): Requirements => ({
   requests: add(a.requests, b.requests),
   limits: add(a.limits, b.limits),
 });
 
-function boundErrors({ type, min, max }: ApiObject, subject: Requirements): string[] {
-  const minima = Object.entries<string>(min ?? {}).flatMap(([name, low]) => minimumError(type, name, low, subject));
-  const maxima = Object.entries<string>(max ?? {}).flatMap(([name, high]) => maximumError(type, name, high, subject));
+function boundErrors({ type, min, max }: ApiObject, requirements: Requirements): string[] {
+  const minima = Object.entries<string>(min ?? {}).flatMap(([name, low]) =>
+    minimumError(type, name, low, requirements),
+  );
+  const maxima = Object.entries<string>(max ?? {}).flatMap(([name, high]) =>
+    maximumError(type, name, high, requirements),
+  );
   return [...minima, ...maxima];
 }
 
