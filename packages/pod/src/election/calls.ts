@@ -5,7 +5,7 @@ import { ElectionError } from "../errors.ts";
  * Runs a call with a deadline on the injected clock. If the call ignores its signal, it is abandoned, so that the
  * election never hangs.
  */
-export async function callWithDeadline<T>(
+export async function withTimeout<T>(
   what: string,
   clock: PodClock,
   timeoutMs: number,

@@ -16,7 +16,7 @@ import { Listeners } from "../listeners.ts";
 import { silentLogger } from "../logging/logger.ts";
 import type { Logger } from "../logging/types.ts";
 import { type AnnotationChange, PendingAnnotations } from "./annotations.ts";
-import { callWithDeadline } from "./calls.ts";
+import { withTimeout } from "./calls.ts";
 import { type Action, type Decide, decide, type View } from "./decide.ts";
 import { FastFailover } from "./fast-failover.ts";
 import { watchLag } from "./lag.ts";
@@ -301,15 +301,9 @@ class LeaseElection implements Election {
     const { candidacy } = this.#options;
     if (!candidacy) return {};
     try {
-      const asked = async () => candidacy(this.observed);
-      const answer = await callWithDeadline(
-        "candidacy",
-        this.#clock,
-        this.#timing.retryPeriodMs,
-        this.#stopping.signal,
-        asked,
-      );
-      return this.#clock.now() < this.#yieldUntil ? { abstain: "promised to hold back" } : answer;
+      const ask = async () => candidacy(this.observed);
+      const reply = await withTimeout("candidacy", this.#clock, this.#timing.retryPeriodMs, this.#stopping.signal, ask);
+      return this.#clock.now() < this.#yieldUntil ? { abstain: "promised to hold back" } : reply;
     } catch (error) {
       return { abstain: messageOf(error) };
     }

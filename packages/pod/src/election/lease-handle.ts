@@ -6,7 +6,7 @@ import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { PodClock } from "../clock.ts";
 import { ElectionError, messageOf } from "../errors.ts";
 import type { Logger } from "../logging/types.ts";
-import { callWithDeadline } from "./calls.ts";
+import { withTimeout } from "./calls.ts";
 import { type Observation, observe } from "./decide.ts";
 import {
   type CandidateIdentity,
@@ -166,7 +166,7 @@ export class LeaseHandle {
 
   #call<T>(what: string, stop: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { clock, callMs } = this.#options;
-    return callWithDeadline(what, clock, callMs(), stop, run);
+    return withTimeout(what, clock, callMs(), stop, run);
   }
 
   #observe(lease: Lease | undefined): void {
