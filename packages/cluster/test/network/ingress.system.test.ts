@@ -346,7 +346,7 @@ describe("a WebSocket through an Ingress", () => {
     echo = new WebSocketServer({ noServer: true });
     server.on("upgrade", (incoming, socket, head) => {
       sockets.add(socket as Socket);
-      if (incoming.url === "/refused") socket.end("HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno");
+      if (incoming.url === "/refused") socket.end("HTTP/1.1 403 Forbidden\r\nX-Name: é\r\nContent-Length: 2\r\n\r\nno");
       else echo.handleUpgrade(incoming, socket, head, (ws) => ws.on("message", (data) => ws.send(String(data))));
     });
     servers.push(server.listen(port, plan.pods.at(20)));
@@ -386,6 +386,7 @@ describe("a WebSocket through an Ingress", () => {
     const socket = open("/refused");
     const [, response] = (await once(socket, "unexpected-response")) as [unknown, IncomingMessage];
     expect(response.statusCode).toBe(403);
+    expect(Buffer.from(String(response.headers["x-name"]), "latin1").toString()).toBe("é");
     expect(await text(response)).toBe("no");
   });
 

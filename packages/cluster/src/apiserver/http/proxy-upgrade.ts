@@ -2,6 +2,7 @@
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { responseHead } from "../../network/proxy/response-head.ts";
 import { splice } from "../../network/proxy/splice.ts";
 import { closeSoon } from "./limits.ts";
 
@@ -19,7 +20,7 @@ export function proxyUpgrade(outgoing: ClientRequest, duplex: Duplex, head: Buff
     if (client.destroyed) return void outgoing.destroy();
     outgoing.on("upgrade", (answer: IncomingMessage, server: Socket, first: Buffer) => {
       server.on("error", () => server.destroy());
-      client.write(headOf(answer, answer.rawHeaders), "latin1");
+      client.write(responseHead(answer, answer.rawHeaders));
       if (first.length > 0) client.write(first);
       if (head.length > 0) server.write(head);
       splice(client, server);
@@ -28,7 +29,7 @@ export function proxyUpgrade(outgoing: ClientRequest, duplex: Duplex, head: Buff
     // The server refuses with an ordinary response. It is the last one on this connection.
     outgoing.on("response", (answer: IncomingMessage) => {
       const kept = answer.rawHeaders.filter((_, index, all) => !isOfConnection(all[index - (index % 2)] ?? ""));
-      client.write(headOf(answer, [...kept, "Connection", "close"]), "latin1");
+      client.write(responseHead(answer, [...kept, "Connection", "close"]));
       answer.on("error", () => client.destroy());
       answer.pipe(client);
       answer.on("end", () => closeSoon(client));
@@ -40,9 +41,3 @@ export function proxyUpgrade(outgoing: ClientRequest, duplex: Duplex, head: Buff
 }
 
 const isOfConnection = (name: string): boolean => /^(?:connection|keep-alive|transfer-encoding|upgrade)$/i.test(name);
-
-/** To be written in Latin-1, as Node reads headers. So their bytes stay the same. */
-function headOf({ statusCode = 502, statusMessage = "" }: IncomingMessage, headers: readonly string[]): string {
-  const lines = headers.flatMap((name, index) => (index % 2 === 0 ? [`${name}: ${headers[index + 1]}`] : []));
-  return `${[`HTTP/1.1 ${statusCode} ${statusMessage}`, ...lines].join("\r\n")}\r\n\r\n`;
-}

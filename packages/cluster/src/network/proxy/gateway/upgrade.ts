@@ -6,6 +6,7 @@ import { type ClientRequest, type IncomingMessage, STATUS_CODES } from "node:htt
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Address } from "../../socket-address.ts";
+import { responseHead } from "../response-head.ts";
 import { reset, splice } from "../splice.ts";
 import { dial } from "./dial.ts";
 import { endToEnd, requestHeaders, upgradeHeaders } from "./headers.ts";
@@ -69,11 +70,6 @@ function join(
   });
   server.once("close", forget);
   splice(client, server);
-}
-
-function responseHead({ statusCode = 502, statusMessage = "" }: IncomingMessage, headers: readonly string[]): string {
-  const lines = headers.flatMap((name, index) => (index % 2 === 0 ? [`${name}: ${headers[index + 1]}`] : []));
-  return `${[`HTTP/1.1 ${statusCode} ${statusMessage}`, ...lines].join("\r\n")}\r\n\r\n`;
 }
 
 function refuse(client: Socket, status: ErrorStatus): void {
