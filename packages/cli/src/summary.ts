@@ -81,6 +81,8 @@ export async function summarize(
   const addresses = await serviceAddresses(deployment, isServing && clusterRef.context === undefined);
   const { tryNext, tryElsewhere, role, switchover } = deployment.system;
   const bridge = worstBridgeHealth(pods);
+  const needsLeader = role && (switchover || pods.some((pod) => "service" in role && pod.role !== ""));
+  const hasLeader = needsLeader ? pods.some((pod) => isLeader(role, pod.role)) : undefined;
   // The hints for a prepared shell require the embedded cluster. If they contain an address, the cluster must also have
   // been able to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
@@ -91,17 +93,20 @@ export async function summarize(
     ready: pods.filter(({ ready }) => ready).length,
     pods,
     addresses,
-    tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, clusterRef }))),
+    tryNext: aligned(
+      usableHints(hints, hasLeader).map((line) => fillIn(line, { deployment, pods, addresses, clusterRef })),
+    ),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
-    ...(role &&
-      (switchover || pods.some((pod) => "service" in role && pod.role !== "")) && {
-        hasLeader: pods.some((pod) => isLeader(role, pod.role)),
-      }),
+    ...(hasLeader !== undefined && { hasLeader }),
     ...(bridge && { bridge }),
     ...(shards && { shards }),
   };
 }
+
+/** While nobody leads, a hint for the leader would name any pod, even another program's. */
+export const usableHints = (hints: readonly string[], hasLeader: boolean | undefined): readonly string[] =>
+  hints.filter((line) => hasLeader !== false || !line.includes("{leader}"));
 
 /** Each pod has its own view of the bridge. Good news from one must not hide bad news from another. */
 export function worstBridgeHealth(pods: readonly Pick<PodSummary, "details">[]): BridgeHealth | undefined {
@@ -216,6 +221,7 @@ export function summaryText(summary: Summary): string {
   const withRole = summary.pods.some(({ role }) => role !== "");
   const { details } = summary;
   const columns = Object.keys(details?.columns ?? {});
+  const bridgeTitle = summary.hasLeader === false ? "Bridge (may be out of date, since no pod leads)" : "Bridge";
   const withShard = summary.pods.some(({ shard }) => shard !== undefined);
   const titles = [...(withShard ? ["SHARD"] : []), ...(withRole ? ["ROLE"] : []), ...columns];
   const head = ["POD", "READY", "STATUS", ...titles, "RESTARTS", "ADDRESS", "NODE"];
@@ -235,9 +241,11 @@ export function summaryText(summary: Summary): string {
     `${summary.system}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
     "",
     table([head, ...rows]),
-    ...(summary.hasLeader === false ? ["", noLeaderLine(summary)] : []),
+    ...(summary.hasLeader === false
+      ? ["", noLeaderLine(summary), ...problemsOf(summary.pods).map((line) => `  ${line}`)]
+      : []),
     ...(summary.shards ? ["", ...shardLines(summary.shards)] : []),
-    ...(summary.bridge ? ["", "Bridge", ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
+    ...(summary.bridge ? ["", bridgeTitle, ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
     ...(connect.length > 0 ? ["", "Connect", ...connect] : []),
     ...(summary.tryNext.length > 0 ? ["", "Try next", ...summary.tryNext.map((line) => `  ${line}`)] : []),
@@ -257,6 +265,11 @@ function connectLines(addresses: readonly ServiceAddress[]): string[] {
     return `  ${host}:${lines.map(({ port }) => port).join(", ")}  (${service}${own && `:${own}`})`;
   });
 }
+
+/** What the pods list as `problems` in their details, each once. */
+const problemsOf = (pods: Summary["pods"]): readonly string[] => [
+  ...new Set(pods.flatMap(({ details }) => (Array.isArray(details?.problems) ? details.problems.map(String) : []))),
+];
 
 const noLeaderLine = ({ system, pods }: Summary): string =>
   pods.some(({ role }) => role === "unknown")

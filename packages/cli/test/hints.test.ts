@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -78,4 +79,9 @@ describe("a system's command after coracle env", () => {
   ])("%s with %o looks for the system: %s", (line, env, expected) =>
     expect(ruleApplies(rule, line.split(" ").filter(Boolean), env)).toBe(expected),
   );
+});
+
+it("mojave-sequencer rebuild runs on this machine, since it is needed when no pod serves", () => {
+  const { shell } = JSON.parse(readFileSync(join(workspaceRoot, "systems/mojave/package.json"), "utf8")).coracle;
+  expect(["rebuild", "status"].map((command) => isWanted(shell, [command], {}))).toEqual([false, true]);
 });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { summaryText, worstBridgeHealth } from "../src/summary.ts";
+import { summaryText, usableHints, worstBridgeHealth } from "../src/summary.ts";
 
 const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
 
@@ -31,4 +31,22 @@ it("the status summary shows the worst bridge health that any pod reports", () =
     "Bridge\n  2 transfers wait\n  it lacks 0.5 BTC\n  the sidecar can't pay",
   );
   expect(worstBridgeHealth([{ details: { height: 1 } }])).toBeUndefined();
+});
+
+it("while no pod leads, the status summary shows the pods' problems, and no hint for the leader", () => {
+  const pod = {
+    name: "a-0",
+    ready: false,
+    namespace: "n",
+    phase: "Running",
+    role: "",
+    restarts: 0,
+    address: "",
+    node: "",
+  };
+  const pods = [1, 2].map(() => ({ ...pod, details: { problems: ["the disk is empty"] } }));
+  const text = summaryText({ ...EMPTY, hasLeader: false, pods, bridge: { waiting: 0, problems: [] } });
+  expect(text).toContain("coracle logs mojave\n  the disk is empty\n\nBridge (may be out of date");
+  const hints = ["coracle env", "kubectl delete pod {leader}"];
+  expect([false, true, undefined].map((hasLeader) => usableHints(hints, hasLeader).length)).toEqual([1, 2, 2]);
 });

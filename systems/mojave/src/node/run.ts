@@ -135,7 +135,7 @@ function reportStatus(node: MojaveNode, health: HealthServer): void {
     return {
       role: "node",
       height: Number(number),
-      blockAge: `${Math.round(Date.now() / 1000 - Number(timestamp))} s`,
+      blockAge: number === 0n ? "no block" : `${Math.round(Date.now() / 1000 - Number(timestamp))} s`,
       sources: node.sources.map(({ name, height }) => ({ name, height: Number(height) })),
       checks: node.checks,
     };

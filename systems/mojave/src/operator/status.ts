@@ -2,6 +2,7 @@
  * The state of a sequencer: for people, for `coracle status mojave`, and for programs that decide whether to replace
  * it.
  */
+
 import type { BridgeHealth } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { bridgeHealth } from "../bridge/health.ts";
@@ -9,6 +10,7 @@ import { rollupOf } from "../bridge/rollup.ts";
 import { epochOf } from "../leader/epoch.ts";
 import type { Failure } from "../leader/supervisor.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
+import { withAdvice } from "../sequencer/health.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { lastCommitted } from "../settlement/status.ts";
 
@@ -54,7 +56,7 @@ const BLOCKS_MISSED = 5;
 
 export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusSources): SequencerStatus {
   const { id, log, node, records } = sequencer;
-  const { role, primary, epoch, inSync, blocked } = log.status();
+  const { role, primary, epoch, inSync, blocked, abstention } = log.status();
   const pause = records.get(recordNames.pause);
   const unsettled = records.get(recordNames.settlementProblem);
   const throttled = records.get(recordNames.throttled);
@@ -83,6 +85,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     bridge: { ...bridge, problems: [...bridge.problems, ...failed] },
     problems: [
       ...(primary === undefined ? ["nobody leads"] : []),
+      ...(primary === undefined && abstention !== undefined ? [withAdvice(abstention)] : []),
       ...(role !== "primary" || blocked === undefined ? [] : [blocked]),
       ...(isLate ? [`no block for ${secondsOf(ageMs)}`] : []),
       ...(unsettled ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),

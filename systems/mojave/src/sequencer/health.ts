@@ -8,6 +8,14 @@ const READY_LAG_MS = 10_000;
 /** The most log entries that may be waiting to be applied. A few are always on their way. */
 const MAX_BACKLOG = 100;
 
+const EMPTY_DISK =
+  "this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run mojave-sequencer rebuild, " +
+  "and then coracle restore mojave. Deleting the Lease instead begins a new rollup";
+
+/** Why a sequencer does not take the Lease. The log's own advice for an empty disk would give the rollup up. */
+export const withAdvice = (abstention: string): string =>
+  abstention.startsWith("this disk is empty") ? EMPTY_DISK : abstention;
+
 /**
  * Ready are the leader and every standby that has all blocks. During a rolling update, the next sequencer is stopped as
  * soon as this one is ready. There must then be one that can take over the lead.
@@ -18,7 +26,7 @@ export const readiness =
     const { role, primary, staleMs, abstention, inSync } = log.status();
     if (role === "primary") return undefined;
     // Tell the operator why nobody leads.
-    const why = abstention === undefined ? "" : `; does not lead: ${abstention}`;
+    const why = abstention === undefined ? "" : `; does not lead: ${withAdvice(abstention)}`;
     if (primary === undefined) return `nobody leads${why}`;
     if (state.backlog > MAX_BACKLOG) return `executes ${state.backlog} entries of the log that it has missed`;
     if (staleMs <= READY_LAG_MS) return inSync.includes(id) ? undefined : `not in sync with ${primary} yet`;

@@ -1,5 +1,8 @@
+import { rm } from "node:fs/promises";
 import { expect, it } from "vitest";
+import { statusOf } from "../../src/operator/status.ts";
 import { readiness } from "../../src/sequencer/health.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const judge = (status: object, backlog = 0) => {
   const log = { status: () => ({ role: "replica", primary: "a", staleMs: 0, ...status }) };
@@ -11,4 +14,20 @@ it("a standby sequencer is ready once it could take over", () => {
   expect(judge({ inSync: ["a", "b"] })).toBeUndefined();
   expect(judge({ inSync: ["a", "b"], staleMs: 11_000 })).toBe("behind a: last in step 11 s ago");
   expect(judge({ inSync: ["a"], role: "primary" })).toBeUndefined();
+});
+
+it("after the loss of all disks, a sequencer's status says why nobody leads, and names rebuild", async () => {
+  await using group = await TestSequencers.create();
+  const { node } = await group.start("a");
+  await expect.poll(() => node.chain.head.number, { timeout: 60_000 }).toBeGreaterThan(0n);
+  await group.kill("a");
+  await rm(group.dirOf("a"), { recursive: true });
+  await group.start("a");
+  const problems = () =>
+    group.members.flatMap(
+      (sequencer) => statusOf({ sequencer, failures: () => [], sinceBlockMs: () => 0, blockMs: 50 }).problems,
+    );
+  await expect
+    .poll(problems, { timeout: 60_000 })
+    .toEqual(["nobody leads", expect.stringContaining("mojave-sequencer rebuild")]);
 });
