@@ -23,12 +23,13 @@ export async function mayHaveOtherKey(old: string, restored: string): Promise<bo
 }
 
 async function hasOtherThan(file: string, keys: readonly (Uint8Array | undefined)[]): Promise<boolean> {
-  // Every folder has a first key. A rebuilt one may lack the keys between its first and its last.
-  const generations = new Set([0]);
+  // A sequencer that never got a rollup has no key. A rebuilt folder may lack those between its first and its last.
+  const generations = new Set<number>();
   const matching = new Set<number>();
   let bytes = Buffer.alloc(0);
   for await (const chunk of createReadStream(file)) {
     bytes = Buffer.concat([bytes.subarray(-OVERLAP_BYTES), chunk]);
+    if (bytes.includes(recordNames.key)) generations.add(0);
     const hasLaterKeys = bytes.includes(LATER_KEY_PREFIX);
     for (const [generation, key] of keys.entries()) {
       if (hasLaterKeys && bytes.includes(recordNames.laterKey(BigInt(generation)))) generations.add(generation);

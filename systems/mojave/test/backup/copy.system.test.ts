@@ -1,4 +1,5 @@
 /** A rollup that is restored from a backup continues from there, with its key, its coins and its transactions. */
+
 import { mkdtempSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,6 +11,7 @@ import { readNetwork } from "../../src/network/network.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { openRecords } from "../../src/records/store.ts";
+import { ownRows } from "../../src/sequencer/log-position.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 15_000 };
@@ -52,6 +54,16 @@ it("a restore preserves another rollup's data folder, whose key may hold coins, 
   const former = openRecords(join(kept[0], "records"));
   expect(former.get(recordNames.key)).toEqual(otherKey);
   await former.close();
+});
+
+it("a restore does not preserve the folder of a sequencer that never had a key", async () => {
+  const kept: string[] = [];
+  const options = { dir: join(work, "empty"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
+  const records = openRecords(join(options.dir, "records"));
+  records.write(Object.values(ownRows).map((name) => [name, Uint8Array.of(0xc0)]));
+  await records.close();
+  await replaceByBackup(options, stream(chunks));
+  expect(kept).toEqual([]);
 });
 
 it("a restore preserves a folder whose key was rotated after the backup", async () => {
