@@ -1,11 +1,14 @@
 /** The bridge's health: waiting withdrawals, missing coins and problems. Any sequencer computes it without Bitcoin. */
+
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
+import { toHex } from "@coracle/evm";
 import { codeOf } from "../errors.ts";
+import { checksIn } from "../records/checks.ts";
 import { creditIn, freeCredit, nextCredit, origins, WEI_PER_SATOSHI } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { legacyCursorIn, nextIndexed } from "./cursors.ts";
-import type { UncreditedDeposit } from "./deposits.ts";
+import { COVER_ACCOUNT, type UncreditedDeposit } from "./deposits.ts";
 import { decodeJson, totalsIn } from "./draft.ts";
 import { advancedFees } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
@@ -81,7 +84,12 @@ function shortfallProblem(records: Records, lacking: bigint): string {
   const cause = undone
     ? `Bitcoin has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
     : "its coins have paid what the rollup has no withdrawal for, as after a restore";
-  return `the bridge lacks ${btc(lacking)}: ${cause}. A deposit for the address of the withdrawal contract makes up for it`;
+  // Nodes count only the cover account, and the whole deposit even if the bridge had coins to spare.
+  const remedy =
+    undone && checksIn(records)
+      ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}`
+      : "A deposit for the address of the withdrawal contract makes up for it";
+  return `the bridge lacks ${btc(lacking)}: ${cause}. ${remedy}`;
 }
 
 /** The deposits that lack confirmations, oldest first. */

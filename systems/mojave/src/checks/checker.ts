@@ -10,6 +10,7 @@
  * wait: a sequencer gains nothing by lying about it. No verdict is final. A deposit may return after a reorganisation,
  * and sequencers that were down for long go on by including what they have missed.
  */
+
 import { setImmediate } from "node:timers/promises";
 import {
   areEqual,
@@ -25,6 +26,7 @@ import {
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
+import { COVER_ACCOUNT } from "../bridge/deposits.ts";
 import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { type RollupView, rollupOf } from "../bridge/rollup.ts";
@@ -296,7 +298,9 @@ export class Checker {
 
   #describe({ gwei, example }: Deficit): string {
     const basis = this.#checks ? `up to its block ${heightRead(this.#store)}` : "and the checks are not on";
-    return `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
+    const fault = `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
+    const remedy = `If Bitcoin has undone a deposit for good, deposit that amount for the account ${toHex(COVER_ACCOUNT)}.`;
+    return this.#checks ? `${fault} ${remedy}` : fault;
   }
 
   /** What is wrong with the blocks that the chain has already, apart from deadlines. */

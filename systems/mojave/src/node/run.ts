@@ -132,12 +132,17 @@ function reportStatus(node: MojaveNode, health: HealthServer): void {
   registerMetrics([health.metrics], node);
   health.tell("/status", () => {
     const { number, timestamp } = node.node.chain.head;
+    const { checks } = node;
     return {
       role: "node",
       height: Number(number),
       blockAge: number === 0n ? "no block" : `${Math.round(Date.now() / 1000 - Number(timestamp))} s`,
       sources: node.sources.map(({ name, height }) => ({ name, height: Number(height) })),
-      checks: node.checks,
+      checks,
+      // `coracle status` shows the problems of every pod's `bridge`.
+      ...(checks?.state === "refused" && {
+        bridge: { waiting: 0, problems: [`a node stands still. ${checks.reason}`] },
+      }),
     };
   });
 }

@@ -1,11 +1,15 @@
 import { expect } from "vitest";
+import { undoAbove } from "../../src/bridge/connect-block.ts";
 import { firstNeededHeight, legacyCursorChange } from "../../src/bridge/cursors.ts";
+import { Draft } from "../../src/bridge/draft.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { withdrawalTransfer } from "../../src/bridge/transfers.ts";
 import { Supervisor } from "../../src/leader/supervisor.ts";
+import { noticePieces, withPiece } from "../../src/records/checks.ts";
 import { afterCredits, creditsDue } from "../../src/records/credits.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { withdraw } from "../support/withdraw.ts";
 import { CONFIRMATIONS, it, payer, someone } from "./fixture.js";
 
@@ -94,4 +98,19 @@ it("an outage of Bitcoin is no longer reported once the bridge works again", asy
   await expect.poll(reasons, { timeout: 10_000 }).toEqual(["No Bitcoin node answers."]);
   bitcoin.isUnavailable = false;
   await expect.poll(reasons, { timeout: 10_000 }).toEqual([]);
+});
+
+it("with the checks on, the advice for an undone deposit names the account that nodes count", async ({ fixture }) => {
+  await fixture.credited(500_000n);
+  await fixture.stop();
+  const { records } = fixture.term;
+  const draft = new Draft(records);
+  await undoAbove(draft, 0, async () => undefined);
+  draft.delete(recordNames.checks);
+  records.write(draft.changes());
+  const advice = () => bridgeHealth({ records, rollup: rollupOf(fixture.node.chain) }).problems.at(-1);
+  expect(advice()).toMatch(/undone deposit .* the withdrawal contract makes up for it$/);
+  const notice = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
+  for (const piece of noticePieces(notice)) records.write([withPiece(records, piece)]);
+  expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1$/);
 });
