@@ -8,7 +8,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { loadavg } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { Budget } from "../systems/whitewater/dist/etcd/http2/budget.js";
+import { MemoryBudget } from "../systems/whitewater/dist/etcd/http2/budget.js";
 import { Connection } from "../systems/whitewater/dist/etcd/http2/connection.js";
 import { defaultLimits } from "../systems/whitewater/dist/etcd/http2/limits.js";
 import { publish, type Row, table } from "./parts/report.js";
@@ -22,7 +22,7 @@ const VALUE = Buffer.alloc(1024, "v");
 const HOST = "127.0.0.1";
 
 function serveOurs(listening: (port: number) => void): void {
-  const budget = new Budget(defaultLimits.maxKeptBytes);
+  const budget = new MemoryBudget(defaultLimits.maxKeptBytes);
   const tally = { receivedBytes: 0, sentBytes: 0 };
   const server = createServer({ noDelay: true }, (socket) => {
     new Connection(socket, defaultLimits, budget, {

@@ -18,7 +18,7 @@ import { Random } from "../packages/sim/dist/index.js";
 import { withAccount, withValidators } from "../systems/mezo/dist/genesis/change.js";
 import { defaultGenesis } from "../systems/mezo/dist/genesis/default.js";
 import type { Genesis } from "../systems/mezo/dist/genesis/types.js";
-import { consensusKeyName, operatorName } from "../systems/mezo/dist/keys/names.js";
+import { consensusKeyBech32, operatorBech32 } from "../systems/mezo/dist/keys/bech32.js";
 import { keyFromSeed } from "../systems/mezo/dist/keys/node-keys.js";
 import { openNode } from "../systems/mezo/dist/node/open.js";
 
@@ -39,8 +39,8 @@ const idOf = (index: number): string =>
   nodeIdOf(hexOf((validators[index] as (typeof validators)[0]).nodeKey.publicKey));
 
 const members = validators.map(({ operator, validatorKey }, index) => ({
-  operator_bech32: operatorName(operator),
-  cons_pub_key_bech32: consensusKeyName(validatorKey.publicKey),
+  operator_bech32: operatorBech32(operator),
+  cons_pub_key_bech32: consensusKeyBech32(validatorKey.publicKey),
   description: { moniker: `v${index}`, identity: "", website: "", security_contact: "", details: "" },
 }));
 const funds = { denom: "abtc", amount: String(100n * 10n ** 18n) };

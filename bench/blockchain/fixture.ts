@@ -25,7 +25,7 @@ import {
 } from "../../systems/blockchain/dist/primitives/transaction.js";
 import { pushNumber, pushOf } from "../../systems/blockchain/dist/script/parse.js";
 import { legacySignatureHash, segwitSignatureHash } from "../../systems/blockchain/dist/script/signature-hash.js";
-import { Spending } from "../../systems/blockchain/dist/script/spending.js";
+import { SpendContext } from "../../systems/blockchain/dist/script/spend-context.js";
 import { taprootSignatureHash } from "../../systems/blockchain/dist/script/taproot.js";
 import { keyHashScript } from "../../systems/blockchain/dist/script/witness.js";
 
@@ -84,7 +84,7 @@ const inputOf = (prevout: OutPoint): Transaction["inputs"][number] => ({
 export function signed(tx: Transaction, from: TxOutput): Spend {
   const kind = kindOf(from);
   const spent = [from];
-  const spending = new Spending(tx, spent);
+  const spending = new SpendContext(tx, spent);
   const input = tx.inputs[0] as Transaction["inputs"][number];
   const withInput = (part: { script?: Buffer; witness?: Buffer[] }): Transaction => ({
     ...tx,

@@ -1,10 +1,10 @@
 /**
  * Measures what it costs to pass messages between two nodes, plainly (v1) and encrypted (v2, BIP 324): framing or
- * encryption on one side, the socket, and the way back on the other side. Both ends are in this process, so the CPU time
- * is that of both nodes together. The rounds alternate.
+ * encryption on one side, the socket, and the way back on the other side. Both ends are in this process, so the CPU
+ * time is that of both nodes together. The rounds alternate.
  */
 import { regtest } from "../../systems/blockchain/dist/consensus/params.js";
-import { tcpWiring } from "../../systems/blockchain/dist/p2p/net/tcp.js";
+import { tcpTransports } from "../../systems/blockchain/dist/p2p/net/tcp.js";
 import type { Transport } from "../../systems/blockchain/dist/p2p/net/transport.js";
 import { EncryptedChannel } from "../../systems/blockchain/dist/p2p/v2/encrypted-channel.js";
 import { InboundChannel } from "../../systems/blockchain/dist/p2p/v2/inbound-channel.js";
@@ -48,8 +48,8 @@ async function connection(): Promise<{ readonly near: Transport; readonly far: T
   const accepted = new Promise<Transport>((resolve) => {
     accept = resolve;
   });
-  const listener = await tcpWiring.listen("127.0.0.1", 0, (transport) => accept(transport));
-  const near = await tcpWiring.dial("127.0.0.1", listener.port, new AbortController().signal);
+  const listener = await tcpTransports.listen("127.0.0.1", 0, (transport) => accept(transport));
+  const near = await tcpTransports.dial("127.0.0.1", listener.port, new AbortController().signal);
   const far = await accepted;
   return {
     near,

@@ -7,7 +7,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Transaction, TxInput } from "../../systems/blockchain/dist/primitives/transaction.js";
 import { txid } from "../../systems/blockchain/dist/primitives/transaction.js";
-import type { Owned } from "../../systems/blockchain/dist/wallet/keys/ring.js";
+import type { OwnedScript } from "../../systems/blockchain/dist/wallet/keys/key-pool.js";
 import { balancesOf } from "../../systems/blockchain/dist/wallet/ledger/balance.js";
 import { entriesBetween, entriesOf } from "../../systems/blockchain/dist/wallet/ledger/history.js";
 import { Ledger } from "../../systems/blockchain/dist/wallet/ledger/ledger.js";
@@ -76,7 +76,7 @@ const KINDS: Readonly<Record<string, (own: Buffer, last: Transaction | undefined
 };
 
 async function measured(kind: string, make: (typeof KINDS)[string]): Promise<Row> {
-  const branch = { isChange: false } as Owned["branch"];
+  const branch = { isChange: false } as OwnedScript["branch"];
   const owned = Array.from({ length: ADDRESSES }, (_, index) => ({
     branch,
     index,
@@ -98,10 +98,10 @@ async function measured(kind: string, make: (typeof KINDS)[string]): Promise<Row
   }
   last = undefined;
   const bytes = heldBytes() - before;
-  const facts = { height: COUNT, coinbaseMaturity: 100 };
-  const balances = await measure(() => balancesOf(ledger, facts));
-  const statement = { ledger, facts, addressOf: () => undefined, labelOf: () => undefined };
-  const history = await measure(() => [...ledger.rows()].flatMap((row) => entriesOf(statement, row)));
+  const chainInfo = { height: COUNT, coinbaseMaturity: 100 };
+  const balances = await measure(() => balancesOf(ledger, chainInfo));
+  const statement = { ledger, chainInfo, addressOf: () => undefined, labelOf: () => undefined };
+  const history = await measure(() => [...ledger.wtxs()].flatMap((row) => entriesOf(statement, row)));
   const afterChange = await measure(() => entriesBetween(statement, COUNT / 2, PAGE));
   const page = await measure(() => entriesBetween(statement, COUNT / 4, PAGE));
   return [

@@ -5,7 +5,7 @@ import { lockFolder } from "@coracle/wal";
 import { Core, extend } from "./core/core.ts";
 import type { ChainState, DurableState } from "./core/types.ts";
 import { createValidators } from "./core/validators.ts";
-import { Questions } from "./driver/application.ts";
+import { ApplicationCalls } from "./driver/application.ts";
 import { BlockStore } from "./driver/block-store.ts";
 import { crypto } from "./driver/keys.ts";
 import { type Bft, BftNode } from "./driver/node.ts";
@@ -31,15 +31,15 @@ export async function openBft(options: BftOptions): Promise<Bft> {
     store = await BlockStore.open(options.dir, genesis.height + 1, settings.limits.retainedBlocks);
     const config = coreConfigOf(settings, crypto);
     await syncState(settings, config, genesis, store);
-    const questions = new Questions(settings);
+    const applicationCalls = new ApplicationCalls(settings);
     const recent = await store.recent();
-    const chain = await replay(recent.at(-1), questions, genesis);
+    const chain = await replay(recent.at(-1), applicationCalls, genesis);
     const core = new Core(config, {
       chain,
       durable: options.validatorKey && ofThisChain(await readSignState(signStateFile), options.genesis.chainId),
       lastSeenSigning: lastSigned(recent, options.validatorKey?.publicKey),
     });
-    return new BftNode({ settings, core, store, questions, signStateFile, unlock });
+    return new BftNode({ settings, core, store, applicationCalls, signStateFile, unlock });
   } catch (error) {
     await store?.close();
     await unlock();
@@ -70,10 +70,14 @@ function chainAt({ validators, appHash = new Uint8Array(0), initialHeight = 1 }:
 }
 
 /** Commits the last block again, because the application may not have received it, or not have finished it. */
-async function replay(last: StoredBlock | undefined, questions: Questions, genesis: ChainState): Promise<ChainState> {
+async function replay(
+  last: StoredBlock | undefined,
+  applicationCalls: ApplicationCalls,
+  genesis: ChainState,
+): Promise<ChainState> {
   if (!last) return genesis;
   const { block, commit, before } = last;
-  return extend(before, { block, commit, hash: commit.hash }, await questions.commit(block, before));
+  return extend(before, { block, commit, hash: commit.hash }, await applicationCalls.commit(block, before));
 }
 
 function lastSigned(blocks: readonly StoredBlock[], publicKey: string | undefined): number {

@@ -2,9 +2,15 @@
 import { loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { Core } from "../src/core/core.ts";
-import { createBlock, extensionText, hashHeader, proposalText, voteText } from "../src/core/sign-bytes.ts";
-import type { Batch, ChainState, CoreConfig, Input, Message, Restored, Vote } from "../src/core/types.ts";
-import { createValidators, Rotation } from "../src/core/validators.ts";
+import {
+  createBlock,
+  extensionSignBytes,
+  hashHeader,
+  proposalSignBytes,
+  voteSignBytes,
+} from "../src/core/sign-bytes.ts";
+import type { Batch, ChainState, CoreConfig, Input, Message, RestoredState, Vote } from "../src/core/types.ts";
+import { createValidators, ProposerRotation } from "../src/core/validators.ts";
 import { keyOf, signAs, simCrypto } from "./sim/crypto.ts";
 
 const NOW = 1e12;
@@ -19,7 +25,7 @@ const genesis: ChainState = {
   lastValidators: validators,
   commit: undefined,
 };
-const proposerOf = (round: number): string => new Rotation(validators).proposerOf(round);
+const proposerOf = (round: number): string => new ProposerRotation(validators).proposerOf(round);
 /** A validator that does not propose in the first two rounds. */
 const own = keys.find((key) => key !== proposerOf(0) && key !== proposerOf(1)) as string;
 const others = keys.filter((key) => key !== own);
@@ -55,20 +61,20 @@ function blockOf(round: number, byte: number, time = NOW) {
 
 function proposalOf(round: number, { block, hash }: ReturnType<typeof blockOf>): Message {
   const proposal = { height: 1, round, validRound: -1, hash };
-  const signature = signAs(proposerOf(round), proposalText("test", proposal));
+  const signature = signAs(proposerOf(round), proposalSignBytes("test", proposal));
   return { type: "proposal", proposal: { ...proposal, signature }, block, proof: [] };
 }
 
 function voteOf(validator: string, type: Vote["type"], round: number, hash: string | undefined): Vote {
   const vote = { type, height: 1, round, hash };
-  return { ...vote, validator, signature: signAs(validator, voteText("test", vote)) };
+  return { ...vote, validator, signature: signAs(validator, voteSignBytes("test", vote)) };
 }
 
 class Trial {
   readonly core: Core;
   readonly batches: Batch[] = [];
 
-  constructor(restored: Partial<Restored> = {}, options: Partial<CoreConfig> = {}, OwnCore = Core) {
+  constructor(restored: Partial<RestoredState> = {}, options: Partial<CoreConfig> = {}, OwnCore = Core) {
     this.core = new OwnCore(
       { ...config, ...options },
       { chain: genesis, durable: undefined, lastSeenSigning: -1, ...restored },
@@ -234,7 +240,7 @@ describe("an invalid vote extension", () => {
       "too long",
       {
         data: "x".repeat(100),
-        signature: signAs(others[0] as string, extensionText("test", { height: 1, round: 0 }, "x".repeat(100))),
+        signature: signAs(others[0] as string, extensionSignBytes("test", { height: 1, round: 0 }, "x".repeat(100))),
       },
     ],
   ])("is dropped, and its vote counts: %s", (_, extension) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createValidators, Rotation, rotate, withUpdates } from "../src/core/validators.ts";
+import { createValidators, ProposerRotation, rotate, withUpdates } from "../src/core/validators.ts";
 import { keyOf } from "./sim/crypto.ts";
 
 const [a, b, c] = [keyOf(1), keyOf(2), keyOf(3)];
@@ -24,7 +24,7 @@ describe("proposer rotation", () => {
 
   it("continues across the rounds of a height as it would across heights", () => {
     const set = createValidators([a, b, c].map((publicKey) => ({ publicKey, power: 1 })));
-    expect(new Rotation(set).proposerOf(1)).toBe(new Rotation(rotate(set).set).proposerOf(0));
+    expect(new ProposerRotation(set).proposerOf(1)).toBe(new ProposerRotation(rotate(set).set).proposerOf(0));
   });
 });
 

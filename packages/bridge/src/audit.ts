@@ -63,12 +63,14 @@ export interface AuditReport {
   readonly owed: string;
   readonly shortfall: string;
   readonly differences: readonly Difference[];
-  /** What could not be read, such as pruned blocks, as words that follow "Not checked:". `isClean` is about the rest. */
+  /**
+   * What could not be read, such as pruned blocks, as words that follow "Not checked:". `isClean` is about the rest.
+   */
   readonly unchecked?: readonly string[];
 }
 
 /** The second half of a transfer. A return has no recipient to compare. */
-interface End {
+interface TransferEnd {
   readonly id: string;
   readonly to: string | undefined;
   readonly amount: bigint;
@@ -99,7 +101,7 @@ export function audit(books: Books): AuditReport {
   };
 }
 
-function compare(direction: Direction, begun: readonly Entry[], ends: readonly End[]) {
+function compare(direction: Direction, begun: readonly Entry[], ends: readonly TransferEnd[]) {
   const differences: Difference[] = [];
   const byId = new Map<string, Entry>();
   for (const entry of begun) {
@@ -115,7 +117,7 @@ function compare(direction: Direction, begun: readonly Entry[], ends: readonly E
   return { differences, open: begun.filter(({ id }) => !ended.has(id)) };
 }
 
-function mismatch(begun: Entry | undefined, end: End): string | undefined {
+function mismatch(begun: Entry | undefined, end: TransferEnd): string | undefined {
   if (!begun) return "has ended, but is not on the chain where it should have begun";
   if (end.amount !== begun.amount) return `began with ${begun.amount} and ended with ${end.amount} (in 1e-18 BTC)`;
   if (end.to !== undefined && end.to !== begun.to) return `was for ${begun.to}, and went to ${end.to}`;

@@ -31,7 +31,7 @@ export interface Backend {
   /** Undefined if the chain has no network. */
   readonly network?: NetworkAccess;
   /** Methods that only this chain has and that this thread can answer alone. */
-  readonly methods?: OwnMethods;
+  readonly methods?: CustomMethods;
   /** How a further thread reads the same chain. Without it, long queries run on this thread and delay other clients. */
   readonly source?: BackendSource;
   /** Makes everything visible that the chain's thread has stored so far. */
@@ -55,11 +55,11 @@ export interface SyncProgress {
  * A method that a chain adds. It gets the parameters as plain JSON values and may call any other method, as clients do.
  * If it throws, the client gets the error's `code` and `message`.
  */
-export type OwnMethod = (
+export type CustomMethod = (
   parameters: readonly unknown[],
   call: (method: string, ...parameters: readonly unknown[]) => Promise<unknown>,
 ) => unknown;
-export type OwnMethods = Readonly<Record<string, OwnMethod>>;
+export type CustomMethods = Readonly<Record<string, CustomMethod>>;
 
 export interface Heads {
   readonly latest: Hash;

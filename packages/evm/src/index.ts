@@ -17,9 +17,9 @@ export type {
   BackendSource,
   ChainEvent,
   ChainReader,
+  CustomMethod,
+  CustomMethods,
   NetworkAccess,
-  OwnMethod,
-  OwnMethods,
   PoolAccess,
   Signer,
   SyncProgress,
@@ -49,7 +49,7 @@ export { type ChainCopy, type CopyOptions, openCopy } from "./chain/copy.ts";
 export { type CopyFileOptions, writeCopy } from "./chain/copy-file.ts";
 export type { NodeService } from "./chain/gateway.ts";
 export type { ExportedState, Genesis } from "./chain/genesis.ts";
-export { type Imported, importBlocks } from "./chain/import.ts";
+export { type ImportResult, importBlocks } from "./chain/import.ts";
 export type { BlockRange } from "./chain/make-witness.ts";
 export { ChainNode, type NodeOptions } from "./chain/node.ts";
 export { type ChainOptions, openChain } from "./chain/open.ts";
@@ -59,13 +59,24 @@ export { type WitnessOptions, witnessOf } from "./chain/witness-thread.ts";
 export { createdAddress, toChecksumAddress } from "./crypto/address.ts";
 export { EMPTY_CODE_HASH, keccak256 } from "./crypto/keccak.ts";
 export { addressOfKey, isLowS, publicKeyOf, recoverAddress, type Signature, sign } from "./crypto/signature.ts";
-export { keptBeginning, type Place, serveHere, tellingLag } from "./deprecated.ts";
+export {
+  type Added,
+  type Beginning,
+  type Imported,
+  keptBeginning,
+  type OwnMethod,
+  type OwnMethods,
+  type OwnParts,
+  type Place,
+  serveHere,
+  tellingLag,
+} from "./deprecated.ts";
 export { type DevelopmentAccount, mnemonicAccounts, randomAccounts } from "./dev/accounts.ts";
 export { commonContracts } from "./dev/contracts.ts";
-export { withContracts } from "./dev/deployed.ts";
 export { type DevelopmentGenesis, developmentGenesis } from "./dev/genesis.ts";
-export { type Beginning, storedGenesis } from "./dev/kept.ts";
 export { DevelopmentNode, type DevelopmentOptions } from "./dev/node.ts";
+export { withContracts } from "./dev/predeploy.ts";
+export { type DevelopmentSetup, storedGenesis } from "./dev/stored-genesis.ts";
 export { EvmError, type EvmErrorCode } from "./errors.ts";
 export { createMachine } from "./execute/create-machine.ts";
 export { ExecutionAborted, type InvalidReason, InvalidTransaction } from "./execute/errors.ts";
@@ -73,9 +84,9 @@ export type {
   AccountOverride,
   CallOptions,
   Machine,
+  MachineExtensions,
   MachineOptions,
   Message,
-  OwnParts,
   TransactOptions,
 } from "./execute/machine.ts";
 export type { CallKind, FrameEnd, FrameStart, Step, Tracer } from "./execute/tracer.ts";
@@ -85,11 +96,12 @@ export { WRITE_BEHIND_OPTIONS, WriteBehind } from "./lmdb/write-behind.ts";
 export { WriteQueue } from "./lmdb/write-queue.ts";
 export { PoolError, type PoolReason } from "./pool/errors.ts";
 export type { PoolLimits } from "./pool/limits.ts";
-export { type Added, Pool } from "./pool/pool.ts";
+export { type AddResult, Pool } from "./pool/pool.ts";
 export { loadFastCurves } from "./precompiles/fast.ts";
 export { precompileAddresses, precompiles } from "./precompiles/precompiles.ts";
 export { decodeRlp, type Rlp, type RlpLimits, splitRlp, splitRlpList } from "./rlp/decode.ts";
 export { encodeRlp, encodeRlpList, type RlpInput } from "./rlp/encode.ts";
+export type { MethodCalls } from "./rpc/call-stats.ts";
 export { invalidParameters, RpcError } from "./rpc/errors.ts";
 export { withLagEvents } from "./rpc/events/lag.ts";
 export { type RpcLimits, threadLimits } from "./rpc/limits.ts";
@@ -99,8 +111,7 @@ export { type MethodHandler, type MethodServerOptions, serveMethods } from "./rp
 export type { AccessOptions, RequestGuard } from "./rpc/server/access.ts";
 export { Backlog } from "./rpc/server/backlog.ts";
 export type { Listener } from "./rpc/server/listen.ts";
-export { Workload } from "./rpc/server/workload.ts";
-export type { MethodCalls } from "./rpc/tally.ts";
+export { RequestMemory } from "./rpc/server/request-memory.ts";
 export { serveRpc, type ThreadOptions } from "./rpc/thread.ts";
 export type { Draft } from "./state/draft.ts";
 export { type GenesisAccount, type GenesisAllocation, genesisChanges } from "./state/genesis.ts";

@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { Core } from "./core/core.ts";
-import type { CoreConfig, Membership, Restored } from "./core/types.ts";
+import type { CoreConfig, Membership, RestoredState } from "./core/types.ts";
 import { type OpenRaft, RaftDriver } from "./driver/driver.ts";
 import { claimFolder, isOwnFolder } from "./driver/identity.ts";
 import { SnapshotStore } from "./driver/snapshot-store.ts";
@@ -50,7 +50,11 @@ async function claim({ id, clusterId, dir, bootstrap }: Settings, storage: Stora
   await claimFolder(dir, { id, clusterId });
 }
 
-async function recover({ stateMachine, dir }: Settings, storage: Storage, snapshots: SnapshotStore): Promise<Restored> {
+async function recover(
+  { stateMachine, dir }: Settings,
+  storage: Storage,
+  snapshots: SnapshotStore,
+): Promise<RestoredState> {
   const { newest } = snapshots;
   const { isCut, ...restored } = await storage.recover(newest?.meta);
   if (isCut) await storage.append(restored.hardState, restored.base, []);

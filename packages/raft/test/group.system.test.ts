@@ -275,9 +275,9 @@ describe("membership", () => {
 describe("leadership", () => {
   it("is transferred to the named member, on a request at any member", async () => {
     const three = await open(3);
-    const [asked = 0, heir = 0] = await three.followers();
-    await three.get(asked).raft.transferLeadership(idOf(heir));
-    expect(await three.leader()).toBe(heir);
+    const [asked = 0, transferee = 0] = await three.followers();
+    await three.get(asked).raft.transferLeadership(idOf(transferee));
+    expect(await three.leader()).toBe(transferee);
     await expect(three.get(asked).raft.transferLeadership("ffffffffffffffff")).rejects.toMatchObject({
       code: "invalid",
     });

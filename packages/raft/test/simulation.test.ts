@@ -78,14 +78,18 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
     [
       "reads before its first entry is committed",
       250,
-      [change("reads.ts", "if (node.commit < leading.opening)", "if (false)")],
+      [change("reads.ts", "if (node.commit < leading.termStartIndex)", "if (false)")],
     ],
     [
       "changes the membership twice at once",
       1,
       [
         change("change.ts", "if (busy !== undefined) return", "if (false) return"),
-        change("change.ts", "const danger = dangerOf(node, leading, change, next);", "const danger = undefined;"),
+        change(
+          "change.ts",
+          "const unsafe = availabilityRefusal(node, leading, change, next);",
+          "const unsafe = undefined;",
+        ),
       ],
     ],
     [

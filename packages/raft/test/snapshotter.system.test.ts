@@ -1,7 +1,7 @@
 /** Tests when a snapshot is written, and how it uses the disk meanwhile. */
 import { expect, it } from "vitest";
 import type { Core } from "../src/core/core.ts";
-import { NOBODY } from "../src/core/membership.ts";
+import { EMPTY_MEMBERSHIP } from "../src/core/membership.ts";
 import { writeSnapshot } from "../src/driver/snapshot-file.ts";
 import type { SnapshotStore } from "../src/driver/snapshot-store.ts";
 import { Snapshotter } from "../src/driver/snapshotter.ts";
@@ -18,7 +18,7 @@ const LIMIT = 100;
 async function placesOf(random: () => number, count: number): Promise<number[]> {
   const stateMachine = new ListMachine();
   const places: number[] = [];
-  const core = { termAt: () => 1, membershipAt: () => NOBODY, base: { index: count } } as unknown as Core;
+  const core = { termAt: () => 1, membershipAt: () => EMPTY_MEMBERSHIP, base: { index: count } } as unknown as Core;
   const store = {
     newest: undefined,
     write: async ({ index }: { index: number }) => places.push(index),
@@ -66,6 +66,6 @@ it("a large snapshot goes to the disk piece by piece", async () => {
       unsynced = 0;
     },
   };
-  await writeSnapshot(file as never, { clusterId: "blue", index: 1, term: 1, membership: NOBODY }, chunks());
+  await writeSnapshot(file as never, { clusterId: "blue", index: 1, term: 1, membership: EMPTY_MEMBERSHIP }, chunks());
   expect(max).toBeLessThan(5 << 20);
 });

@@ -3,7 +3,7 @@ import { appendFile, cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { NOBODY } from "../src/core/membership.ts";
+import { EMPTY_MEMBERSHIP } from "../src/core/membership.ts";
 import { SnapshotStore } from "../src/driver/snapshot-store.ts";
 import { Storage } from "../src/driver/storage.ts";
 import { type OpenRaft, openRaft, type RaftOptions } from "../src/index.ts";
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 const openStorage = () => Storage.open(dir, 1 << 20, () => {});
-const snapshotAt = (index: number, term: number) => ({ index, term, membership: NOBODY });
+const snapshotAt = (index: number, term: number) => ({ index, term, membership: EMPTY_MEMBERSHIP });
 
 async function reopened(write: (storage: Storage) => Promise<void>, snapshot?: ReturnType<typeof snapshotAt>) {
   const storage = await openStorage();

@@ -8,9 +8,9 @@
  * - no payment is lost.
  */
 import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
-import { ofOne, outage, wipe } from "./drill/deletions.ts";
+import { onOneNode, outage, wipe } from "./drill/deletions.ts";
 import { heavy } from "./drill/heavy.ts";
-import { apiUnavailable, clock } from "./drill/injected.ts";
+import { apiUnavailable, clockJump } from "./drill/injected.ts";
 import { partition } from "./drill/partition.ts";
 import { redisUnavailable } from "./drill/redis.ts";
 import { restart, scale } from "./drill/rollouts.ts";
@@ -19,15 +19,15 @@ import { scenario } from "./drill/scenario.ts";
 export const drill: ScenarioPlugin = {
   usual: ["kill", "partition", "outage", "wipe"],
   scenarios: {
-    ...podScenarios("one node's", (summary, fault) => scenario(summary, ofOne(fault))),
+    ...podScenarios("one node's", (summary, fault) => scenario(summary, onOneNode(fault))),
     partition: scenario("half of the nodes cut off from the others, then healed", partition),
     outage: scenario("all nodes' pods deleted at once, without grace", outage),
     wipe: scenario("one node's chain wiped: it fetches all from the others", wipe),
     restart: scenario("every node restarted, one after the other", restart),
     scale: scenario("one replica more of each set, then as many as before", scale),
     heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
-    "clock-forward": scenario("one miner's clock an hour ahead (embedded cluster only)", clock("clock-forward")),
-    "clock-back": scenario("one miner's clock an hour behind (embedded cluster only)", clock("clock-back")),
+    "clock-forward": scenario("one miner's clock an hour ahead (embedded cluster only)", clockJump("clock-forward")),
+    "clock-back": scenario("one miner's clock an hour behind (embedded cluster only)", clockJump("clock-back")),
     "api-away": scenario("the API answers 503 to everybody (embedded cluster only)", apiUnavailable),
     "redis-away": scenario("Redis gone: webservers count requests for themselves, and say so", redisUnavailable),
   },

@@ -4,7 +4,7 @@ import { silentLogger } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import type { Observed } from "../src/node/metrics.ts";
+import type { MetricSources } from "../src/node/metrics.ts";
 import { observeNode } from "../src/node/metrics.ts";
 import { createEventHub } from "../src/web/events.ts";
 import { createBuckets } from "../src/web/limits/buckets.ts";
@@ -20,7 +20,7 @@ const metricsIn = (text: string): string[] =>
 async function exported(): Promise<string[]> {
   const registry = new Registry();
   const node = { chain: { subscribe: () => () => undefined, onSettled: () => () => undefined } };
-  const stop = observeNode(registry, node as unknown as Observed);
+  const stop = observeNode(registry, node as unknown as MetricSources);
   const buckets = createBuckets({ local: createLocalStore(Date.now), logger: silentLogger });
   const events = createEventHub({ subscribe: () => () => undefined });
   registerWebMetrics(registry).observe(buckets, events);

@@ -7,28 +7,28 @@
  * Every transfer over the bridge ends once, and the contract's coins cover the chain's.
  */
 import { podScenarios, type ScenarioPlugin, wipePod } from "@coracle/drill";
-import { judgeAll } from "./drill/check.ts";
+import { checkFinalGuarantees } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
-import { apiUnavailable, injected, pause, restart, sidecarUnavailable } from "./drill/lasting.ts";
-import { type Observation, observe } from "./drill/observation.ts";
-import { ofOne, outage } from "./drill/pods.ts";
-import { halves, minority, tooFew } from "./drill/quorum.ts";
+import { type DrillMonitor, startMonitor } from "./drill/observation.ts";
+import { onOneValidator, outage } from "./drill/pods.ts";
+import { isolateMinority, splitInHalves, stopQuorum } from "./drill/quorum.ts";
 import { scenario } from "./drill/scenario.ts";
+import { apiUnavailable, injected, pause, restart, sidecarUnavailable } from "./drill/timed-faults.ts";
 import { PORTS } from "./drill/validators.ts";
 
 const HERE = "(embedded cluster only)";
 
-export const drill: ScenarioPlugin<Observation> = {
+export const drill: ScenarioPlugin<DrillMonitor> = {
   usual: ["kill", "halves", "outage", "wipe"],
   ports: PORTS,
   scenarios: {
-    ...podScenarios("one validator's", (summary, fault) => scenario(summary, ofOne(fault))),
+    ...podScenarios("one validator's", (summary, fault) => scenario(summary, onOneValidator(fault))),
     pause: scenario("one validator stopped by SIGSTOP, and let go on", pause),
     outage: scenario("all validators' pods deleted at once, without grace", outage),
-    wipe: scenario("one validator's disk wiped: it watches before it signs", ofOne(wipePod)),
-    partition: scenario("less than a third cut off: the others go on", minority),
-    halves: scenario("the validators split so that neither side has two thirds: nobody decides", halves),
-    "too-few": scenario("validators gone until two thirds are missing, then one comes back", tooFew),
+    wipe: scenario("one validator's disk wiped: it watches before it signs", onOneValidator(wipePod)),
+    partition: scenario("less than a third cut off: the others go on", isolateMinority),
+    halves: scenario("the validators split so that neither side has two thirds: nobody decides", splitInHalves),
+    "too-few": scenario("validators gone until two thirds are missing, then one comes back", stopQuorum),
     heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     restart: scenario("every validator restarted, one after the other", restart),
     "sidecar-away": scenario("the Ethereum sidecar gone", sidecarUnavailable),
@@ -37,6 +37,6 @@ export const drill: ScenarioPlugin<Observation> = {
     "clock-back": scenario(`one validator's clock an hour behind ${HERE}`, injected("clock-back")),
     "disk-full": scenario(`no room on one validator's disk: it signs nothing ${HERE}`, injected("disk-full")),
   },
-  begin: observe,
-  end: (context, watch) => judgeAll(context, watch).finally(() => watch.stop()),
+  begin: startMonitor,
+  end: (context, watch) => checkFinalGuarantees(context, watch).finally(() => watch.stop()),
 };

@@ -16,7 +16,7 @@ const TEST_ETHEREUM = "ws://ethereum:8545";
 
 type Texts = Readonly<Record<string, string>>;
 
-interface Made {
+interface GeneratedObject {
   readonly apiVersion: "v1";
   readonly kind: "ConfigMap" | "Secret";
   readonly metadata: { readonly name: string; readonly namespace: string };
@@ -24,14 +24,14 @@ interface Made {
   readonly stringData?: Texts;
 }
 
-const metadataOf = (name: string): Made["metadata"] => ({ name, namespace: "default" });
-const configMap = (name: string, data: Texts): Made => ({
+const metadataOf = (name: string): GeneratedObject["metadata"] => ({ name, namespace: "default" });
+const configMap = (name: string, data: Texts): GeneratedObject => ({
   apiVersion: "v1",
   kind: "ConfigMap",
   metadata: metadataOf(name),
   data,
 });
-const secret = (name: string, stringData: Texts): Made => ({
+const secret = (name: string, stringData: Texts): GeneratedObject => ({
   apiVersion: "v1",
   kind: "Secret",
   metadata: metadataOf(name),
@@ -45,7 +45,7 @@ async function filesOf(paths: readonly string[]): Promise<Texts> {
 }
 
 /** Creates a chain in `dir/testnet` if there is none, and returns its objects. The mnemonics stay in the folder. */
-export async function makeObjects(dir: string): Promise<readonly Made[]> {
+export async function makeObjects(dir: string): Promise<readonly GeneratedObject[]> {
   const folder = join(dir, "testnet");
   if (!existsSync(folder)) {
     await mkdir(dir, { recursive: true, mode: 0o700 });
@@ -67,7 +67,7 @@ export async function makeObjects(dir: string): Promise<readonly Made[]> {
 }
 
 /** Returns the ConfigMaps that the validators of a testnet share: settings and genesis. */
-export async function configMapsOf(folder: string): Promise<readonly Made[]> {
+export async function configMapsOf(folder: string): Promise<readonly GeneratedObject[]> {
   const first = homeAt(join(folder, `${PREFIX}0`));
   const settings = ["app.toml", "client.toml", "config.toml"].map((file) => first.config(file));
   return [
@@ -77,7 +77,7 @@ export async function configMapsOf(folder: string): Promise<readonly Made[]> {
 }
 
 /** Formats a ConfigMap as people write it, with each file as a block of lines. */
-export function manifestOf({ apiVersion, kind, metadata, data = {} }: Made): string {
+export function manifestOf({ apiVersion, kind, metadata, data = {} }: GeneratedObject): string {
   const blocks = Object.entries(data).flatMap(([file, text]) => [
     `  ${file}: |`,
     ...text

@@ -9,7 +9,7 @@ import { PassThrough } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
-import { checkFile, summaryOf } from "./cli/copy-file.ts";
+import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import { WhitewaterError } from "./errors.ts";
 
 const CONTAINER = "whitewater";

@@ -55,7 +55,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   ...registers,
   connect: (access) => new RoamingClient(access),
   processId: async (access, member) => (await statusOf(access, member)).pid,
-  unsettled,
+  unsettled: whyNotSettled,
   heavy: (access, leader, prefix) =>
     heavyWork(prefix, async (asked) => sendRequest(await targetOf(access, leader, HEAVY_MS), asked)),
 };
@@ -113,7 +113,7 @@ async function newestLeader(access: Access): Promise<Leader | undefined> {
   return newest && name !== undefined ? { name, term: newest.term } : undefined;
 }
 
-async function unsettled(access: Access, pods: number): Promise<string | undefined> {
+async function whyNotSettled(access: Access, pods: number): Promise<string | undefined> {
   const found = access.members();
   if (found.length < pods) return `${pods} members to have an address`;
   const all = await statuses(access);

@@ -5,8 +5,8 @@
 import { until } from "@coracle/testing";
 import { Client, credentials, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { calls } from "../src/auth/calls.ts";
-import type { Call } from "../src/http/call.ts";
+import { requiredAccess } from "../src/auth/required-access.ts";
+import type { RouteRequest } from "../src/http/call.ts";
 import type { HttpContext } from "../src/http/context.ts";
 import { findRoute, routes } from "../src/http/routes.ts";
 import { KeyVersion } from "../src/store/version.ts";
@@ -20,7 +20,7 @@ const MAX_PER_TURN = KEYS / 2;
 const nameOf = (path: string): string => path.slice(path.lastIndexOf(".") + 1);
 
 it("every gRPC call and HTTP route has an entry in the table of work limits", () => {
-  expect(Object.keys(callBounds).sort()).toEqual(Object.keys(calls).map(nameOf).sort());
+  expect(Object.keys(callBounds).sort()).toEqual(Object.keys(requiredAccess).map(nameOf).sort());
   expect(Object.keys(routeBounds).sort()).toEqual(routes.map(({ method, path }) => `${method} ${path}`).sort());
 });
 
@@ -90,7 +90,7 @@ function beginRoute({ kv }: RunningServer, name: string, target: string): Begun 
   const over = new AbortController();
   onTestFinished(() => over.abort());
   const context = { member: () => ({ kv }) } as unknown as HttpContext;
-  const call = { rest: found.rest, query: url.searchParams, signal: over.signal } as Call;
+  const call = { rest: found.rest, query: url.searchParams, signal: over.signal } as RouteRequest;
   let events = 0;
   const run = async (): Promise<status> => {
     const answer = await found.route.run(context, call);
@@ -152,11 +152,11 @@ describe("on a store with many keys", () => {
       stream.end(body);
     });
 
-  it.each(Object.keys(calls))("%s refuses a request that is too long", async (path) => {
+  it.each(Object.keys(requiredAccess))("%s refuses a request that is too long", async (path) => {
     expect(await send(path, Buffer.alloc(2 * 1024 * 1024 + 1))).toBe(status.RESOURCE_EXHAUSTED);
   });
 
-  it.each(Object.keys(calls).filter((path) => callBounds[nameOf(path)]?.time === "fixed"))(
+  it.each(Object.keys(requiredAccess).filter((path) => callBounds[nameOf(path)]?.time === "fixed"))(
     "%s without arguments walks no keys",
     async (path) => {
       const seen = meter();

@@ -8,9 +8,9 @@
 type Bytes =
   /** It adds nothing to the store, and its answer has a few fields, or one value. */
   | "request"
-  /** It is admitted by its cost (`kv/space.ts`). A long answer is streamed. */
+  /** It is admitted by its cost (`kv/quota.ts`). A long answer is streamed. */
   | "admitted"
-  /** The answer is made as it is read, under a hold (`kv/holds.ts`). */
+  /** The answer is made as it is read, under a hold (`kv/revision-pins.ts`). */
   | "streamed"
   /** The limits on users and roles, on members, and on alarms. */
   | "accounts"

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { ownProgram } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { selfOf } from "../src/node/identity.ts";
+import { ownPodOf } from "../src/node/identity.ts";
 
 const env = { NAMESPACE: "blue" };
 const settings = {
@@ -20,15 +20,15 @@ const settings = {
 };
 
 it("the first cluster consists of the StatefulSet's lowest ordinals, whatever the first ordinal is", () => {
-  expect(selfOf(settings, env).first).toEqual(["ring-0", "ring-1", "ring-2"]);
-  expect(selfOf({ ...settings, firstOrdinal: 5 }, env).first).toEqual(["ring-5", "ring-6", "ring-7"]);
+  expect(ownPodOf(settings, env).first).toEqual(["ring-0", "ring-1", "ring-2"]);
+  expect(ownPodOf({ ...settings, firstOrdinal: 5 }, env).first).toEqual(["ring-5", "ring-6", "ring-7"]);
 });
 
 it("a pod advertises its DNS name and its IP address, but no IP if an address is configured", () => {
   const address = "ring-1.ring.blue.svc.cluster.local:8090";
-  expect(selfOf(settings, env)).toMatchObject({ address, at: "10.0.0.2:8090" });
-  expect(selfOf({ ...settings, podIp: "fd00::2" }, env).at).toBe("[fd00::2]:8090");
-  expect(selfOf({ ...settings, advertise: "outside:9000" }, env)).toMatchObject({
+  expect(ownPodOf(settings, env)).toMatchObject({ address, at: "10.0.0.2:8090" });
+  expect(ownPodOf({ ...settings, podIp: "fd00::2" }, env).at).toBe("[fd00::2]:8090");
+  expect(ownPodOf({ ...settings, advertise: "outside:9000" }, env)).toMatchObject({
     address: "outside:9000",
     at: undefined,
   });
@@ -41,7 +41,7 @@ it.each([
   // Kubernetes leaves these variables unexpanded if the Service does not exist.
   ["$(RING_MEMBERS_SERVICE_HOST):$(RING_MEMBERS_SERVICE_PORT)", undefined],
 ])("takes %s as the rendezvous address: %s", (rendezvous, found) => {
-  expect(selfOf({ ...settings, rendezvous }, env).rendezvous).toBe(found);
+  expect(ownPodOf({ ...settings, rendezvous }, env).rendezvous).toBe(found);
 });
 
 it("the command line's default endpoint is its own pod, also with an IPv6 address", async () => {

@@ -7,8 +7,8 @@ import { type KubeClient, KubeError } from "@coracle/kube";
 import { silentLogger as logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { Admission } from "../src/node/admission.ts";
 import { type MembersSecret, membersSecret } from "../src/node/members-secret.ts";
+import { PeerAuth } from "../src/node/peer-auth.ts";
 
 let dir: string;
 let opened: MembersSecret[];
@@ -40,26 +40,26 @@ async function admissionOf(kube: Pick<KubeClient, "get" | "replace">, name: stri
   opened.push(secret);
   const dataDir = join(dir, name);
   await mkdir(dataDir, { recursive: true });
-  const admission = await Admission.open({ secret, dataDir, raftDir: join(dataDir, "raft"), isOptional, logger });
-  return { admission, isClosed: existsSync(join(dataDir, "members-proof")) };
+  const peerAuth = await PeerAuth.open({ secret, dataDir, raftDir: join(dataDir, "raft"), isOptional, logger });
+  return { peerAuth, isClosed: existsSync(join(dataDir, "members-proof")) };
 }
 
 it("the members' secret is generated once, and shared by pods that start together", async () => {
   const kube = emptySecret();
   const [a, b] = await Promise.all([admissionOf(kube, "a"), admissionOf(kube, "b")]);
   expect([a.isClosed, b.isClosed]).toEqual([true, true]);
-  const seal = a.admission.seals.make("asker", "who are you?");
-  expect(b.admission.seals.isGood(seal, "asker", "who are you?")).toBe(true);
-  expect(b.admission.seals.isGood(undefined, "asker", "who are you?")).toBe(false);
+  const mac = a.peerAuth.macs.make("asker", "who are you?");
+  expect(b.peerAuth.macs.isValid(mac, "asker", "who are you?")).toBe(true);
+  expect(b.peerAuth.macs.isValid(undefined, "asker", "who are you?")).toBe(false);
 });
 
 it("the members' secret is read from the mounted file while the API is unavailable", async () => {
   const away = { get: () => new Promise(() => {}) } as unknown as Pick<KubeClient, "get" | "replace">;
   const file = join(dir, "secret");
   await writeFile(file, "what only members know");
-  const { admission, isClosed } = await admissionOf(away, "a", file);
+  const { peerAuth, isClosed } = await admissionOf(away, "a", file);
   expect(isClosed).toBe(true);
-  expect(admission.proof.secrets()).toEqual(["what only members know"]);
+  expect(peerAuth.proof.secrets()).toEqual(["what only members know"]);
 });
 
 it("when peer authentication is optional, a member does not require it but can still provide it", async () => {
@@ -70,20 +70,20 @@ it("when peer authentication is optional, a member does not require it but can s
   ] as const) {
     const opened = await admissionOf(kube, "a", undefined, isOptional);
     expect(opened.isClosed).toBe(isClosed);
-    expect(opened.admission.seals.isGood(undefined, "answerer", "a member without a secret")).toBe(!isClosed);
-    expect(opened.admission.proof.isRequired?.()).toBe(isClosed);
-    expect(opened.admission.proof.secrets()).toHaveLength(1);
+    expect(opened.peerAuth.macs.isValid(undefined, "answerer", "a member without a secret")).toBe(!isClosed);
+    expect(opened.peerAuth.proof.isRequired?.()).toBe(isClosed);
+    expect(opened.peerAuth.proof.secrets()).toHaveLength(1);
     const alone = { id: "a", members: [{ id: "a" }] } as unknown as ReturnType<Raft["status"]>;
-    await opened.admission.check({ status: () => alone });
-    expect(opened.admission.proof.isRequired?.()).toBe(isClosed);
+    await opened.peerAuth.check({ status: () => alone });
+    expect(opened.peerAuth.proof.isRequired?.()).toBe(isClosed);
   }
 });
 
 it("a secret that is too short is ignored if there is a valid one, and is an error otherwise", async () => {
   const file = join(dir, "secret");
   await writeFile(file, "short");
-  const { admission } = await admissionOf(emptySecret(), "a", file);
-  expect(admission.proof.secrets()).toEqual([expect.stringMatching(/^[0-9a-f]{64}$/)]);
+  const { peerAuth } = await admissionOf(emptySecret(), "a", file);
+  expect(peerAuth.proof.secrets()).toEqual([expect.stringMatching(/^[0-9a-f]{64}$/)]);
   const away = { get: () => new Promise(() => {}) } as unknown as Pick<KubeClient, "get" | "replace">;
   await expect(admissionOf(away, "b", file)).rejects.toThrow("a secret is too short");
 });

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createHealth } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { type Observed, registerMetrics } from "../src/node/metrics.ts";
+import { type MetricSources, registerMetrics } from "../src/node/metrics.ts";
 
 const read = (name: string): string => readFileSync(new URL(`../monitoring/${name}`, import.meta.url), "utf8");
 
@@ -17,7 +17,7 @@ it("a member exports every metric that the dashboard and the alerts name", async
   const status = { members: [], progress: [], role: "leader", leader: "a", term: 7 };
   const raft = { status: () => status, subscribe: () => () => {} };
   const kv = { status: () => ({ keys: 3, revision: 9 }), alarms: () => [] };
-  metrics.observe({ raft, kv, disk: { freeBytes: () => 1e9 }, requests: () => 2 } as unknown as Observed);
+  metrics.observe({ raft, kv, disk: { freeBytes: () => 1e9 }, requests: () => 2 } as unknown as MetricSources);
   metrics.raft.proposed?.(3, 12);
   const text = await health.metrics.metrics();
   const names = [...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name as string);

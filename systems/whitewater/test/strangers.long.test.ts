@@ -47,7 +47,7 @@ async function stranger(): Promise<string[]> {
   return heard;
 }
 
-/** Asks a member for a seat in its cluster; resolves with the answer's status. */
+/** Asks a member to let a pod join its cluster; resolves with the answer's status. */
 async function wish(address: string, headers: Record<string, string> = {}): Promise<number> {
   const from = { id: "00000000000000ff", name: "w-1", address: "127.0.0.1:1" };
   const body = JSON.stringify({ from, ask: { kind: "join" } });

@@ -1,9 +1,16 @@
 /** Checks what other nodes send: signatures, commits, evidence, and blocks that follow the chain. */
-import { evidenceText, extensionText, hashCommit, hashEvidence, hashValidators, voteText } from "./sign-bytes.ts";
+import {
+  evidenceText,
+  extensionSignBytes,
+  hashCommit,
+  hashEvidence,
+  hashValidators,
+  voteSignBytes,
+} from "./sign-bytes.ts";
 import type { Block, ChainState, Commit, CommitSignature, CoreConfig, Evidence, Vote } from "./types.ts";
 import { hasOneThird, hasTwoThirds, powerOf, type ValidatorSet } from "./validators.ts";
 
-export type Rules = Pick<
+export type ValidationConfig = Pick<
   CoreConfig,
   "chainId" | "crypto" | "maxPayloadBytes" | "maxExtensionBytes" | "evidenceHeights"
 >;
@@ -11,30 +18,30 @@ export type Rules = Pick<
 /** The limit for one block. Further evidence waits for the next block. */
 export const MAX_EVIDENCE = 16;
 
-export const isSigned = ({ chainId, crypto }: Rules, vote: Vote): boolean =>
-  crypto.verify(vote.validator, voteText(chainId, vote), vote.signature);
+export const isSigned = ({ chainId, crypto }: ValidationConfig, vote: Vote): boolean =>
+  crypto.verify(vote.validator, voteSignBytes(chainId, vote), vote.signature);
 
 /**
  * Returns the vote, without its extension if that is too long or not signed. The vote itself still counts, so that no
  * application can silence its validator.
  */
-export function withSoundExtension(rules: Rules, vote: Vote): Vote {
+export function withoutInvalidExtension(rules: ValidationConfig, vote: Vote): Vote {
   if (vote.extension === undefined || hasSoundExtension(rules, vote)) return vote;
   return { ...vote, extension: undefined };
 }
 
-function hasSoundExtension({ chainId, crypto, maxExtensionBytes }: Rules, vote: Vote): boolean {
+function hasSoundExtension({ chainId, crypto, maxExtensionBytes }: ValidationConfig, vote: Vote): boolean {
   const { extension, type, hash, validator } = vote;
   if (!extension) return true;
   if (type !== "precommit" || hash === undefined || extension.data.length > maxExtensionBytes * 1.4 + 4) return false;
-  return crypto.verify(validator, extensionText(chainId, vote, extension.data), extension.signature);
+  return crypto.verify(validator, extensionSignBytes(chainId, vote, extension.data), extension.signature);
 }
 
 /**
  * Whether more than two thirds of `set` signed. `known` is a commit that was checked before: its signatures are not
  * checked again.
  */
-export function isCommitted(rules: Rules, set: ValidatorSet, commit: Commit, known?: Commit): boolean {
+export function isCommitted(rules: ValidationConfig, set: ValidatorSet, commit: Commit, known?: Commit): boolean {
   const { height, round, hash, signatures } = commit;
   const isSame = known?.height === height && known.round === round && known.hash === hash;
   const checked = new Map(isSame ? known.signatures.map((signature) => [signature.validator, signature]) : []);
@@ -55,7 +62,7 @@ export function isCommitted(rules: Rules, set: ValidatorSet, commit: Commit, kno
  * Whether an older validator set vouches for this commit. If less than a third of that set is dishonest, at least one
  * honest member signed. The commit's signatures must have been checked already.
  */
-export const isVouchedFor = (trusted: ValidatorSet, { signatures }: Commit): boolean =>
+export const isSignedByTrustedThird = (trusted: ValidatorSet, { signatures }: Commit): boolean =>
   hasOneThird(
     signatures.reduce((power, { validator }) => power + powerOf(trusted, validator), 0),
     trusted.total,
@@ -72,7 +79,7 @@ const isSameSignature = (a: CommitSignature, b: CommitSignature | undefined): bo
  * acceptable.
  */
 export function isPolka(
-  rules: Rules,
+  rules: ValidationConfig,
   set: ValidatorSet,
   votes: readonly Vote[],
   at: Pick<Vote, "height" | "round" | "hash">,
@@ -89,12 +96,12 @@ export function isPolka(
 }
 
 /** Identifies an offence. One accusation is enough, however many votes prove it. */
-export const accusationOf = ({ first }: Evidence): string =>
+export const evidenceKey = ({ first }: Evidence): string =>
   `${first.validator} ${first.height} ${first.round} ${first.type}`;
 
-function isEvidence(rules: Rules, chain: ChainState, { first, second }: Evidence): boolean {
+function isEvidence(rules: ValidationConfig, chain: ChainState, { first, second }: Evidence): boolean {
   const isContradiction =
-    accusationOf({ first, second }) === accusationOf({ first: second, second: first }) && first.hash !== second.hash;
+    evidenceKey({ first, second }) === evidenceKey({ first: second, second: first }) && first.hash !== second.hash;
   const age = chain.height + 1 - first.height;
   const power = Math.max(powerOf(chain.validators, first.validator), powerOf(chain.lastValidators, first.validator));
   const isRecent = age >= 0 && age <= rules.evidenceHeights;
@@ -102,7 +109,7 @@ function isEvidence(rules: Rules, chain: ChainState, { first, second }: Evidence
 }
 
 /** Returns why the block can't follow `chain`, or undefined if it can. The application judges the payload's content. */
-export function problemOf(rules: Rules, chain: ChainState, block: Block): string | undefined {
+export function blockProblem(rules: ValidationConfig, chain: ChainState, block: Block): string | undefined {
   const { header, lastCommit, evidence, payload } = block;
   const { crypto } = rules;
   const facts: readonly (readonly [problem: string, isRight: () => boolean])[] = [
@@ -122,14 +129,14 @@ export function problemOf(rules: Rules, chain: ChainState, block: Block): string
   return facts.find(([, isRight]) => !isRight())?.[0];
 }
 
-function hasLastCommit(rules: Rules, chain: ChainState, commit: Commit | undefined): boolean {
+function hasLastCommit(rules: ValidationConfig, chain: ChainState, commit: Commit | undefined): boolean {
   if (!chain.commit || !commit) return chain.commit === commit;
   const isOfLast = commit.height === chain.height && commit.hash === chain.hash;
   return isOfLast && isCommitted(rules, chain.lastValidators, commit, chain.commit);
 }
 
-function hasSoundEvidence(rules: Rules, chain: ChainState, evidence: readonly Evidence[]): boolean {
-  const isNew = new Set(evidence.map(accusationOf)).size === evidence.length;
+function hasSoundEvidence(rules: ValidationConfig, chain: ChainState, evidence: readonly Evidence[]): boolean {
+  const isNew = new Set(evidence.map(evidenceKey)).size === evidence.length;
   const isShort = evidence.every((it) => evidenceText(it).length < 2000 && !it.first.extension && !it.second.extension);
   return isNew && isShort && evidence.length <= MAX_EVIDENCE && evidence.every((it) => isEvidence(rules, chain, it));
 }

@@ -9,11 +9,11 @@
  * `gossip.ts` exchanges messages with peers, `check.ts` verifies what they send, and `validators.ts` chooses the
  * proposer.
  */
-import { accusationOf } from "./check.ts";
+import { evidenceKey } from "./check.ts";
 import { onMessage, onTick, takeFetched } from "./gossip.ts";
-import { type Node, Out, type Step, votesOf } from "./node.ts";
+import { type Node, PendingEffects, type Step, votesOf } from "./node.ts";
 import { advance, begin, onExtended, onPrepared, onTimeout, pause } from "./rounds.ts";
-import { makeUp, onDecided, signingStateAtStart } from "./signer.ts";
+import { castMissedNilVotes, onDecided, signingStateAtStart } from "./signer.ts";
 import type {
   Batch,
   Block,
@@ -23,20 +23,20 @@ import type {
   Hash,
   HeightState,
   Input,
-  Restored,
+  RestoredState,
   SignState,
 } from "./types.ts";
-import { Rotation, rotate, withUpdates } from "./validators.ts";
+import { ProposerRotation, rotate, withUpdates } from "./validators.ts";
 
 export class Core {
   readonly #node: Node;
 
-  constructor(config: CoreConfig, { chain, durable, lastSeenSigning }: Restored) {
+  constructor(config: CoreConfig, { chain, durable, lastSeenSigning }: RestoredState) {
     const signed = durable?.signed;
     this.#node = {
       config,
       chain,
-      rotation: new Rotation(chain.validators),
+      rotation: new ProposerRotation(chain.validators),
       round: -1,
       step: "pause",
       rounds: new Map(),
@@ -69,7 +69,7 @@ export class Core {
 
   /** `now` is in milliseconds since 1970. It only affects the times of blocks; safety does not depend on it. */
   step(input: Input, now: number): Batch {
-    const step: Step = { node: this.#node, now, out: new Out() };
+    const step: Step = { node: this.#node, now, out: new PendingEffects() };
     INPUTS[input.type](step, input as never);
     advance(step);
     return step.out;
@@ -127,7 +127,7 @@ export class Core {
  * Returns to the round in which this node last signed. Its votes are restored too, so that it can send them to peers
  * that lack them.
  */
-function resume(node: Node, { signed, votes, locked, valid }: NonNullable<Restored["durable"]>): void {
+function resume(node: Node, { signed, votes, locked, valid }: NonNullable<RestoredState["durable"]>): void {
   node.round = signed.round;
   node.locked = locked;
   node.valid = valid;
@@ -156,7 +156,7 @@ const INPUTS: {
   "allow-signing": (step) => {
     step.node.signingState = "sure";
     if (!step.node.hasBegun) begin(step);
-    makeUp(step);
+    castMissedNilVotes(step);
   },
 };
 
@@ -168,7 +168,7 @@ function onCommitted(step: Step, { height, appHash, updates }: Extract<Input, { 
   const { hash, isLive } = deciding;
   const commit = withLateVotes(node, deciding.commit);
   node.chain = extend(chain, { block, hash, commit }, { appHash, updates });
-  settleEvidence(node, block.evidence.map(accusationOf));
+  settleEvidence(node, block.evidence.map(evidenceKey));
   for (const seen of [commit, block.lastCommit]) if (seen) onDecided(node, seen, isLive && seen === commit);
   beginHeight(step);
 }
@@ -208,7 +208,7 @@ function settleEvidence(node: Node, accusations: readonly string[]): void {
 
 function beginHeight(step: Step): void {
   const { node } = step;
-  node.rotation = new Rotation(node.chain.validators);
+  node.rotation = new ProposerRotation(node.chain.validators);
   node.round = -1;
   node.step = "pause";
   node.heightSince = node.ticks;

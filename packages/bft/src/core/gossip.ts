@@ -3,11 +3,11 @@
  * once. Nodes find lost messages by comparison: each one reports its status, and its peers send what it lacks. So votes
  * also reach nodes that have no connection to the voter, and a lost message costs one tick, not the round.
  */
-import { accusationOf, isCommitted, isPolka, isSigned, problemOf, withSoundExtension } from "./check.ts";
+import { blockProblem, evidenceKey, isCommitted, isPolka, isSigned, withoutInvalidExtension } from "./check.ts";
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
 import { begin, commit, isSignedByAll, isTimelyNow, pause } from "./rounds.ts";
-import { hashHeader, proposalText } from "./sign-bytes.ts";
-import { listen, onOwnVote } from "./signer.ts";
+import { hashHeader, proposalSignBytes } from "./sign-bytes.ts";
+import { countListeningTick, onOwnVote } from "./signer.ts";
 import type { Block, Evidence, Hash, Message, Status, Vote } from "./types.ts";
 import { powerOf, type ValidatorSet } from "./validators.ts";
 import type { VoteSet } from "./votes.ts";
@@ -58,8 +58,8 @@ function onVote(step: Step, vote: Vote, from: string): void {
   node.isBehind ||= vote.round > node.round;
   if (vote.validator === node.config.key?.publicKey) onOwnVote(node, vote);
   if (!isKept) return;
-  const contradicted = votesOf(node, vote.round)[vote.type].add(withSoundExtension(node.config, vote));
-  if (contradicted) accuse(step, { first: contradicted, second: vote });
+  const contradicted = votesOf(node, vote.round)[vote.type].add(withoutInvalidExtension(node.config, vote));
+  if (contradicted) addEvidence(step, { first: contradicted, second: vote });
 }
 
 /**
@@ -73,15 +73,15 @@ function onLatePrecommit(step: Step, vote: Vote): void {
   if (!known || type !== "precommit" || round !== known.round || hash !== known.hash) return;
   if (known.signatures.some((signature) => signature.validator === validator)) return;
   if (powerOf(lastValidators, validator) === 0 || !isSigned(node.config, vote)) return;
-  const { signature, extension } = withSoundExtension(node.config, vote);
+  const { signature, extension } = withoutInvalidExtension(node.config, vote);
   const late = { validator, signature, ...(extension && { extension }) };
   node.chain = { ...node.chain, commit: { ...known, signatures: [...known.signatures, late] } };
   if (node.step === "pause" && node.config.skipsPause && isSignedByAll(node.chain)) pause(step);
 }
 
-function accuse({ node, out }: Step, { first, second }: Evidence): void {
+function addEvidence({ node, out }: Step, { first, second }: Evidence): void {
   const evidence = { first: { ...first, extension: undefined }, second: { ...second, extension: undefined } };
-  const accusation = accusationOf(evidence);
+  const accusation = evidenceKey(evidence);
   if (node.punished.has(accusation) || node.evidence.has(accusation)) return;
   node.evidence.set(accusation, evidence);
   out.evidence.push(evidence);
@@ -91,7 +91,7 @@ function keepEarlyVote(node: Node, from: string, vote: Vote): void {
   const name = `${vote.type} ${vote.validator}`;
   const isWanted = vote.round === 0 && !node.early.has(name) && powerOf(node.chain.validators, vote.validator) > 0;
   if (isWanted && isSigned(node.config, vote))
-    node.early.set(name, { from, message: { type: "vote", vote: withSoundExtension(node.config, vote) } });
+    node.early.set(name, { from, message: { type: "vote", vote: withoutInvalidExtension(node.config, vote) } });
 }
 
 /**
@@ -103,7 +103,7 @@ function keepEarlyProposal(node: Node, from: string, message: MessageOf<"proposa
   const { proposal, block } = message;
   if (early.has("proposal") || proposal.round !== 0 || block.payload.length > config.maxPayloadBytes) return;
   // The first proposer of the next height comes second in this height's rotation.
-  if (config.crypto.verify(rotation.proposerOf(1), proposalText(config.chainId, proposal), proposal.signature))
+  if (config.crypto.verify(rotation.proposerOf(1), proposalSignBytes(config.chainId, proposal), proposal.signature))
     early.set("proposal", { from, message });
 }
 
@@ -116,7 +116,7 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
   if (!isInTime || node.proposals.has(round) || node.step === "commit") return;
   const { config, rotation, chain } = node;
   const proposer = rotation.proposerOf(round);
-  if (!config.crypto.verify(proposer, proposalText(config.chainId, proposal), signature)) return;
+  if (!config.crypto.verify(proposer, proposalSignBytes(config.chainId, proposal), signature)) return;
   if (hash !== hashHeader(config.crypto, block.header)) return;
   const isFresh = validRound === -1;
   if (isFresh ? block.header.proposer !== proposer : validRound >= round) return;
@@ -126,7 +126,7 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
 }
 
 function takeBlock(node: Node, hash: Hash, block: Block): void {
-  if (node.candidates.has(hash) || problemOf(node.config, node.chain, block)) return;
+  if (node.candidates.has(hash) || blockProblem(node.config, node.chain, block)) return;
   node.candidates.set(hash, { block, verdict: "not asked" });
 }
 
@@ -176,7 +176,7 @@ export function onTick(step: Step): void {
   const { node } = step;
   node.ticks++;
   node.answered.clear();
-  listen(node);
+  countListeningTick(node);
   if (!node.hasBegun && node.signingState !== "listening") begin(step);
   send(step, statusOf(node));
 }

@@ -8,14 +8,14 @@ import type {
   Evidence,
   Hash,
   Message,
-  Prepare,
+  PrepareRequest,
   Proposal,
   SignState,
   Timer,
   ValidBlock,
   Vote,
 } from "./types.ts";
-import { hasTwoThirds, powerOf, type Rotation } from "./validators.ts";
+import { hasTwoThirds, type ProposerRotation, powerOf } from "./validators.ts";
 import { VoteSet } from "./votes.ts";
 
 export interface RoundVotes {
@@ -24,13 +24,13 @@ export interface RoundVotes {
 }
 
 /** A block of this height that fits the chain. The application is asked only once whether it accepts it. */
-export interface Candidate {
+export interface CandidateBlock {
   readonly block: Block;
   verdict: "not asked" | "asked" | "accepted" | "refused";
 }
 
 /** `isTimely`: the proposal came when its time was close to this node's clock. */
-export interface TakenProposal {
+export interface ReceivedProposal {
   readonly proposal: Proposal;
   readonly proof: readonly Vote[];
   readonly isTimely: boolean;
@@ -44,12 +44,12 @@ export interface TakenProposal {
 export interface Node {
   readonly config: CoreConfig;
   chain: ChainState;
-  rotation: Rotation;
+  rotation: ProposerRotation;
   round: number;
   step: "pause" | "propose" | "prevote" | "precommit" | "commit";
   readonly rounds: Map<number, RoundVotes>;
-  readonly proposals: Map<number, TakenProposal>;
-  readonly candidates: Map<Hash, Candidate>;
+  readonly proposals: Map<number, ReceivedProposal>;
+  readonly candidates: Map<Hash, CandidateBlock>;
   /** The newest round in which each validator voted. */
   readonly newestRounds: Map<string, number>;
   /** Whether a validator has voted in a later round than this node's since the skip rule last ran. */
@@ -95,14 +95,14 @@ export interface Node {
 export interface Step {
   readonly node: Node;
   readonly now: number;
-  readonly out: Out;
+  readonly out: PendingEffects;
 }
 
-export class Out implements Batch {
+export class PendingEffects implements Batch {
   save: Batch["save"];
   readonly sends: { readonly to: string | undefined; readonly message: Message }[] = [];
   readonly timers: { readonly timer: Timer; readonly ms: number }[] = [];
-  prepare: Prepare | undefined;
+  prepare: PrepareRequest | undefined;
   readonly process: { readonly hash: Hash; readonly block: Block }[] = [];
   extend: Batch["extend"];
   commit: Batch["commit"];

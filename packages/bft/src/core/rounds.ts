@@ -39,7 +39,7 @@ export function begin(step: Step): void {
   // height begins by itself.
   if (node.step === "commit") return;
   if (node.round === -1) startRound(step, 0);
-  else if (node.step === "propose") arm(step, "propose");
+  else if (node.step === "propose") scheduleTimeout(step, "propose");
 }
 
 /** Line 11. */
@@ -53,7 +53,7 @@ function startRound(step: Step, round: number): void {
   for (const old of node.rounds.keys()) if (old < round - 1) node.rounds.delete(old);
   for (const old of node.proposals.keys()) if (old < round - 1) node.proposals.delete(old);
   forgetBlocks(step);
-  arm(step, "propose");
+  scheduleTimeout(step, "propose");
   if (node.config.key?.publicKey === node.rotation.proposerOf(round)) propose(step);
 }
 
@@ -218,11 +218,11 @@ function armOnce(step: Step, type: "prevote" | "precommit"): boolean {
   const { node } = step;
   if (node.armed.has(type) || !isQuorum(node, votesOf(node, node.round)[type].power)) return false;
   node.armed.add(type);
-  arm(step, type);
+  scheduleTimeout(step, type);
   return true;
 }
 
-function arm({ node, out }: Step, step: "propose" | "prevote" | "precommit"): void {
+function scheduleTimeout({ node, out }: Step, step: "propose" | "prevote" | "precommit"): void {
   const { baseMs, growthMs } = node.config.timeouts[step];
   out.timers.push({ timer: { height: heightOf(node), round: node.round, step }, ms: baseMs + node.round * growthMs });
 }

@@ -18,13 +18,13 @@ import type { ValidatorSet } from "./validators.ts";
 
 const lines = (...parts: readonly (string | number)[]): string => parts.join("\n");
 
-export const voteText = (chainId: string, vote: Pick<Vote, "type" | "height" | "round" | "hash">): string =>
+export const voteSignBytes = (chainId: string, vote: Pick<Vote, "type" | "height" | "round" | "hash">): string =>
   lines(chainId, vote.type, vote.height, vote.round, vote.hash ?? "");
 
-export const extensionText = (chainId: string, vote: Pick<Vote, "height" | "round">, data: string): string =>
+export const extensionSignBytes = (chainId: string, vote: Pick<Vote, "height" | "round">, data: string): string =>
   lines(chainId, "extension", vote.height, vote.round, data);
 
-export const proposalText = (chainId: string, proposal: Omit<Proposal, "signature">): string =>
+export const proposalSignBytes = (chainId: string, proposal: Omit<Proposal, "signature">): string =>
   lines(chainId, "proposal", proposal.height, proposal.round, proposal.validRound, proposal.hash);
 
 export const hashValidators = (crypto: Crypto, { members }: ValidatorSet): Hash =>
@@ -40,7 +40,7 @@ export const hashEvidence = (crypto: Crypto, evidence: readonly Evidence[]): Has
   crypto.hash(evidence.map(evidenceText).join("\n"));
 
 export const evidenceText = ({ first, second }: Evidence): string =>
-  [first, second].map((vote) => lines(voteText("", vote), vote.validator, vote.signature)).join("\n");
+  [first, second].map((vote) => lines(voteSignBytes("", vote), vote.validator, vote.signature)).join("\n");
 
 export const hashHeader = (crypto: Crypto, header: Header): Hash =>
   crypto.hash(

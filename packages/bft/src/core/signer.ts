@@ -13,7 +13,7 @@
  */
 
 import { heightOf, type Node, type Step, send, votesOf } from "./node.ts";
-import { extensionText, proposalText, voteText } from "./sign-bytes.ts";
+import { extensionSignBytes, proposalSignBytes, voteSignBytes } from "./sign-bytes.ts";
 import type { Commit, Proposal, SignState, Vote } from "./types.ts";
 import { hasTwoThirds, powerOf } from "./validators.ts";
 
@@ -30,7 +30,7 @@ const comparePositions = (a: SignPosition, b: SignPosition): number =>
 
 export function signProposal(step: Step, proposal: Omit<Proposal, "signature">): Proposal | undefined {
   const position = { height: proposal.height, round: proposal.round, step: STEPS.proposal };
-  const signature = sign(step, position, proposalText(step.node.config.chainId, proposal));
+  const signature = sign(step, position, proposalSignBytes(step.node.config.chainId, proposal));
   if (signature === undefined) return undefined;
   save(step);
   return { ...proposal, signature };
@@ -41,14 +41,14 @@ export function castVote(step: Step, type: Vote["type"], hash: Vote["hash"], ext
   const { node } = step;
   const { key, chainId } = node.config;
   const vote = { type, hash, height: heightOf(node), round: node.round };
-  const signature = sign(step, { ...vote, step: STEPS[type] }, voteText(chainId, vote));
+  const signature = sign(step, { ...vote, step: STEPS[type] }, voteSignBytes(chainId, vote));
   if (!key || signature === undefined) return;
   const data = extension ?? "";
   const signed: Vote = {
     ...vote,
     validator: key.publicKey,
     signature,
-    ...(data && { extension: { data, signature: key.sign(extensionText(chainId, vote, data)) } }),
+    ...(data && { extension: { data, signature: key.sign(extensionSignBytes(chainId, vote, data)) } }),
   };
   if (votesOf(node, vote.round)[type].wants(signed)) votesOf(node, vote.round)[type].add(signed);
   node.ownVotes = [...node.ownVotes.filter(({ round }) => round >= node.round - 1), signed];
@@ -86,13 +86,13 @@ export function onOwnVote(node: Node, vote: Vote): void {
   const position = { ...vote, step: STEPS[vote.type] };
   const order = node.signed ? comparePositions(position, node.signed) : 1;
   const isOther = order === 0 && node.signed?.signature !== vote.signature;
-  if (order > 0 || isOther) doubt(node);
+  if (order > 0 || isOther) markSignStateDoubtful(node);
 }
 
 const watchedHeights = ({ config }: Pick<Node, "config">): number =>
   Math.max(WATCHED_HEIGHTS, config.watchedHeights ?? 0);
 
-function doubt(node: Node): void {
+function markSignStateDoubtful(node: Node): void {
   node.signingState = "doubtful";
   node.watched = 0;
 }
@@ -118,7 +118,7 @@ function reportSignStateAhead({ node, out }: Step, height: number): void {
 export function onDecided(node: Node, commit: Commit, isLive: boolean): void {
   const { key } = node.config;
   const isOwnThere = commit.signatures.some(({ validator }) => validator === key?.publicKey);
-  if (isOwnThere && (node.signed?.height ?? -1) < commit.height) doubt(node);
+  if (isOwnThere && (node.signed?.height ?? -1) < commit.height) markSignStateDoubtful(node);
   else if (isLive && node.signingState === "doubtful" && ++node.watched >= watchedHeights(node))
     node.signingState = "sure";
 }
@@ -136,7 +136,7 @@ export function signingStateAtStart(
 }
 
 /** Counts the ticks in which peers were heard and none was ahead. */
-export function listen(node: Node): void {
+export function countListeningTick(node: Node): void {
   if (node.signingState !== "listening") return;
   const { heard } = node;
   node.heard = undefined;
@@ -149,7 +149,7 @@ export function listen(node: Node): void {
  * Replaces the votes that were refused in this round by votes for no block, which are always safe. Others may be
  * waiting for them.
  */
-export function makeUp(step: Step): void {
+export function castMissedNilVotes(step: Step): void {
   const { node } = step;
   const passed = { pause: 0, propose: 0, commit: 0, prevote: 1, precommit: 2 }[node.step];
   for (const type of (["prevote", "precommit"] as const).slice(0, passed))

@@ -206,7 +206,7 @@ export interface CoreConfig {
   readonly watchedHeights?: number | undefined;
 }
 
-export interface Restored {
+export interface RestoredState {
   readonly chain: ChainState;
   readonly durable: DurableState | undefined;
   /** The highest height whose stored commit has a signature by this node's key; -1 if there is none. */
@@ -227,7 +227,7 @@ export type Input =
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   | { readonly type: "timeout"; readonly timer: Timer }
   /** The application's answers. Each belongs to the field of `Batch` with the same verb. */
-  | { readonly type: "prepared"; readonly request: Prepare; readonly payload: Uint8Array }
+  | { readonly type: "prepared"; readonly request: PrepareRequest; readonly payload: Uint8Array }
   | { readonly type: "processed"; readonly hash: Hash; readonly isAccepted: boolean }
   | { readonly type: "extended"; readonly height: number; readonly round: number; readonly data: string }
   | {
@@ -240,7 +240,7 @@ export type Input =
   | { readonly type: "allow-signing" };
 
 /** The answer's `lastCommit` may have fewer extensions, without those that the application does not accept. */
-export interface Prepare {
+export interface PrepareRequest {
   readonly height: number;
   readonly round: number;
   readonly time: number;
@@ -258,7 +258,7 @@ export interface Batch {
   /** Messages to send. If `to` is undefined, the message goes to every peer. */
   readonly sends: readonly { readonly to: string | undefined; readonly message: Message }[];
   readonly timers: readonly { readonly timer: Timer; readonly ms: number }[];
-  readonly prepare: Prepare | undefined;
+  readonly prepare: PrepareRequest | undefined;
   readonly process: readonly { readonly hash: Hash; readonly block: Block }[];
   readonly extend: { readonly height: number; readonly round: number; readonly hash: Hash } | undefined;
   readonly commit: { readonly block: Block; readonly hash: Hash; readonly commit: Commit } | undefined;

@@ -12,13 +12,13 @@ export interface Validator {
   readonly power: number;
 }
 
-interface Ranked extends Validator {
+interface PrioritizedValidator extends Validator {
   readonly priority: number;
 }
 
 /** Invariants: sorted by key, no duplicate keys, every power above 0, and at least one member. */
 export interface ValidatorSet {
-  readonly members: readonly Ranked[];
+  readonly members: readonly PrioritizedValidator[];
   readonly total: number;
 }
 
@@ -64,14 +64,14 @@ export function withUpdates(set: ValidatorSet, updates: readonly Validator[]): V
       `${members.size} validators with power ${total} can't agree: keep 1 to ${MAX_VALIDATORS}, and at most ${MAX_TOTAL_POWER}`,
     );
   const sorted = [...members.values()].sort((a, b) => (a.publicKey < b.publicKey ? -1 : 1));
-  return { members: centred(sorted, total), total };
+  return { members: rescalePriorities(sorted, total), total };
 }
 
 /**
  * Centres priorities around 0 and limits their range to twice the total power. Otherwise a validator that lost its
  * power could remain the proposer for thousands of blocks.
  */
-function centred(members: readonly Ranked[], total: number): Ranked[] {
+function rescalePriorities(members: readonly PrioritizedValidator[], total: number): PrioritizedValidator[] {
   const priorities = members.map(({ priority }) => priority);
   const ratio = Math.max(1, Math.ceil((Math.max(...priorities) - Math.min(...priorities)) / (2 * total)));
   const scaled = priorities.map((priority) => Math.trunc(priority / ratio));
@@ -88,7 +88,7 @@ export function rotate(set: ValidatorSet): { readonly set: ValidatorSet; readonl
 }
 
 /** The proposers of one height. Each is calculated only once. */
-export class Rotation {
+export class ProposerRotation {
   #next: ValidatorSet;
   readonly #proposers: string[] = [];
 

@@ -2,7 +2,7 @@
  * Calls the application (`prepareProposal`, `processProposal` and so on, as in CometBFT's ABCI) for the consensus core.
  * The chain survives late answers and failures, except those of `commit`.
  */
-import type { Block, ChainState, Commit, Hash, Input, Prepare } from "../core/types.ts";
+import type { Block, ChainState, Commit, Hash, Input, PrepareRequest } from "../core/types.ts";
 import { powerOf, type ValidatorSet } from "../core/validators.ts";
 import { BftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
@@ -10,7 +10,7 @@ import type { CommitContext, VoteExtension } from "../types.ts";
 
 type Answer<Type extends Input["type"]> = Extract<Input, { readonly type: Type }>;
 
-export class Questions {
+export class ApplicationCalls {
   readonly #settings: Settings;
 
   constructor(settings: Settings) {
@@ -21,7 +21,7 @@ export class Questions {
    * Leaves out extensions that the application does not accept, because all validators would refuse a proposal with one
    * of them.
    */
-  async prepare(request: Prepare, { lastValidators }: ChainState): Promise<Answer<"prepared">> {
+  async prepare(request: PrepareRequest, { lastValidators }: ChainState): Promise<Answer<"prepared">> {
     const { application, limits } = this.#settings;
     const lastCommit = await this.#withSoundExtensions(request.lastCommit, lastValidators);
     const payload = await application.prepareProposal({

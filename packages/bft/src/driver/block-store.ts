@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { openWal, type Wal } from "@coracle/wal";
 import type { StoredBlock } from "../types.ts";
 import { pack, unpack } from "./codec.ts";
-import { Joiners } from "./joiners.ts";
+import { JoiningNodes } from "./joining-nodes.ts";
 
 /** How many of the last blocks are read to see whether a key has signed lately. */
 const RECENT_BYTES = 16 << 20;
@@ -15,7 +15,7 @@ export class BlockStore {
   readonly #wal: Wal;
   readonly #retained: number;
   /** The blocks that joining nodes still need are kept beyond `retained`. */
-  readonly joiners = new Joiners();
+  readonly joiningNodes = new JoiningNodes();
 
   private constructor(wal: Wal, retained: number) {
     this.#wal = wal;
@@ -42,7 +42,7 @@ export class BlockStore {
   async append(stored: StoredBlock): Promise<void> {
     const height = await this.#wal.append([pack(stored)]);
     if (height - this.#wal.firstIndex > 2 * this.#retained)
-      await this.#wal.dropBefore(this.joiners.firstKept(height - this.#retained));
+      await this.#wal.dropBefore(this.joiningNodes.firstKept(height - this.#retained));
   }
 
   /** Makes this the first block of an empty store. */

@@ -5,7 +5,7 @@
  */
 import { connect } from "node:net";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
-import { hashHeader, proposalText, voteText } from "../core/sign-bytes.ts";
+import { hashHeader, proposalSignBytes, voteSignBytes } from "../core/sign-bytes.ts";
 import type { Block, Commit, Message } from "../core/types.ts";
 import { BftError } from "../errors.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
@@ -83,7 +83,7 @@ class Listener implements EquivocationMonitor {
       },
       // Reconnect quickly, so that no signature of a restarted validator is missed.
       limits: { retryMaxMs: 100 },
-      handlers: { message: (from, bytes) => this.#hear(from, decodeMessage(bytes)) },
+      handlers: { message: (from, bytes) => this.#onMessage(from, decodeMessage(bytes)) },
     });
     this.#endpoint.setPeers(options.peers.map((id) => ({ id, host: "", port: 0 })));
   }
@@ -107,17 +107,23 @@ class Listener implements EquivocationMonitor {
     return [...blocks.values()].filter(({ commit }) => commit.height >= from && commit.height <= to);
   }
 
-  #hear(from: string, message: Message): void {
+  #onMessage(from: string, message: Message): void {
     const { chainId, validators } = this.#options;
     if (message.type === "vote") {
       const { vote } = message;
-      this.#note(vote.validator, `${vote.type} ${vote.height}/${vote.round}`, voteText(chainId, vote), vote.signature);
+      this.#recordSignature(
+        vote.validator,
+        `${vote.type} ${vote.height}/${vote.round}`,
+        voteSignBytes(chainId, vote),
+        vote.signature,
+      );
     } else if (message.type === "proposal") {
       const { proposal } = message;
-      const text = proposalText(chainId, proposal);
+      const text = proposalSignBytes(chainId, proposal);
       // A block can be proposed again by another validator than the one that created it, so find out who signed.
       const proposer = validators.find((key) => crypto.verify(key, text, proposal.signature));
-      if (proposer) this.#note(proposer, `proposal ${proposal.height}/${proposal.round}`, text, proposal.signature);
+      if (proposer)
+        this.#recordSignature(proposer, `proposal ${proposal.height}/${proposal.round}`, text, proposal.signature);
     } else if (message.type === "decided") this.#takeBlock(from, message);
   }
 
@@ -125,12 +131,12 @@ class Listener implements EquivocationMonitor {
     const { height, round, hash, signatures } = commit;
     if (hash !== hashHeader(crypto, block.header) || height !== block.header.height) return;
     this.#blocks.get(from)?.set(height, { block, commit });
-    const text = voteText(this.#options.chainId, { type: "precommit", height, round, hash });
+    const text = voteSignBytes(this.#options.chainId, { type: "precommit", height, round, hash });
     for (const { validator, signature } of signatures)
-      this.#note(validator, `precommit ${height}/${round}`, text, signature);
+      this.#recordSignature(validator, `precommit ${height}/${round}`, text, signature);
   }
 
-  #note(validator: string, position: string, text: string, signature: string): void {
+  #recordSignature(validator: string, position: string, text: string, signature: string): void {
     const name = `${validator} ${position}`;
     const before = this.#signed.get(name);
     if (!this.#options.validators.includes(validator) || before === text) return;

@@ -8,7 +8,7 @@ import type { Batch, ChainState, DurableState, HeightState, Input, Message } fro
 import { BftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { StoredBlock } from "../types.ts";
-import type { Questions } from "./application.ts";
+import type { ApplicationCalls } from "./application.ts";
 import type { BlockStore } from "./block-store.ts";
 import { failedRound } from "./failed-round.ts";
 import { Peers } from "./peers.ts";
@@ -71,11 +71,11 @@ export interface Bft {
   allowSigning(): void;
 }
 
-export interface Parts {
+export interface NodeDependencies {
   readonly settings: Settings;
   readonly core: Core;
   readonly store: BlockStore;
-  readonly questions: Questions;
+  readonly applicationCalls: ApplicationCalls;
   readonly signStateFile: string;
   readonly unlock: () => Promise<void>;
 }
@@ -91,7 +91,7 @@ const SERVED_BYTES = 4 << 20;
 const FULL_DISK_RETRY_MS = 250;
 
 export class BftNode implements Bft {
-  readonly #parts: Parts;
+  readonly #deps: NodeDependencies;
   readonly #peers: Peers;
   readonly #inputs: Input[] = [];
   /** The bytes of messages that came since the queue was last empty. */
@@ -110,20 +110,20 @@ export class BftNode implements Bft {
   readonly ended: Promise<BftError | undefined>;
   #end: (error: BftError | undefined) => void = () => {};
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: NodeDependencies) {
+    this.#deps = deps;
     this.ended = new Promise((resolve) => {
       this.#end = resolve;
     });
-    const { settings, store } = parts;
+    const { settings, store } = deps;
     const snapshots = new SnapshotSource(settings.application, store, (...it) => this.#peers.stream(...it));
     const take = (from: string, message: Message, sizeBytes: number) => {
       if (this.#inputs.length >= MAX_WAITING || this.#waitingBytes > MAX_WAITING_BYTES) return;
       this.#waitingBytes += sizeBytes;
-      if (isOfHeight(message, parts.core.chain.height + 1)) this.wake();
-      this.#take({ type: "message", from, message });
+      if (isOfHeight(message, deps.core.chain.height + 1)) this.wake();
+      this.#enqueue({ type: "message", from, message });
     };
-    this.#timers = new Timers(settings, (timer) => this.#take({ type: "timeout", timer }));
+    this.#timers = new Timers(settings, (timer) => this.#enqueue({ type: "timeout", timer }));
     this.#peers = new Peers(settings, take, (...it) => snapshots.answer(...it));
   }
 
@@ -137,12 +137,12 @@ export class BftNode implements Bft {
   }
 
   async #start(): Promise<void> {
-    if (isLast(this.chain, this.#parts.settings.halt)) this.#endChain();
+    if (isLast(this.chain, this.#deps.settings.halt)) this.#endChain();
     await this.#peers.start();
-    this.#take({ type: "start" });
+    this.#enqueue({ type: "start" });
     // Limit the queue, because ticks would pile up while the node waits for room on a full disk.
-    const tick = () => this.#inputs.length < MAX_WAITING && this.#take({ type: "tick" });
-    this.#ticker = setInterval(tick, this.#parts.settings.timing.tickMs);
+    const tick = () => this.#inputs.length < MAX_WAITING && this.#enqueue({ type: "tick" });
+    this.#ticker = setInterval(tick, this.#deps.settings.timing.tickMs);
   }
 
   stop(): Promise<void> {
@@ -156,12 +156,12 @@ export class BftNode implements Bft {
     await this.#peers.stop();
     await this.#running;
     await Promise.all(this.#tasks);
-    await this.#parts.store.close();
-    await this.#parts.unlock();
+    await this.#deps.store.close();
+    await this.#deps.unlock();
   }
 
   status(): BftStatus {
-    const { core, store } = this.#parts;
+    const { core, store } = this.#deps;
     const { round, phase: step, maySign, chain } = core;
     const { height, time } = chain;
     const { connected: peers, heights: peerHeights, areDown: arePeersDown } = this.#peers;
@@ -192,15 +192,15 @@ export class BftNode implements Bft {
   }
 
   get chain(): ChainState {
-    return this.#parts.core.chain;
+    return this.#deps.core.chain;
   }
 
   get heightState(): HeightState {
-    return this.#parts.core.heightState;
+    return this.#deps.core.heightState;
   }
 
   async block(height: number): Promise<StoredBlock | undefined> {
-    return (await this.#parts.store.read(height, 0))[0];
+    return (await this.#deps.store.read(height, 0))[0];
   }
 
   wake(): void {
@@ -208,14 +208,14 @@ export class BftNode implements Bft {
   }
 
   allowSigning(): void {
-    this.#take({ type: "allow-signing" });
+    this.#enqueue({ type: "allow-signing" });
   }
 
   get #isOver(): boolean {
     return this.#error !== undefined || this.#stopping !== undefined;
   }
 
-  #take(input: Input): void {
+  #enqueue(input: Input): void {
     if (this.#isOver) return;
     this.#inputs.push(input);
     if (this.#isRunning) return;
@@ -224,7 +224,7 @@ export class BftNode implements Bft {
   }
 
   async #run(): Promise<void> {
-    const { core, signStateFile, settings } = this.#parts;
+    const { core, signStateFile, settings } = this.#deps;
     try {
       for (let input = this.#inputs.shift(); input && !this.#isOver; input = this.#inputs.shift()) {
         const { round, chain } = core;
@@ -249,12 +249,12 @@ export class BftNode implements Bft {
   /** After its last block this node no longer takes part, but still sends blocks to peers that lack them. */
   #serveOthers({ sends, serve }: Batch): void {
     for (const { to, message } of sends) if (message.type === "status") this.#peers.send(to, message);
-    for (const { to, height } of serve) this.#do(this.#serve(to, height));
+    for (const { to, height } of serve) this.#track(this.#serve(to, height));
   }
 
   /** Waits while the disk is full. Nothing of the batch has been sent yet, and nothing is signed in the meantime. */
   async #whenRoom(write: () => Promise<void>): Promise<void> {
-    const { logger } = this.#parts.settings;
+    const { logger } = this.#deps.settings;
     for (let wasFull = false; !this.#isOver; wasFull = true) {
       try {
         await write();
@@ -269,12 +269,12 @@ export class BftNode implements Bft {
   }
 
   #perform(batch: Batch): void {
-    const { logger, onEvidence } = this.#parts.settings;
+    const { logger, onEvidence } = this.#deps.settings;
     for (const { to, message } of batch.sends) this.#peers.send(to, message);
     for (const { timer, ms } of batch.timers) this.#timers.begin(timer, ms);
-    this.#ask(batch);
-    if (batch.commit) this.#do(this.#commit(batch.commit));
-    for (const { to, height } of batch.serve) this.#do(this.#serve(to, height));
+    this.#callApplication(batch);
+    if (batch.commit) this.#track(this.#commit(batch.commit));
+    for (const { to, height } of batch.serve) this.#track(this.#serve(to, height));
     for (const evidence of batch.evidence) {
       const { validator, height, round } = evidence.first;
       logger.warn({ validator, height, round }, "a validator voted twice");
@@ -283,21 +283,21 @@ export class BftNode implements Bft {
     if (batch.refusal) logger.warn({}, batch.refusal);
   }
 
-  #ask({ prepare, process, extend }: Batch): void {
-    const { core, questions, settings } = this.#parts;
+  #callApplication({ prepare, process, extend }: Batch): void {
+    const { core, applicationCalls, settings } = this.#deps;
     const { chain } = core;
     const answer = (what: string, question: Promise<Input>) =>
-      this.#do(
+      this.#track(
         question.then(
-          (input) => this.#take(input),
+          (input) => this.#enqueue(input),
           (error: unknown) => settings.logger.warn({ error: String(error) }, `the application did not ${what}`),
         ),
       );
-    if (prepare) answer("make a proposal", questions.prepare(prepare, chain));
-    for (const { hash, block } of process) answer("judge a proposal", questions.process(hash, block, chain));
+    if (prepare) answer("make a proposal", applicationCalls.prepare(prepare, chain));
+    for (const { hash, block } of process) answer("judge a proposal", applicationCalls.process(hash, block, chain));
     if (!extend) return;
     const { height, round, hash } = extend;
-    const extended = questions.extend(height, core.blockOf(hash));
+    const extended = applicationCalls.extend(height, core.blockOf(hash));
     answer(
       "extend a vote",
       extended.then((data) => ({ type: "extended", height, round, data })),
@@ -306,30 +306,30 @@ export class BftNode implements Bft {
 
   /** Writes the block to the disk first, so that the application gets it again after a crash. */
   async #commit({ block, commit }: NonNullable<Batch["commit"]>): Promise<void> {
-    const { core, store, questions, settings } = this.#parts;
+    const { core, store, applicationCalls, settings } = this.#deps;
     const before = core.chain;
     const { height } = block.header;
     await store.append({ block, commit, before });
-    this.#take({ type: "committed", height, ...(await questions.commit(block, before)) });
+    this.#enqueue({ type: "committed", height, ...(await applicationCalls.commit(block, before)) });
     settings.logger.info({ height, round: commit.round, bytes: block.payload.length }, "block committed");
     settings.onBlock?.({ block, commit, before });
   }
 
   async #serve(to: string, from: number): Promise<void> {
-    this.#parts.store.joiners.asked(to, from);
-    for (const { block, commit } of await this.#parts.store.read(from, SERVED_BYTES, MAX_FETCHED))
+    this.#deps.store.joiningNodes.asked(to, from);
+    for (const { block, commit } of await this.#deps.store.read(from, SERVED_BYTES, MAX_FETCHED))
       if (!this.#peers.send(to, { type: "decided", block, commit })) return;
   }
 
   /** A halted chain can go through rounds for days. So after the first few, only one failure in ten is logged. */
   #logFailure(round: number): void {
-    const { core, settings } = this.#parts;
+    const { core, settings } = this.#deps;
     if (round < 0 || (round > 3 && round % 10 !== 0)) return;
     const failure = failedRound(core.heightState, round, core.chain.validators);
     if (failure) settings.logger.warn(failure, "a round ended without a block");
   }
 
-  #do(task: Promise<void>): void {
+  #track(task: Promise<void>): void {
     const settled = task.catch((error: unknown) => this.#fail(error)).finally(() => this.#tasks.delete(settled));
     this.#tasks.add(settled);
   }
@@ -337,14 +337,14 @@ export class BftNode implements Bft {
   #endChain(): void {
     this.#isHalted = true;
     const { height } = this.chain;
-    this.#parts.settings.logger.warn({ height }, "reached the last block in which this node should take part");
+    this.#deps.settings.logger.warn({ height }, "reached the last block in which this node should take part");
   }
 
   /** Stops signing and sending. After a restart the node continues from what is on the disk. */
   #fail(error: unknown): void {
     if (this.#isOver) return;
     this.#error = error instanceof BftError ? error : new BftError("failed", String(error), { cause: error });
-    this.#parts.settings.logger.warn(
+    this.#deps.settings.logger.warn(
       { error: this.#error.message },
       "this node has stopped: remove the cause, and start it again",
     );

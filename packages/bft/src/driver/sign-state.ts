@@ -9,7 +9,7 @@ import { replaceFile } from "@coracle/wal";
 import type { Block, DurableState, SignState, ValidBlock } from "../core/types.ts";
 import { BftError } from "../errors.ts";
 
-interface Stored {
+interface SignStateJson {
   readonly height: string | number;
   readonly round: number;
   readonly step: number;
@@ -23,7 +23,7 @@ interface Stored {
 /** When this resolves, the file and its folder are durable. */
 export async function writeSignState(path: string, { signed, votes, locked, valid }: DurableState): Promise<void> {
   const { height, round, step, text, signature } = signed;
-  const stored: Stored = {
+  const stored: SignStateJson = {
     height: String(height),
     round,
     step,
@@ -47,7 +47,7 @@ export async function readSignState(path: string): Promise<DurableState | undefi
   });
   if (content === undefined) return undefined;
   try {
-    return parse(JSON.parse(content) as Stored);
+    return parse(JSON.parse(content) as SignStateJson);
   } catch (cause) {
     throw new BftError(
       "corrupt",
@@ -66,7 +66,7 @@ function parse({
   votes = [],
   locked,
   valid,
-}: Stored): DurableState | undefined {
+}: SignStateJson): DurableState | undefined {
   const text = Buffer.from(signbytes, "hex").toString();
   const signed: SignState = { height: Number(height), round, step, text, signature };
   if (![signed.height, round, step].every((value) => Number.isSafeInteger(value) && value >= 0))
@@ -76,7 +76,7 @@ function parse({
 }
 
 /** Encodes the payload as base64, because JSON can't hold bytes. */
-function withoutBytes(valid: ValidBlock): NonNullable<Stored["valid"]> {
+function withoutBytes(valid: ValidBlock): NonNullable<SignStateJson["valid"]> {
   const { payload, ...block } = valid.block;
   return { ...valid, block, payload: Buffer.from(payload).toString("base64") };
 }

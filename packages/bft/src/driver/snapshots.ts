@@ -8,7 +8,7 @@
  * any other node.
  */
 
-import { isCommitted, isVouchedFor, problemOf, type Rules } from "../core/check.ts";
+import { blockProblem, isCommitted, isSignedByTrustedThird, type ValidationConfig } from "../core/check.ts";
 import { hashHeader, hashValidators } from "../core/sign-bytes.ts";
 import type { Header } from "../core/types.ts";
 import type { ValidatorSet } from "../core/validators.ts";
@@ -21,57 +21,61 @@ import { pack, unpack } from "./codec.ts";
  * The block after the snapshot, and the previous header, which names the validators that signed the commit in that
  * block.
  */
-export interface Offer extends StoredBlock {
+export interface SnapshotOffer extends StoredBlock {
   readonly previous: Header;
 }
 
 /** A header, and the validators that its hash vouches for. */
-export interface Anchor {
+export interface TrustedHeader {
   readonly header: Header;
   readonly validators: ValidatorSet;
 }
 
-const encodeOffer = (offer: Offer): Buffer => pack(offer);
+const encodeOffer = (offer: SnapshotOffer): Buffer => pack(offer);
 
 /** Throws BftError `invalid` if the offer proves nothing to a node that trusts the validators in `trusted`. */
-export function readOffer(rules: Rules, trusted: ValidatorSet, bytes: Buffer): Offer {
-  const { block, commit, previous, ...offered } = parsed<Offer>(bytes);
+export function readOffer(rules: ValidationConfig, trusted: ValidatorSet, bytes: Buffer): SnapshotOffer {
+  const { block, commit, previous, ...offered } = parseProof<SnapshotOffer>(bytes);
   const { validators, lastValidators } = offered.before;
-  const before = { ...offered.before, validators: counted(validators), lastValidators: counted(lastValidators) };
+  const before = {
+    ...offered.before,
+    validators: withTotalPower(validators),
+    lastValidators: withTotalPower(lastValidators),
+  };
   const facts: readonly (readonly [problem: string, isRight: () => boolean])[] = [
     ["its commit is for another block", () => commit.hash === hashHeader(rules.crypto, block.header)],
     ["its commit has another height", () => commit.height === block.header.height],
     ["too few have signed", () => isCommitted(rules, before.validators, commit)],
-    ["those who signed are strangers", () => isVouchedFor(trusted, commit)],
+    ["those who signed are strangers", () => isSignedByTrustedThird(trusted, commit)],
     ["the header before is another", () => before.hash === hashHeader(rules.crypto, previous)],
     ["the time before is another", () => before.time === previous.time && before.height === previous.height],
     [
       "the validators before are others",
       () => previous.validators === hashValidators(rules.crypto, before.lastValidators),
     ],
-    ["its block does not fit", () => problemOf(rules, before, block) === undefined],
+    ["its block does not fit", () => blockProblem(rules, before, block) === undefined],
   ];
   refuseUnless(facts);
   return { block, commit, before, previous };
 }
 
 /** Throws BftError `invalid` if it is not the block that `trust` names. */
-export function readAnchor(
-  rules: Rules,
+export function readTrustedHeader(
+  rules: ValidationConfig,
   trust: { readonly height: number; readonly hash: string },
   bytes: Buffer,
 ): ValidatorSet {
-  const { header, validators } = parsed<Anchor>(bytes);
+  const { header, validators } = parseProof<TrustedHeader>(bytes);
   refuseUnless([
     ["the trusted block has another hash", () => hashHeader(rules.crypto, header) === trust.hash],
     ["the trusted block has another height", () => header.height === trust.height],
     ["its validators are others", () => header.validators === hashValidators(rules.crypto, validators)],
   ]);
-  return counted(validators);
+  return withTotalPower(validators);
 }
 
 /** Calculates the total power. It is not part of the set's hash, so a peer's value can't be trusted. */
-const counted = ({ members }: ValidatorSet): ValidatorSet => ({
+const withTotalPower = ({ members }: ValidatorSet): ValidatorSet => ({
   members,
   total: members.reduce((total, { power }) => total + power, 0),
 });
@@ -85,7 +89,7 @@ function refuseUnless(facts: readonly (readonly [problem: string, isRight: () =>
  * Decodes a peer's proof without checking its fields. If one is missing, a later check throws a TypeError, which
  * refuses the proof as well.
  */
-function parsed<T>(bytes: Buffer): T {
+function parseProof<T>(bytes: Buffer): T {
   try {
     return unpack(bytes) as T;
   } catch (cause) {
@@ -148,7 +152,7 @@ export class SnapshotSource {
     const snapshot = await this.#application.snapshots?.latest();
     if (!snapshot) throw new BftError("invalid", "there is no snapshot here yet");
     const height = Number(snapshot.height);
-    await this.#store.joiners.sending(to, height, async () =>
+    await this.#store.joiningNodes.sending(to, height, async () =>
       this.#stream(to, await this.#proof(height + 1), snapshot.chunks),
     );
   }

@@ -2,7 +2,7 @@
 import { access, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
-import type { Rules } from "../core/check.ts";
+import type { ValidationConfig } from "../core/check.ts";
 import type { ChainState } from "../core/types.ts";
 import type { ValidatorSet } from "../core/validators.ts";
 import { BftError } from "../errors.ts";
@@ -10,7 +10,7 @@ import type { Settings } from "../options.ts";
 import type { BlockStore } from "./block-store.ts";
 import { identityOf, nodeIdOf } from "./keys.ts";
 import { PROTOCOL, parsePeer } from "./peers.ts";
-import { type Offer, readAnchor, readOffer } from "./snapshots.ts";
+import { readOffer, readTrustedHeader, type SnapshotOffer } from "./snapshots.ts";
 
 const TIMEOUT_MS = 60_000;
 const PAUSE_MS = 200;
@@ -27,13 +27,18 @@ const NOTHING = new Uint8Array(0);
  */
 export async function syncState(
   settings: Settings,
-  rules: Rules,
+  rules: ValidationConfig,
   genesis: ChainState,
   store: BlockStore,
 ): Promise<void> {
   const marker = join(settings.dir, "restoring");
   if (store.lastHeight < store.firstHeight) {
-    const offer = await firstBlock(settings, new Joining(settings, rules, genesis.validators, marker), genesis, marker);
+    const offer = await firstBlock(
+      settings,
+      new StateSyncClient(settings, rules, genesis.validators, marker),
+      genesis,
+      marker,
+    );
     if (offer) await store.begin({ block: offer.block, commit: offer.commit, before: offer.before });
   }
   await rm(marker, { force: true });
@@ -41,10 +46,10 @@ export async function syncState(
 
 async function firstBlock(
   { application, stateSync }: Settings,
-  joining: Joining,
+  joining: StateSyncClient,
   genesis: ChainState,
   marker: string,
-): Promise<Offer | undefined> {
+): Promise<SnapshotOffer | undefined> {
   const isHalf = await exists(marker);
   const height = Number((await application.lastHeight?.()) ?? genesis.height);
   // The application may already have committed the first block. It then gets that block again and changes nothing.
@@ -66,16 +71,16 @@ const exists = (path: string): Promise<boolean> =>
   );
 
 /** Asks one peer after the other until one gives an answer that validators vouch for. */
-class Joining {
+class StateSyncClient {
   readonly #settings: Settings;
-  readonly #rules: Rules;
+  readonly #rules: ValidationConfig;
   readonly #genesis: ValidatorSet;
   readonly #marker: string;
   /** The peer that was asked for a snapshot, and the validators whose signatures count for it. */
   #asked: { readonly peer: string; readonly trusted: ValidatorSet } | undefined;
-  #restored: Offer | undefined;
+  #restored: SnapshotOffer | undefined;
 
-  constructor(settings: Settings, rules: Rules, genesis: ValidatorSet, marker: string) {
+  constructor(settings: Settings, rules: ValidationConfig, genesis: ValidatorSet, marker: string) {
     this.#settings = settings;
     this.#rules = rules;
     this.#genesis = genesis;
@@ -83,7 +88,7 @@ class Joining {
   }
 
   /** Returns the block at this height and its signers. */
-  blockAt(height: number): Promise<Offer | undefined> {
+  blockAt(height: number): Promise<SnapshotOffer | undefined> {
     return this.#askAll(async (endpoint, peer) => {
       const trusted = await this.#trusted(endpoint, peer);
       const offer = readOffer(this.#rules, trusted, await endpoint.request(peer, "proof", Buffer.from(String(height))));
@@ -93,7 +98,7 @@ class Joining {
   }
 
   /** Restores a snapshot into the application. Returns the block that follows it. */
-  snapshot(): Promise<Offer | undefined> {
+  snapshot(): Promise<SnapshotOffer | undefined> {
     return this.#askAll(async (endpoint, peer) => {
       this.#asked = { peer, trusted: await this.#trusted(endpoint, peer) };
       await endpoint.request(peer, "snapshot", NOTHING, { timeoutMs: TRANSFER_MS });
@@ -102,8 +107,8 @@ class Joining {
   }
 
   async #askAll(
-    call: (endpoint: WireEndpoint, peer: string) => Promise<Offer | undefined>,
-  ): Promise<Offer | undefined> {
+    call: (endpoint: WireEndpoint, peer: string) => Promise<SnapshotOffer | undefined>,
+  ): Promise<SnapshotOffer | undefined> {
     const { peers = [], stateSync, logger } = this.#settings;
     const wanted = peers.map(parsePeer);
     const endpoint = this.#endpoint();
@@ -143,7 +148,11 @@ class Joining {
   async #trusted(endpoint: WireEndpoint, peer: string): Promise<ValidatorSet> {
     const trust = this.#settings.stateSync?.trust;
     if (!trust) return this.#genesis;
-    return readAnchor(this.#rules, trust, await endpoint.request(peer, "anchor", Buffer.from(String(trust.height))));
+    return readTrustedHeader(
+      this.#rules,
+      trust,
+      await endpoint.request(peer, "anchor", Buffer.from(String(trust.height))),
+    );
   }
 
   async #restore(from: string, header: Buffer, chunks: AsyncIterable<Uint8Array>): Promise<void> {

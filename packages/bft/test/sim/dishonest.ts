@@ -3,7 +3,7 @@
  * it has ever received.
  */
 import type { Random } from "@coracle/sim";
-import { createBlock, hashHeader, proposalText, voteText } from "../../src/core/sign-bytes.ts";
+import { createBlock, hashHeader, proposalSignBytes, voteSignBytes } from "../../src/core/sign-bytes.ts";
 import type { Block, ChainState, Message, Vote } from "../../src/core/types.ts";
 import { signAs, simCrypto } from "./crypto.ts";
 
@@ -64,7 +64,7 @@ export class Dishonest {
   }
 
   #vote(vote: Omit<Vote, "signature" | "validator">): Vote {
-    return { ...vote, validator: this.#key, signature: signAs(this.#key, voteText(CHAIN_ID, vote)) };
+    return { ...vote, validator: this.#key, signature: signAs(this.#key, voteSignBytes(CHAIN_ID, vote)) };
   }
 
   #propose(chain: ChainState, round: number, like: Block): Message {
@@ -72,7 +72,7 @@ export class Dishonest {
     const hash = hashHeader(simCrypto, block.header);
     this.hear(hash);
     const proposal = { height: block.header.height, round, validRound: -1, hash };
-    const signature = signAs(this.#key, proposalText(CHAIN_ID, proposal));
+    const signature = signAs(this.#key, proposalSignBytes(CHAIN_ID, proposal));
     return { type: "proposal", proposal: { ...proposal, signature }, block, proof: [] };
   }
 

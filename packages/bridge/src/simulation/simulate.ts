@@ -1,6 +1,6 @@
-/** Runs a bridge through random transfers and faults from a seed, and checks its invariants (`laws.ts`). */
+/** Runs a bridge through random transfers and faults from a seed, and checks its invariants (`invariants.ts`). */
 import { Random } from "@coracle/sim";
-import { checkEnds, checkSafety } from "./laws.ts";
+import { checkEnds, checkSafety } from "./invariants.ts";
 import type { BridgeWorld } from "./world.ts";
 
 export interface SimulationOptions {
@@ -36,7 +36,8 @@ export async function simulate(
   const random = new Random(seed);
   const world = await createWorld(random.fork());
   const faults = new Faults(world, random.fork());
-  const problems = (await storm(world, faults, random, steps)) ?? (await calm(world, random, maxCalmSteps));
+  const problems =
+    (await runWithFaults(world, faults, random, steps)) ?? (await runUntilSettled(world, random, maxCalmSteps));
   const { credits, payouts, returns } = world.books();
   return {
     problems,
@@ -48,7 +49,7 @@ export async function simulate(
 }
 
 /** Resolves with the problems of the first step that has any. Otherwise it ends all faults. */
-async function storm(world: BridgeWorld, faults: Faults, random: Random, steps: number) {
+async function runWithFaults(world: BridgeWorld, faults: Faults, random: Random, steps: number) {
   for (let step = 1; step <= steps; step++) {
     if (random.chance(TRANSFER_CHANCE)) await world.deposit(random);
     if (random.chance(TRANSFER_CHANCE)) await world.withdraw(random);
@@ -61,7 +62,7 @@ async function storm(world: BridgeWorld, faults: Faults, random: Random, steps: 
   return undefined;
 }
 
-async function calm(world: BridgeWorld, random: Random, maxSteps: number): Promise<readonly string[]> {
+async function runUntilSettled(world: BridgeWorld, random: Random, maxSteps: number): Promise<readonly string[]> {
   for (let step = 1; ; step++) {
     await world.step(random);
     const problems = checkSafety(world);

@@ -30,7 +30,9 @@ export interface BlockTemplate {
   readonly withdrawals?: readonly Withdrawal[];
   /** The chain's own call before all transactions. Allowed only with `ChainOptions.hasSystemTransactions`. */
   readonly systemCall?: SystemCall;
-  /** Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one can't be in the block. */
+  /**
+   * Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one can't be in the block.
+   */
   readonly transactions?: readonly Transaction[];
   /** Transactions that come before those of the pool. Building throws `invalid-block` if one can't be in the block. */
   readonly first?: readonly Transaction[];
@@ -44,7 +46,11 @@ const zeroHash = new Uint8Array(32);
 const zeroAddress = new Uint8Array(20);
 const MIN_GAS = 21_000n;
 
-export function startAfter(parent: Header, template: BlockTemplate, { forks }: Pick<RunContext, "forks">): BlockStart {
+export function blockStartAfter(
+  parent: Header,
+  template: BlockTemplate,
+  { forks }: Pick<RunContext, "forks">,
+): BlockStart {
   const number = parent.number + 1n;
   const rules = forks.rules(number, template.timestamp);
   if (!rules.isMerge)
@@ -72,7 +78,7 @@ export function startAfter(parent: Header, template: BlockTemplate, { forks }: P
  * Executes the best transactions of the pool until the block is full. Transactions that turn out to be invalid are
  * removed from the pool.
  */
-export function fill(
+export function fillFromPool(
   run: BlockRun,
   start: BlockStart,
   template: BlockTemplate,
@@ -123,7 +129,7 @@ function isDone(run: BlockRun, transaction: Transaction, pool: Pool<Transaction>
 }
 
 /** The header's fields that depend on the body and the receipts. */
-export const sealOf = ({ receipts, ...body }: Body & { readonly receipts: readonly Receipt[] }) => ({
+export const bodyFieldsOf = ({ receipts, ...body }: Body & { readonly receipts: readonly Receipt[] }) => ({
   ...bodyRootsOf(body),
   receiptsRoot: receiptsRootOf(receipts),
 });

@@ -43,7 +43,7 @@ export interface ChainPosition {
   readonly state: ChangedState | undefined;
 }
 
-export interface ChainParts {
+export interface ChainDependencies {
   readonly store: ChainStore;
   readonly states: StateStore;
   readonly forks: ForkSchedule;
@@ -62,17 +62,17 @@ export interface ChainParts {
 export class Chain {
   readonly reader: StoredChain;
   readonly forks: ForkSchedule;
-  readonly #parts: ChainParts;
+  readonly #deps: ChainDependencies;
   readonly #listeners = new Set<(event: HeadEvent) => void>();
   readonly #genesis: bigint;
   #headHash: Hash;
   #head: Header;
 
   /** Use `openChain`, which makes sure that the two stores agree. */
-  constructor(parts: ChainParts) {
-    this.#parts = parts;
-    this.forks = parts.forks;
-    this.reader = new StoredChain(parts.store, parts.states, parts.forks);
+  constructor(deps: ChainDependencies) {
+    this.#deps = deps;
+    this.forks = deps.forks;
+    this.reader = new StoredChain(deps.store, deps.states, deps.forks);
     this.#genesis = (this.reader.header(this.genesisHash) as Header).number;
     this.#headHash = this.reader.heads().latest;
     this.#head = this.reader.header(this.#headHash) as Header;
@@ -87,23 +87,23 @@ export class Chain {
   }
 
   get genesisHash(): Hash {
-    return this.#parts.store.mark("genesis") as Hash;
+    return this.#deps.store.mark("genesis") as Hash;
   }
 
   /** The state on which the next block builds. */
   get state(): StateReader {
-    return this.#parts.states.reader(this.#root);
+    return this.#deps.states.reader(this.#root);
   }
 
   /** How many states before the newest one are to be kept, and the height of the oldest that is. */
   get stateHistory(): { readonly limit: number; readonly oldest: bigint } {
-    const { history, oldest } = this.#parts.states;
+    const { history, oldest } = this.#deps.states;
     return { limit: history, oldest: oldest?.block.number ?? this.#genesis };
   }
 
   /** Lists the accounts of `state`. Needs `ChainOptions.keepsPreimages`. */
   accounts(): Iterable<ListedAccount> {
-    return this.#parts.states.accounts(this.#root);
+    return this.#deps.states.accounts(this.#root);
   }
 
   get position(): ChainPosition {
@@ -125,7 +125,7 @@ export class Chain {
   readonly placeAt = this.positionAt;
 
   #positionOf(block: Hash): ChainPosition {
-    return { block, state: this.#parts.store.changedState(block) };
+    return { block, state: this.#deps.store.changedState(block) };
   }
 
   get #root(): Hash {
@@ -143,7 +143,7 @@ export class Chain {
    * are already there, and recovering their senders again would cost more than executing transfers.
    */
   useSenders(senderOf: (hash: Hash) => Address | undefined): void {
-    this.#parts.executor.senderOf = senderOf;
+    this.#deps.executor.senderOf = senderOf;
   }
 
   /**
@@ -165,17 +165,17 @@ export class Chain {
    */
   check(block: Block): Candidate {
     if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#notNext(block.header, hashHeader(block.header));
-    return this.#parts.executor.check(block, this.#parent, this.#head);
+    return this.#deps.executor.check(block, this.#parent, this.#head);
   }
 
   /** The state and the chain on which the next block builds. */
   get #parent() {
-    return { root: this.#root, states: this.#parts.states, chain: this.reader };
+    return { root: this.#root, states: this.#deps.states, chain: this.reader };
   }
 
   /** Builds a block on the head without adding it. */
   build(...template: Parameters<Executor["build"]> extends [Header, unknown, ...infer R] ? R : never): Candidate {
-    return this.#parts.executor.build(this.#head, this.#parent, ...template);
+    return this.#deps.executor.build(this.#head, this.#parent, ...template);
   }
 
   /** Adds a block that was built or checked on the current head. */
@@ -184,18 +184,18 @@ export class Chain {
     const { block, state, changed } = candidate;
     const { number } = block.header;
     if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#notNext(block.header, packed.hash);
-    const wanted = this.#parts.keepFrom?.(number);
+    const wanted = this.#deps.keepFrom?.(number);
     // Store the state before the block. A state without its block is found and undone at the next start, but a block
     // without its state would have to be executed again.
-    this.#parts.states.keep(state, { number: this.#nextStateNumber(number), hash: packed.hash });
-    this.#parts.store.write((writer) => {
+    this.#deps.states.keep(state, { number: this.#nextStateNumber(number), hash: packed.hash });
+    this.#deps.store.write((writer) => {
       if (wanted !== undefined)
         prune(this.reader, writer, { genesis: this.#genesis, keepFrom: wanted < number ? wanted : number - 1n });
       writer.block(packed);
       writer.canonical(number, packed.hash);
       writer.mark("latest", packed.hash);
       // The same block may have been undone before, with changes of the state after it.
-      if (this.#parts.store.changedState(packed.hash)) writer.changedState(packed.hash, undefined);
+      if (this.#deps.store.changedState(packed.hash)) writer.changedState(packed.hash, undefined);
       for (const [index, { hash }] of block.transactions.entries())
         writer.position(hash, { block: packed.hash, index });
       this.#markFinal(writer, number, packed.hash);
@@ -204,16 +204,19 @@ export class Chain {
     this.#notify({ type: "head", disconnected: [], connected: [packed.hash], changed });
   }
 
-  /** Marks this block and all earlier ones as final: they will never be undone, and wallets may rely on them. `safe` is a later block that is unlikely to be undone. */
+  /**
+   * Marks this block and all earlier ones as final: they will never be undone, and wallets may rely on them. `safe` is
+   * a later block that is unlikely to be undone.
+   */
   finalize(hash: Hash, safe = hash): void {
-    this.#parts.store.write((writer) => {
+    this.#deps.store.write((writer) => {
       writer.mark("safe", safe);
       writer.mark("finalized", hash);
     });
   }
 
   #markFinal(writer: ChainWriter, number: bigint, hash: Hash): void {
-    const { finalityDistance } = this.#parts;
+    const { finalityDistance } = this.#deps;
     if (finalityDistance === undefined) return;
     const last = number - finalityDistance;
     const final = finalityDistance === 0n ? hash : this.reader.hashAt(last > 0n ? last : 0n);
@@ -227,7 +230,7 @@ export class Chain {
    */
   changeState(changes: StateChanges): void {
     const state = this.#keepChanged(changes);
-    this.#parts.store.write((writer) => writer.changedState(this.#headHash, state));
+    this.#deps.store.write((writer) => writer.changedState(this.#headHash, state));
   }
 
   /**
@@ -236,14 +239,14 @@ export class Chain {
    */
   load(blocks: readonly ExecutedBlock[], changes: StateChanges): void {
     const packed = blocks.map(packBlock);
-    this.#parts.store.write((writer) => {
+    this.#deps.store.write((writer) => {
       for (const block of packed) writer.block(block);
     });
     this.#switchTo({ block: packed.at(-1)?.hash ?? this.#headHash, state: this.#keepChanged(changes) });
   }
 
   #keepChanged(changes: StateChanges): ChangedState {
-    const { states } = this.#parts;
+    const { states } = this.#deps;
     const draft = states.draft(this.#root, changes);
     const number = this.#nextStateNumber(this.#head.number);
     // The id must differ even if two changes lead to the same state.
@@ -265,18 +268,18 @@ export class Chain {
         "unknown-state",
         `The chain can't go back to block ${toHex(position.block)}: its state is no longer kept.`,
       );
-    this.#parts.states.rewind(state.block);
+    this.#deps.states.rewind(state.block);
     this.#switchTo(position);
   }
 
   #stateAt({ block, state }: ChainPosition): KeptState | undefined {
-    return this.#parts.store.has(block) ? this.#parts.states.find(state?.id ?? block) : undefined;
+    return this.#deps.store.has(block) ? this.#deps.states.find(state?.id ?? block) : undefined;
   }
 
   #switchTo({ block, state }: ChainPosition): void {
     const header = this.reader.header(block) as Header;
     let change: BranchChange = { disconnected: [], connected: [] };
-    this.#parts.store.write((writer) => {
+    this.#deps.store.write((writer) => {
       change = switchBranch(this.reader, writer, this.#head, block);
       writer.changedState(block, state);
       writer.mark("latest", block);
@@ -291,7 +294,7 @@ export class Chain {
    * again.
    */
   async restore(chunks: AsyncIterable<Bytes>, expected?: Hash): Promise<Hash> {
-    const hash = await restoreChain(this.#parts, chunks, expected);
+    const hash = await restoreChain(this.#deps, chunks, expected);
     this.#moveTo(hash, this.reader.header(hash) as Header);
     this.#notify({ type: "head", disconnected: [], connected: [hash], changed: undefined });
     return hash;
@@ -302,7 +305,7 @@ export class Chain {
    * `Genesis.state`.
    */
   exportState(changes: StateChanges = { accounts: [], codes: [] }): ExportedState {
-    const { states } = this.#parts;
+    const { states } = this.#deps;
     const draft = states.draft(this.#root, changes);
     const chunks = Array.from(states.snapshot(draft), (chunk) => Buffer.from(chunk).toString("base64"));
     return { root: toHex(draft.root), chunks };
@@ -313,24 +316,24 @@ export class Chain {
    * `witnessOf` uses another thread and has more options.
    */
   witness(range: BlockRange, maxBytes = Number.POSITIVE_INFINITY): Witness {
-    return makeWitness({ chain: this.reader, states: this.#parts.states }, range, { forks: this.forks, maxBytes });
+    return makeWitness({ chain: this.reader, states: this.#deps.states }, range, { forks: this.forks, maxBytes });
   }
 
   /** Resolves when everything that was added is on the disk. */
   async flush(): Promise<void> {
-    await this.#parts.states.flush();
-    await this.#parts.store.flush();
+    await this.#deps.states.flush();
+    await this.#deps.store.flush();
   }
 
   /** Resolves when other threads can read everything that was added. Undefined if they already can. */
   settled(): Promise<void> | undefined {
-    return this.#parts.store.queue?.settled();
+    return this.#deps.store.queue?.settled();
   }
 
   async close(): Promise<void> {
     await this.flush();
-    await this.#parts.states.close();
-    await this.#parts.store.close();
+    await this.#deps.states.close();
+    await this.#deps.store.close();
   }
 
   #moveTo(hash: Hash, header: Header): void {
@@ -344,7 +347,7 @@ export class Chain {
 
   /** The state store needs increasing numbers, and state changes outside of blocks use some of them up. */
   #nextStateNumber(number: bigint): bigint {
-    const newest = this.#parts.states.head?.block.number ?? -1n;
+    const newest = this.#deps.states.head?.block.number ?? -1n;
     return newest < number ? number : newest + 1n;
   }
 

@@ -4,7 +4,7 @@ import { executeBlock, MAX_BLOCK_BYTES, processBlock } from "../block/process.ts
 import { type BlockEnd, BlockRun, type BlockStart } from "../block/run.ts";
 import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
-import type { Machine, OwnParts } from "../execute/machine.ts";
+import type { Machine, MachineExtensions } from "../execute/machine.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import type { Pool } from "../pool/pool.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
@@ -12,7 +12,7 @@ import type { StateStore } from "../state/store.ts";
 import { SYSTEM_SENDER, systemTransaction } from "../transaction/system.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, Hash, StateChanges, StateReader } from "../types.ts";
-import { type BlockTemplate, fill, sealOf, startAfter, transactAll } from "./build.ts";
+import { type BlockTemplate, blockStartAfter, bodyFieldsOf, fillFromPool, transactAll } from "./build.ts";
 import type { Candidate } from "./chain.ts";
 import type { StoredChain } from "./reader.ts";
 
@@ -25,7 +25,7 @@ export interface ParentState {
 
 export interface ExecutorOptions {
   /** What the chain adds to Ethereum's machine, such as precompiles. */
-  readonly machine?: OwnParts | undefined;
+  readonly machine?: MachineExtensions | undefined;
   /** Whether a block may begin with a transaction that the chain itself sends; see `BlockTemplate.systemCall`. */
   readonly hasSystemTransactions?: boolean | undefined;
 }
@@ -48,7 +48,7 @@ export class Executor {
   }
 
   build(parent: Header, state: ParentState, template: BlockTemplate, pool: Pool<Transaction>): Candidate {
-    const start = startAfter(parent, template, { forks: this.#forks });
+    const start = blockStartAfter(parent, template, { forks: this.#forks });
     const run = this.#run(state, start);
     const own = this.#systemTransactions(template, state.states.reader(state.root));
     for (const transaction of own) run.transact(transaction);
@@ -56,14 +56,14 @@ export class Executor {
     const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - OWN_BYTES : Infinity);
     const first = template.first ? transactAll(run, template.first, this.#forks.rulesOf(start)) : [];
     const given = template.transactions && transactAll(run, template.transactions, this.#forks.rulesOf(start));
-    const transactions = [...own, ...first, ...(given ?? fill(run, start, { ...template, maxBytes }, pool))];
+    const transactions = [...own, ...first, ...(given ?? fillFromPool(run, start, { ...template, maxBytes }, pool))];
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
     const draft = state.states.draft(state.root, end.changes);
     const header: Header = {
       ...start,
       ...end.fields,
-      ...sealOf({ transactions, receipts: end.receipts, withdrawals }),
+      ...bodyFieldsOf({ transactions, receipts: end.receipts, withdrawals }),
       stateRoot: draft.root,
       extraData: template.extraData ?? new Uint8Array(),
       nonce: new Uint8Array(8),

@@ -7,7 +7,7 @@ import type { MessagePort } from "node:worker_threads";
 import type { Backend, ChainEvent, UnsignedTransaction } from "../backend.ts";
 import { fromText, toText } from "../bytes/text.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
-import { bundled } from "./bundle.ts";
+import { batchedPost } from "./batched-post.ts";
 import {
   packBlock,
   packTransaction,
@@ -77,7 +77,7 @@ type Reply =
 
 /** Answers calls from the port until the returned function is called. */
 export function serveNode(service: NodeService, port: MessagePort): () => void {
-  const reply = afterWrites(service, bundled<Reply>(port));
+  const reply = afterWrites(service, batchedPost<Reply>(port));
   const answer = async ({ id, call, values }: Request) => {
     try {
       const run = calls[call] as (service: NodeService, ...values: readonly unknown[]) => unknown;
@@ -130,7 +130,7 @@ class RemoteError extends Error {
   }
 }
 
-export interface Offer {
+export interface NodeCapabilities {
   readonly hasSigner: boolean;
   readonly hasNetwork: boolean;
   readonly hasMinimumTip?: boolean;
@@ -144,7 +144,7 @@ export interface Offer {
  */
 export function connectNode(
   port: MessagePort,
-  { hasSigner, hasNetwork, hasMinimumTip, methods }: Offer,
+  { hasSigner, hasNetwork, hasMinimumTip, methods }: NodeCapabilities,
   onMessage: () => void,
 ): NodeService {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
@@ -165,7 +165,7 @@ export function connectNode(
     onMessage();
     for (const reply of replies) take(reply);
   });
-  const post = bundled<Request>(port);
+  const post = batchedPost<Request>(port);
   const call = <C extends CallName>(call: C, ...values: Rest<Calls[C]>): Promise<Answer<Calls[C]>> =>
     new Promise((resolve, reject) => {
       const id = count++;

@@ -79,7 +79,7 @@ function quantity(genesis: Genesis, field: string): bigint | undefined {
   if (value === undefined || value === null) return undefined;
   const isNumber = typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
   if (isNumber || (typeof value === "string" && /^(0x[0-9a-f]+|[0-9]+)$/i.test(value))) return BigInt(value as string);
-  throw wrong(field, "a whole number", value);
+  throw invalidField(field, "a whole number", value);
 }
 
 /**
@@ -90,12 +90,12 @@ function bytes(genesis: Genesis, field: string, length?: number): Bytes {
   const value = genesis[field];
   if (value === undefined || value === null) return new Uint8Array(length ?? 0);
   if (typeof value !== "string" || !/^0x[0-9a-f]*$/i.test(value))
-    throw wrong(field, "hexadecimal digits after 0x", value);
+    throw invalidField(field, "hexadecimal digits after 0x", value);
   const digits = value.slice(2);
   const read = fromHex(`0x${digits.length % 2 ? "0" : ""}${digits}`);
-  if (length !== undefined && read.length !== length) throw wrong(field, `${length} bytes`, value);
+  if (length !== undefined && read.length !== length) throw invalidField(field, `${length} bytes`, value);
   return read;
 }
 
-const wrong = (field: string, wanted: string, value: unknown) =>
+const invalidField = (field: string, wanted: string, value: unknown) =>
   new EvmError("invalid-genesis", `${field} in the genesis file must be ${wanted}, not ${JSON.stringify(value)}.`);

@@ -46,7 +46,7 @@ function lengthOf(bytes: Bytes): number {
   return 1 + digits + length;
 }
 
-export interface Imported {
+export interface ImportResult {
   /** The number of blocks that were new, and of those that were already on the chain. */
   readonly added: number;
   readonly known: number;
@@ -60,7 +60,7 @@ export async function importBlocks(
   chain: Chain,
   chunks: AsyncIterable<Bytes>,
   { signal }: { readonly signal?: AbortSignal } = {},
-): Promise<Imported> {
+): Promise<ImportResult> {
   let [added, known] = [0, 0];
   for await (const item of rlpItems(chunks)) {
     signal?.throwIfAborted();

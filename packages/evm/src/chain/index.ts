@@ -6,9 +6,9 @@ export type {
   BackendSource,
   ChainEvent,
   ChainReader,
+  CustomMethod,
+  CustomMethods,
   NetworkAccess,
-  OwnMethod,
-  OwnMethods,
   PoolAccess,
   Signer,
   SyncProgress,
@@ -17,7 +17,7 @@ export { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 export { WriteQueue } from "../lmdb/write-queue.ts";
 export { PoolError, type PoolReason } from "../pool/errors.ts";
 export type { PoolLimits } from "../pool/limits.ts";
-export { type Added, Pool } from "../pool/pool.ts";
+export { type AddResult, Pool } from "../pool/pool.ts";
 export type { Draft } from "../state/draft.ts";
 export { type GenesisAccount, type GenesisAllocation, genesisChanges } from "../state/genesis.ts";
 export type { AccountProof } from "../state/reader.ts";
@@ -29,7 +29,7 @@ export { type ChainCopy, type CopyOptions, openCopy } from "./copy.ts";
 export { type CopyFileOptions, writeCopy } from "./copy-file.ts";
 export type { NodeService } from "./gateway.ts";
 export type { ExportedState, Genesis } from "./genesis.ts";
-export { type Imported, importBlocks } from "./import.ts";
+export { type ImportResult, importBlocks } from "./import.ts";
 export type { BlockRange } from "./make-witness.ts";
 export { ChainNode, type NodeOptions } from "./node.ts";
 export { type ChainOptions, openChain } from "./open.ts";

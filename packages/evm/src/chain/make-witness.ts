@@ -6,7 +6,7 @@ import { createMachine } from "../execute/create-machine.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Hash } from "../types.ts";
-import { Recorder } from "../witness/record.ts";
+import { WitnessRecorder } from "../witness/record.ts";
 import { type RunOptions, runBlocks } from "../witness/run.ts";
 import type { Witness } from "../witness/witness.ts";
 import type { StoredChain } from "./reader.ts";
@@ -17,7 +17,7 @@ export interface BlockRange {
   readonly last: bigint;
 }
 
-export interface Sources {
+export interface WitnessSources {
   readonly chain: Pick<StoredChain, "hashAt" | "header" | "block">;
   readonly states: Pick<StateStore, "rows">;
 }
@@ -27,18 +27,18 @@ export interface Sources {
  * and `too-large` if the witness has more than `maxBytes` without its blocks.
  */
 export function makeWitness(
-  { chain, states }: Sources,
+  { chain, states }: WitnessSources,
   { first, last }: BlockRange,
   options: Omit<RunOptions, "machine"> & { readonly maxBytes: number },
 ): Witness {
-  const hashAt = (number: bigint): Hash => known(chain.hashAt(number), number);
-  const headerAt = (number: bigint): Header => known(chain.header(hashAt(number)), number);
+  const hashAt = (number: bigint): Hash => requireFound(chain.hashAt(number), number);
+  const headerAt = (number: bigint): Header => requireFound(chain.header(hashAt(number)), number);
   const parent = headerAt(first - 1n);
-  const recorder = new Recorder(states.rows(parent.stateRoot), options.maxBytes);
+  const recorder = new WitnessRecorder(states.rows(parent.stateRoot), options.maxBytes);
   const blocks: Block[] = [];
-  for (let number = first; number <= last; number++) blocks.push(known(chain.block(hashAt(number)), number));
+  for (let number = first; number <= last; number++) blocks.push(requireFound(chain.block(hashAt(number)), number));
   let earliest = parent.number;
-  const ground = {
+  const preState = {
     parent,
     tries: recorder,
     code: (hash: Hash) => recorder.code(hash),
@@ -50,7 +50,7 @@ export function makeWitness(
   // Use a new machine, because a machine does not read code again that it has already seen. Don't translate: if a
   // contract runs out of gas, only the interpreter reads everything that any other machine might read.
   const machine = createMachine({ precompiles, translate: false });
-  runBlocks(ground, blocks, { ...options, machine });
+  runBlocks(preState, blocks, { ...options, machine });
   const headers: Header[] = [];
   for (let number = earliest; number <= parent.number; number++) headers.push(headerAt(number));
   return {
@@ -61,7 +61,7 @@ export function makeWitness(
   };
 }
 
-function known<T>(found: T | undefined, number: bigint): T {
+function requireFound<T>(found: T | undefined, number: bigint): T {
   if (found) return found;
   throw new EvmError("unknown-state", `Block ${number} is not here.`);
 }

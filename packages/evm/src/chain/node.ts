@@ -17,7 +17,7 @@ import type { Address, Bytes, Hash } from "../types.ts";
 import type { BlockTemplate } from "./build.ts";
 import type { Candidate, Chain, HeadEvent } from "./chain.ts";
 import type { NodeService } from "./gateway.ts";
-import { TimeShare } from "./time-share.ts";
+import { TimeThrottle } from "./time-throttle.ts";
 
 export interface NodeOptions {
   readonly limits?: Partial<PoolLimits>;
@@ -46,7 +46,7 @@ export class ChainNode {
   readonly #listeners = new Set<(event: ChainEvent) => void>();
   #poolHead: PoolHead;
   #nextExpiry = 0;
-  readonly #share: TimeShare;
+  readonly #share: TimeThrottle;
   readonly #hasToHurry: boolean;
   #pending: { readonly candidate: Candidate; readonly until: number; readonly count: number } | undefined;
   #coming: Promise<Candidate> | undefined;
@@ -55,7 +55,7 @@ export class ChainNode {
     this.chain = chain;
     this.#now = now;
     this.#limits = limits;
-    this.#share = new TimeShare({ part: callerShare, now });
+    this.#share = new TimeThrottle({ part: callerShare, now });
     this.#hasToHurry = callerShare < 1;
     this.#poolHead = this.#nextPoolHead();
     this.pool = new Pool(this.#poolHead, (address) => chain.state.account(address), limits);

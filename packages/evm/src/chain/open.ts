@@ -12,8 +12,8 @@ import type { Hash } from "../types.ts";
 import { Chain } from "./chain.ts";
 import { packBlock } from "./codec.ts";
 import { Executor, type ExecutorOptions } from "./executor.ts";
-import { firstState } from "./first-state.ts";
 import { type Genesis, genesisBlock } from "./genesis.ts";
+import { genesisState } from "./genesis-state.ts";
 import { StoredChain } from "./reader.ts";
 import { ChainStore } from "./store.ts";
 
@@ -33,13 +33,13 @@ export interface ChainOptions extends ExecutorOptions {
   /** How many blocks behind the newest one count as final. If left out, `finalize` sets the final block. */
   readonly finalityDistance?: bigint;
   /**
-   * Returns the height of the oldest block to keep, given that of the newest. Older ones are deleted little by little as
-   * blocks are added, except for the last two. Default: all are kept.
+   * Returns the height of the oldest block to keep, given that of the newest. Older ones are deleted little by little
+   * as blocks are added, except for the last two. Default: all are kept.
    */
   readonly keepFrom?: ((head: bigint) => bigint) | undefined;
   /**
-   * If given, this thread never waits for the disk: blocks and states reach their files through the queue. Other threads
-   * see a block once `Chain.settled` has resolved.
+   * If given, this thread never waits for the disk: blocks and states reach their files through the queue. Other
+   * threads see a block once `Chain.settled` has resolved.
    */
   readonly queue?: WriteQueue | undefined;
 }
@@ -77,7 +77,7 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
 function begin(store: ChainStore, states: StateStore, genesis: Genesis): void {
   const isNew = states.head === undefined;
   const known = store.mark("genesis");
-  const { root, keep } = firstState(genesis, isNew ? states : openStateStore());
+  const { root, keep } = genesisState(genesis, isNew ? states : openStateStore());
   const block = genesisBlock(genesis, root);
   const hash = hashHeader(block.header);
   if (known && !areEqual(known, hash))

@@ -5,14 +5,14 @@ import { hashHeader } from "../block/header.ts";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp } from "../rlp/decode.ts";
-import type { Restore } from "../state/restore.ts";
+import type { StateRestorer } from "../state/restore.ts";
 import { openStateStore, type StateStore } from "../state/store.ts";
 import type { BlockId } from "../state/versions.ts";
 import type { Hash } from "../types.ts";
 import { COPY_NAME } from "./copy.ts";
 import { Executor } from "./executor.ts";
-import { firstState } from "./first-state.ts";
 import type { Genesis } from "./genesis.ts";
+import { genesisState } from "./genesis-state.ts";
 import { rlpItems } from "./import.ts";
 import type { StoredChain } from "./reader.ts";
 
@@ -28,14 +28,14 @@ export interface RebuildOptions {
 }
 
 /**
- * Puts the checkpoint's state into the folder, unless that has a state between the checkpoint and this height. The chain
- * confirms the checkpoint's block, and that block its state.
+ * Puts the checkpoint's state into the folder, unless that has a state between the checkpoint and this height. The
+ * chain confirms the checkpoint's block, and that block its state.
  */
 export async function beginAtCheckpoint(chain: StoredChain, height: bigint, { dir, checkpoint }: RebuildOptions) {
   if (checkpoint === undefined) return;
   const states = openStateStore({ dir, isTemporary: true, history: 1 });
   try {
-    let restore: Restore | undefined;
+    let restore: StateRestorer | undefined;
     for await (const item of rlpItems(createReadStream(checkpoint))) {
       const [first, second] = asRlpList(decodeRlp(item));
       if (first && !second) restore?.add(asRlpBytes(first));
@@ -75,7 +75,7 @@ export function rebuildState(
   if (!last || last.number > height || !isOnChain(chain, last)) {
     states.clear();
     last = { number: 0n, hash: hashAt(0n) };
-    firstState(genesis, states).keep(states, last);
+    genesisState(genesis, states).keep(states, last);
   }
   for (let number = last.number + 1n; number <= height; number++) {
     const hash = hashAt(number);

@@ -12,7 +12,7 @@ import { toHex } from "../bytes/hex.ts";
 import { toInteger } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
-import type { Restore } from "../state/restore.ts";
+import type { StateRestorer } from "../state/restore.ts";
 import type { StateStore } from "../state/store.ts";
 import { recoverSenders } from "../transaction/senders.ts";
 import type { Bytes, Hash } from "../types.ts";
@@ -36,7 +36,7 @@ interface CheckedBlock {
   readonly transactions: readonly Hash[];
 }
 
-export interface RestoreParts {
+export interface RestoreDependencies {
   readonly store: ChainStore;
   readonly states: StateStore;
 }
@@ -47,13 +47,13 @@ export interface RestoreParts {
  * cut off, or of another chain. The chain is then empty, at the latest after it was opened again.
  */
 export async function restoreChain(
-  { store, states }: RestoreParts,
+  { store, states }: RestoreDependencies,
   chunks: AsyncIterable<Bytes>,
   expected?: Hash,
 ): Promise<Hash> {
   beginAnew(store);
   await store.flush();
-  const restoring = new Restoring(store, states, expected);
+  const restoring = new ChainRestorer(store, states, expected);
   for await (const item of rlpItems(chunks)) {
     if (!(await restoring.take(item))) break;
     // The disk sets the pace, or the whole copy would wait in memory.
@@ -89,7 +89,7 @@ function beginAnew(store: ChainStore): void {
   });
 }
 
-class Restoring {
+class ChainRestorer {
   readonly #store: ChainStore;
   readonly #states: StateStore;
   /** The genesis block's number. Not 0 if the chain began with the state of another one. */
@@ -105,7 +105,7 @@ class Restoring {
   #waitingBytes = 0;
   /** The blocks and transactions since the event loop last had a turn. */
   #steps = 0;
-  #state: Restore | undefined;
+  #state: StateRestorer | undefined;
 
   constructor(store: ChainStore, states: StateStore, expected: Hash | undefined) {
     this.#store = store;
@@ -208,7 +208,7 @@ class Restoring {
     });
   }
 
-  #stateAfterHead(): Restore {
+  #stateAfterHead(): StateRestorer {
     if (!this.#head) throw new EvmError("malformed", "This copy of a chain has no block.");
     const { hash, header } = this.#head;
     this.#state ??= this.#states.restore(header.stateRoot, { number: header.number, hash });

@@ -3,7 +3,7 @@ import { type Database, open, type RootDatabase } from "lmdb";
 import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
-import { staged } from "../bytes/staged.ts";
+import { scratchCopy } from "../bytes/scratch-copy.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes, Hash } from "../types.ts";
@@ -22,7 +22,7 @@ export interface StoredBlock {
 export type BlockPart = Exclude<keyof StoredBlock, "hash">;
 
 /** `oldest`: except for the genesis block, earlier blocks are missing. `restoring`: the chain is incomplete. */
-export type Mark = "latest" | "safe" | "finalized" | "genesis" | "oldest" | "restoring";
+export type BlockLabel = "latest" | "safe" | "finalized" | "genesis" | "oldest" | "restoring";
 
 export interface Position {
   readonly block: Hash;
@@ -49,7 +49,7 @@ interface View {
   readonly transaction: ReturnType<RootDatabase["useReadTransaction"]>;
 }
 /** The real signature of `getBinary`; lmdb's types lack the last parameter. */
-type Read = (this: Table, key: Bytes, view?: View) => Buffer | undefined;
+type GetBinary = (this: Table, key: Bytes, view?: View) => Buffer | undefined;
 const parts: readonly BlockPart[] = ["header", "block", "senders", "receipts"];
 
 export interface StoreOptions {
@@ -124,13 +124,13 @@ export class ChainStore {
     return this.#get(this.#canonical, heightKey(number));
   }
 
-  mark(name: Mark): Hash | undefined {
-    return this.#remember(name, () => this.#get(this.#marks, Buffer.from(name)));
+  mark(name: BlockLabel): Hash | undefined {
+    return this.#cached(name, () => this.#get(this.#marks, Buffer.from(name)));
   }
 
   /** Returns the root of the state on which the block's children build. */
   stateRoot(hash: Hash): Hash | undefined {
-    return this.#remember(toHex(hash), () => {
+    return this.#cached(toHex(hash), () => {
       const header = this.read("header", hash);
       return this.changedState(hash)?.root ?? (header && decodeHeader(header).stateRoot);
     });
@@ -140,10 +140,10 @@ export class ChainStore {
     const changed = this.#behind?.find(table, name);
     if (changed) return changed.value && Buffer.from(changed.value);
     if (this.#manualRefresh) this.#view ??= { transaction: this.#root.useReadTransaction() };
-    return (table.getBinary as unknown as Read).call(table, name, this.#view);
+    return (table.getBinary as unknown as GetBinary).call(table, name, this.#view);
   }
 
-  #remember(name: string, read: () => Hash | undefined): Hash | undefined {
+  #cached(name: string, read: () => Hash | undefined): Hash | undefined {
     const known = this.#known.get(name);
     if (known || this.#known.has(name)) return known;
     if (this.#known.size >= MAX_KNOWN) this.#known.clear();
@@ -171,7 +171,7 @@ export class ChainStore {
     const behind = this.#behind;
     const put = (table: Table, name: Bytes, value: Bytes | undefined) => {
       if (behind) behind.put(table, name, value);
-      else if (value) table.putSync(name, staged(value));
+      else if (value) table.putSync(name, scratchCopy(value));
       else table.removeSync(name);
     };
     this.#known.clear();
@@ -225,7 +225,7 @@ export interface ChainWriter {
   part(part: BlockPart, hash: Hash, value: Bytes | undefined): void;
   canonical(number: bigint, hash: Hash | undefined): void;
   position(transaction: Hash, position: Position | undefined): void;
-  mark(name: Mark, hash: Hash | undefined): void;
+  mark(name: BlockLabel, hash: Hash | undefined): void;
   changedState(hash: Hash, state: ChangedState | undefined): void;
   /** Removes everything. */
   clear(): void;

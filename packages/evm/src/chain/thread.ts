@@ -4,17 +4,17 @@
  */
 import { join } from "node:path";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
-import type { Backend, BackendSource, OwnMethods } from "../backend.ts";
-import type { OwnParts } from "../execute/machine.ts";
+import type { Backend, BackendSource, CustomMethods } from "../backend.ts";
+import type { MachineExtensions } from "../execute/machine.ts";
 import { ForkSchedule, type GenesisConfig } from "../forks/schedule.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import { openStateStore } from "../state/store.ts";
-import { connectNode, type NodeService, type Offer, serveNode } from "./gateway.ts";
+import { connectNode, type NodeCapabilities, type NodeService, serveNode } from "./gateway.ts";
 import { StoredChain } from "./reader.ts";
 import { ChainStore } from "./store.ts";
 
-interface ThreadData extends Offer, ThreadChain {
+interface ThreadData extends NodeCapabilities, ThreadChain {
   readonly port: MessagePort;
 }
 
@@ -30,13 +30,13 @@ export interface ThreadChain {
 }
 
 interface MachineModule {
-  readonly machine: OwnParts;
-  readonly methods?: OwnMethods;
+  readonly machine: MachineExtensions;
+  readonly methods?: CustomMethods;
 }
 
 /** Creates the backend for `serveRpc`. `openChain` must have the chain in `dir` open. */
 export function backendSource(service: NodeService, chain: ThreadChain): BackendSource {
-  const offer: Offer = {
+  const offer: NodeCapabilities = {
     hasSigner: service.signer !== undefined,
     hasNetwork: service.network !== undefined,
     hasMinimumTip: service.pool.minimumTip !== undefined,

@@ -9,8 +9,8 @@ import { decodeChunk } from "../state/snapshot.ts";
 import { openStateStore } from "../state/store.ts";
 import type { BlockId } from "../state/versions.ts";
 import type { Bytes, Hash, StateReader } from "../types.ts";
-import { firstState } from "./first-state.ts";
 import type { Genesis } from "./genesis.ts";
+import { genesisState } from "./genesis-state.ts";
 import { StoredChain } from "./reader.ts";
 import { ChainStore } from "./store.ts";
 
@@ -39,7 +39,7 @@ export async function openView(dir: string, genesis: Genesis): Promise<ChainView
     if (!head) throw new EvmError("corrupt", "No block of this chain has its state. Open it once: that repairs it.");
     const hash = store.mark("genesis") as Hash;
     const beginning = openStateStore();
-    const { root, keep } = firstState(genesis, beginning);
+    const { root, keep } = genesisState(genesis, beginning);
     if (!areEqual(root, store.stateRoot(hash) as Hash))
       throw new EvmError("invalid-genesis", `The chain in ${dir} began with another genesis.`);
     keep(beginning, { number: 0n, hash });

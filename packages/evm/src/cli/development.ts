@@ -1,6 +1,6 @@
 import { mnemonicAccounts, randomAccounts } from "../dev/accounts.ts";
 import { developmentGenesis } from "../dev/genesis.ts";
-import type { Beginning } from "../dev/kept.ts";
+import type { DevelopmentSetup } from "../dev/stored-genesis.ts";
 import type { ForkName } from "../forks/rules.ts";
 import { UsageError } from "./errors.ts";
 import type { Values } from "./options.ts";
@@ -9,7 +9,7 @@ const forks: readonly ForkName[] = ["paris", "shanghai", "cancun", "prague", "os
 const ETHER = 10n ** 18n;
 
 /** Creates the genesis and the accounts that the options of `--dev` describe. */
-export function developmentBeginning(values: Values): Beginning {
+export function developmentSetup(values: Values): DevelopmentSetup {
   const count = values.number("accounts", { min: 0, max: 1_000 }) ?? 10;
   const words = values.text("mnemonic");
   const accounts = words === undefined ? randomAccounts(count) : mnemonicAccounts(words, count);

@@ -9,12 +9,12 @@ import { importBlocks } from "../chain/import.ts";
 import { ChainNode } from "../chain/node.ts";
 import { openChain } from "../chain/open.ts";
 import { backendSource } from "../chain/thread.ts";
-import { type Beginning, storedGenesis } from "../dev/kept.ts";
 import { DevelopmentNode } from "../dev/node.ts";
+import { type DevelopmentSetup, storedGenesis } from "../dev/stored-genesis.ts";
 import { machine } from "../dev/tokens.ts";
 import type { ServeOptions } from "../rpc/serve.ts";
 import { serveRpc } from "../rpc/thread.ts";
-import { developmentBeginning } from "./development.ts";
+import { developmentSetup } from "./development.ts";
 import { UsageError } from "./errors.ts";
 import type { Values } from "./options.ts";
 import { createOutput, type Output } from "./output.ts";
@@ -48,17 +48,17 @@ export async function runNode(values: Values): Promise<void> {
   }
 }
 
-interface Parts {
+interface NodeResources {
   readonly listen: Pick<ServeOptions, "http" | "ws">;
   readonly files: StateFiles;
   readonly folder: Folder;
-  readonly beginning: Beginning;
+  readonly beginning: DevelopmentSetup;
   readonly output: Output;
   readonly stop: AbortSignal;
 }
 
-async function runChain(values: Values, parts: Parts): Promise<void> {
-  const { folder, beginning, output, stop } = parts;
+async function runChain(values: Values, resources: NodeResources): Promise<void> {
+  const { folder, beginning, output, stop } = resources;
   const isDevelopment = values.has("dev");
   const chain = await openChain({
     dir: folder.path,
@@ -79,22 +79,22 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
       chain,
       isDevelopment ? { limits: { perSender: 10_000, allowUnprotected: true }, callerShare: 1 } : {},
     );
-    if (!isDevelopment) return await serve(values, node.service, parts, chain);
-    await develop(values, node, parts);
+    if (!isDevelopment) return await serve(values, node.service, resources, chain);
+    await runDevelopmentChain(values, node, resources);
   } finally {
     await chain.close();
   }
 }
 
-async function develop(values: Values, node: ChainNode, parts: Parts): Promise<void> {
-  const { beginning, files, output } = parts;
+async function runDevelopmentChain(values: Values, node: ChainNode, resources: NodeResources): Promise<void> {
+  const { beginning, files, output } = resources;
   const seconds = values.number("block-time", { min: 1, max: 1e6 }) ?? 0;
   const development = new DevelopmentNode(node, { accounts: beginning.accounts, miningIntervalMs: seconds * 1000 });
   if (files.load) loadStateFile(files.load, development, node.chain);
   const dumping = files.dump === undefined ? undefined : startDumping(files.dump, node.chain, files.intervalMs, output);
   development.start();
   try {
-    await serve(values, development.service, parts, node.chain);
+    await serve(values, development.service, resources, node.chain);
   } finally {
     development.stop();
     dumping?.stop();
@@ -104,8 +104,8 @@ async function develop(values: Values, node: ChainNode, parts: Parts): Promise<v
 }
 
 /** Serves JSON-RPC until `stop` aborts. */
-async function serve(values: Values, service: NodeService, parts: Parts, chain: Chain): Promise<void> {
-  const { folder, beginning, output, stop, listen } = parts;
+async function serve(values: Values, service: NodeService, resources: NodeResources, chain: Chain): Promise<void> {
+  const { folder, beginning, output, stop, listen } = resources;
   const server = await serveRpc({
     backend: backendSource(service, {
       dir: folder.path,
@@ -138,11 +138,15 @@ async function serve(values: Values, service: NodeService, parts: Parts, chain: 
     dir: folder.isTemporary ? undefined : folder.path,
     accounts: beginning.accounts,
   });
-  await ended(stop);
+  await untilAborted(stop);
   await server.stop();
 }
 
-async function importFile(chain: Chain, file: string, { output, stop }: Pick<Parts, "output" | "stop">): Promise<void> {
+async function importFile(
+  chain: Chain,
+  file: string,
+  { output, stop }: Pick<NodeResources, "output" | "stop">,
+): Promise<void> {
   const { added, known } = await importBlocks(chain, createReadStream(file, { highWaterMark: 1 << 20 }), {
     signal: stop,
   });
@@ -152,8 +156,8 @@ async function importFile(chain: Chain, file: string, { output, stop }: Pick<Par
   output.note("imported", text, { added, known });
 }
 
-function beginDevelopment({ path, isTemporary }: Folder, values: Values, output: Output): Beginning {
-  const make = () => developmentBeginning(values);
+function beginDevelopment({ path, isTemporary }: Folder, values: Values, output: Output): DevelopmentSetup {
+  const make = () => developmentSetup(values);
   if (values.has("mnemonic"))
     output.note(
       "warning",
@@ -162,7 +166,7 @@ function beginDevelopment({ path, isTemporary }: Folder, values: Values, output:
   return isTemporary ? make() : storedGenesis(path, make);
 }
 
-function readGenesis(values: Values): Beginning {
+function readGenesis(values: Values): DevelopmentSetup {
   const file = values.text("genesis") as string;
   try {
     return { genesis: parseJson(readTextSync(file)) as Genesis, accounts: [] };
@@ -178,7 +182,7 @@ function openFolder(wanted: string | undefined): Folder {
   return { path, isTemporary: false };
 }
 
-function readPorts(values: Values): Parts["listen"] {
+function readPorts(values: Values): NodeResources["listen"] {
   const host = values.text("host") ?? (process.env.KUBERNETES_SERVICE_HOST ? "0.0.0.0" : "127.0.0.1");
   const ws = values.number("ws-port", ports);
   const api = (name: "http-api" | "ws-api") =>
@@ -198,7 +202,7 @@ function stopSignal(): AbortSignal {
   return controller.signal;
 }
 
-const ended = (signal: AbortSignal): Promise<void> =>
+const untilAborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     if (signal.aborted) resolve();
     signal.addEventListener("abort", () => resolve(), { once: true });

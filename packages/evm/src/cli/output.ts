@@ -1,7 +1,7 @@
 import { toHex } from "../bytes/hex.ts";
 import type { DevelopmentAccount } from "../dev/accounts.ts";
 
-export interface Ready {
+export interface ReadyInfo {
   readonly http: string;
   readonly ws: string | undefined;
   readonly chainId: bigint;
@@ -13,7 +13,7 @@ export interface Ready {
 
 /** The program's messages, as text for people or as one JSON object per line for programs. */
 export interface Output {
-  ready(ready: Ready): void;
+  ready(ready: ReadyInfo): void;
   note(event: string, text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 

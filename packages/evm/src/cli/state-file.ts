@@ -47,14 +47,14 @@ export function loadStateFile(file: string, node: DevelopmentNode, chain: Chain)
   }
 }
 
-export interface Dumping {
+export interface StateDumper {
   /** Writes the file, unless it has this state already. */
   dump(): void;
   stop(): void;
 }
 
 /** Dumps the chain at intervals. Throws at once if this chain can't be dumped. */
-export function startDumping(file: string, chain: Chain, intervalMs: number, output: Output): Dumping {
+export function startDumping(file: string, chain: Chain, intervalMs: number, output: Output): StateDumper {
   Array.from(chain.accounts());
   let dumped = "";
   const dump = (): void => {

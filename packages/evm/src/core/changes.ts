@@ -1,9 +1,14 @@
 import { withoutLeadingZeros } from "../bytes/integers.ts";
 import type { AccountChange, Bytes, Hash, StateChanges } from "../types.ts";
-import type { View } from "./view.ts";
+import type { MemoryView } from "./memory-view.ts";
 
 /** Reads the changes in the format that assembly/changes.ts writes. */
-export function readChanges(view: View, start: number, size: number, codeOf: (hash: Hash) => Bytes): StateChanges {
+export function readChanges(
+  view: MemoryView,
+  start: number,
+  size: number,
+  codeOf: (hash: Hash) => Bytes,
+): StateChanges {
   const accounts: AccountChange[] = [];
   const codes = new Map<string, Hash>();
   for (let at = start; at < start + size; ) {

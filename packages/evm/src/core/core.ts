@@ -18,9 +18,9 @@ import { type CoreExports, instantiate } from "../wasm/module.ts";
 import { readChanges } from "./changes.ts";
 import { type CoreHost, importsOf } from "./imports.ts";
 import { readLogs, writeLog } from "./logs.ts";
+import { MemoryView } from "./memory-view.ts";
 import { reasons } from "./reasons.ts";
 import { type TranslateOptions, Translator } from "./translator.ts";
-import { View } from "./view.ts";
 
 export interface Execution {
   readonly from: Address;
@@ -64,11 +64,11 @@ const MAX_GAS = (1n << 63n) - 1n;
  */
 export class Core {
   readonly exports: CoreExports;
-  readonly view: View;
+  readonly view: MemoryView;
   /** The address in memory where arguments and results are exchanged. */
   readonly #at: number;
   /** Filled in before the machine runs. Its imports read from here. */
-  readonly #around = {} as { view: View; reader: StateReader; block: BlockContext };
+  readonly #around = {} as { view: MemoryView; reader: StateReader; block: BlockContext };
 
   readonly layout: CoreLayout;
   readonly #translator: Translator | undefined;
@@ -78,7 +78,7 @@ export class Core {
     this.exports = instantiate(importsOf({ ...host, hot: offer }, this.#around));
     this.layout = layoutOf(this.exports);
     this.#translator = translate && new Translator(this, translate);
-    this.view = this.#around.view = new View(this.exports);
+    this.view = this.#around.view = new MemoryView(this.exports);
     this.#at = this.exports.exchange.value;
     const seed = randomBytes(16);
     this.exports.setSeed(seed.readBigInt64LE(), seed.readBigInt64LE(8));

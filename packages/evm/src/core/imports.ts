@@ -1,7 +1,7 @@
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Address, BlockContext, Bytes, Hash, StateReader } from "../types.ts";
 import type { CoreImports } from "../wasm/module.ts";
-import type { View } from "./view.ts";
+import type { MemoryView } from "./memory-view.ts";
 
 /** The functions that the EVM in WebAssembly calls while it runs. */
 export interface CoreHost extends Pick<CoreImports, "step" | "enter" | "exit" | "isTimeUp"> {
@@ -20,8 +20,8 @@ export interface PrecompileCall {
 }
 
 /** The current state and block. Both change with each block. */
-export interface Surroundings {
-  readonly view: View;
+export interface ExecutionEnvironment {
+  readonly view: MemoryView;
   readonly reader: StateReader;
   readonly block: BlockContext;
 }
@@ -36,11 +36,11 @@ class CallFromCore implements PrecompileCall {
   readonly gas: bigint;
   readonly isStatic: boolean;
   readonly isDelegated: boolean;
-  readonly #view: View;
+  readonly #view: MemoryView;
   readonly #at: number;
 
   constructor(
-    view: View,
+    view: MemoryView,
     at: number,
     size: number,
     input: number,
@@ -67,12 +67,12 @@ class CallFromCore implements PrecompileCall {
 }
 
 /** Looks up each hash only once per block. Contracts pay little for them, but the chain reads them from the disk. */
-function rememberHashes(around: Surroundings): (number: bigint) => Hash {
+function rememberHashes(environment: ExecutionEnvironment): (number: bigint) => Hash {
   let block: BlockContext | undefined;
   let known: (Hash | undefined)[] = [];
   return (number) => {
-    if (block !== around.block) {
-      block = around.block;
+    if (block !== environment.block) {
+      block = environment.block;
       known = [];
     }
     // Only the hashes of the last 256 blocks are requested, so the low byte identifies each.
@@ -82,8 +82,8 @@ function rememberHashes(around: Surroundings): (number: bigint) => Hash {
   };
 }
 
-export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, around: Surroundings): CoreImports {
-  const hashOf = rememberHashes(around);
+export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, environment: ExecutionEnvironment): CoreImports {
+  const hashOf = rememberHashes(environment);
   let announced = EMPTY;
   const announce = (bytes: Bytes) => {
     announced = bytes;
@@ -96,7 +96,7 @@ export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, around: Sur
     isTimeUp: host.isTimeUp,
     hot: host.hot,
     account(address, out) {
-      const { view, reader } = around;
+      const { view, reader } = environment;
       const found = reader.account(view.read(address, 20));
       if (!found) return 0;
       view.data.setBigUint64(out, found.nonce, true);
@@ -104,17 +104,17 @@ export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, around: Sur
       view.write(out + 40, found.codeHash);
       return 1;
     },
-    hasStorage: (address) => (around.reader.hasStorage?.(around.view.read(address, 20)) ? 1 : 0),
+    hasStorage: (address) => (environment.reader.hasStorage?.(environment.view.read(address, 20)) ? 1 : 0),
     storage(address, out) {
-      const { view, reader } = around;
+      const { view, reader } = environment;
       const value = reader.storage(view.read(address, 20), view.read(out, 32));
       view.writePadded(out, value ?? EMPTY);
     },
-    code: (hash) => announce(around.reader.code(around.view.read(hash, 32))),
-    takeBytes: (to) => around.view.write(to, announced),
-    blockHash: (number, out) => around.view.write(out, hashOf(BigInt.asUintN(64, number))),
+    code: (hash) => announce(environment.reader.code(environment.view.read(hash, 32))),
+    takeBytes: (to) => environment.view.write(to, announced),
+    blockHash: (number, out) => environment.view.write(out, hashOf(BigInt.asUintN(64, number))),
     precompile(call, input, size, gas, isStatic, isDelegated) {
-      const { view } = around;
+      const { view } = environment;
       const result = host.precompile(new CallFromCore(view, call, size, input, gas, isStatic !== 0, isDelegated !== 0));
       if (!result || result.gasUsed > gas) return -1n;
       announce(result.output);

@@ -1,13 +1,13 @@
 /** Passes event logs to and from the memory of the EVM's WebAssembly module. */
 import type { Log } from "../types.ts";
 import type { CoreExports } from "../wasm/module.ts";
-import type { View } from "./view.ts";
+import type { MemoryView } from "./memory-view.ts";
 
 /** The format of assembly/frame.ts: address in 32 bytes, number of topics, size of the data, topics, padded data. */
 const HEAD_SIZE = 40;
 const padded = (size: number) => (size + 7) & ~7;
 
-export function writeLog(core: Pick<CoreExports, "logRoom">, view: View, { address, topics, data }: Log): void {
+export function writeLog(core: Pick<CoreExports, "logRoom">, view: MemoryView, { address, topics, data }: Log): void {
   const dataAt = HEAD_SIZE + topics.length * 32;
   const at = core.logRoom(dataAt + padded(data.length));
   view.writePadded(at, address);
@@ -17,7 +17,7 @@ export function writeLog(core: Pick<CoreExports, "logRoom">, view: View, { addre
   view.write(at + dataAt, data);
 }
 
-export function readLogs(core: Pick<CoreExports, "logsAt" | "logsEnd">, view: View): Log[] {
+export function readLogs(core: Pick<CoreExports, "logsAt" | "logsEnd">, view: MemoryView): Log[] {
   const logs: Log[] = [];
   const start = core.logsAt();
   const end = start + core.logsEnd();

@@ -30,7 +30,7 @@ const BACK_OFF_FACTOR = 2n;
 const MAX_TIMES = 6;
 const NEVER = (1n << 63n) - 1n;
 
-interface Translated {
+interface TranslatedCode {
   readonly functions: number;
   readonly entries: readonly number[];
   readonly times: number;
@@ -46,7 +46,7 @@ interface Job {
 export class Translator {
   readonly #core: Core;
   readonly #afterGas: bigint;
-  readonly #translated = new Map<string, Translated>();
+  readonly #translated = new Map<string, TranslatedCode>();
   /** Contracts that are left to the interpreter. */
   readonly #refused = new Set<string>();
   readonly #waiting: Job[] = [];
@@ -64,7 +64,7 @@ export class Translator {
 
   /** Drops all translations if the fork changes, because they contain its gas prices. */
   useFork(fork: number): void {
-    if (fork !== this.#fork) this.#forget();
+    if (fork !== this.#fork) this.#detachAll();
     this.#fork = fork;
   }
 
@@ -84,7 +84,7 @@ export class Translator {
     const times = known?.times ?? 0;
     if (times < MAX_TIMES) {
       this.#waiting.push(job);
-      if (!this.#isWorking) void this.#work();
+      if (!this.#isWorking) void this.#runJobs();
     }
     return times + 1 < MAX_TIMES ? this.#afterGas * BACK_OFF_FACTOR ** BigInt(times + 1) : NEVER;
   }
@@ -127,7 +127,7 @@ export class Translator {
   }
 
   /** Handles one job after the other, in short turns. */
-  async #work(): Promise<void> {
+  async #runJobs(): Promise<void> {
     this.#isWorking = true;
     for (let job = this.#waiting.shift(); job; job = this.#waiting.shift()) {
       // If a translation fails, the interpreter still runs the contract.
@@ -158,7 +158,7 @@ export class Translator {
   }
 
   #install({ hash }: Job, { bytes, entries }: Translation, module: Module): void {
-    if (this.#size + bytes.length > MAX_BYTES) this.#forget();
+    if (this.#size + bytes.length > MAX_BYTES) this.#detachAll();
     this.#size += bytes.length;
     const { exports } = this.#core;
     const first = this.#functions + 1;
@@ -173,7 +173,7 @@ export class Translator {
     if (code !== 0) this.#attach(code, translated);
   }
 
-  #attach(code: number, { functions, entries }: Translated): void {
+  #attach(code: number, { functions, entries }: TranslatedCode): void {
     const { exports, view, layout } = this.#core;
     exports.detach(code);
     const targets = view.data.getUint32(code + layout.codePlaces, true);
@@ -184,7 +184,7 @@ export class Translator {
     }
   }
 
-  #forget(): void {
+  #detachAll(): void {
     const { exports, view, layout } = this.#core;
     for (const hash of this.#translated.keys()) {
       const code = this.#core.findCode(hash);

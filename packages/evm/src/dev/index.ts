@@ -2,7 +2,7 @@
 
 export { type DevelopmentAccount, mnemonicAccounts, randomAccounts } from "./accounts.ts";
 export { commonContracts } from "./contracts.ts";
-export { withContracts } from "./deployed.ts";
 export { type DevelopmentGenesis, developmentGenesis } from "./genesis.ts";
-export { type Beginning, storedGenesis } from "./kept.ts";
 export { DevelopmentNode, type DevelopmentOptions } from "./node.ts";
+export { withContracts } from "./predeploy.ts";
+export { type DevelopmentSetup, storedGenesis } from "./stored-genesis.ts";

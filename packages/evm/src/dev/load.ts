@@ -18,8 +18,8 @@ import {
   list,
   optional,
   type Parameter,
+  ParameterTypeError,
   readObject,
-  Unreadable,
 } from "../rpc/parameters.ts";
 import { withSignature } from "../transaction/codec.ts";
 import type { Transaction, TransactionType } from "../transaction/transaction.ts";
@@ -42,11 +42,11 @@ const object = <F extends Readonly<Record<string, Parameter<unknown>>>>(fields: 
       const given = readObject(value, "object");
       const entries = Object.entries(fields).map(([name, field]) => {
         const entry = given[name] ?? undefined;
-        if (entry === undefined && !field.isOptional) throw new Unreadable(`${name} is missing`);
+        if (entry === undefined && !field.isOptional) throw new ParameterTypeError(`${name} is missing`);
         try {
           return [name, entry === undefined ? undefined : field.read(entry)];
         } catch (error) {
-          throw new Unreadable(`${name}: ${(error as Error).message}`);
+          throw new ParameterTypeError(`${name}: ${(error as Error).message}`);
         }
       });
       return Object.fromEntries(entries);
@@ -56,7 +56,7 @@ const object = <F extends Readonly<Record<string, Parameter<unknown>>>>(fields: 
 const bits = (count: bigint): Parameter<bigint> => ({
   read(value) {
     const read = number.read(value);
-    if (read >> count !== 0n) throw new Unreadable(`${read} has more than ${count} bits`);
+    if (read >> count !== 0n) throw new ParameterTypeError(`${read} has more than ${count} bits`);
     return read;
   },
 });
@@ -100,7 +100,8 @@ export function readDump(given: Bytes, maxBytes = MAX_DUMP_BYTES): Dump {
   try {
     // A nonce may be too large for `JSON.parse`.
     const read = dump.read(parseJson(textOf(given, maxBytes).replace(/("nonce":\s*)(\d{16,20})\b/g, '$1"$2"')));
-    if (read.historical_states?.length) throw new Unreadable("historical_states can't be loaded: remove that field");
+    if (read.historical_states?.length)
+      throw new ParameterTypeError("historical_states can't be loaded: remove that field");
     return { accounts: read.accounts, blocks: blocksOf(read) };
   } catch (error) {
     throw invalidParameters(`this state can't be loaded, and nothing was changed: ${(error as Error).message}`);
@@ -108,7 +109,7 @@ export function readDump(given: Bytes, maxBytes = MAX_DUMP_BYTES): Dump {
 }
 
 function textOf(given: Bytes, maxBytes: number): string {
-  const tooLarge = new Unreadable(`it has more than ${maxBytes} bytes of JSON`);
+  const tooLarge = new ParameterTypeError(`it has more than ${maxBytes} bytes of JSON`);
   if (given.length > maxBytes) throw tooLarge;
   if (given[0] !== 0x1f || given[1] !== 0x8b) return new TextDecoder().decode(given);
   try {
@@ -122,28 +123,29 @@ function textOf(given: Bytes, maxBytes: number): string {
 function blocksOf({ blocks = [], transactions = [], best_block_number: best }: ValueOf<typeof dump>): ExecutedBlock[] {
   if (!best && blocks.length === 0) return [];
   const newest = blocks.findLast(({ header }) => header.number === best);
-  if (!newest) throw new Unreadable(`its blocks lack the one that best_block_number names`);
+  if (!newest) throw new ParameterTypeError(`its blocks lack the one that best_block_number names`);
   const byHash = new Map(blocks.map((each) => [toHex(hashHeader(each.header)), each]));
   const results = new Map(
     transactions.map((each) => [`${toHex(each.block_hash)} ${each.info.transaction_index}`, each]),
   );
-  const chain = [executed(newest, results)];
+  const chain = [executedBlockOf(newest, results)];
   for (let { header } = newest; ; ) {
     const parent = byHash.get(toHex(header.parentHash));
     if (!parent) return chain.reverse();
-    if (parent.header.number !== header.number - 1n) throw new Unreadable(`block ${header.number} has a wrong parent`);
-    chain.push(executed(parent, results));
+    if (parent.header.number !== header.number - 1n)
+      throw new ParameterTypeError(`block ${header.number} has a wrong parent`);
+    chain.push(executedBlockOf(parent, results));
     header = parent.header;
   }
 }
 
-function executed(
+function executedBlockOf(
   { header, transactions }: ValueOf<typeof block>,
   results: ReadonlyMap<string, ValueOf<typeof mined>>,
 ): ExecutedBlock {
   const pairs = transactions.map((given, index) => {
     const result = results.get(`${toHex(hashHeader(header))} ${index}`);
-    if (!result) throw new Unreadable(`transaction ${index} of block ${header.number} has no receipt`);
+    if (!result) throw new ParameterTypeError(`transaction ${index} of block ${header.number} has no receipt`);
     const transaction = transactionOf(readObject(given, "transaction").transaction ?? given, result.info.from);
     const { status, cumulativeGasUsed, logs } = result.receipt;
     const fields = { type: transaction.type, status: status ? 1 : 0, cumulativeGasUsed, logs } as const;
@@ -158,7 +160,7 @@ function executed(
 
 function transactionOf(given: unknown, sender: Address): Transaction {
   const { type, r, s, v = 0n, yParity = (v + 1n) % 2n } = signed.read(given);
-  if (type > 4n) throw new Unreadable(`transactions of type ${type} are not Ethereum's`);
+  if (type > 4n) throw new ParameterTypeError(`transactions of type ${type} are not Ethereum's`);
   const call = callArguments.read(given);
   const { chainId, nonce = 0n, gas: gasLimit = 0n, gasPrice = 0n, maxFeePerBlobGas = 0n } = call;
   const { maxFeePerGas = gasPrice, maxPriorityFeePerGas = gasPrice } = call;

@@ -18,11 +18,11 @@ import {
 } from "../rpc/parameters.ts";
 import { readDump } from "./load.ts";
 import type { DevelopmentNode } from "./node.ts";
-import { number, placed, word } from "./parameters.ts";
+import { number, transactionWithBlockIndex, word } from "./parameters.ts";
 
 type Values<P> = { [K in keyof P]: P[K] extends Parameter<infer T> ? T : never };
 
-interface Row {
+interface DevelopmentMethod {
   /** The full names of a method, which may have several. */
   readonly names: readonly string[];
   readonly run: (node: DevelopmentNode, parameters: readonly unknown[]) => unknown;
@@ -32,13 +32,13 @@ const row = <const P extends readonly Parameter<unknown>[]>(
   names: string,
   parameters: P,
   run: (node: DevelopmentNode, ...values: Values<P>) => unknown,
-): Row => ({
+): DevelopmentMethod => ({
   names: names.split(" "),
   run: (node, given) => run(node, ...(readParameters(given, parameters) as Values<P>)),
 });
 
 /** Returns both names of a method, such as `hardhat_setBalance` and `anvil_setBalance`. */
-const shared = (name: string) => `hardhat_${name} anvil_${name}`;
+const hardhatAndAnvil = (name: string) => `hardhat_${name} anvil_${name}`;
 
 const done =
   <A extends readonly unknown[]>(action: (...values: A) => unknown) =>
@@ -55,7 +55,7 @@ function compressed(dump: string): string {
 }
 
 /** The methods that scripts and tests for Hardhat and Foundry use. */
-const rows: readonly Row[] = [
+const rows: readonly DevelopmentMethod[] = [
   row("evm_snapshot anvil_snapshot", [], (node) => toQuantity(node.snapshot())),
   row("evm_revert anvil_revert", [number], (node, id) => node.revert(id)),
 
@@ -66,16 +66,16 @@ const rows: readonly Row[] = [
   ),
   row(
     "anvil_reorg",
-    [number, optional(list(placed))],
+    [number, optional(list(transactionWithBlockIndex))],
     done((node, depth, transactions = []) => node.reorganize(depth, transactions)),
   ),
 
-  row(shared("dumpState"), [optional(boolean)], (node, hasHistory) => {
+  row(hardhatAndAnvil("dumpState"), [optional(boolean)], (node, hasHistory) => {
     if (hasHistory) throw failed("historical states can't be dumped: call dumpState without parameters");
     return compressed(node.dump());
   }),
   row(
-    shared("loadState"),
+    hardhatAndAnvil("loadState"),
     [bytes],
     done((node, dump) => node.load(readDump(dump))),
   ),
@@ -104,7 +104,7 @@ const rows: readonly Row[] = [
     [boolean],
     done((node, isAutomatic) => node.setMiningMode({ isAutomatic })),
   ),
-  row(shared("getAutomine"), [], (node) => node.miningMode.isAutomatic),
+  row(hardhatAndAnvil("getAutomine"), [], (node) => node.miningMode.isAutomatic),
   // Hardhat's method takes milliseconds and keeps automatic mining on. Anvil's takes seconds and replaces it.
   row(
     "evm_setIntervalMining",
@@ -140,7 +140,7 @@ const rows: readonly Row[] = [
   ),
 
   row(
-    shared("setBalance"),
+    hardhatAndAnvil("setBalance"),
     [address, number],
     done((node, account, balance) => node.setAccount(account, { balance })),
   ),
@@ -150,28 +150,28 @@ const rows: readonly Row[] = [
     done((node, account, amount) => node.setAccount(account, { balance: node.balance(account) + amount })),
   ),
   row(
-    shared("setNonce"),
+    hardhatAndAnvil("setNonce"),
     [address, number],
     done((node, account, nonce) => node.setAccount(account, { nonce })),
   ),
   row(
-    shared("setCode"),
+    hardhatAndAnvil("setCode"),
     [address, bytes],
     done((node, account, code) => node.setAccount(account, { code })),
   ),
   row(
-    shared("setStorageAt"),
+    hardhatAndAnvil("setStorageAt"),
     [address, word, word],
     done((node, account, key, value) => node.setStorage(account, key, value)),
   ),
 
   row(
-    shared("impersonateAccount"),
+    hardhatAndAnvil("impersonateAccount"),
     [address],
     done((node, account) => node.impersonate(account)),
   ),
   row(
-    shared("stopImpersonatingAccount"),
+    hardhatAndAnvil("stopImpersonatingAccount"),
     [address],
     done((node, account) => node.stopImpersonating(account)),
   ),
@@ -182,17 +182,17 @@ const rows: readonly Row[] = [
   ),
 
   row(
-    shared("setCoinbase"),
+    hardhatAndAnvil("setCoinbase"),
     [address],
     done((node, coinbase) => node.setNext({ coinbase })),
   ),
   row(
-    shared("setNextBlockBaseFeePerGas"),
+    hardhatAndAnvil("setNextBlockBaseFeePerGas"),
     [number],
     done((node, baseFee) => node.setNext({ baseFee })),
   ),
   row(
-    shared("setPrevRandao"),
+    hardhatAndAnvil("setPrevRandao"),
     [word],
     done((node, prevRandao) => node.setNext({ prevRandao })),
   ),
@@ -205,18 +205,18 @@ const rows: readonly Row[] = [
   row("eth_sendUnsignedTransaction", [callArguments], async (node, transaction) =>
     toHex(await node.sendUnsigned(transaction)),
   ),
-  row(shared("dropTransaction"), [hash], (node, transaction) => node.drop(transaction)),
+  row(hardhatAndAnvil("dropTransaction"), [hash], (node, transaction) => node.drop(transaction)),
   row(
     "anvil_dropAllTransactions",
     [],
     done((node) => node.dropAll()),
   ),
-  row(shared("setLoggingEnabled"), [boolean], () => true),
+  row(hardhatAndAnvil("setLoggingEnabled"), [boolean], () => true),
   row("web3_clientVersion", [], (node) => node.metadata().clientVersion),
-  row(shared("metadata"), [], (node) => node.metadata()),
+  row(hardhatAndAnvil("metadata"), [], (node) => node.metadata()),
   row("anvil_nodeInfo", [], (node) => node.info()),
   row(
-    shared("reset"),
+    hardhatAndAnvil("reset"),
     [optional(anything)],
     done((node, fork) => {
       // viem sends {"forking":{}} without an address if no fork is wanted.

@@ -253,7 +253,7 @@ export class DevelopmentNode {
   revert(id: bigint): boolean {
     const snapshot = this.#snapshots.revert(id);
     if (!snapshot || !this.#chain.canRewind(snapshot.position)) return false;
-    this.#return(snapshot.position, snapshot.waiting);
+    this.#rewindTo(snapshot.position, snapshot.waiting);
     this.clock.restore(snapshot.clock);
     this.#next = snapshot.next;
     return true;
@@ -261,7 +261,7 @@ export class DevelopmentNode {
 
   /** Returns the chain to the state in which it was when this program started. */
   reset(): void {
-    this.#return(this.#start, []);
+    this.#rewindTo(this.#start, []);
     this.clock.restore({ offset: 0n, next: undefined, interval: undefined });
     this.clock.catchUp(this.#chain.head.timestamp);
     this.#next = {};
@@ -297,7 +297,7 @@ export class DevelopmentNode {
     const { number } = this.#chain.head;
     const position = depth > number ? undefined : this.#chain.positionAt(number - depth);
     if (!position) throw invalidParameters(`can't go back ${depth} blocks: the chain has ${number}`);
-    this.#return(position, []);
+    this.#rewindTo(position, []);
     // A chain of an earlier run can be undone to before this program's start.
     if (!this.#chain.canRewind(this.#start)) this.#start = position;
   }
@@ -311,7 +311,7 @@ export class DevelopmentNode {
       }
   }
 
-  #return(position: ChainPosition, waiting: readonly Transaction[]): void {
+  #rewindTo(position: ChainPosition, waiting: readonly Transaction[]): void {
     this.#chain.rewind(position);
     // Also drop the transactions of the undone blocks, which were put back into the pool.
     this.dropAll();
@@ -325,7 +325,9 @@ export class DevelopmentNode {
     return dumpOf(this.#chain);
   }
 
-  /** Takes the dump's blocks instead of its own, and adds its accounts. Transactions that are still valid keep waiting. */
+  /**
+   * Takes the dump's blocks instead of its own, and adds its accounts. Transactions that are still valid keep waiting.
+   */
   load(dump: Dump): void {
     const waiting = this.#waiting;
     this.#chain.load(dump.blocks, changesOf(dump, this.#chain.state));

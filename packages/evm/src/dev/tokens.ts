@@ -3,18 +3,18 @@
  * thread of JSON-RPC imports this module; see `ThreadChain.machine`.
  */
 import { randomBytes } from "node:crypto";
-import type { OwnMethod, OwnMethods } from "../backend.ts";
+import type { CustomMethod, CustomMethods } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import { toWord } from "../bytes/integers.ts";
-import type { OwnParts } from "../execute/machine.ts";
+import type { MachineExtensions } from "../execute/machine.ts";
 import { failed } from "../rpc/errors.ts";
 import { address, readParameters } from "../rpc/parameters.ts";
 import type { Address } from "../types.ts";
 import { number } from "./parameters.ts";
 
-export const machine: OwnParts = { allowsContractSenders: true };
+export const machine: MachineExtensions = { allowsContractSenders: true };
 
-type Call = Parameters<OwnMethod>[1];
+type Call = Parameters<CustomMethod>[1];
 interface Access {
   readonly accessList: readonly { readonly address: string; readonly storageKeys: readonly string[] }[];
 }
@@ -41,7 +41,7 @@ async function write(call: Call, token: Address, data: string, amount: string): 
 }
 
 /** Uses the selectors of ERC-20's `balanceOf(address)` and `allowance(address,address)`. */
-export const methods: OwnMethods = {
+export const methods: CustomMethods = {
   anvil_dealERC20: (given, call) => {
     const [account, token, amount] = readParameters(given, [address, address, number]);
     return write(call, token, `0x70a08231${pad(account)}`, toHex(toWord(amount)));

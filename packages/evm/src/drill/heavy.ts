@@ -58,12 +58,12 @@ export class HeavyCalls {
     const all = BigInt(result?.gasLimit ?? GAS_CAP);
     const call = { data: fromHex(MODEXP_LOOP) };
     const first = await this.#submit(call, all);
-    await this.#included(first.error && all > GAS_CAP ? await this.#submit(call, GAS_CAP) : first);
+    await this.#waitForInclusion(first.error && all > GAS_CAP ? await this.#submit(call, GAS_CAP) : first);
   }
 
   async #sendData(): Promise<void> {
     const call = { to: randomBytes(20), data: randomBytes(DATA_BYTES) };
-    await this.#included(await this.#submit(call, 21_000n + 40n * BigInt(DATA_BYTES)));
+    await this.#waitForInclusion(await this.#submit(call, 21_000n + 40n * BigInt(DATA_BYTES)));
   }
 
   /** The tip is above that of the drill's payments, which would otherwise leave no block enough room. */
@@ -74,7 +74,7 @@ export class HeavyCalls {
     return this.#call<string>("eth_sendRawTransaction", toHex(encoded));
   }
 
-  async #included({ result: hash, error }: Awaited<ReturnType<typeof callAt<string>>>): Promise<void> {
+  async #waitForInclusion({ result: hash, error }: Awaited<ReturnType<typeof callAt<string>>>): Promise<void> {
     if (!hash) throw this.#fail(`it was refused: ${error?.message}`);
     this.#nonce++;
     for (const until = performance.now() + ANSWER_MS; performance.now() < until; await delay(POLL_MS))

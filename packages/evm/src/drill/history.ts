@@ -18,10 +18,10 @@ interface RpcBlock {
   readonly extraData: string;
 }
 
-const AT_ONCE = 10;
+const BATCH_BLOCKS = 10;
 /** How long to wait for an answer, because the machine may be busy. */
 const TIMEOUT_MS = 60_000;
-const AGAIN_MS = 200;
+const RETRY_MS = 200;
 
 export class ChainHistory {
   readonly #blocks = new Map<number, SeenBlock>();
@@ -59,12 +59,12 @@ export class ChainHistory {
     for (let height = this.#head === 0 ? best.height : this.#head + 1; height <= best.height; height++) {
       const block = await best.peer?.ask<RpcBlock>("eth_getBlockByNumber", quantity(height), false);
       if (!block) break;
-      if (height > this.#head) added.push(this.#note(height, block));
+      if (height > this.#head) added.push(this.#record(height, block));
     }
     return added;
   }
 
-  #note(height: number, { hash, parentHash, transactions, extraData }: RpcBlock): SeenBlock {
+  #record(height: number, { hash, parentHash, transactions, extraData }: RpcBlock): SeenBlock {
     if (this.#head === 0) this.#first = height;
     const parent = this.#blocks.get(height - 1);
     if (parent && parent.hash !== parentHash)
@@ -77,18 +77,18 @@ export class ChainHistory {
 
   /** Asks all peers for the blocks from `first` to `last`, and reports those that differ from what was recorded. */
   async differences(peers: readonly ChainPeer[], first: number, last: number): Promise<readonly string[]> {
-    const broken: string[] = [];
-    for (let from = first; from <= last; from += AT_ONCE) {
-      const heights = Array.from({ length: Math.min(AT_ONCE, last + 1 - from) }, (_, n) => from + n);
+    const differences: string[] = [];
+    for (let from = first; from <= last; from += BATCH_BLOCKS) {
+      const heights = Array.from({ length: Math.min(BATCH_BLOCKS, last + 1 - from) }, (_, n) => from + n);
       const found = await Promise.all(
         peers.flatMap((peer) => heights.map(async (height) => ({ peer, height, hash: await hashAt(peer, height) }))),
       );
       for (const { peer, height, hash } of found) {
         const seen = this.at(height)?.hash;
-        if (hash !== seen) broken.push(`block ${height} is ${hash} at ${peer.name}, and was ${seen}`);
+        if (hash !== seen) differences.push(`block ${height} is ${hash} at ${peer.name}, and was ${seen}`);
       }
     }
-    return broken;
+    return differences;
   }
 
   /** Returns the longest time without a new block between `from` and `to`, in milliseconds. */
@@ -110,6 +110,6 @@ async function hashAt({ ask: call }: ChainPeer, height: number): Promise<string 
   for (;;) {
     const block = await call<{ readonly hash: string }>("eth_getBlockByNumber", quantity(height), false);
     if (block || performance.now() > end) return block?.hash;
-    await delay(AGAIN_MS);
+    await delay(RETRY_MS);
   }
 }

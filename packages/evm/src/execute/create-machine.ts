@@ -19,9 +19,9 @@ import type {
 } from "../types.ts";
 import { ExecutionAborted } from "./errors.ts";
 import type { AccountOverride, CallOptions, Machine, MachineOptions, Message, TransactOptions } from "./machine.ts";
+import { TracerAdapter } from "./tracer-adapter.ts";
 import { addBalance, transact } from "./transact.ts";
 import { validate } from "./validate.ts";
-import { Watch } from "./watch.ts";
 
 /** EIP-4788. */
 const SYSTEM_ADDRESS = Uint8Array.from(Buffer.from("fffffffffffffffffffffffffffffffffffffffe", "hex"));
@@ -35,7 +35,7 @@ export const createMachine = (options: MachineOptions): Machine => new WasmMachi
 class WasmMachine implements Machine {
   readonly #options: MachineOptions;
   readonly #core: Core;
-  readonly #watch = new Watch();
+  readonly #watch = new TracerAdapter();
   #block!: BlockContext;
   #rules!: ForkRules;
   #reader: StateReader | undefined;

@@ -41,7 +41,10 @@ export interface MachineOptions {
 }
 
 /** What a chain adds to Ethereum's machine. Must be the same on all its threads. */
-export type OwnParts = Pick<MachineOptions, "hostPrecompiles" | "startCalls" | "translate" | "allowsContractSenders">;
+export type MachineExtensions = Pick<
+  MachineOptions,
+  "hostPrecompiles" | "startCalls" | "translate" | "allowsContractSenders"
+>;
 
 export interface TransactOptions {
   readonly tracer?: Tracer;

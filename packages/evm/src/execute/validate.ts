@@ -14,7 +14,7 @@ const MAX_GAS = 1n << 24n;
 const MAX_INIT_CODE = 49_152;
 const MAX_NONCE = (1n << 64n) - 1n;
 
-export interface Validity {
+export interface ValidationContext {
   readonly block: BlockContext;
   readonly rules: ForkRules & { readonly blobs?: { readonly max: number } | undefined };
   /** The gas that is left in the block before this transaction. */
@@ -30,7 +30,7 @@ export interface Validity {
  * Throws `InvalidTransaction` if the transaction can't be in the block. Checks in geth's order, so that the reason is
  * the same as geth's.
  */
-export function validate(transaction: Executable, context: Validity): void {
+export function validate(transaction: Executable, context: ValidationContext): void {
   if (!context.unchecked.nonce) checkNonce(transaction, context);
   if (!context.unchecked.code && !context.allowsContractSenders) checkSender(context);
   checkGas(transaction, context);
@@ -40,15 +40,15 @@ export function validate(transaction: Executable, context: Validity): void {
   checkFunds(transaction, context);
   checkInitCode(transaction, context);
   const needed = intrinsicGas(transaction, context.rules);
-  if (transaction.gasLimit < needed) throw lacking("INTRINSIC_GAS", transaction.gasLimit, needed);
+  if (transaction.gasLimit < needed) throw gasTooLow("INTRINSIC_GAS", transaction.gasLimit, needed);
   const floor = floorGas(transaction.data, context.rules);
-  if (transaction.gasLimit < floor) throw lacking("FLOOR_GAS", transaction.gasLimit, floor);
+  if (transaction.gasLimit < floor) throw gasTooLow("FLOOR_GAS", transaction.gasLimit, floor);
 }
 
-const lacking = (reason: "INTRINSIC_GAS" | "FLOOR_GAS", have: bigint, want: bigint) =>
+const gasTooLow = (reason: "INTRINSIC_GAS" | "FLOOR_GAS", have: bigint, want: bigint) =>
   new InvalidTransaction(reason, `have ${have}, want ${want}`);
 
-function checkNonce({ nonce, sender }: Executable, { account }: Validity): void {
+function checkNonce({ nonce, sender }: Executable, { account }: ValidationContext): void {
   const next = account?.nonce ?? 0n;
   if (nonce === next && nonce !== MAX_NONCE) return;
   const address = `address ${toChecksumAddress(sender)}`;
@@ -60,7 +60,7 @@ function checkNonce({ nonce, sender }: Executable, { account }: Validity): void 
 }
 
 /** EIP-3607: the sender must not have code, in any fork. EIP-7702 allows delegations. */
-function checkSender({ account, rules, code }: Validity): void {
+function checkSender({ account, rules, code }: ValidationContext): void {
   if (!account || areEqual(account.codeHash, EMPTY_CODE_HASH)) return;
   if (!rules.isPrague || !isDelegation(code(account.codeHash))) throw new InvalidTransaction("SENDER_HAS_CODE");
 }
@@ -68,14 +68,14 @@ function checkSender({ account, rules, code }: Validity): void {
 export const isDelegation = (code: Bytes): boolean =>
   code.length === 23 && code[0] === 0xef && code[1] === 1 && code[2] === 0;
 
-function checkGas({ gasLimit }: Executable, { rules, gasLeft, unchecked }: Validity): void {
+function checkGas({ gasLimit }: Executable, { rules, gasLeft, unchecked }: ValidationContext): void {
   if (rules.isOsaka && gasLimit > MAX_GAS && !unchecked.code) {
     throw new InvalidTransaction("GAS_LIMIT_TOO_HIGH", `cap ${MAX_GAS}, tx ${gasLimit}`);
   }
   if (gasLimit > gasLeft) throw new InvalidTransaction("GAS_LIMIT_REACHED", `have ${gasLeft}, want ${gasLimit}`);
 }
 
-function checkFees(transaction: Executable, { rules, block, unchecked }: Validity): void {
+function checkFees(transaction: Executable, { rules, block, unchecked }: ValidationContext): void {
   const { maxFeePerGas, maxPriorityFeePerGas, sender, isSystem } = transaction;
   if (!rules.isLondon || isSystem || (unchecked.fee && maxFeePerGas === 0n && maxPriorityFeePerGas === 0n)) return;
   if (maxPriorityFeePerGas > maxFeePerGas) throw new InvalidTransaction("TIP_ABOVE_FEE_CAP");
@@ -85,7 +85,7 @@ function checkFees(transaction: Executable, { rules, block, unchecked }: Validit
   }
 }
 
-function checkBlobs(transaction: Executable, { rules, block, unchecked }: Validity): void {
+function checkBlobs(transaction: Executable, { rules, block, unchecked }: ValidationContext): void {
   const { blobVersionedHashes: hashes, maxFeePerBlobGas = 0n, to } = transaction;
   if (!hashes) return;
   if (!rules.isCancun) throw new InvalidTransaction("TYPE_NOT_SUPPORTED");
@@ -98,19 +98,19 @@ function checkBlobs(transaction: Executable, { rules, block, unchecked }: Validi
   if (maxFeePerBlobGas < block.blobBaseFee) throw new InvalidTransaction("BLOB_FEE_CAP_TOO_LOW");
 }
 
-function checkAuthorizations({ authorizationList, to }: Executable, { rules }: Validity): void {
+function checkAuthorizations({ authorizationList, to }: Executable, { rules }: ValidationContext): void {
   if (!authorizationList) return;
   if (!rules.isPrague) throw new InvalidTransaction("TYPE_NOT_SUPPORTED");
   if (!to) throw new InvalidTransaction("AUTHORIZATION_CREATE");
   if (authorizationList.length === 0) throw new InvalidTransaction("AUTHORIZATIONS_MISSING");
 }
 
-function checkInitCode({ to, data }: Executable, { rules }: Validity): void {
+function checkInitCode({ to, data }: Executable, { rules }: ValidationContext): void {
   if (!rules.isShanghai || to || data.length <= MAX_INIT_CODE) return;
   throw new InvalidTransaction("INIT_CODE_TOO_LARGE", `code size ${data.length} limit ${MAX_INIT_CODE}`);
 }
 
-function checkFunds(transaction: Executable, { account }: Validity): void {
+function checkFunds(transaction: Executable, { account }: ValidationContext): void {
   const { gasLimit, maxFeePerGas, value, maxFeePerBlobGas = 0n, blobVersionedHashes = [] } = transaction;
   const blobGas = BigInt(blobVersionedHashes.length) * BLOB_GAS;
   const want = gasLimit * maxFeePerGas + value + blobGas * maxFeePerBlobGas;

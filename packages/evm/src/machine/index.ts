@@ -32,9 +32,9 @@ export type {
   AccountOverride,
   CallOptions,
   Machine,
+  MachineExtensions,
   MachineOptions,
   Message,
-  OwnParts,
   TransactOptions,
 } from "../execute/machine.ts";
 export type { CallKind, FrameEnd, FrameStart, Step, Tracer } from "../execute/tracer.ts";

@@ -1,8 +1,8 @@
-import { type Entry, type Poolable, tipAt } from "./entry.ts";
+import { type Entry, type PoolTransaction, tipAt } from "./entry.ts";
 import { Heap } from "./heap.ts";
 import type { SenderQueue } from "./sender.ts";
 
-interface Head<T extends Poolable> {
+interface Head<T extends PoolTransaction> {
   readonly queue: readonly Entry<T>[];
   readonly index: number;
   readonly tip: bigint;
@@ -12,7 +12,7 @@ interface Head<T extends Poolable> {
  * Selects transactions for the next block: the best paying first, but each sender's in the order of nonces. Later
  * changes to the pool have no effect on it.
  */
-export class BestFirst<T extends Poolable> {
+export class TransactionsByPrice<T extends PoolTransaction> {
   readonly #heads = new Heap<Head<T>>(isBetter);
   readonly #baseFee: bigint;
   readonly #blobBaseFee: bigint;
@@ -51,7 +51,7 @@ export class BestFirst<T extends Poolable> {
   }
 }
 
-function isBetter<T extends Poolable>(a: Head<T>, b: Head<T>): boolean {
+function isBetter<T extends PoolTransaction>(a: Head<T>, b: Head<T>): boolean {
   if (a.tip !== b.tip) return a.tip > b.tip;
   return (a.queue[a.index]?.order ?? 0) < (b.queue[b.index]?.order ?? 0);
 }

@@ -4,13 +4,13 @@ import type { Executable, Hash } from "../types.ts";
  * The fields of a transaction that the pool needs. The pool returns the same object, so callers can add fields of their
  * own.
  */
-export interface Poolable extends Executable {
+export interface PoolTransaction extends Executable {
   readonly hash: Hash;
   readonly type: number;
 }
 
 /** A transaction in the pool. */
-export interface Entry<T extends Poolable = Poolable> {
+export interface Entry<T extends PoolTransaction = PoolTransaction> {
   readonly transaction: T;
   readonly sender: string;
   readonly hash: string;
@@ -27,7 +27,7 @@ export interface Entry<T extends Poolable = Poolable> {
 const BLOB_GAS = 131_072n;
 
 /** Returns the cost of gas, blobs and value at the highest prices that the transaction allows. */
-export function costOf(transaction: Poolable): bigint {
+export function costOf(transaction: PoolTransaction): bigint {
   const blobs = BigInt(transaction.blobVersionedHashes?.length ?? 0) * BLOB_GAS * (transaction.maxFeePerBlobGas ?? 0n);
   return transaction.gasLimit * transaction.maxFeePerGas + transaction.value + blobs;
 }
@@ -36,7 +36,7 @@ export function costOf(transaction: Poolable): bigint {
  * Returns what the block's producer gets per unit of gas. Negative if the transaction can't be in a block with this
  * base fee.
  */
-export function tipAt(transaction: Poolable, baseFee: bigint): bigint {
+export function tipAt(transaction: PoolTransaction, baseFee: bigint): bigint {
   const rest = transaction.maxFeePerGas - baseFee;
   return rest < transaction.maxPriorityFeePerGas ? rest : transaction.maxPriorityFeePerGas;
 }

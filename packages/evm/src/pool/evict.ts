@@ -1,8 +1,8 @@
-import { type Entry, type Poolable, tipAt } from "./entry.ts";
+import { type Entry, type PoolTransaction, tipAt } from "./entry.ts";
 import { Heap } from "./heap.ts";
 import type { SenderQueue } from "./sender.ts";
 
-interface Candidate<T extends Poolable> {
+interface Candidate<T extends PoolTransaction> {
   readonly sender: SenderQueue<T>;
   readonly last: Entry<T>;
   readonly isPending: boolean;
@@ -14,7 +14,7 @@ interface Candidate<T extends Poolable> {
  * that no gap arises. Those that wait for a missing nonce go first, then those that pay the least. Among equals, the
  * latest goes first.
  */
-export class Evictions<T extends Poolable> {
+export class EvictionQueue<T extends PoolTransaction> {
   readonly baseFee: bigint;
   /** May contain outdated candidates. They are dropped when they come up, because every change adds a new candidate. */
   #heap = new Heap<Candidate<T>>(isWorse);
@@ -55,7 +55,7 @@ export class Evictions<T extends Poolable> {
   }
 }
 
-function isWorse<T extends Poolable>(a: Candidate<T>, b: Candidate<T>): boolean {
+function isWorse<T extends PoolTransaction>(a: Candidate<T>, b: Candidate<T>): boolean {
   if (a.isPending !== b.isPending) return b.isPending;
   if (a.worth !== b.worth) return a.worth < b.worth;
   return a.last.order > b.last.order;

@@ -1,10 +1,10 @@
 /** The transaction pool (mempool), with pending and queued transactions as in geth. */
 import { toHex } from "../bytes/hex.ts";
 import type { Account, Address, Hash } from "../types.ts";
-import { BestFirst } from "./best.ts";
-import { costOf, type Entry, type Poolable } from "./entry.ts";
+import { TransactionsByPrice } from "./best.ts";
+import { costOf, type Entry, type PoolTransaction } from "./entry.ts";
 import { PoolError } from "./errors.ts";
-import { Evictions } from "./evict.ts";
+import { EvictionQueue } from "./evict.ts";
 import { defaultLimits, type PoolLimits } from "./limits.ts";
 import { SenderQueue } from "./sender.ts";
 import { type PoolHead, requirePossible } from "./validate.ts";
@@ -14,7 +14,7 @@ export type ReadAccount = (address: Address) => Account | undefined;
 
 const none: Pick<Account, "nonce" | "balance"> = { nonce: 0n, balance: 0n };
 
-export interface Added<T extends Poolable> {
+export interface AddResult<T extends PoolTransaction> {
   /** Transactions that can now be in the next block: the new one, and those that waited for it. */
   readonly pending: readonly T[];
   readonly replaced: T | undefined;
@@ -25,7 +25,7 @@ export interface Added<T extends Poolable> {
  * `advance` for each new block. If it refuses something, it throws a `PoolError` and is unchanged. Callers give the
  * time, in milliseconds since 1970.
  */
-export class Pool<T extends Poolable = Poolable> {
+export class Pool<T extends PoolTransaction = PoolTransaction> {
   readonly #limits: PoolLimits;
   readonly #account: ReadAccount;
   #head: PoolHead;
@@ -35,7 +35,7 @@ export class Pool<T extends Poolable = Poolable> {
   #pending = 0;
   #order = 0;
   /** Created when the pool is full for the first time at the current base fee. */
-  #evictions: Evictions<T> | undefined;
+  #evictions: EvictionQueue<T> | undefined;
 
   constructor(head: PoolHead, account: ReadAccount, limits: Partial<PoolLimits> = {}) {
     this.#head = head;
@@ -70,12 +70,12 @@ export class Pool<T extends Poolable = Poolable> {
   }
 
   /** Selects transactions for the next block. */
-  best(baseFee = this.#head.baseFee, blobBaseFee = this.#head.blobBaseFee): BestFirst<T> {
-    return new BestFirst(this.#senders.values(), baseFee, blobBaseFee);
+  best(baseFee = this.#head.baseFee, blobBaseFee = this.#head.blobBaseFee): TransactionsByPrice<T> {
+    return new TransactionsByPrice(this.#senders.values(), baseFee, blobBaseFee);
   }
 
   /** `size` is the encoded length in bytes, as received. */
-  add(transaction: T, size: number, now: number): Added<T> {
+  add(transaction: T, size: number, now: number): AddResult<T> {
     const hash = toHex(transaction.hash);
     if (this.#byHash.has(hash)) throw new PoolError("ALREADY_KNOWN");
     requirePossible(transaction, size, this.#head, this.#limits);
@@ -95,7 +95,7 @@ export class Pool<T extends Poolable = Poolable> {
   }
 
   /** Drops a transaction that turned out to be invalid. The sender's later ones wait for another with its nonce. */
-  remove(transaction: Poolable): void {
+  remove(transaction: PoolTransaction): void {
     const entry = this.#byHash.get(toHex(transaction.hash));
     if (entry) this.#drop(entry);
   }
@@ -179,7 +179,7 @@ export class Pool<T extends Poolable = Poolable> {
   #shrink(added: Entry<T>, old: Entry<T> | undefined): void {
     const evicted: Entry<T>[] = [];
     while (this.#byHash.size > this.#limits.transactions || this.#bytes > this.#limits.bytes) {
-      this.#evictions ??= new Evictions(this.#senders, this.#head.baseFee);
+      this.#evictions ??= new EvictionQueue(this.#senders, this.#head.baseFee);
       const worst = this.#evictions.worst();
       if (!worst) return;
       const isPending = worst.transaction.nonce < (this.#senders.get(worst.sender)?.nextNonce ?? 0n);
@@ -200,7 +200,7 @@ export class Pool<T extends Poolable = Poolable> {
     sender.remove(entry);
     this.#bytes -= entry.size;
     this.#pending += sender.pendingCount - before;
-    this.#settle(sender);
+    this.#updateSender(sender);
   }
 
   #refresh(sender: SenderQueue<T>): readonly T[] {
@@ -213,11 +213,11 @@ export class Pool<T extends Poolable = Poolable> {
       this.#bytes -= entry.size;
     }
     this.#pending += sender.pendingCount - before;
-    this.#settle(sender);
+    this.#updateSender(sender);
     return dropped.map(({ transaction }) => transaction);
   }
 
-  #settle(sender: SenderQueue<T>): void {
+  #updateSender(sender: SenderQueue<T>): void {
     if (sender.entries.length === 0) this.#senders.delete(sender.address);
     this.#evictions?.changed(sender);
   }

@@ -1,11 +1,11 @@
 import type { Account } from "../types.ts";
-import { type Entry, type Poolable, tipAt } from "./entry.ts";
+import { type Entry, type PoolTransaction, tipAt } from "./entry.ts";
 
 /**
  * One sender's transactions by nonce. The first `pendingCount` follow the account's nonce without a gap and can be in
  * the next block. The others wait for a missing one.
  */
-export class SenderQueue<T extends Poolable> {
+export class SenderQueue<T extends PoolTransaction> {
   readonly address: string;
   readonly #entries: Entry<T>[] = [];
   #nonce: bigint;

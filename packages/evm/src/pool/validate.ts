@@ -2,7 +2,7 @@
 import { floorGas, intrinsicGas } from "../execute/intrinsic.ts";
 import type { ChainRules } from "../forks/rules.ts";
 import type { ForkRules } from "../types.ts";
-import type { Poolable } from "./entry.ts";
+import type { PoolTransaction } from "./entry.ts";
 import { PoolError, type PoolReason } from "./errors.ts";
 import type { PoolLimits } from "./limits.ts";
 
@@ -24,7 +24,7 @@ const MAX_INIT_CODE = 49_152;
 const MAX_TRANSACTION_GAS = 1n << 24n;
 
 type Check = (
-  transaction: Poolable,
+  transaction: PoolTransaction,
   size: number,
   head: PoolHead,
   limits: PoolLimits,
@@ -77,7 +77,7 @@ const checks: readonly Check[] = [
 ];
 
 /** Throws a `PoolError` if the transaction can't be in the next block, whatever the sender's account is. */
-export function requirePossible(transaction: Poolable, size: number, head: PoolHead, limits: PoolLimits): void {
+export function requirePossible(transaction: PoolTransaction, size: number, head: PoolHead, limits: PoolLimits): void {
   for (const check of checks) {
     const refusal = check(transaction, size, head, limits);
     if (refusal) throw new PoolError(...refusal);

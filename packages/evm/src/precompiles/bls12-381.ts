@@ -8,7 +8,7 @@ import type { Bytes } from "../types.ts";
 import { discountsG1, discountsG2 } from "./bls12-381-discounts.ts";
 import { fast } from "./fast.ts";
 import { pointAt } from "./points.ts";
-import { answer, integerAt, no, priced, yes } from "./precompile.ts";
+import { booleanOutput, FALSE_WORD, integerAt, priced, TRUE_WORD } from "./precompile.ts";
 
 const { Fp, Fp2, Fp12, Fr } = bls12_381.fields;
 type Fp2 = typeof Fp2.ONE;
@@ -60,7 +60,7 @@ function readInSubgroup<Field>(group: Group<Field>, input: Bytes, at: number): W
   return point && (point.is0() || point.isTorsionFree()) ? point : undefined;
 }
 
-const adding = <Field>(group: Group<Field>, gas: bigint, quick: () => Run | undefined) =>
+const addPrecompile = <Field>(group: Group<Field>, gas: bigint, quick: () => Run | undefined) =>
   priced(
     () => gas,
     (input) => {
@@ -73,7 +73,7 @@ const adding = <Field>(group: Group<Field>, gas: bigint, quick: () => Run | unde
   );
 
 /** Multiplies points with scalars and adds the results. The price per point falls with their number. */
-function summing<Field>(group: Group<Field>, quick: () => Run | undefined) {
+function msmPrecompile<Field>(group: Group<Field>, quick: () => Run | undefined) {
   const entry = group.size + 32;
   const cost = ({ length }: Bytes): bigint => {
     const count = Math.floor(length / entry);
@@ -100,7 +100,7 @@ const pairSize = g1.size + g2.size;
 
 function pairing(input: Bytes): Bytes | undefined {
   if (input.length === 0 || input.length % pairSize !== 0) return undefined;
-  if (fast) return answer(fast.bls.isPairingOne(input));
+  if (fast) return booleanOutput(fast.bls.isPairingOne(input));
   const pairs = [];
   for (let at = 0; at < input.length; at += pairSize) {
     const pair = { g1: readInSubgroup(g1, input, at), g2: readInSubgroup(g2, input, at + g1.size) };
@@ -108,7 +108,7 @@ function pairing(input: Bytes): Bytes | undefined {
     // A pairing with infinity is 1 and does not change the product.
     if (!pair.g1.is0() && !pair.g2.is0()) pairs.push({ g1: pair.g1, g2: pair.g2 });
   }
-  return Fp12.eql(bls12_381.pairingBatch(pairs), Fp12.ONE) ? yes : no;
+  return Fp12.eql(bls12_381.pairingBatch(pairs), Fp12.ONE) ? TRUE_WORD : FALSE_WORD;
 }
 
 /** Maps a field element to a point of the subgroup. */
@@ -129,10 +129,10 @@ function mapFp2(input: Bytes): Bytes | undefined {
 
 /** The precompiles of EIP-2537. */
 export const bls = {
-  addG1: adding(g1, 375n, () => fast?.bls.addG1),
-  sumG1: summing(g1, () => fast?.bls.sumG1),
-  addG2: adding(g2, 600n, () => fast?.bls.addG2),
-  sumG2: summing(g2, () => fast?.bls.sumG2),
+  addG1: addPrecompile(g1, 375n, () => fast?.bls.addG1),
+  sumG1: msmPrecompile(g1, () => fast?.bls.sumG1),
+  addG2: addPrecompile(g2, 600n, () => fast?.bls.addG2),
+  sumG2: msmPrecompile(g2, () => fast?.bls.sumG2),
   pairing: priced(({ length }) => 37_700n + 32_600n * BigInt(Math.floor(length / pairSize)), pairing),
   mapFp: priced(() => 5500n, mapFp),
   mapFp2: priced(() => 23_800n, mapFp2),

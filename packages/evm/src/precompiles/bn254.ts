@@ -5,7 +5,7 @@ import { toWord } from "../bytes/integers.ts";
 import type { Bytes, Precompile } from "../types.ts";
 import { fast } from "./fast.ts";
 import { pointAt } from "./points.ts";
-import { answer, integerAt, no, priced, slice, yes } from "./precompile.ts";
+import { booleanOutput, FALSE_WORD, integerAt, priced, slice, TRUE_WORD } from "./precompile.ts";
 
 const { Fp, Fp2, Fp12, Fr } = bn254.fields;
 const G1 = bn254.G1.Point;
@@ -44,7 +44,7 @@ const PAIR_SIZE = 192;
 
 function pairing(input: Bytes): Bytes | undefined {
   if (input.length % PAIR_SIZE !== 0) return undefined;
-  if (fast) return answer(fast.bn254.isPairingOne(input));
+  if (fast) return booleanOutput(fast.bn254.isPairingOne(input));
   const pairs = [];
   for (let at = 0; at < input.length; at += PAIR_SIZE) {
     const [g1, g2] = [readG1(input, at), readG2(input, at + 64)];
@@ -52,7 +52,7 @@ function pairing(input: Bytes): Bytes | undefined {
     // A pairing with infinity is 1 and does not change the product.
     if (!g1.is0() && !g2.is0()) pairs.push({ g1, g2 });
   }
-  return Fp12.eql(bn254.pairingBatch(pairs), Fp12.ONE) ? yes : no;
+  return Fp12.eql(bn254.pairingBatch(pairs), Fp12.ONE) ? TRUE_WORD : FALSE_WORD;
 }
 
 const perPair =

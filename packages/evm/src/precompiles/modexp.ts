@@ -3,7 +3,7 @@ import { EMPTY } from "../bytes/bytes.ts";
 import { fromInteger, padStart, toInteger } from "../bytes/integers.ts";
 import type { Bytes, Precompile } from "../types.ts";
 import { integerAt, slice } from "./precompile.ts";
-import { isShort, shortPower } from "./short-power.ts";
+import { isSmallModulus, smallModexp } from "./small-modexp.ts";
 
 interface Sizes {
   readonly base: bigint;
@@ -82,7 +82,7 @@ function run(input: Bytes, sizes: Sizes): Bytes {
 
 function power(base: bigint, exponent: Bytes, modulus: bigint): bigint {
   if (modulus <= 1n) return 0n;
-  return isShort(modulus) ? shortPower(base, exponent, modulus) : longPower(base, toInteger(exponent), modulus);
+  return isSmallModulus(modulus) ? smallModexp(base, exponent, modulus) : longPower(base, toInteger(exponent), modulus);
 }
 
 /**

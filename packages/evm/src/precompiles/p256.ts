@@ -2,7 +2,7 @@
 import { p256 } from "@noble/curves/nist.js";
 import type { Bytes } from "../types.ts";
 import { fast } from "./fast.ts";
-import { priced, yes } from "./precompile.ts";
+import { priced, TRUE_WORD } from "./precompile.ts";
 
 /** The input consists of the hash, r, s and the public key's coordinates, 32 bytes each. */
 function isSigned(input: Bytes): boolean {
@@ -24,5 +24,5 @@ function isSigned(input: Bytes): boolean {
  */
 export const p256Verify = priced(
   () => 6900n,
-  (input) => (input.length === 160 && isSigned(input) ? yes : new Uint8Array()),
+  (input) => (input.length === 160 && isSigned(input) ? TRUE_WORD : new Uint8Array()),
 );

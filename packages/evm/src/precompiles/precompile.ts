@@ -26,9 +26,9 @@ export function slice(input: Bytes, at: number, length: number): Bytes {
 export const integerAt = (input: Bytes, at: number, length = 32): bigint => toInteger(slice(input, at, length));
 
 /** 1 as a 32-byte word, which pairings and signature checks return for "yes". */
-export const yes: Bytes = Uint8Array.from({ length: 32 }, (_, index) => (index === 31 ? 1 : 0));
-export const no: Bytes = new Uint8Array(32);
+export const TRUE_WORD: Bytes = Uint8Array.from({ length: 32 }, (_, index) => (index === 31 ? 1 : 0));
+export const FALSE_WORD: Bytes = new Uint8Array(32);
 
 /** Converts a result to output. Undefined means that the input was refused, and stays undefined. */
-export const answer = (holds: boolean | undefined): Bytes | undefined =>
-  holds === undefined ? undefined : holds ? yes : no;
+export const booleanOutput = (holds: boolean | undefined): Bytes | undefined =>
+  holds === undefined ? undefined : holds ? TRUE_WORD : FALSE_WORD;

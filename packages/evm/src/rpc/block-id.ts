@@ -2,7 +2,7 @@
 import type { Block, ChainReader, Header } from "../backend.ts";
 import type { Hash } from "../types.ts";
 import { failed, pruned } from "./errors.ts";
-import { hash, type Parameter, readObject, readQuantity, Unreadable } from "./parameters.ts";
+import { hash, type Parameter, ParameterTypeError, readObject, readQuantity } from "./parameters.ts";
 
 const tags = ["latest", "safe", "finalized", "pending", "earliest"] as const;
 export type BlockTag = (typeof tags)[number];
@@ -21,7 +21,7 @@ export const blockNumber: Parameter<BlockNumber> = {
     const tag = tags.find((name) => name === value);
     if (tag) return { tag };
     const number = readQuantity(value, undefined, 64);
-    if (number > MAX_BLOCK_NUMBER) throw new Unreadable("block number larger than int64");
+    if (number > MAX_BLOCK_NUMBER) throw new ParameterTypeError("block number larger than int64");
     return { number };
   },
 };
@@ -33,10 +33,10 @@ export const blockId: Parameter<BlockId> = {
       return value.length === 66 ? { hash: hash.read(value), requireCanonical: false } : blockNumber.read(value);
     const { blockHash, blockNumber: number, requireCanonical } = readObject(value, "rpc.BlockNumberOrHash");
     if (blockHash && number)
-      throw new Unreadable("cannot specify both BlockHash and BlockNumber, choose one or the other");
+      throw new ParameterTypeError("cannot specify both BlockHash and BlockNumber, choose one or the other");
     if (number) return blockNumber.read(number);
     if (blockHash) return { hash: hash.read(blockHash), requireCanonical: requireCanonical === true };
-    throw new Unreadable("must specify either BlockHash or BlockNumber");
+    throw new ParameterTypeError("must specify either BlockHash or BlockNumber");
   },
 };
 

@@ -1,6 +1,6 @@
 /** Limits the size of a JSON-RPC answer while it is being built. */
 import type { Log } from "../types.ts";
-import { codes, OverLimit } from "./errors.ts";
+import { codes, OverLimitError } from "./errors.ts";
 
 /** About as many characters as a log has in JSON beside its topics and data. */
 const LOG_FIELDS_BYTES = 350;
@@ -14,7 +14,7 @@ export const logBytes = ({ topics, data }: Log): number =>
  * Counts the bytes of an answer while it is gathered, so that a query ends before it has taken the memory. Gas is no
  * such bound: a contract can pass the same megabyte to a call for 125 gas, and a trace shows it each time.
  */
-export class Budget {
+export class ResponseBudget {
   readonly #maxBytes: number;
   readonly #advice: string;
   #bytes = 0;
@@ -25,11 +25,11 @@ export class Budget {
     this.#advice = advice;
   }
 
-  /** Throws `OverLimit` if these bytes no longer fit. */
+  /** Throws `OverLimitError` if these bytes no longer fit. */
   spend(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes > this.#maxBytes)
-      throw new OverLimit(
+      throw new OverLimitError(
         codes.responseTooLarge,
         `response too large: more than ${this.#maxBytes} bytes; ${this.#advice}`,
       );

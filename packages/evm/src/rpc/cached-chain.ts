@@ -25,9 +25,9 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     forks: chain.forks,
     heads: () => chain.heads(),
     hashAt: (number) => chain.hashAt(number),
-    header: remember((hash) => chain.header(hash), KEPT_HEADERS),
-    block: remember((hash) => chain.block(hash), KEPT_BLOCKS, blockBytes),
-    receipts: remember((hash) => chain.receipts(hash), KEPT_BLOCKS, receiptsBytes),
+    header: lruCached((hash) => chain.header(hash), KEPT_HEADERS),
+    block: lruCached((hash) => chain.block(hash), KEPT_BLOCKS, blockBytes),
+    receipts: lruCached((hash) => chain.receipts(hash), KEPT_BLOCKS, receiptsBytes),
     state: (hash) => chain.state(hash),
     draft: (parent, changes) => chain.draft(parent, changes),
     prove: (hash, address, keys) => chain.prove(hash, address, keys),
@@ -39,7 +39,7 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
  * Caches results, and forgets the least recently used while there are more than `size` or they take more than
  * `MAX_BYTES`. The last one always stays. Missing blocks are not cached, because they may arrive later.
  */
-function remember<T>(
+function lruCached<T>(
   read: (hash: Hash) => T | undefined,
   size: number,
   bytesOf: (value: T) => number = () => 0,

@@ -1,6 +1,6 @@
 import type { Backend, ChainReader } from "../backend.ts";
 import { cacheBlocks } from "./cached-chain.ts";
-import { Caller } from "./call/caller.ts";
+import { CallExecutor } from "./call/caller.ts";
 import { Filters } from "./events/filters.ts";
 import { Subscriptions } from "./events/subscriptions.ts";
 import type { RpcLimits } from "./limits.ts";
@@ -11,7 +11,7 @@ export interface Context {
   readonly backend: Backend;
   readonly chain: ChainReader;
   readonly limits: RpcLimits;
-  readonly caller: Caller;
+  readonly caller: CallExecutor;
   readonly filters: Filters;
   readonly subscriptions: Subscriptions;
   /** Undefined over HTTP, where the server can't send anything unasked. */
@@ -29,7 +29,7 @@ export function openContext(backend: Backend, limits: RpcLimits): Context {
     backend,
     chain,
     limits,
-    caller: new Caller({ chain, machine: backend.machine }, limits),
+    caller: new CallExecutor({ chain, machine: backend.machine }, limits),
     filters: new Filters({ chain, subscribe: backend.subscribe.bind(backend), limits }),
     subscriptions: new Subscriptions(backend, limits),
     client: undefined,

@@ -11,8 +11,10 @@ export class RpcError extends Error {
   }
 }
 
-/** A query needs more time or memory than it may have. It has changed nothing, so it can be tried with higher limits. */
-export class OverLimit extends RpcError {}
+/**
+ * A query needs more time or memory than it may have. It has changed nothing, so it can be tried with higher limits.
+ */
+export class OverLimitError extends RpcError {}
 
 /**
  * Codes of JSON-RPC 2.0, of Ethereum's clients (3, 4, -32000 to -32005), of `eth_simulateV1` (-38010 to -38026), and of

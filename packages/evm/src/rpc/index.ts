@@ -1,5 +1,6 @@
 /** Ethereum's JSON-RPC over HTTP and WebSocket, for any `Backend`. */
 
+export type { MethodCalls } from "./call-stats.ts";
 export { invalidParameters, RpcError } from "./errors.ts";
 export { withLagEvents } from "./events/lag.ts";
 export { type RpcLimits, threadLimits } from "./limits.ts";
@@ -9,6 +10,5 @@ export { type MethodHandler, type MethodServerOptions, serveMethods } from "./se
 export type { AccessOptions, RequestGuard } from "./server/access.ts";
 export { Backlog } from "./server/backlog.ts";
 export type { Listener } from "./server/listen.ts";
-export { Workload } from "./server/workload.ts";
-export type { MethodCalls } from "./tally.ts";
+export { RequestMemory } from "./server/request-memory.ts";
 export { serveRpc, type ThreadOptions } from "./thread.ts";

@@ -6,14 +6,14 @@ import type { Address, Bytes, Hash } from "../types.ts";
 import { invalidParameters } from "./errors.ts";
 
 export interface Parameter<T> {
-  /** Throws `Unreadable`, or another error whose text is already complete. */
+  /** Throws `ParameterTypeError`, or another error whose text is already complete. */
   read(value: unknown): T;
   /** Whether the parameter may be missing or null. */
   readonly isOptional?: boolean;
 }
 
 /** A value does not have the required type. The code that catches this knows the parameter's position and adds it. */
-export class Unreadable extends Error {
+export class ParameterTypeError extends Error {
   readonly problem: string;
   readonly type: string | undefined;
   constructor(problem: string, type?: string) {
@@ -22,9 +22,11 @@ export class Unreadable extends Error {
     this.type = type;
   }
   /** Returns the same error for a field of an object. */
-  inField(field: string): Unreadable {
+  inField(field: string): ParameterTypeError {
     if (this.type === undefined) return this;
-    return new Unreadable(`json: cannot unmarshal ${this.problem} into Go struct field ${field} of type ${this.type}`);
+    return new ParameterTypeError(
+      `json: cannot unmarshal ${this.problem} into Go struct field ${field} of type ${this.type}`,
+    );
   }
 }
 
@@ -44,7 +46,7 @@ export function readParameters<const P extends readonly Parameter<unknown>[]>(gi
     try {
       return parameter.read(value);
     } catch (error) {
-      if (error instanceof Unreadable) throw invalidParameters(`invalid argument ${i}: ${error.message}`);
+      if (error instanceof ParameterTypeError) throw invalidParameters(`invalid argument ${i}: ${error.message}`);
       throw error;
     }
   }) as ValuesOf<P>;
@@ -54,27 +56,28 @@ export const optional = <T>(parameter: Parameter<T>): Parameter<T | undefined> =
 
 /** Reads `0x` and hexadecimal digits. Throws with geth's text if the value is anything else. */
 export function readBytes(value: unknown, type: string, length?: number): Bytes {
-  if (typeof value !== "string") throw new Unreadable("non-string", type);
-  if (value === "") throw new Unreadable("empty hex string", type);
-  if (!/^0x/i.test(value)) throw new Unreadable("hex string without 0x prefix", type);
-  if (value.length % 2 === 1) throw new Unreadable("hex string of odd length", type);
+  if (typeof value !== "string") throw new ParameterTypeError("non-string", type);
+  if (value === "") throw new ParameterTypeError("empty hex string", type);
+  if (!/^0x/i.test(value)) throw new ParameterTypeError("hex string without 0x prefix", type);
+  if (value.length % 2 === 1) throw new ParameterTypeError("hex string of odd length", type);
   const digits = value.slice(2);
   if (length !== undefined && digits.length !== length * 2)
-    throw new Unreadable(`hex string has length ${digits.length}, want ${length * 2} for ${type}`);
+    throw new ParameterTypeError(`hex string has length ${digits.length}, want ${length * 2} for ${type}`);
   const bytes = new Uint8Array(digits.length / 2);
-  if (Buffer.from(bytes.buffer).write(digits, "hex") !== bytes.length) throw new Unreadable("invalid hex string", type);
+  if (Buffer.from(bytes.buffer).write(digits, "hex") !== bytes.length)
+    throw new ParameterTypeError("invalid hex string", type);
   return bytes;
 }
 
 /** Reads a hexadecimal number without leading zeros. */
 export function readQuantity(value: unknown, type: string | undefined, bits: number): bigint {
-  if (typeof value !== "string") throw new Unreadable("non-string", type);
-  if (value === "") throw new Unreadable("empty hex string", type);
-  if (!/^0x/i.test(value)) throw new Unreadable("hex string without 0x prefix", type);
-  if (value.length === 2) throw new Unreadable('hex string "0x"', type);
-  if (value.length > 3 && value[2] === "0") throw new Unreadable("hex number with leading zero digits", type);
-  if (value.length - 2 > bits / 4) throw new Unreadable(`hex number > ${bits} bits`, type);
-  if (!/^0x[0-9a-f]+$/i.test(value)) throw new Unreadable("invalid hex string", type);
+  if (typeof value !== "string") throw new ParameterTypeError("non-string", type);
+  if (value === "") throw new ParameterTypeError("empty hex string", type);
+  if (!/^0x/i.test(value)) throw new ParameterTypeError("hex string without 0x prefix", type);
+  if (value.length === 2) throw new ParameterTypeError('hex string "0x"', type);
+  if (value.length > 3 && value[2] === "0") throw new ParameterTypeError("hex number with leading zero digits", type);
+  if (value.length - 2 > bits / 4) throw new ParameterTypeError(`hex number > ${bits} bits`, type);
+  if (!/^0x[0-9a-f]+$/i.test(value)) throw new ParameterTypeError("invalid hex string", type);
   return BigInt(value);
 }
 
@@ -87,7 +90,7 @@ export const uint64: Parameter<bigint> = { read: (value) => readQuantity(value, 
 export const uint64OrNumber: Parameter<bigint> = {
   read: (value) => {
     if (typeof value !== "number") return readQuantity(value, "math.HexOrDecimal64", 64);
-    if (!Number.isSafeInteger(value) || value < 0) throw new Unreadable("number", "math.HexOrDecimal64");
+    if (!Number.isSafeInteger(value) || value < 0) throw new ParameterTypeError("number", "math.HexOrDecimal64");
     return BigInt(value);
   },
 };
@@ -96,14 +99,14 @@ export const uint256: Parameter<bigint> = { read: (value) => readQuantity(value,
 
 export const boolean: Parameter<boolean> = {
   read: (value) => {
-    if (typeof value !== "boolean") throw new Unreadable(kindOf(value), "bool");
+    if (typeof value !== "boolean") throw new ParameterTypeError(kindOf(value), "bool");
     return value;
   },
 };
 
 export const text: Parameter<string> = {
   read: (value) => {
-    if (typeof value !== "string") throw new Unreadable(kindOf(value), "string");
+    if (typeof value !== "string") throw new ParameterTypeError(kindOf(value), "string");
     return value;
   },
 };
@@ -113,7 +116,7 @@ export const anything: Parameter<unknown> = { read: (value) => value };
 
 export const list = <T>(item: Parameter<T>): Parameter<readonly T[]> => ({
   read: (value) => {
-    if (!Array.isArray(value)) throw new Unreadable(kindOf(value), "[]");
+    if (!Array.isArray(value)) throw new ParameterTypeError(kindOf(value), "[]");
     return value.map((entry) => item.read(entry));
   },
 });
@@ -136,7 +139,7 @@ export const record = <F extends Fields>(name: string, fields: F): Parameter<Rec
         try {
           result[key] = field.read(entry);
         } catch (error) {
-          throw error instanceof Unreadable ? error.inField(`${name}.${key}`) : error;
+          throw error instanceof ParameterTypeError ? error.inField(`${name}.${key}`) : error;
         }
       }
       return result as RecordOf<F>;
@@ -150,7 +153,8 @@ export const dictionary = <K, V>(key: Parameter<K>, entry: Parameter<V>): Parame
 });
 
 export function readObject(value: unknown, type: string): Readonly<Record<string, unknown>> {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) throw new Unreadable(kindOf(value), type);
+  if (typeof value !== "object" || value === null || Array.isArray(value))
+    throw new ParameterTypeError(kindOf(value), type);
   return value as Readonly<Record<string, unknown>>;
 }
 

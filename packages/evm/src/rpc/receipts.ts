@@ -2,16 +2,16 @@
 import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { blobBaseFee } from "../block/fees.ts";
 import type { Hash } from "../types.ts";
-import { Budget, logBytes } from "./budget.ts";
+import { logBytes, ResponseBudget } from "./budget.ts";
 import type { ReceiptContext } from "./format/receipt.ts";
 import type { RpcLimits } from "./limits.ts";
 
 /** About as many characters as a receipt has in JSON beside its logs. */
 const RECEIPT_BYTES = 1_000;
 
-/** Throws `OverLimit` if these receipts don't fit into an answer. */
+/** Throws `OverLimitError` if these receipts don't fit into an answer. */
 export function requireRoomFor(receipts: readonly Receipt[], limits: Pick<RpcLimits, "maxAnswerBytes">): void {
-  const budget = new Budget(limits, "ask for some of the logs with eth_getLogs");
+  const budget = new ResponseBudget(limits, "ask for some of the logs with eth_getLogs");
   for (const { logs } of receipts) budget.spend(logs.reduce((sum, log) => sum + logBytes(log), RECEIPT_BYTES));
 }
 

@@ -3,8 +3,8 @@ import { type AccessOptions, createAccess } from "./server/access.ts";
 import { Backlog } from "./server/backlog.ts";
 import { createDispatch } from "./server/dispatch.ts";
 import { type Listener, type ListenOptions, listen } from "./server/listen.ts";
+import { RequestMemory } from "./server/request-memory.ts";
 import type { Client } from "./server/websocket.ts";
-import { Workload } from "./server/workload.ts";
 
 export interface MethodServerOptions extends ListenOptions {
   readonly limits?: Partial<RpcLimits> | undefined;
@@ -21,7 +21,7 @@ export type MethodHandler = (method: string, params: unknown) => unknown;
  */
 export function serveMethods(handle: MethodHandler, options: MethodServerOptions): Promise<Listener> {
   const limits = resolveLimits(options.limits);
-  const dispatch = createDispatch<Client>(handle, limits, { workload: new Workload(limits.backlogBytes) });
+  const dispatch = createDispatch<Client>(handle, limits, { requestMemory: new RequestMemory(limits.backlogBytes) });
   return listen(options, {
     dispatch,
     limits,

@@ -1,4 +1,5 @@
 import type { Backend } from "../backend.ts";
+import { CallStats } from "./call-stats.ts";
 import { type Context, openContext } from "./context.ts";
 import { type RpcLimits, resolveLimits } from "./limits.ts";
 import { callMethod, isServed, queryMethods } from "./methods/methods.ts";
@@ -7,9 +8,8 @@ import { type AccessOptions, createAccess } from "./server/access.ts";
 import { Backlog } from "./server/backlog.ts";
 import { createDispatch, type Handler } from "./server/dispatch.ts";
 import { type ListenOptions, listen } from "./server/listen.ts";
+import { RequestMemory } from "./server/request-memory.ts";
 import type { Client } from "./server/websocket.ts";
-import { Workload } from "./server/workload.ts";
-import { Tally } from "./tally.ts";
 
 export interface PortOptions extends ListenOptions {
   /** The namespaces of this port. Default: those of the server. */
@@ -44,7 +44,7 @@ export interface Address {
 export async function serveOnThisThread(
   backend: Backend,
   options: ServeOptions,
-  tally = new Tally(),
+  callStats = new CallStats(),
 ): Promise<RpcServer> {
   const limits = resolveLimits(options.limits);
   const shared = openContext(backend, limits);
@@ -56,12 +56,12 @@ export async function serveOnThisThread(
     backlog: new Backlog(limits.backlogBytes),
     height: newest.height,
   };
-  const workload = new Workload(limits.backlogBytes / 2);
+  const requestMemory = new RequestMemory(limits.backlogBytes / 2);
   const open = (port: PortOptions | undefined) => {
     if (!port) return undefined;
     const names = port.api ?? options.api;
-    const handle = handlerOf({ ...shared, api: names && new Set(names) }, queries, tally);
-    return listen(port, { ...serving, dispatch: createDispatch(handle, limits, { workload }) });
+    const handle = handlerOf({ ...shared, api: names && new Set(names) }, queries, callStats);
+    return listen(port, { ...serving, dispatch: createDispatch(handle, limits, { requestMemory }) });
   };
   const close = async () => {
     newest.close();
@@ -80,14 +80,14 @@ export async function serveOnThisThread(
   return { http, ws, stop: async () => void (await Promise.all([close(), http?.close(), ws?.close()])) };
 }
 
-function handlerOf(shared: Context, queries: Queries, tally: Tally): Handler<Client> {
+function handlerOf(shared: Context, queries: Queries, callStats: CallStats): Handler<Client> {
   const { api, backend } = shared;
   const overHttp: Context = { ...shared, query: (name, params) => queries.answer(name, params) };
   // A chain's own method may replace a query, and may then change something.
   const own = new Set([...Object.keys(backend.methods ?? {}), ...(backend.extension?.methods ?? [])]);
   const served = new Set([...queryMethods].filter((name) => isServed(api, name) && !own.has(name)));
   return (name, params, client, isGone) =>
-    tally.count(name, () =>
+    callStats.count(name, () =>
       served.has(name)
         ? queries.answer(name, params, isGone)
         : callMethod(client ? { ...overHttp, client } : overHttp, api, name, params),

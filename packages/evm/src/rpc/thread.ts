@@ -3,10 +3,10 @@ import { Worker } from "node:worker_threads";
 import { messageOf } from "@coracle/base";
 import { compiledUrl, superviseThread, type ThreadFailure } from "@coracle/base/threads";
 import type { BackendSource } from "../backend.ts";
+import type { MethodCalls } from "./call-stats.ts";
 import { failed } from "./errors.ts";
 import { resolveLimits, threadLimits } from "./limits.ts";
 import type { Address, RpcServer, ServeOptions } from "./serve.ts";
-import type { MethodCalls } from "./tally.ts";
 
 export interface ThreadOptions extends ServeOptions {
   /**

@@ -5,10 +5,10 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Backend } from "../backend.ts";
+import { CallStats } from "./call-stats.ts";
 import type { RpcServer, ServeOptions } from "./serve.ts";
 import type { RequestGuard } from "./server/access.ts";
-import { standIn } from "./server/stand-in.ts";
-import { Tally } from "./tally.ts";
+import { servePlaceholder } from "./server/placeholder.ts";
 import type { FromThread, ThreadData } from "./thread.ts";
 
 interface BackendModule {
@@ -21,7 +21,7 @@ const { module, data, options, restartDelayMs, signMs } = workerData as ThreadDa
 const port = parentPort!;
 const notify = (message: FromThread) => port.postMessage(message);
 
-const tally = new Tally();
+const callStats = new CallStats();
 let server: RpcServer | undefined;
 port.once("message", async () => {
   await server?.stop();
@@ -33,7 +33,7 @@ try {
   server = await (restartDelayMs === undefined ? serve(options) : serveAgain(options, restartDelayMs));
   const [http, ws] = [server.http, server.ws].map((at) => at && { host: at.host, port: at.port });
   notify({ type: "listening", http, ws });
-  setInterval(() => notify({ type: "alive", calls: tally.take() }), signMs);
+  setInterval(() => notify({ type: "alive", calls: callStats.take() }), signMs);
 } catch (error) {
   notify({ type: "failed", message: (error as Error).message });
 }
@@ -44,14 +44,14 @@ async function serve(options: ServeOptions, ready?: () => Promise<void>): Promis
   const access = { ...options.access, ...(guard && { guard }) };
   const backend = await createBackend(data);
   await ready?.();
-  return serveOnThisThread(backend, { ...options, access }, tally);
+  return serveOnThisThread(backend, { ...options, access }, callStats);
 }
 
 async function serveAgain(options: ServeOptions, delayMs: number): Promise<RpcServer> {
   const addresses = [options.http, options.ws].flatMap((address) =>
     address ? [{ host: address.host ?? "127.0.0.1", port: address.port }] : [],
   );
-  const leave = await standIn(addresses);
+  const leave = await servePlaceholder(addresses);
   await wait(delayMs);
   return serve(options, leave);
 }

@@ -17,9 +17,9 @@ export const encodeAccount = ({ nonce, balance, storageRoot, codeHash }: StoredA
 
 /** Encodes an account for its row. Leaves out the hashes of empty code and empty storage, which most accounts have. */
 export const encodeAccountRow = ({ nonce, balance, storageRoot, codeHash }: StoredAccount): Bytes =>
-  encodeRlp([nonce, balance, unless(storageRoot, EMPTY_ROOT), unless(codeHash, EMPTY_CODE_HASH)]);
+  encodeRlp([nonce, balance, emptyIfDefault(storageRoot, EMPTY_ROOT), emptyIfDefault(codeHash, EMPTY_CODE_HASH)]);
 
-const unless = (hash: Hash, usual: Hash): Bytes => (areEqual(hash, usual) ? EMPTY : hash);
+const emptyIfDefault = (hash: Hash, usual: Hash): Bytes => (areEqual(hash, usual) ? EMPTY : hash);
 
 export function decodeAccountRow(row: Bytes): StoredAccount {
   const [nonce, balance, storageRoot, codeHash] = decodeRlp(row) as [Bytes, Bytes, Bytes, Bytes];

@@ -14,20 +14,20 @@ import {
   hashedHex,
   hexOf,
   Overlay,
+  type RowReader,
   slotKey,
   slotNodeKey,
-  type View,
 } from "./rows.ts";
 import { accountTrie, slotTrie } from "./tries.ts";
 
-export interface Outcome {
+export interface AppliedChanges {
   readonly root: Hash;
   /** The state after the changes. Its `rows` contain only those that differ from the parent's. */
   readonly state: Overlay;
 }
 
 /** `parentRoot` is the root of the state in `parent`. */
-export function applyChanges(parent: View, parentRoot: Hash, { accounts, codes }: StateChanges): Outcome {
+export function applyChanges(parent: RowReader, parentRoot: Hash, { accounts, codes }: StateChanges): AppliedChanges {
   const rows = new Overlay(parent);
   for (const { hash, code } of codes) {
     const key = codeKey(hexOf(hash));

@@ -5,37 +5,37 @@
  */
 import { type Database, open, type RootDatabase } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
-import { staged } from "../bytes/staged.ts";
+import { scratchCopy } from "../bytes/scratch-copy.ts";
 import { EvmError } from "../errors.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes } from "../types.ts";
 import type { Archive } from "./archive.ts";
-import { findRow, packRows, pieceOf, unpackRows } from "./history.ts";
+import { bucketOf, findRow, packRows, unpackRows } from "./history.ts";
 import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
 import { RowCache } from "./row-cache.ts";
 import { isPermanent, type RowKey } from "./rows.ts";
 import { decodeArchive, decodeVersions, encodeVersions } from "./version-codec.ts";
-import type { Backend, Version, Writer } from "./versions.ts";
+import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
 type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
 type Table = Database<Bytes, string | Buffer>;
 interface View {
   readonly transaction: ReadTransaction;
-  kept?: Kept;
+  kept?: VersionsRow;
 }
 /** The row of versions. */
-interface Kept {
+interface VersionsRow {
   readonly encoded: Bytes;
   readonly versions: readonly Version[];
   readonly archive?: Archive | undefined;
 }
 /** The real signature of `getBinary`; lmdb's types lack the last parameter. */
-type Read = (this: Table, key: string | Buffer, view?: View) => Buffer | undefined;
+type GetBinary = (this: Table, key: string | Buffer, view?: View) => Buffer | undefined;
 
 /**
- * LMDB's flags. With the first, other threads see a commit while this one still waits for the disk; the second undoes the
- * writes of a failed transaction.
+ * LMDB's flags. With the first, other threads see a commit while this one still waits for the disk; the second undoes
+ * the writes of a failed transaction.
  */
 const NO_SYNC_FLUSH = 0x10000;
 const ABORTABLE = 1;
@@ -63,7 +63,7 @@ export interface DiskOptions {
   readonly queue: WriteQueue | undefined;
 }
 
-export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, queue }: DiskOptions): Backend {
+export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, queue }: DiskOptions): RowStorage {
   const env = open<Bytes, RowKey>({
     ...ROWS,
     ...WRITE_BEHIND_OPTIONS,
@@ -78,7 +78,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
   const index = env.openDB<Bytes, Buffer>({ ...HISTORY, name: "index" });
   const cache = new RowCache(CACHED_ROWS);
   let view: View | undefined;
-  let known: Kept = { encoded: EMPTY, versions: [] };
+  let known: VersionsRow = { encoded: EMPTY, versions: [] };
   let openBatches = 0;
 
   const release = (): void => {
@@ -97,21 +97,21 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
   const read = (table: Table, key: string | Buffer): Bytes | undefined => {
     const changed = behind?.find(table, key);
     if (changed) return changed.value;
-    const row = (table.getBinary as unknown as Read).call(table, key, current());
+    const row = (table.getBinary as unknown as GetBinary).call(table, key, current());
     return row && new Uint8Array(row.buffer, row.byteOffset, row.length);
   };
   const readRow = (key: RowKey) => read(rows, key);
   // Don't cache code here: it is large, and the machine keeps the code that it runs.
   const get = (key: RowKey) => (isPermanent(key) ? readRow(key) : cache.get(key, readRow));
 
-  const keptOf = (encoded: Bytes): Kept => {
+  const keptOf = (encoded: Bytes): VersionsRow => {
     if (areEqual(encoded, known.encoded)) return known;
     // Another thread or process has written.
     if (readOnly) cache.clear();
     known = { encoded, versions: decodeVersions(encoded), archive: decodeArchive(encoded) };
     return known;
   };
-  const kept = (): Kept => {
+  const kept = (): VersionsRow => {
     const view = current();
     view.kept ??= keptOf(read(rows, VERSIONS_KEY) ?? EMPTY);
     return view.kept;
@@ -129,7 +129,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
 
   const write = (table: Table, key: string | Buffer, row: Bytes | undefined): void => {
     if (behind) behind.put(table, key, row);
-    else void (row ? table.putSync(key, staged(row)) : table.removeSync(key));
+    else void (row ? table.putSync(key, scratchCopy(row)) : table.removeSync(key));
   };
   const clear = (table: Table): void => (behind ? behind.clear(table) : table.clearSync());
   const replacedBy = (sequence: number) => {
@@ -137,7 +137,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     return Array.from(behind?.range(history, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
   };
 
-  const writer: Writer = {
+  const writer: RowWriter = {
     get,
     put: (key, row) => {
       if (!isPermanent(key)) cache.set(key, row);
@@ -187,7 +187,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     nextIndexed,
     get,
     replaced: (sequence, key) => {
-      const piece = read(history, historyKey(sequence, pieceOf(key)));
+      const piece = read(history, historyKey(sequence, bucketOf(key)));
       return piece && findRow(piece, key);
     },
     transact: (change) => batch(() => change(writer)),

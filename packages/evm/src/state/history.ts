@@ -9,19 +9,19 @@ import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
 import type { RowKey } from "./rows.ts";
 
 /** The row is undefined if the block added it. */
-export type Replaced = readonly [key: RowKey, row: Bytes | undefined];
+export type UndoRow = readonly [key: RowKey, row: Bytes | undefined];
 
 /**
  * Returns the piece in which a row is stored. Keys end in digits of hashes or trie paths, so rows are spread evenly.
  */
-export function pieceOf(key: RowKey): number {
+export function bucketOf(key: RowKey): number {
   return ((key.charCodeAt(key.length - 1) & 7) << 3) | (key.charCodeAt(key.length - 2) & 7);
 }
 
 const scratch = Buffer.alloc(MAX_KEY_BYTES);
 
 /** Each row consists of the key's length, the key, the row's length and the row. */
-export function packRows(rows: readonly Replaced[]): ReadonlyMap<number, Bytes> {
+export function packRows(rows: readonly UndoRow[]): ReadonlyMap<number, Bytes> {
   const pieces = new Map<number, Uint8Array[]>();
   for (const [key, row = EMPTY] of rows) {
     const keySize = writeRowKey(key, scratch, 0);
@@ -30,9 +30,9 @@ export function packRows(rows: readonly Replaced[]): ReadonlyMap<number, Bytes> 
     scratch.copy(entry, 1, 0, keySize);
     entry.writeUInt32BE(row.length, 1 + keySize);
     entry.set(row, 5 + keySize);
-    const piece = pieces.get(pieceOf(key));
+    const piece = pieces.get(bucketOf(key));
     if (piece) piece.push(entry);
-    else pieces.set(pieceOf(key), [entry]);
+    else pieces.set(bucketOf(key), [entry]);
   }
   return new Map(Array.from(pieces, ([number, entries]) => [number, Buffer.concat(entries)]));
 }
@@ -51,7 +51,7 @@ export function findRow(piece: Bytes, key: RowKey): Bytes | undefined {
   return undefined;
 }
 
-export function* unpackRows(piece: Bytes): Generator<Replaced> {
+export function* unpackRows(piece: Bytes): Generator<UndoRow> {
   const buffer = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
   for (let at = 0; at < buffer.length; ) {
     const rowAt = at + 1 + (buffer[at] as number);

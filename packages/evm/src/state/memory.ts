@@ -3,9 +3,9 @@ import { EMPTY } from "../bytes/bytes.ts";
 import type { Bytes } from "../types.ts";
 import type { Archive } from "./archive.ts";
 import type { RowKey } from "./rows.ts";
-import type { Backend, Version, Writer } from "./versions.ts";
+import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
-export function openMemory(): Backend {
+export function openMemory(): RowStorage {
   let rows = new Map<RowKey, Bytes>();
   let replaced = new Map<number, Map<RowKey, Bytes>>();
   let versions: readonly Version[] = [];
@@ -15,7 +15,7 @@ export function openMemory(): Backend {
   /** Functions that undo the changes of the current transaction. Undefined between transactions. */
   let undo: (() => void)[] | undefined;
 
-  const writer: Writer = {
+  const writer: RowWriter = {
     get: (key) => rows.get(key),
     put(key, row) {
       const old = rows.get(key);

@@ -7,8 +7,8 @@ import { EvmError } from "../errors.ts";
 import { keysOf } from "../trie/read.ts";
 import type { Account, Address, Bytes, Hash, StateChanges } from "../types.ts";
 import { decodeAccountRow } from "./account.ts";
-import { accountKey, codeKey, hashedHex, hexOf, type Overlay, preimageKey, slotKey, type View } from "./rows.ts";
-import { accountTrie, existing, slotTrie } from "./tries.ts";
+import { accountKey, codeKey, hashedHex, hexOf, type Overlay, preimageKey, type RowReader, slotKey } from "./rows.ts";
+import { accountTrie, requireRow, slotTrie } from "./tries.ts";
 
 export interface ListedAccount extends Account {
   readonly address: Address;
@@ -26,20 +26,20 @@ export function addPreimages(state: Overlay, { accounts }: StateChanges): void {
 }
 
 /** Throws `unsupported` at an account or slot that was stored without its preimage. */
-export function* accountsOf(rows: View): Generator<ListedAccount> {
+export function* accountsOf(rows: RowReader): Generator<ListedAccount> {
   for (const hash of keysOf(accountTrie(rows))) {
-    const account = decodeAccountRow(existing(rows, accountKey(hash)));
+    const account = decodeAccountRow(requireRow(rows, accountKey(hash)));
     const code = rows.get(codeKey(hexOf(account.codeHash))) ?? EMPTY;
     yield { ...account, address: preimageOf(rows, hash), code, storage: slotsOf(rows, hash) };
   }
 }
 
-function* slotsOf(rows: View, account: string): Generator<readonly [Hash, Bytes]> {
+function* slotsOf(rows: RowReader, account: string): Generator<readonly [Hash, Bytes]> {
   for (const slot of keysOf(slotTrie(rows, account)))
-    yield [preimageOf(rows, slot), existing(rows, slotKey(account, slot))];
+    yield [preimageOf(rows, slot), requireRow(rows, slotKey(account, slot))];
 }
 
-function preimageOf(rows: View, hash: string): Bytes {
+function preimageOf(rows: RowReader, hash: string): Bytes {
   const preimage = rows.get(preimageKey(hash));
   if (preimage) return preimage;
   throw new EvmError(

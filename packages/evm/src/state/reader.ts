@@ -5,10 +5,10 @@ import { EMPTY_ROOT } from "../trie/node.ts";
 import { prove } from "../trie/read.ts";
 import type { Account, Address, Bytes, Hash, StateReader } from "../types.ts";
 import { decodeAccountRow } from "./account.ts";
-import { accountKey, codeKey, hashedHex, hexOf, slotKey, type View } from "./rows.ts";
-import { accountTrie, existing, slotTrie } from "./tries.ts";
+import { accountKey, codeKey, hashedHex, hexOf, type RowReader, slotKey } from "./rows.ts";
+import { accountTrie, requireRow, slotTrie } from "./tries.ts";
 
-export function readerOf(rows: View): StateReader {
+export function readerOf(rows: RowReader): StateReader {
   return {
     account(address) {
       const row = rows.get(accountKey(hashedHex(address)));
@@ -21,7 +21,7 @@ export function readerOf(rows: View): StateReader {
     },
     code: (codeHash) => {
       const hash = hexOf(codeHash);
-      return hash === NO_CODE ? EMPTY : existing(rows, codeKey(hash));
+      return hash === NO_CODE ? EMPTY : requireRow(rows, codeKey(hash));
     },
   };
 }
@@ -39,7 +39,7 @@ export interface AccountProof {
   readonly storageProof: readonly { readonly key: Hash; readonly value: Bytes; readonly proof: readonly Bytes[] }[];
 }
 
-export function proveAccount(rows: View, address: Address, keys: readonly Hash[]): AccountProof {
+export function proveAccount(rows: RowReader, address: Address, keys: readonly Hash[]): AccountProof {
   const hashed = hashedHex(address);
   const row = rows.get(accountKey(hashed));
   const account = row && decodeAccountRow(row);

@@ -6,15 +6,15 @@ import { areEqual } from "../bytes/bytes.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { encodeRlp } from "../rlp/encode.ts";
-import { checkPart } from "../trie/edge.ts";
 import { EMPTY_ROOT } from "../trie/node.ts";
+import { verifyRangeProof } from "../trie/range-proof.ts";
 import { type Change, updateTrie } from "../trie/update.ts";
 import type { Bytes, Hash } from "../types.ts";
 import { decodeAccountRow, encodeAccount, encodeAccountRow, type StoredAccount } from "./account.ts";
 import { accountKey, accountNodeKey, codeKey, hexOf, Overlay, slotKey, slotNodeKey } from "./rows.ts";
 import { type ChunkAccount, decodeChunk } from "./snapshot.ts";
 import { accountTrie, slotTrie } from "./tries.ts";
-import type { Backend, BlockId } from "./versions.ts";
+import type { BlockId, RowStorage } from "./versions.ts";
 
 /** The last entry that was restored. */
 interface Progress {
@@ -24,14 +24,14 @@ interface Progress {
   readonly isComplete: boolean;
 }
 
-export class Restore {
-  readonly #backend: Backend;
+export class StateRestorer {
+  readonly #backend: RowStorage;
   readonly #root: Hash;
   readonly #block: BlockId;
   #progress: Progress;
 
   /** Empties the store. */
-  constructor(backend: Backend, root: Hash, block: BlockId) {
+  constructor(backend: RowStorage, root: Hash, block: BlockId) {
     this.#backend = backend;
     this.#root = root;
     this.#block = block;
@@ -65,7 +65,7 @@ export class Restore {
     const { root, nodes } = updateTrie(accountTrie(rows), changes);
     for (const [path, row] of nodes) rows.rows.set(accountNodeKey(path), row);
     const isComplete = !isPartial && accountProof.length === 0 && areEqual(root, this.#root);
-    if (!isComplete) checkPart(accountTrie(rows), root, last.account, accountProof, this.#root);
+    if (!isComplete) verifyRangeProof(accountTrie(rows), root, last.account, accountProof, this.#root);
     this.#backend.transact((writer) => {
       for (const [key, row] of rows.rows) writer.put(key, row);
       if (isComplete) writer.setVersions([{ sequence: 0, block: this.#block, root }]);
@@ -106,7 +106,8 @@ function restoreAccount(rows: Overlay, entry: ChunkAccount, slotProof: readonly 
   const { root, nodes } = updateTrie(slotTrie(rows, account), changes);
   for (const [path, node] of nodes) rows.rows.set(slotNodeKey(account, path), node);
   const last = slots.at(-1);
-  if (slotProof.length > 0 && last) checkPart(slotTrie(rows, account), root, last[0], slotProof, stored.storageRoot);
+  if (slotProof.length > 0 && last)
+    verifyRangeProof(slotTrie(rows, account), root, last[0], slotProof, stored.storageRoot);
   else if (!areEqual(root, stored.storageRoot)) throw malformed("An account in a chunk lacks some of its slots.");
   rows.rows.set(accountKey(account), row);
   return [account, encodeAccount(stored)];

@@ -12,7 +12,7 @@ export type RowKey = string;
 export type Rows = ReadonlyMap<RowKey, Bytes | undefined>;
 
 /** The rows of one state. */
-export interface View {
+export interface RowReader {
   get(key: RowKey): Bytes | undefined;
 }
 
@@ -33,11 +33,11 @@ export const accountNodeKey = (path: string): RowKey => `n${path}`;
 export const slotNodeKey = (account: string, path: string): RowKey => `t${account}${path}`;
 
 /** A state with further changes on top. They are not written to the state below. */
-export class Overlay implements View {
+export class Overlay implements RowReader {
   readonly rows: Map<RowKey, Bytes | undefined>;
-  readonly #below: View;
+  readonly #below: RowReader;
 
-  constructor(below: View, rows = new Map<RowKey, Bytes | undefined>()) {
+  constructor(below: RowReader, rows = new Map<RowKey, Bytes | undefined>()) {
     this.#below = below;
     this.rows = rows;
   }

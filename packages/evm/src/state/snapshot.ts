@@ -9,8 +9,8 @@ import { encodeRlp } from "../rlp/encode.ts";
 import { keysOf, prove } from "../trie/read.ts";
 import type { Bytes } from "../types.ts";
 import { decodeAccountRow } from "./account.ts";
-import { accountKey, codeKey, hexOf, slotKey, type View } from "./rows.ts";
-import { accountTrie, existing, slotTrie } from "./tries.ts";
+import { accountKey, codeKey, hexOf, type RowReader, slotKey } from "./rows.ts";
+import { accountTrie, requireRow, slotTrie } from "./tries.ts";
 
 export interface Chunk {
   readonly accounts: readonly ChunkAccount[];
@@ -33,7 +33,7 @@ const KEY_BYTES = 32;
 const ENTRY_BYTES = 48;
 
 /** Chunks exceed `maxBytes` by at most one contract's code and two proofs. */
-export function* chunksOf(rows: View, maxBytes: number): Generator<Bytes> {
+export function* chunksOf(rows: RowReader, maxBytes: number): Generator<Bytes> {
   const sent = new Set<string>();
   let accounts: ChunkAccount[] = [];
   let size = 0;
@@ -46,7 +46,7 @@ export function* chunksOf(rows: View, maxBytes: number): Generator<Bytes> {
   };
   for (const account of keysOf(accountTrie(rows))) {
     if (size >= maxBytes) yield chunk();
-    const row = existing(rows, accountKey(account));
+    const row = requireRow(rows, accountKey(account));
     let code = codeOf(rows, row, sent);
     let slots: (readonly [string, Bytes])[] = [];
     accounts.push({ account, row, code, slots });
@@ -58,7 +58,7 @@ export function* chunksOf(rows: View, maxBytes: number): Generator<Bytes> {
         code = EMPTY;
         accounts.push({ account, row, code, slots });
       }
-      const value = existing(rows, slotKey(account, slot));
+      const value = requireRow(rows, slotKey(account, slot));
       slots.push([slot, value]);
       size += ENTRY_BYTES + value.length;
     }
@@ -66,7 +66,7 @@ export function* chunksOf(rows: View, maxBytes: number): Generator<Bytes> {
   if (accounts.length > 0) yield encodeChunk({ accounts, accountProof: [], slotProof: [] });
 }
 
-function codeOf(rows: View, row: Bytes, sent: Set<string>): Bytes {
+function codeOf(rows: RowReader, row: Bytes, sent: Set<string>): Bytes {
   const hash = hexOf(decodeAccountRow(row).codeHash);
   const code = rows.get(codeKey(hash));
   if (!code || sent.has(hash)) return EMPTY;

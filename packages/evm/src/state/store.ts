@@ -12,14 +12,14 @@ import { Draft } from "./draft.ts";
 import { openMemory } from "./memory.ts";
 import { accountsOf, addPreimages, type ListedAccount } from "./preimages.ts";
 import { type AccountProof, proveAccount, readerOf } from "./reader.ts";
-import { Restore } from "./restore.ts";
-import type { RowKey, View } from "./rows.ts";
+import { StateRestorer } from "./restore.ts";
+import type { RowKey, RowReader } from "./rows.ts";
 import { chunksOf } from "./snapshot.ts";
 import {
   append,
-  type Backend,
   type BlockId,
   isSameBlock,
+  type RowStorage,
   rewind,
   type Version,
   versionAt,
@@ -57,7 +57,7 @@ export interface StateStoreOptions {
   readonly queue?: WriteQueue | undefined;
 }
 
-const NOTHING: View = { get: () => undefined };
+const NOTHING: RowReader = { get: () => undefined };
 
 /** A block whose state is kept. */
 export interface KeptState {
@@ -80,15 +80,15 @@ export function openStateStore(options: StateStoreOptions = {}): StateStore {
  * is executed before it is agreed on, its state is a draft that can be stored later or dropped.
  */
 export class StateStore {
-  readonly #backend: Backend;
+  readonly #backend: RowStorage;
   readonly #history: number | undefined;
   readonly #keepsPreimages: boolean;
   /** Caches the last view, because most requests are for the same state. Valid until the versions change. */
-  #lastView: { readonly versions: readonly Version[]; readonly root: Hash; readonly view: View } | undefined;
+  #lastView: { readonly versions: readonly Version[]; readonly root: Hash; readonly view: RowReader } | undefined;
 
-  #lastReader: { readonly view: View; readonly reader: StateReader } | undefined;
+  #lastReader: { readonly view: RowReader; readonly reader: StateReader } | undefined;
 
-  constructor(backend: Backend, { history, keepsPreimages = false }: StateStoreOptions) {
+  constructor(backend: RowStorage, { history, keepsPreimages = false }: StateStoreOptions) {
     this.#backend = backend;
     this.#history = history;
     this.#keepsPreimages = keepsPreimages;
@@ -134,7 +134,7 @@ export class StateStore {
   }
 
   /** Returns the same state as rows, for code that walks the tries. */
-  rows(root = this.#newestRoot()): View {
+  rows(root = this.#newestRoot()): RowReader {
     return this.#viewOf(root);
   }
 
@@ -208,8 +208,8 @@ export class StateStore {
    * Empties the store and prepares it for the chunks of a snapshot, which must come in order. `root` is the state root
    * in the header of `block`.
    */
-  restore(root: Hash, block: BlockId): Restore {
-    return new Restore(this.#backend, root, block);
+  restore(root: Hash, block: BlockId): StateRestorer {
+    return new StateRestorer(this.#backend, root, block);
   }
 
   /** Removes everything. */
@@ -235,7 +235,7 @@ export class StateStore {
     return this.head?.root ?? EMPTY_ROOT;
   }
 
-  #viewOf(root: Hash): View {
+  #viewOf(root: Hash): RowReader {
     const { versions } = this.#backend;
     const last = this.#lastView;
     if (last?.versions === versions && (last.root === root || areEqual(last.root, root))) return last.view;

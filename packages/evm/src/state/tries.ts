@@ -4,24 +4,24 @@ import { encodeRlp } from "../rlp/encode.ts";
 import type { TrieRows } from "../trie/subtree.ts";
 import type { Bytes } from "../types.ts";
 import { decodeAccountRow, encodeAccount } from "./account.ts";
-import { accountKey, accountNodeKey, type RowKey, slotKey, slotNodeKey, type View } from "./rows.ts";
+import { accountKey, accountNodeKey, type RowKey, type RowReader, slotKey, slotNodeKey } from "./rows.ts";
 
 /** The trie of all accounts. */
-export const accountTrie = (rows: View): TrieRows => ({
+export const accountTrie = (rows: RowReader): TrieRows => ({
   node: (path) => node(rows, accountNodeKey(path), path),
-  leaf: (account) => encodeAccount(decodeAccountRow(existing(rows, accountKey(account)))),
+  leaf: (account) => encodeAccount(decodeAccountRow(requireRow(rows, accountKey(account)))),
 });
 
 /** The trie of one account's slots. */
-export const slotTrie = (rows: View, account: string): TrieRows => ({
+export const slotTrie = (rows: RowReader, account: string): TrieRows => ({
   node: (path) => node(rows, slotNodeKey(account, path), path),
-  leaf: (slot) => encodeRlp(existing(rows, slotKey(account, slot))),
+  leaf: (slot) => encodeRlp(requireRow(rows, slotKey(account, slot))),
 });
 
-const node = (rows: View, key: RowKey, path: string): Bytes | undefined =>
-  path === "" ? rows.get(key) : existing(rows, key);
+const node = (rows: RowReader, key: RowKey, path: string): Bytes | undefined =>
+  path === "" ? rows.get(key) : requireRow(rows, key);
 
-export function existing(rows: View, key: RowKey): Bytes {
+export function requireRow(rows: RowReader, key: RowKey): Bytes {
   const row = rows.get(key);
   if (row) return row;
   throw new EvmError("corrupt", `The state lacks the row ${key}. Restore it from a snapshot or another node.`);

@@ -15,8 +15,8 @@ import {
   setArchived,
   setReplacedIndexed,
 } from "./archive.ts";
-import type { Replaced } from "./history.ts";
-import { isPermanent, type RowKey, type Rows, type View } from "./rows.ts";
+import type { UndoRow } from "./history.ts";
+import { isPermanent, type RowKey, type RowReader, type Rows } from "./rows.ts";
 
 export interface BlockId {
   readonly number: bigint;
@@ -34,7 +34,7 @@ export interface Version {
  * Storage for rows, in a file or in memory. All reads within one turn of the event loop show the same moment, unless
  * this thread writes.
  */
-export interface Backend extends View {
+export interface RowStorage extends RowReader {
   /** Oldest first. An archive has earlier ones too. */
   readonly versions: readonly Version[];
   readonly archive: Archive | undefined;
@@ -43,7 +43,7 @@ export interface Backend extends View {
   /** Returns the row that a block replaced. Empty if the block added the row, and undefined if it did not change it. */
   replaced(sequence: number, key: RowKey): Bytes | undefined;
   /** Applies all changes, or none if `change` throws. */
-  transact(change: (writer: Writer) => void): void;
+  transact(change: (writer: RowWriter) => void): void;
   /** Runs several transactions as one. */
   batch<T>(change: () => T): T;
   /** Makes everything that others have written so far visible. */
@@ -53,11 +53,11 @@ export interface Backend extends View {
   close(): Promise<void>;
 }
 
-export interface Writer {
+export interface RowWriter {
   get(key: RowKey): Bytes | undefined;
   put(key: RowKey, row: Bytes | undefined): void;
-  putReplaced(sequence: number, rows: readonly Replaced[]): void;
-  allReplaced(sequence: number): readonly Replaced[];
+  putReplaced(sequence: number, rows: readonly UndoRow[]): void;
+  allReplaced(sequence: number): readonly UndoRow[];
   forgetReplaced(sequence: number): void;
   setVersions(versions: readonly Version[], archive?: Archive): void;
   setIndexed(key: RowKey, sequence: number, isIndexed: boolean): void;
@@ -74,7 +74,7 @@ const LISTED = 16;
 export const isSameBlock = (a: BlockId, b: BlockId): boolean => a.number === b.number && areEqual(a.hash, b.hash);
 
 /** Undefined if the version is not kept. */
-export function versionAt(backend: Backend, sequence: number): Version | undefined {
+export function versionAt(backend: RowStorage, sequence: number): Version | undefined {
   const { versions, archive } = backend;
   const first = versions[0]?.sequence ?? 0;
   if (sequence >= first) return versions[sequence - first];
@@ -82,7 +82,7 @@ export function versionAt(backend: Backend, sequence: number): Version | undefin
 }
 
 /** Returns the rows of a version. Throws `unknown-state` once the version is no longer kept. */
-export function viewOf(backend: Backend, version: Version): View {
+export function viewOf(backend: RowStorage, version: Version): RowReader {
   let checked: readonly Version[] | undefined;
   return {
     get(key) {
@@ -101,7 +101,7 @@ export function viewOf(backend: Backend, version: Version): View {
 }
 
 /** Returns what `Backend.replaced` does for the first version after `sequence` that has changed the row. */
-function replacedAfter(backend: Backend, key: RowKey, sequence: number, newest: number): Bytes | undefined {
+function replacedAfter(backend: RowStorage, key: RowKey, sequence: number, newest: number): Bytes | undefined {
   const lastUnindexed = backend.archive?.indexedAfter ?? newest;
   let next = sequence + 1;
   for (; next <= lastUnindexed; next++) {
@@ -120,7 +120,7 @@ const notKept = ({ block }: Version): EvmError =>
  * than `history` blocks.
  */
 export function append(
-  backend: Backend,
+  backend: RowStorage,
   parent: Version | undefined,
   { rows, root, block, history }: { rows: Rows; root: Hash; block: BlockId; history: number },
 ): Version {
@@ -131,7 +131,7 @@ export function append(
     // Remove what an interrupted restore may have left behind.
     if (!parent) writer.clear();
     const changed = parent ? inOrder.filter(([key]) => !isPermanent(key)) : [];
-    const replaced = changed.map(([key]): Replaced => [key, writer.get(key)]);
+    const replaced = changed.map(([key]): UndoRow => [key, writer.get(key)]);
     if (parent) writer.putReplaced(version.sequence, replaced);
     for (const [key, row] of inOrder) writer.put(key, row);
     const archive = old ?? (history > MAX_UNINDEXED ? beginArchive(writer, versions, history) : undefined);
@@ -143,7 +143,7 @@ export function append(
   return version;
 }
 
-function keepRecent(writer: Writer, versions: Version[], history: number): void {
+function keepRecent(writer: RowWriter, versions: Version[], history: number): void {
   while (versions.length > history + 1) {
     versions.shift();
     writer.forgetReplaced((versions[0] as Version).sequence);
@@ -152,7 +152,7 @@ function keepRecent(writer: Writer, versions: Version[], history: number): void 
 }
 
 /** If the history has become short, the archive ends once its old versions are forgotten. */
-function keepArchive(writer: Writer, versions: readonly Version[], archive: Archive): void {
+function keepArchive(writer: RowWriter, versions: readonly Version[], archive: Archive): void {
   const isShort = archive.history <= MAX_UNINDEXED;
   const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED);
   const isOver = isShort && listed[0]?.sequence === archive.oldest;
@@ -160,21 +160,21 @@ function keepArchive(writer: Writer, versions: readonly Version[], archive: Arch
   writer.setVersions(listed, isOver ? undefined : archive);
 }
 
-export const rewind = (backend: Backend, to: Version): void =>
+export const rewind = (backend: RowStorage, to: Version): void =>
   backend.transact((writer) => {
     const { versions, archive } = undoAfter(writer, backend, to);
     writer.setVersions(versions, archive);
   });
 
-interface Kept {
+interface KeptVersions {
   readonly versions: readonly Version[];
   readonly archive: Archive | undefined;
 }
 
-const NOTHING_KEPT: Kept = { versions: [], archive: undefined };
+const NOTHING_KEPT: KeptVersions = { versions: [], archive: undefined };
 
 /** Restores the rows that the blocks after `last` replaced, newest first. Returns what remains. */
-function undoAfter(writer: Writer, { versions, archive }: Kept, last: Version): Kept {
+function undoAfter(writer: RowWriter, { versions, archive }: KeptVersions, last: Version): KeptVersions {
   for (let { sequence } = versions.at(-1) as Version; sequence > last.sequence; sequence--) {
     const replaced = writer.allReplaced(sequence);
     for (const [key, row] of replaced) writer.put(key, row);

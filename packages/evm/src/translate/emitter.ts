@@ -100,10 +100,6 @@ export class Emitter {
     this.#access(op.i32Load, 4, offset);
   }
 
-  loadShort(offset: number): void {
-    this.#access(op.i32Load16, 2, offset);
-  }
-
   loadI64(offset: number): void {
     this.#access(op.i64Load, 8, offset);
   }

@@ -64,7 +64,7 @@ export class FunctionWriter {
   write(): Uint8Array {
     const checks = this.#begin();
     for (let at: number | undefined = this.#entry; at !== undefined; ) at = this.#next(at);
-    this.#settle();
+    this.#patchGasCharge();
     const { needed, growth } = this.#stack;
     this.#emit.writer.fill(checks.needed, needed * 32);
     this.#emit.writer.fill(checks.most, STACK_BYTES - (needed + growth) * 32);
@@ -124,19 +124,19 @@ export class FunctionWriter {
     if (isFull && this.size > 0) return this.#leaveFor(at, true);
     this.size++;
     if (opcode === 0x5b) this.#passed.add(at);
-    this.#pay(rule);
+    this.#chargeGas(rule);
     stack.prepare(rule.takes, changeOf(opcode, rule));
-    if (settling.has(opcode)) this.#settle();
+    if (settling.has(opcode)) this.#patchGasCharge();
     const next = at + sizeOf(opcode);
     if (opcode === 0x56) return this.#jump();
-    if (opcode === 0x57) return this.#fork(next);
+    if (opcode === 0x57) return this.#jumpIf(next);
     if (departing.has(opcode) || finishing.has(opcode)) return this.#end(opcode, rule, next);
     if (opcode === 0x5a) this.#instructions.pushGas();
     else this.#instructions.write({ code, at, opcode, takes: rule.takes });
     return next;
   }
 
-  #pay({ gas }: Rule): void {
+  #chargeGas({ gas }: Rule): void {
     const emit = this.#emit;
     if (this.#priceAt === undefined) {
       emit.get(local.gas);
@@ -147,7 +147,7 @@ export class FunctionWriter {
     this.#price += gas;
   }
 
-  #settle(): void {
+  #patchGasCharge(): void {
     if (this.#priceAt !== undefined) this.#emit.writer.fill(this.#priceAt, this.#price);
     this.#priceAt = undefined;
     this.#price = 0;
@@ -170,7 +170,7 @@ export class FunctionWriter {
   }
 
   /** Writes a JUMPI. */
-  #fork(next: number): number | undefined {
+  #jumpIf(next: number): number | undefined {
     const emit = this.#emit;
     const target = this.#stack.pop();
     const condition = this.#stack.pop();
@@ -198,7 +198,7 @@ export class FunctionWriter {
   #end(opcode: number, { takes }: Rule, next: number): undefined {
     const emit = this.#emit;
     const stack = this.#stack;
-    this.#settle();
+    this.#patchGasCharge();
     const isFinal = finishing.has(opcode);
     // A frame that ends does not need the rest of its stack.
     const from = isFinal ? stack.top - takes + 1 : Number.NEGATIVE_INFINITY;
@@ -218,7 +218,7 @@ export class FunctionWriter {
   }
 
   #leaveFor(at: number, isNeeded = false): undefined {
-    this.#settle();
+    this.#patchGasCharge();
     this.#stack.ready();
     this.#leave(at, 0, isNeeded);
     return undefined;

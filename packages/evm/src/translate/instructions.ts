@@ -176,7 +176,7 @@ export class InstructionWriter {
 
   #loadMemory(): void {
     const { emit } = this;
-    const offset = this.#reach(this.stack.pop());
+    const offset = this.#ensureMemory(this.stack.pop());
     emit.get(local.address);
     const [low2, high2] = emit.loadBytes(offset);
     emit.get(local.address);
@@ -188,7 +188,7 @@ export class InstructionWriter {
     const { emit, stack } = this;
     const target = stack.pop();
     const value = stack.pop();
-    const offset = this.#reach(target);
+    const offset = this.#ensureMemory(target);
     emit.get(local.address);
     emit.pushBytes(value[3], value[2]);
     emit.storeBytes(offset);
@@ -201,7 +201,7 @@ export class InstructionWriter {
    * Makes sure that 32 bytes of the contract's memory are available. They are then at `local.address` plus the returned
    * offset.
    */
-  #reach(target: Limbs): number {
+  #ensureMemory(target: Limbs): number {
     const { emit } = this;
     const { frameMemory, frameMemorySize } = this.#layout;
     const known = words.knownValue(target);

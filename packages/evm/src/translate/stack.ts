@@ -114,7 +114,7 @@ export class Stack {
   /** Call this before the homes of the topmost positions get other values. */
   forget(count: number): void {
     for (let index = this.top; index > this.top - count; index--) {
-      this.#rescue(index);
+      this.#saveBeforeOverwrite(index);
       this.#homes.delete(index);
     }
   }
@@ -148,13 +148,14 @@ export class Stack {
 
   #write(from: number): void {
     this.ready(from);
-    for (const [index, word] of this.#words) if (index >= from && this.#homes.get(index) !== word) this.#rescue(index);
+    for (const [index, word] of this.#words)
+      if (index >= from && this.#homes.get(index) !== word) this.#saveBeforeOverwrite(index);
     this.write(from);
     for (const [index, word] of this.#words) if (index >= from) this.#homes.set(index, word);
   }
 
   /** Reads a word into locals if only this home contains it and another position still needs it. */
-  #rescue(home: number): void {
+  #saveBeforeOverwrite(home: number): void {
     const held = this.#homes.get(home);
     if (!held || held.limbs) return;
     for (const [index, word] of this.#words) if (word === held && index !== home) return void this.load(held);

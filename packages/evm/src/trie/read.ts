@@ -1,7 +1,7 @@
 /** Iterates over stored Merkle-Patricia tries (subtree.ts), and creates Merkle proofs. */
 import type { Bytes } from "../types.ts";
 import { DIGITS, digitAt, encodeExtension, encodeLeaf, referenceTo } from "./node.ts";
-import { decodeRow, encodeStoredBranch, type Stored, type TrieRows } from "./subtree.ts";
+import { decodeRow, encodeStoredBranch, type StoredNode, type TrieRows } from "./subtree.ts";
 
 /** Returns the keys after `after`, in order. */
 export function* keysOf(rows: TrieRows, after = "", path = ""): Generator<string> {
@@ -14,7 +14,7 @@ export function* keysOf(rows: TrieRows, after = "", path = ""): Generator<string
   }
   for (const [digit, child] of node.children.entries()) {
     if (!child) continue;
-    const leaf = (child as Stored).isLeaf ? (child as Stored).key : undefined;
+    const leaf = (child as StoredNode).isLeaf ? (child as StoredNode).key : undefined;
     const below = path + node.path + DIGITS[digit];
     if (leaf !== undefined) {
       if (leaf > after) yield leaf;
@@ -44,7 +44,7 @@ export function prove(rows: TrieRows, key: string): Bytes[] {
       if (!key.startsWith(stem)) return nodes;
       add(branch);
       const digit = digitAt(key, stem.length);
-      const child = node.children[digit] as Stored | undefined;
+      const child = node.children[digit] as StoredNode | undefined;
       if (!child) return nodes;
       path = stem + DIGITS[digit];
       leaf = child.isLeaf ? child.key : undefined;

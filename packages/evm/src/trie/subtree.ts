@@ -13,7 +13,7 @@ import type { Bytes } from "../types.ts";
  * An unchanged node from a row. Its bytes are decoded only when they are needed, because most neighbours of a changed
  * node are only copied.
  */
-export class Stored {
+export class StoredNode {
   readonly kind = "stored";
   readonly isLeaf: boolean;
   readonly bytes: Buffer;
@@ -51,11 +51,11 @@ export class Stored {
 }
 
 /** Creates a node that was just encoded. Give `key` only if it is a leaf. */
-export function storedFrom(reference: Bytes, key = ""): Stored {
+export function storedFrom(reference: Bytes, key = ""): StoredNode {
   const bytes = Buffer.allocUnsafe(reference.length + key.length / 2);
   bytes.set(reference);
   if (key) bytes.write(key, reference.length, "hex");
-  return new Stored(bytes, 0, key !== "");
+  return new StoredNode(bytes, 0, key !== "");
 }
 
 /** A leaf whose reference must still be calculated. */
@@ -71,7 +71,7 @@ export interface Branch {
   readonly path: string;
   readonly children: (Subtree | undefined)[];
 }
-export type Subtree = Stored | Leaf | Branch;
+export type Subtree = StoredNode | Leaf | Branch;
 
 /** Access to the rows of a trie. A position is a path from the root, which is at "". */
 export interface TrieRows {
@@ -87,7 +87,7 @@ const EMPTY_STRING = 0x80;
 /** Takes the place of a path's length if the trie has only one leaf, whose key follows. */
 const LONE_LEAF = 0xff;
 
-export function encodeRow(node: Branch | Stored): Bytes {
+export function encodeRow(node: Branch | StoredNode): Bytes {
   if (node.kind === "stored") {
     const row = Buffer.allocUnsafe(1 + node.size);
     row[0] = LONE_LEAF;
@@ -95,7 +95,7 @@ export function encodeRow(node: Branch | Stored): Bytes {
     return row;
   }
   const { path } = node;
-  const children = node.children as readonly (Stored | undefined)[];
+  const children = node.children as readonly (StoredNode | undefined)[];
   let size = 5 + path.length;
   let present = 0;
   let leaves = 0;
@@ -114,16 +114,16 @@ export function encodeRow(node: Branch | Stored): Bytes {
   return row;
 }
 
-export function decodeRow(row: Bytes): Branch | Stored {
+export function decodeRow(row: Bytes): Branch | StoredNode {
   const bytes = Buffer.from(row.buffer, row.byteOffset, row.byteLength);
   const length = bytes[0] as number;
-  if (length === LONE_LEAF) return new Stored(bytes, 1, true);
+  if (length === LONE_LEAF) return new StoredNode(bytes, 1, true);
   const present = bytes.readUInt16BE(1 + length);
   const leaves = bytes.readUInt16BE(3 + length);
   const children: (Subtree | undefined)[] = [];
   let at = 5 + length;
   for (let digit = 0; digit < 16; digit++) {
-    const child = present & (1 << digit) ? new Stored(bytes, at, (leaves & (1 << digit)) !== 0) : undefined;
+    const child = present & (1 << digit) ? new StoredNode(bytes, at, (leaves & (1 << digit)) !== 0) : undefined;
     children.push(child);
     at += child?.size ?? 0;
   }
@@ -133,10 +133,10 @@ export function decodeRow(row: Bytes): Branch | Stored {
 /** Encodes a branch whose children are all stored. */
 export function encodeStoredBranch({ children }: Branch): Bytes {
   let length = 1;
-  for (const child of children) length += child ? (child as Stored).referenceSize : 1;
+  for (const child of children) length += child ? (child as StoredNode).referenceSize : 1;
   const node = new Uint8Array(prefixSize(length) + length);
   let at = writePrefix(node, 0, length, 0xc0);
-  for (const child of children as readonly (Stored | undefined)[]) {
+  for (const child of children as readonly (StoredNode | undefined)[]) {
     if (child) at = child.copy(node, at, child.referenceSize);
     else node[at++] = EMPTY_STRING;
   }

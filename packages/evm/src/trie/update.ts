@@ -3,9 +3,17 @@
  * hashing. The second one hashes each changed node once, from the leaves up.
  */
 import type { Bytes, Hash } from "../types.ts";
+import { firstReference, hashBranch, hashLeaf, REFERENCE_BYTES } from "./hash-node.ts";
 import { DIGITS, digitAt, EMPTY_ROOT, rootFrom, sharedLength } from "./node.ts";
-import { firstReference, REFERENCE_BYTES, sealBranch, sealLeaf } from "./seal.ts";
-import { type Branch, decodeRow, encodeRow, type Leaf, type Stored, type Subtree, type TrieRows } from "./subtree.ts";
+import {
+  type Branch,
+  decodeRow,
+  encodeRow,
+  type Leaf,
+  type StoredNode,
+  type Subtree,
+  type TrieRows,
+} from "./subtree.ts";
 
 /** If the value is undefined, the key is removed if it exists. */
 export type Change = readonly [key: string, value: Bytes | undefined];
@@ -24,15 +32,15 @@ interface Trie {
 /** `changes` must be ordered by key, and each key may occur only once. */
 export function updateTrie(rows: TrieRows, changes: readonly Change[]): TrieUpdate {
   const trie: Trie = { rows, nodes: new Map() };
-  const top = change(trie, take(trie, ""), "", changes);
+  const top = change(trie, takeRow(trie, ""), "", changes);
   if (!top) return { root: EMPTY_ROOT, nodes: trie.nodes };
-  const sealed = seal(trie, top, "", firstReference);
+  const sealed = hashSubtree(trie, top, "", firstReference);
   if (sealed.isLeaf) trie.nodes.set("", encodeRow(sealed));
   return { root: rootFrom(sealed.reference), nodes: trie.nodes };
 }
 
-/** Reads a row and removes it. `seal` writes the branch again at its new position. */
-function take({ rows, nodes }: Trie, path: string): Branch | Stored | undefined {
+/** Reads a row and removes it. `hashSubtree` writes the branch again at its new position. */
+function takeRow({ rows, nodes }: Trie, path: string): Branch | StoredNode | undefined {
   const row = rows.node(path);
   if (!row) return undefined;
   nodes.set(path, undefined);
@@ -46,8 +54,8 @@ function change(
   changes: readonly Change[],
 ): Subtree | undefined {
   if (changes.length === 0) return subtree;
-  const node = subtree?.kind === "stored" && !subtree.isLeaf ? take(trie, path) : subtree;
-  if (node?.kind !== "branch") return plant(withLeaf(node, changes), path.length) ?? undefined;
+  const node = subtree?.kind === "stored" && !subtree.isLeaf ? takeRow(trie, path) : subtree;
+  if (node?.kind !== "branch") return buildSubtree(withLeaf(node, changes), path.length) ?? undefined;
   const branch = makeRoom(node, path.length, changes);
   const stem = path + branch.path;
   for (let start = 0; start < changes.length; ) {
@@ -83,33 +91,33 @@ function makeRoom(branch: Branch, depth: number, changes: readonly Change[]): Br
 }
 
 /** Returns the leaves that exist after the changes, in order. */
-function withLeaf(old: Leaf | Stored | undefined, changes: readonly Change[]): readonly (Leaf | Stored)[] {
-  const leaves: (Leaf | Stored)[] = [];
+function withLeaf(old: Leaf | StoredNode | undefined, changes: readonly Change[]): readonly (Leaf | StoredNode)[] {
+  const leaves: (Leaf | StoredNode)[] = [];
   const oldKey = old?.key;
   let isOldPlaced = old === undefined;
   for (const [key, value] of changes) {
     if (!isOldPlaced && (oldKey as string) <= key) {
-      if (oldKey !== key) leaves.push(old as Leaf | Stored);
+      if (oldKey !== key) leaves.push(old as Leaf | StoredNode);
       isOldPlaced = true;
     }
     if (value) leaves.push({ kind: "leaf", key, value });
   }
-  if (!isOldPlaced) leaves.push(old as Leaf | Stored);
+  if (!isOldPlaced) leaves.push(old as Leaf | StoredNode);
   return leaves;
 }
 
 /** The reference of a leaf is only valid at one depth, so it must be calculated again. */
-const moved = (leaf: Leaf | Stored): Leaf => (leaf.kind === "leaf" ? leaf : { kind: "leaf", key: leaf.key });
+const moved = (leaf: Leaf | StoredNode): Leaf => (leaf.kind === "leaf" ? leaf : { kind: "leaf", key: leaf.key });
 
 /** Builds the subtree for sorted leaves that share their first `depth` digits. */
-function plant(leaves: readonly (Leaf | Stored)[], depth: number): Subtree | undefined {
+function buildSubtree(leaves: readonly (Leaf | StoredNode)[], depth: number): Subtree | undefined {
   const [first] = leaves;
   if (!first || leaves.length === 1) return first;
   const firstKey = first.key;
   const fork = depth + sharedLength(firstKey, depth, (leaves.at(-1) as Leaf).key, depth);
   const groups = Array.from({ length: 16 }, (): Leaf[] => []);
   for (const leaf of leaves) (groups[digitAt(leaf.key, fork)] as Leaf[]).push(moved(leaf));
-  const children = groups.map((group) => plant(group, fork + 1));
+  const children = groups.map((group) => buildSubtree(group, fork + 1));
   return { kind: "branch", path: firstKey.slice(depth, fork), children };
 }
 
@@ -120,26 +128,26 @@ function collapse(trie: Trie, branch: Branch, stem: string): Subtree | undefined
   if (!only || children.length > 1) return only && branch;
   if (only.kind === "leaf" || (only.kind === "stored" && only.isLeaf)) return moved(only);
   const digit = DIGITS[branch.children.indexOf(only)] as string;
-  const lower = only.kind === "branch" ? only : (take(trie, stem + digit) as Branch);
+  const lower = only.kind === "branch" ? only : (takeRow(trie, stem + digit) as Branch);
   return { ...lower, path: branch.path + digit + lower.path };
 }
 
 /** Writes references from `free` on. */
-function seal(trie: Trie, subtree: Subtree, nodePath: string, free: number): Stored {
+function hashSubtree(trie: Trie, subtree: Subtree, nodePath: string, free: number): StoredNode {
   if (subtree.kind === "stored") return subtree;
   if (subtree.kind === "leaf") {
     const { key, value = trie.rows.leaf(key) } = subtree;
-    return sealLeaf(free, key, nodePath.length, value);
+    return hashLeaf(free, key, nodePath.length, value);
   }
   const { path, children } = subtree;
   let next = free;
   for (let digit = 0; digit < 16; digit++) {
     const child = children[digit];
     if (!child || child.kind === "stored") continue;
-    children[digit] = seal(trie, child, nodePath + path + DIGITS[digit], next);
+    children[digit] = hashSubtree(trie, child, nodePath + path + DIGITS[digit], next);
     next += REFERENCE_BYTES;
   }
-  const { node, row } = sealBranch(free, subtree);
+  const { node, row } = hashBranch(free, subtree);
   trie.nodes.set(nodePath, row);
   return node;
 }

@@ -8,7 +8,7 @@ import { createMachine } from "../execute/create-machine.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import { hexOf } from "../state/rows.ts";
 import type { Bytes, Hash } from "../types.ts";
-import { lacking, triesOf } from "./nodes.ts";
+import { missingFromWitness, triesOf } from "./nodes.ts";
 import { type RunOptions, runBlocks } from "./run.ts";
 import type { Witness } from "./witness.ts";
 
@@ -30,33 +30,33 @@ export function executeWitness(
   { blocks, headers, nodes, codes }: Witness,
   { machine = createMachine({ precompiles }), ...options }: ExecuteOptions,
 ): WitnessedBlocks {
-  const before = linked(headers.map(decodeHeader));
+  const before = requireLinked(headers.map(decodeHeader));
   const parent = before.at(-1);
-  if (!parent || blocks.length === 0) throw lacking("blocks, or the header before them");
+  if (!parent || blocks.length === 0) throw missingFromWitness("blocks, or the header before them");
   const byHash = new Map(codes.map((code) => [hexOf(keccak256(code)), code]));
-  const ground = {
+  const preState = {
     parent,
     tries: triesOf(nodes, parent.stateRoot),
-    code: (hash: Hash) => known(byHash.get(hexOf(hash)), "the code of a contract"),
+    code: (hash: Hash) => requireFound(byHash.get(hexOf(hash)), "the code of a contract"),
     hashAt: (number: bigint) => {
       const header = before[before.length - 1 - Number(parent.number - number)];
-      return hashHeader(known(header, `the header of block ${number}`));
+      return hashHeader(requireFound(header, `the header of block ${number}`));
     },
   };
-  return { parent, last: runBlocks(ground, decoded(blocks), { ...options, machine }) };
+  return { parent, last: runBlocks(preState, decodeLazily(blocks), { ...options, machine }) };
 }
 
 /** Decodes blocks one at a time, because they need more memory than their encoding. */
-function* decoded(blocks: readonly Bytes[]) {
+function* decodeLazily(blocks: readonly Bytes[]) {
   for (const block of blocks) yield decodeBlock(block);
 }
 
-function known<T>(found: T | undefined, what: string): T {
-  if (found === undefined) throw lacking(what);
+function requireFound<T>(found: T | undefined, what: string): T {
+  if (found === undefined) throw missingFromWitness(what);
   return found;
 }
 
-function linked(headers: readonly Header[]): readonly Header[] {
+function requireLinked(headers: readonly Header[]): readonly Header[] {
   for (const [index, header] of headers.entries()) {
     const before = headers[index - 1];
     if (before && !areEqual(header.parentHash, hashHeader(before)))

@@ -8,7 +8,7 @@ import { EvmError } from "../errors.ts";
 import { asRlpBytes, decodeRlp, splitRlpList } from "../rlp/decode.ts";
 import { hexOf } from "../state/rows.ts";
 import { DIGITS, EMPTY_ROOT, NO_NODE, referenceTo } from "../trie/node.ts";
-import { type Branch, encodeRow, type Stored, storedFrom, type TrieRows } from "../trie/subtree.ts";
+import { type Branch, encodeRow, type StoredNode, storedFrom, type TrieRows } from "../trie/subtree.ts";
 import type { Bytes, Hash } from "../types.ts";
 import type { StateTries } from "./walk.ts";
 
@@ -38,7 +38,7 @@ class PartialTrie implements TrieRows {
     const reference = this.#references.get(path);
     if (!reference && path === "") return undefined;
     const encoded = reference && this.#read(reference);
-    if (!encoded) throw lacking(`a node of a trie, at ${path || "its root"}`);
+    if (!encoded) throw missingFromWitness(`a node of a trie, at ${path || "its root"}`);
     const node = parse(encoded);
     if (node.kind === "leaf") return encodeRow(this.#leafAt(path, node, referenceTo(encoded)));
     return encodeRow(node.kind === "branch" ? this.#branch(path, "", node) : this.#extended(path, node));
@@ -47,12 +47,12 @@ class PartialTrie implements TrieRows {
   leaf(key: string): Bytes {
     const value = this.#values.get(key);
     if (value) return value;
-    throw lacking(`the leaf ${key}`);
+    throw missingFromWitness(`the leaf ${key}`);
   }
 
   #extended(nodePath: string, { path, child }: Extension): Branch {
     const encoded = this.#read(child);
-    if (!encoded) throw lacking(`a node of a trie, at ${nodePath + path}`);
+    if (!encoded) throw missingFromWitness(`a node of a trie, at ${nodePath + path}`);
     const node = parse(encoded);
     if (node.kind !== "branch" || path === "") throw malformed("an extension that leads to no branch");
     return this.#branch(nodePath, path, node);
@@ -71,7 +71,7 @@ class PartialTrie implements TrieRows {
     return { kind: "branch", path, children };
   }
 
-  #leafAt(nodePath: string, { path, value }: ParsedLeaf, reference: Bytes): Stored {
+  #leafAt(nodePath: string, { path, value }: ParsedLeaf, reference: Bytes): StoredNode {
     const key = nodePath + path;
     if (key.length !== KEY_DIGITS) throw malformed(`a leaf whose key has ${key.length} digits`);
     this.#values.set(key, value);
@@ -112,6 +112,6 @@ function parse(node: Bytes): ParsedLeaf | Extension | ParsedBranch {
     : { kind: "extension", path, child: second };
 }
 
-export const lacking = (what: string): EvmError =>
+export const missingFromWitness = (what: string): EvmError =>
   new EvmError("malformed", `The witness lacks ${what}. Create it again.`);
 const malformed = (what: string): EvmError => new EvmError("malformed", `The witness holds ${what}.`);

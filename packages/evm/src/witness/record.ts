@@ -1,22 +1,22 @@
 import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
-import { codeKey, hexOf, type View } from "../state/rows.ts";
-import { accountTrie, existing, slotTrie } from "../state/tries.ts";
+import { codeKey, hexOf, type RowReader } from "../state/rows.ts";
+import { accountTrie, requireRow, slotTrie } from "../state/tries.ts";
 import { encodeExtension, encodeLeaf, referenceTo } from "../trie/node.ts";
-import { decodeRow, encodeStoredBranch, type Stored, type TrieRows } from "../trie/subtree.ts";
+import { decodeRow, encodeStoredBranch, type StoredNode, type TrieRows } from "../trie/subtree.ts";
 import type { Bytes, Hash } from "../types.ts";
 import type { StateTries } from "./walk.ts";
 
 /** Records what is read from a state, for an execution witness: trie nodes in Ethereum's encoding, and code. */
-export class Recorder implements StateTries {
+export class WitnessRecorder implements StateTries {
   readonly accounts: TrieRows;
-  readonly #state: View;
+  readonly #state: RowReader;
   readonly #nodes = new Map<string, Bytes>();
   readonly #codes = new Map<string, Bytes>();
   #bytesLeft: number;
 
   /** Throws `too-large` as soon as more than `maxBytes` are recorded. */
-  constructor(state: View, maxBytes: number) {
+  constructor(state: RowReader, maxBytes: number) {
     this.#state = state;
     this.#bytesLeft = maxBytes;
     this.accounts = this.#recording(accountTrie(state));
@@ -36,7 +36,7 @@ export class Recorder implements StateTries {
 
   code(hash: Hash): Bytes {
     const name = hexOf(hash);
-    const code = existing(this.#state, codeKey(name));
+    const code = requireRow(this.#state, codeKey(name));
     this.#add(this.#codes, name, code);
     return code;
   }
@@ -66,7 +66,7 @@ export class Recorder implements StateTries {
     const node = decodeRow(row);
     if (node.kind === "stored") return void depths.set(node.key, 0);
     const depth = path.length + node.path.length + 1;
-    for (const child of node.children as readonly (Stored | undefined)[])
+    for (const child of node.children as readonly (StoredNode | undefined)[])
       if (child?.isLeaf) depths.set(child.key, depth);
     const branch = encodeStoredBranch(node);
     this.#addNode(branch);

@@ -9,10 +9,10 @@ import { applyChanges } from "../state/changes.ts";
 import { readerOf } from "../state/reader.ts";
 import { codeKey, hexOf, Overlay, type RowKey } from "../state/rows.ts";
 import type { Bytes, Hash } from "../types.ts";
-import { type StateTries, WalkedState } from "./walk.ts";
+import { type StateTries, TrieStateReader } from "./walk.ts";
 
 /** What the first block is based on. */
-export interface Ground {
+export interface PreState {
   readonly parent: Header;
   readonly tries: StateTries;
   code(hash: Hash): Bytes;
@@ -27,20 +27,20 @@ export interface RunOptions {
 }
 
 /** Executes successive blocks. Returns the last header. Throws `invalid-block` if a block breaks a rule. */
-export function runBlocks(ground: Ground, blocks: Iterable<Block>, options: RunOptions): Header {
+export function runBlocks(preState: PreState, blocks: Iterable<Block>, options: RunOptions): Header {
   const { forks, hasSystemTransactions, machine } = options;
   const rows = new Map<RowKey, Bytes | undefined>();
-  const view = new Overlay(new WalkedState(ground.tries), rows);
-  const code = (hash: Hash) => rows.get(codeKey(hexOf(hash))) ?? ground.code(hash);
+  const view = new Overlay(new TrieStateReader(preState.tries), rows);
+  const code = (hash: Hash) => rows.get(codeKey(hexOf(hash))) ?? preState.code(hash);
   const hashes = new Map<bigint, Hash>();
-  let parent = ground.parent;
+  let parent = preState.parent;
   for (const block of blocks) {
     const context = {
       machine,
       forks,
       hasSystemTransactions,
       state: { ...readerOf(view), code },
-      hashAt: (number: bigint) => hashes.get(number) ?? ground.hashAt(number),
+      hashAt: (number: bigint) => hashes.get(number) ?? preState.hashAt(number),
       // Not needed: only mined blocks name ommers.
       blockOf: () => undefined,
       draft: (changes: Parameters<typeof applyChanges>[2]) => applyChanges(view, parent.stateRoot, changes),

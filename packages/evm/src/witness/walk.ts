@@ -6,9 +6,9 @@
  */
 import { asRlpBytes, decodeRlp } from "../rlp/decode.ts";
 import { decodeAccountRow, encodeAccountRow } from "../state/account.ts";
-import { accountNodeKey, type RowKey, slotNodeKey, type View } from "../state/rows.ts";
+import { accountNodeKey, type RowKey, type RowReader, slotNodeKey } from "../state/rows.ts";
 import { DIGITS, digitAt } from "../trie/node.ts";
-import { decodeRow, type Stored, type TrieRows } from "../trie/subtree.ts";
+import { decodeRow, type StoredNode, type TrieRows } from "../trie/subtree.ts";
 import type { Bytes, Hash } from "../types.ts";
 
 /** The tries of a state, complete or in part. An incomplete one throws if a missing node is requested. */
@@ -20,7 +20,7 @@ export interface StateTries {
 
 const KEY_DIGITS = 64;
 
-export class WalkedState implements View {
+export class TrieStateReader implements RowReader {
   readonly #tries: StateTries;
   readonly #slots = new Map<string, TrieRows | undefined>();
   readonly #known = new Map<RowKey, Bytes | undefined>();
@@ -70,7 +70,7 @@ export class WalkedState implements View {
       if (node.kind === "branch") {
         const stem = path + node.path;
         const digit = digitAt(key, stem.length);
-        const child = key.startsWith(stem) ? (node.children[digit] as Stored | undefined) : undefined;
+        const child = key.startsWith(stem) ? (node.children[digit] as StoredNode | undefined) : undefined;
         if (!child) return undefined;
         path = stem + DIGITS[digit];
         leaf = child.isLeaf ? child : undefined;

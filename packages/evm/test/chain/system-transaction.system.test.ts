@@ -9,7 +9,7 @@ import { toInteger, toWord } from "../../src/bytes/integers.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
 import { precompiles } from "../../src/precompiles/precompiles.ts";
-import { Caller } from "../../src/rpc/call/caller.ts";
+import { CallExecutor } from "../../src/rpc/call/caller.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { openStateStore } from "../../src/state/store.ts";
@@ -111,7 +111,7 @@ it("a system transaction has a receipt and a trace in JSON-RPC like any other", 
   const { block } = node.mine({ timestamp: 2_000n, systemCall });
   const limits = resolveLimits({});
   const backend = { ...node.service, chain: node.chain.reader, machine: { precompiles, ...machine } };
-  const context = { backend, chain: backend.chain, limits, caller: new Caller(backend, limits) };
+  const context = { backend, chain: backend.chain, limits, caller: new CallExecutor(backend, limits) };
   const ask = async (name, ...params) => {
     const answer = await callMethod(context, undefined, name, params);
     return answer?.text ? JSON.parse(answer.text) : answer;

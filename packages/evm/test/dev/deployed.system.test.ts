@@ -3,7 +3,7 @@ import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
 import { createdAddress } from "../../src/crypto/address.ts";
-import { withContracts } from "../../src/dev/deployed.ts";
+import { withContracts } from "../../src/dev/predeploy.ts";
 import { accounts, folder, genesis, transfer } from "../chain/support.ts";
 
 const dir = folder();

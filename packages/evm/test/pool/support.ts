@@ -1,6 +1,6 @@
 import { toHex } from "../../src/bytes/hex.ts";
 import { ForkSchedule } from "../../src/forks/schedule.ts";
-import type { Poolable } from "../../src/pool/entry.ts";
+import type { PoolTransaction } from "../../src/pool/entry.ts";
 import type { PoolHead } from "../../src/pool/validate.ts";
 
 export const head: PoolHead = {
@@ -14,7 +14,11 @@ export const head: PoolHead = {
 export const address = (number: number) => Uint8Array.from({ length: 20 }, (_, i) => (i === 19 ? number : 1));
 
 let made = 0;
-export function transfer(sender: number, nonce: number | bigint, fields: Partial<Poolable> = {}): Poolable {
+export function transfer(
+  sender: number,
+  nonce: number | bigint,
+  fields: Partial<PoolTransaction> = {},
+): PoolTransaction {
   const hash = new Uint8Array(32);
   new DataView(hash.buffer).setUint32(0, ++made);
   return {

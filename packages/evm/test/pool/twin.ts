@@ -1,8 +1,8 @@
 import { toHex } from "../../src/bytes/hex.ts";
-import { costOf, type Poolable, tipAt } from "../../src/pool/entry.ts";
+import { costOf, type PoolTransaction, tipAt } from "../../src/pool/entry.ts";
 
 interface Item {
-  transaction: Poolable;
+  transaction: PoolTransaction;
   size: number;
   order: number;
 }
@@ -32,7 +32,7 @@ export class NaivePool {
     return gap < 0 ? all : all.slice(0, gap);
   }
 
-  add(transaction: Poolable, size: number, baseFee: bigint): boolean {
+  add(transaction: PoolTransaction, size: number, baseFee: bigint): boolean {
     const account = this.#account(transaction.sender);
     const own = this.of(transaction.sender);
     const old = own.find((item) => item.transaction.nonce === transaction.nonce);
@@ -76,9 +76,9 @@ export class NaivePool {
     });
   }
 
-  best(baseFee: bigint): Poolable[] {
+  best(baseFee: bigint): PoolTransaction[] {
     const queues = this.#senders().map((sender) => this.pendingOf(sender));
-    const order: Poolable[] = [];
+    const order: PoolTransaction[] = [];
     for (;;) {
       const heads = queues
         .flatMap((queue) => queue[0] ?? [])
@@ -97,6 +97,6 @@ export class NaivePool {
 }
 
 const sum = (items: Item[]) => items.reduce((total, { size }) => total + size, 0);
-const isTenthMore = (old: Poolable, next: Poolable) =>
+const isTenthMore = (old: PoolTransaction, next: PoolTransaction) =>
   next.maxFeePerGas * 10n >= old.maxFeePerGas * 11n &&
   next.maxPriorityFeePerGas * 10n >= old.maxPriorityFeePerGas * 11n;

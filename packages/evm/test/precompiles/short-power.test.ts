@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { fromInteger, toInteger } from "../../src/bytes/integers.ts";
-import { shortPower } from "../../src/precompiles/short-power.ts";
+import { smallModexp } from "../../src/precompiles/small-modexp.ts";
 
 function plainPower(base, exponent, modulus) {
   let result = 1n % modulus;
@@ -27,7 +27,7 @@ const modulus = fc
 it("modular exponentiation in WebAssembly matches BigInt, for odd and even moduli", () => {
   fc.assert(
     fc.property(word, fc.uint8Array({ maxLength: 40 }), modulus, (base, exponent, by) => {
-      expect(shortPower(base, exponent, by)).toBe(plainPower(base, toInteger(exponent), by));
+      expect(smallModexp(base, exponent, by)).toBe(plainPower(base, toInteger(exponent), by));
     }),
     { numRuns: 2000 },
   );
@@ -37,5 +37,5 @@ it("modular exponentiation in WebAssembly accepts exponents that are longer than
   const exponent = fromInteger(3n ** 9000n);
   expect(exponent.length).toBeGreaterThan(1024);
   for (const by of [2n ** 255n - 19n, 2n ** 64n - 59n, 10n ** 18n])
-    expect(shortPower(7n, exponent, by)).toBe(plainPower(7n, 3n ** 9000n, by));
+    expect(smallModexp(7n, exponent, by)).toBe(plainPower(7n, 3n ** 9000n, by));
 });

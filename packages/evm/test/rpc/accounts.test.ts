@@ -5,7 +5,7 @@ import { toWord } from "../../src/bytes/integers.ts";
 import { addressOfKey, sign } from "../../src/crypto/signature.ts";
 import { developmentGenesis } from "../../src/dev/genesis.ts";
 import { typedData, typedDataDigest } from "../../src/rpc/accounts/typed-data.ts";
-import { Caller } from "../../src/rpc/call/caller.ts";
+import { CallExecutor } from "../../src/rpc/call/caller.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { decodeTransaction, signTransaction } from "../../src/transaction/codec.ts";
@@ -32,7 +32,7 @@ const signer = {
 
 function askerOf(extra) {
   const own = { ...backend, ...extra };
-  const context = { backend: own, chain, limits, caller: new Caller(own as never, limits), client: undefined };
+  const context = { backend: own, chain, limits, caller: new CallExecutor(own as never, limits), client: undefined };
   return async (method, ...params: unknown[]) => callMethod(context as never, undefined, method, params) as never;
 }
 const ask = askerOf({ signer });

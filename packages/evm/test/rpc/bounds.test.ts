@@ -7,7 +7,7 @@ import { encodeBlock } from "../../src/block/block.ts";
 import { toHex } from "../../src/bytes/hex.ts";
 import { precompiles } from "../../src/precompiles/precompiles.ts";
 import { openContext } from "../../src/rpc/context.ts";
-import { codes, OverLimit } from "../../src/rpc/errors.ts";
+import { codes, OverLimitError } from "../../src/rpc/errors.ts";
 import { type RpcLimits, resolveLimits } from "../../src/rpc/limits.ts";
 import { namespaces } from "../../src/rpc/methods/method.ts";
 import { callMethod, methods, queryMethods } from "../../src/rpc/methods/methods.ts";
@@ -189,7 +189,7 @@ it.each(Object.entries(BYTES))("%s refuses to answer beyond maxAnswerBytes", asy
   const refusal = await open({ maxAnswerBytes: Math.floor(length * 0.9) })
     .ask(name, params)
     .catch((error) => error);
-  expect(refusal).toBeInstanceOf(OverLimit);
+  expect(refusal).toBeInstanceOf(OverLimitError);
   expect(refusal.code).toBe(codes.responseTooLarge);
 });
 
@@ -204,7 +204,7 @@ it.each(Object.entries(TIME))("%s ends at its deadline", async (name, params) =>
   const refusal = await open({ evmTimeoutMs: 1e-6, traceTimeoutMs: 1e-6 })
     .ask(name, params)
     .catch((error) => error);
-  expect(refusal).toBeInstanceOf(OverLimit);
+  expect(refusal).toBeInstanceOf(OverLimitError);
   expect(refusal.message).toMatch(/timeout|timed out/);
 });
 

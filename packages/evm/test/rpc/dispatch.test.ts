@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { RpcError } from "../../src/rpc/errors.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
-import { Workload } from "../../src/rpc/server/workload.ts";
+import { RequestMemory } from "../../src/rpc/server/request-memory.ts";
 
 const limits = { batchRequestLimit: 3, batchResponseMaxSize: 200, httpTimeoutMs: 30_000 };
 let time = 0;
@@ -64,7 +64,7 @@ describe("large requests", () => {
     const finish: (() => void)[] = [];
     const handle = (method) => (method === "wait" ? new Promise<void>((end) => finish.push(end)) : "x".repeat(40_000));
     const roomy = { ...limits, batchRequestLimit: 10, batchResponseMaxSize: 1e6 };
-    const shared = createDispatch(handle, roomy, { workload: new Workload(150_000) });
+    const shared = createDispatch(handle, roomy, { requestMemory: new RequestMemory(150_000) });
     const codesOf = async (body) =>
       [JSON.parse((await shared(Buffer.from(JSON.stringify(body))))!)].flat().map(({ error }) => error?.code);
     const large = ["x".repeat(100_000)];

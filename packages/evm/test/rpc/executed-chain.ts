@@ -12,7 +12,7 @@ import { createMachine } from "../../src/execute/create-machine.ts";
 import { ForkSchedule } from "../../src/forks/schedule.ts";
 import { Pool } from "../../src/pool/pool.ts";
 import { precompiles } from "../../src/precompiles/precompiles.ts";
-import { again, begin } from "../../src/rpc/trace/replay.ts";
+import { beginReplay, replayTransaction } from "../../src/rpc/trace/replay.ts";
 import { genesisChanges } from "../../src/state/genesis.ts";
 import { openStateStore } from "../../src/state/store.ts";
 import { decodeTransaction } from "../../src/transaction/codec.ts";
@@ -128,10 +128,10 @@ export class ExecutedChain {
     const parent = this.header(header.parentHash);
     const rules = this.forks.rulesOf(header);
     const replayer = { chain: this, machine: this.#machine } as never;
-    begin(replayer, this.#store.reader(parent.stateRoot), block);
+    beginReplay(replayer, this.#store.reader(parent.stateRoot), block);
     let cumulativeGasUsed = 0n;
     const receipts = transactions.map((transaction) => {
-      const { gasUsed, status, logs } = again(replayer, transaction);
+      const { gasUsed, status, logs } = replayTransaction(replayer, transaction);
       cumulativeGasUsed += gasUsed;
       const root = () => this.#store.draft(parent.stateRoot, this.#machine.changes()).root;
       const outcome = rules.isByzantium ? { status } : { stateRoot: root() };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import { Filters } from "../../src/rpc/events/filters.ts";
+import { HashLog } from "../../src/rpc/events/hash-log.ts";
 import { logQuery } from "../../src/rpc/events/log-filter.ts";
-import { News } from "../../src/rpc/events/news.ts";
 import { searchLogs } from "../../src/rpc/events/search.ts";
-import { sources } from "../../src/rpc/events/sources.ts";
+import { subscriptionSources } from "../../src/rpc/events/sources.ts";
 import { Subscriptions } from "../../src/rpc/events/subscriptions.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { FakeChain, log } from "./chain.ts";
@@ -66,7 +66,7 @@ describe("events that nobody polls", () => {
   const hashes = Array.from({ length: 10 }, (_, i) => new Uint8Array(32).fill(i));
 
   it("are dropped, and a client that polls too late gets an error", () => {
-    const news = new News(20);
+    const news = new HashLog(20);
     const early = news.end;
     news.add(hashes);
     const late = news.end;
@@ -157,9 +157,9 @@ describe("subscriptions", () => {
     const backend = { chain, subscribe: chain.subscribe } as never;
     const subscriptions = new Subscriptions(backend, { subscriptionCap: 2 });
     const { client, sent, leave } = connect();
-    const heads = subscriptions.add(client as never, sources.newHeads(chain as never));
-    subscriptions.add(client as never, sources.logs(chain as never, logQuery.read({})));
-    expect(() => subscriptions.add(client as never, sources.newHeads(chain as never))).toThrow(
+    const heads = subscriptions.add(client as never, subscriptionSources.newHeads(chain as never));
+    subscriptions.add(client as never, subscriptionSources.logs(chain as never, logQuery.read({})));
+    expect(() => subscriptions.add(client as never, subscriptionSources.newHeads(chain as never))).toThrow(
       "too many subscriptions",
     );
     chain.extend([log(1)]);
@@ -194,7 +194,7 @@ describe("subscriptions", () => {
     const chain = new FakeChain();
     const subscriptions = new Subscriptions({ subscribe: chain.subscribe } as never, { subscriptionCap: 1 });
     const { client, dismissed } = connect();
-    subscriptions.add(client as never, sources.newHeads(chain as never));
+    subscriptions.add(client as never, subscriptionSources.newHeads(chain as never));
     chain.tell({ type: "behind", reason: "others are 9 blocks ahead" });
     expect(dismissed).toEqual([true]);
   });
@@ -203,11 +203,13 @@ describe("subscriptions", () => {
     const chain = new FakeChain();
     const subscriptions = new Subscriptions({ subscribe: chain.subscribe } as never, { subscriptionCap: 2 });
     const clients = [connect(), connect(), connect()];
-    const [first] = clients.map(({ client }) => subscriptions.add(client as never, sources.newHeads(chain as never)));
+    const [first] = clients.map(({ client }) =>
+      subscriptions.add(client as never, subscriptionSources.newHeads(chain as never)),
+    );
     expect(chain.listeners).toBe(1);
     chain.extend();
     const { client: late, sent } = connect();
-    subscriptions.add(late as never, sources.newHeads(chain as never));
+    subscriptions.add(late as never, subscriptionSources.newHeads(chain as never));
     await expect.poll(() => clients.map((other) => other.sent.length)).toEqual([1, 1, 1]);
     expect(clients[0]!.sent[0]!.params.subscription).toBe(first);
     // The block was made before this client subscribed.

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { concat } from "../../src/bytes/bytes.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { addressOfKey } from "../../src/crypto/signature.ts";
-import { Caller } from "../../src/rpc/call/caller.ts";
+import { CallExecutor } from "../../src/rpc/call/caller.ts";
 import { Filters } from "../../src/rpc/events/filters.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
@@ -58,7 +58,7 @@ chain.mine([transaction]);
 const backend = chain.backend();
 const limits = resolveLimits({ evmTimeoutMs: 0 });
 const context = {
-  ...{ backend, chain, limits, caller: new Caller(backend as never, limits), client: undefined },
+  ...{ backend, chain, limits, caller: new CallExecutor(backend as never, limits), client: undefined },
   filters: new Filters({ chain, subscribe: chain.subscribe, limits } as never),
 };
 const dispatch = createDispatch((name, params) => callMethod(context as never, undefined, name, params), limits);
@@ -123,7 +123,7 @@ describe("calls", () => {
 
   it("end at their deadline", async () => {
     const short = resolveLimits({ evmTimeoutMs: 1, gasCap: 0n });
-    const caller = new Caller(backend as never, short);
+    const caller = new CallExecutor(backend as never, short);
     const answer = async () => callMethod({ ...context, caller } as never, undefined, "eth_call", [{ to: endless }]);
     await expect(answer()).rejects.toThrow("execution aborted (timeout = 0.001s)");
     // The machine can still be used for the next call.

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { loadFastCurves } from "../../src/precompiles/fast.ts";
 import { splitRlp } from "../../src/rlp/decode.ts";
-import { Caller } from "../../src/rpc/call/caller.ts";
+import { CallExecutor } from "../../src/rpc/call/caller.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
@@ -23,7 +23,7 @@ function startSuite() {
   const backend = chain.backend();
   // The expected answers contain geth's gas limit for calls.
   const limits = resolveLimits({ gasCap: 50_000_000n, evmTimeoutMs: 0 });
-  const caller = new Caller(backend as never, limits);
+  const caller = new CallExecutor(backend as never, limits);
   const context = { backend, chain, limits, caller, client: undefined };
   return createDispatch((name, params) => callMethod(context as never, undefined, name, params), limits);
 }

@@ -12,8 +12,8 @@ import { openStateStore } from "../../src/state/store.ts";
 import { EMPTY_ROOT } from "../../src/trie/node.ts";
 import type { StateChanges } from "../../src/types.ts";
 import { triesOf } from "../../src/witness/nodes.ts";
-import { Recorder } from "../../src/witness/record.ts";
-import { WalkedState } from "../../src/witness/walk.ts";
+import { WitnessRecorder } from "../../src/witness/record.ts";
+import { TrieStateReader } from "../../src/witness/walk.ts";
 import { runStateCase, type StateCase } from "../execute/state-case.ts";
 import { scheduleOf } from "../forks/networks.ts";
 
@@ -25,7 +25,7 @@ const translating = createMachine({ precompiles, translate: { afterGas: 0n } });
 
 /** A state that computes its root from its tries. */
 function stateOn(tries, before, code) {
-  const view = new WalkedState(tries);
+  const view = new TrieStateReader(tries);
   let root = before;
   return {
     ...readerOf(view),
@@ -50,7 +50,7 @@ it.each(files)("%s", (file) => {
     for (const [fork, posts] of Object.entries((test as StateCase).post)) {
       if (!scheduleOf(fork)?.rules(1n, 1000n).isSpuriousDragon) continue;
       for (const [index, post] of posts.entries()) {
-        const recorder = new Recorder(states.rows(root), Number.POSITIVE_INFINITY);
+        const recorder = new WitnessRecorder(states.rows(root), Number.POSITIVE_INFINITY);
         const first = runStateCase(interpreting, test as StateCase, post, fork, stateOn(recorder, root, code));
         const alone = stateOn(triesOf(recorder.nodes, root), root, code);
         const second = runStateCase(translating, test as StateCase, post, fork, alone);

@@ -6,48 +6,53 @@
  * single-server method). The other checks guard availability.
  */
 import type { MemberChange } from "../types.ts";
-import { appendOwn, reconcilePeers } from "./leader.ts";
-import { changed, hasQuorum, isRefusal, memberOf, votersOf } from "./membership.ts";
-import { isHeard, type Leading, type Node, refusal, type Step } from "./node.ts";
+import { appendAsLeader, reconcilePeers } from "./leader.ts";
+import { applyChange, hasQuorum, isRefusal, memberOf, votersOf } from "./membership.ts";
+import { isRecentlyActive, type LeaderState, type Node, refusal, type Step } from "./node.ts";
 import type { Membership, Refusal } from "./types.ts";
 
 export function onChange(step: Step, change: MemberChange): Refusal | undefined {
   const { node, out } = step;
   const { leading, log, term } = node;
   if (!leading) return refusal("no-leader", "this member does not lead");
-  const busy = busyWith(node, leading);
+  const busy = busyReason(node, leading);
   if (busy !== undefined) return refusal("busy", busy);
-  const next = changed(log.membership, change, node.config.maxMembers);
+  const next = applyChange(log.membership, change, node.config.maxMembers);
   if (isRefusal(next)) return next;
   if (!next) {
     out.accepted = { index: log.membershipIndex, term: log.termAt(log.membershipIndex) as number };
     return undefined;
   }
-  const danger = dangerOf(node, leading, change, next);
-  if (danger) return danger;
+  const unsafe = availabilityRefusal(node, leading, change, next);
+  if (unsafe) return unsafe;
   const index = log.last + 1;
   out.accepted = { index, term };
-  appendOwn(step, leading, [{ index, term, membership: next }]);
+  appendAsLeader(step, leading, [{ index, term, membership: next }]);
   reconcilePeers(node, leading);
   return undefined;
 }
 
-function busyWith(node: Node, leading: Leading): string | undefined {
-  if (node.commit < leading.opening) return "the new leader has not committed its first entry yet";
+function busyReason(node: Node, leading: LeaderState): string | undefined {
+  if (node.commit < leading.termStartIndex) return "the new leader has not committed its first entry yet";
   if (node.log.membershipIndex > node.commit) return "another change of the membership is under way";
   if (leading.transfer) return `leadership goes to ${leading.transfer.to}`;
   return undefined;
 }
 
-function dangerOf(node: Node, leading: Leading, change: MemberChange, next: Membership): Refusal | undefined {
+function availabilityRefusal(
+  node: Node,
+  leading: LeaderState,
+  change: MemberChange,
+  next: Membership,
+): Refusal | undefined {
   if (change.kind === "promote") {
-    const missing = lagOf(node, leading, change.id);
+    const missing = promotionProblem(node, leading, change.id);
     if (missing !== undefined) return { code: "unsafe", message: missing };
   }
   if (votersOf(next).join() === votersOf(node.log.membership).join()) return undefined;
   const isReached = (id: string) => {
     const peer = leading.peers.get(id);
-    return id === node.config.id || (peer !== undefined && isHeard(node, peer));
+    return id === node.config.id || (peer !== undefined && isRecentlyActive(node, peer));
   };
   if (hasQuorum(next, isReached)) return undefined;
   const unreachable = votersOf(next).filter((id) => !isReached(id));
@@ -57,9 +62,9 @@ function dangerOf(node: Node, leading: Leading, change: MemberChange, next: Memb
 }
 
 /** Why a learner can't be promoted yet; undefined if it can. */
-function lagOf(node: Node, leading: Leading, id: string): string | undefined {
+function promotionProblem(node: Node, leading: LeaderState, id: string): string | undefined {
   const peer = leading.peers.get(id);
-  if (!peer || !isHeard(node, peer)) return `${id} can't be reached`;
+  if (!peer || !isRecentlyActive(node, peer)) return `${id} can't be reached`;
   // `match` stays valid even if the connection was lost since, because the member holds those entries durably.
   const lag = node.log.last - peer.match;
   if (lag <= node.config.promoteLagEntries) return undefined;

@@ -2,9 +2,9 @@
  * Log compaction: decides which entries may be dropped once a snapshot covers them.
  *
  * A member that is sent a snapshot needs the entries that follow it, and there are more of them the longer the transfer
- * takes. If the leader dropped them meanwhile, it would have to send its next snapshot, and so on for as long as clients
- * write. So a leader keeps what members that catch up still need, within the limits. Beyond those it gives a member up,
- * because one that is slower than the clients must not cost the leader its memory.
+ * takes. If the leader dropped them meanwhile, it would have to send its next snapshot, and so on for as long as
+ * clients write. So a leader keeps what members that catch up still need, within the limits. Beyond those it gives a
+ * member up, because one that is slower than the clients must not cost the leader its memory.
  */
 import type { Node } from "./node.ts";
 import type { Progress } from "./progress.ts";
@@ -14,7 +14,7 @@ const ABSENCE_TIMEOUTS = 25;
 
 export function compact(node: Node, wanted: number): void {
   const { log, config } = node;
-  const index = Math.min(wanted, node.handed);
+  const index = Math.min(wanted, node.applyRequested);
   const isAffordable = (held: number): boolean =>
     index - held <= config.catchUpEntries && log.bytesBetween(held, index) <= config.catchUpBytes;
   const held = [...(node.leading?.peers.values() ?? [])]

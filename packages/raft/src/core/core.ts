@@ -22,13 +22,13 @@ import { memberOf } from "./membership.ts";
 import type { Message } from "./messages.ts";
 import {
   committedMembership,
-  handOver,
-  isGone,
-  isHeard,
-  type Leading,
+  isRecentlyActive,
+  isRemovalCommitted,
+  type LeaderState,
   mayCampaign,
   type Node,
-  Out,
+  PendingEffects,
+  releaseCommitted,
   type Step,
   send,
 } from "./node.ts";
@@ -36,12 +36,12 @@ import { onRead } from "./reads.ts";
 import { onAppendReject, onPeerUp, onSnapshotSent } from "./replication.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
 import { onTransfer } from "./transfer.ts";
-import type { Batch, CoreConfig, Input, LogEntry, Membership, Restored, SnapshotMeta } from "./types.ts";
+import type { Batch, CoreConfig, Input, LogEntry, Membership, RestoredState, SnapshotMeta } from "./types.ts";
 
 export class Core {
   readonly #node: Node;
 
-  constructor(config: CoreConfig, { hardState, base, entries, applied }: Restored) {
+  constructor(config: CoreConfig, { hardState, base, entries, applied }: RestoredState) {
     const log = new RaftLog(base, entries);
     this.#node = {
       config,
@@ -52,7 +52,7 @@ export class Core {
       leader: undefined,
       commit: applied,
       durable: log.last,
-      handed: applied,
+      applyRequested: applied,
       writes: [],
       nextWrite: 1,
       ticks: 0,
@@ -69,7 +69,7 @@ export class Core {
 
   step(input: Input): Batch {
     const node = this.#node;
-    const step: Step = { node, out: new Out() };
+    const step: Step = { node, out: new PendingEffects() };
     const { role, term, leader, log } = node;
     const { membershipIndex } = log;
     INPUTS[input.type](step, input as never);
@@ -136,14 +136,14 @@ export class Core {
     const node = this.#node;
     const { id } = node.config;
     if (node.role !== "follower") return node.role;
-    if (node.isToldRemoved || isGone(node, id)) return "removed";
+    if (node.isToldRemoved || isRemovalCommitted(node, id)) return "removed";
     return mayCampaign(node) ? "follower" : "learner";
   }
 
   progress(): RaftStatus["progress"] {
     const node = this.#node;
     return [...(node.leading?.peers ?? [])].map(([id, peer]) => {
-      return { id, state: peer.state, matchIndex: peer.match, isActive: isHeard(node, peer) };
+      return { id, state: peer.state, matchIndex: peer.match, isActive: isRecentlyActive(node, peer) };
     });
   }
 }
@@ -205,7 +205,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
   },
 };
 
-function ifLeading({ node }: Step, task: (leading: Leading) => void): void {
+function ifLeading({ node }: Step, task: (leading: LeaderState) => void): void {
   if (node.leading) task(node.leading);
 }
 
@@ -215,7 +215,7 @@ function ifLeading({ node }: Step, task: (leading: Leading) => void): void {
  */
 function onMessage(step: Step, from: string, message: Message): void {
   const { node } = step;
-  if (message.type === "vote" && isGone(node, from)) {
+  if (message.type === "vote" && isRemovalCommitted(node, from)) {
     send(step, from, { type: "removed", term: node.term });
     return;
   }
@@ -251,7 +251,7 @@ function onDurable(step: Step, write: number): void {
   const { node } = step;
   while (node.writes[0] && node.writes[0].write <= write)
     node.durable = Math.max(node.durable, (node.writes.shift() as { last: number }).last);
-  handOver(step);
+  releaseCommitted(step);
   if (node.leading) advanceCommit(step, node.leading);
   else acknowledge(step, false);
 }

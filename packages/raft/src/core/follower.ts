@@ -78,7 +78,7 @@ export function onSnapshot(step: Step, from: string, meta: SnapshotMeta): void {
     log.reset(meta);
     node.commit = meta.index;
     node.durable = meta.index;
-    node.handed = meta.index;
+    node.applyRequested = meta.index;
     node.writes = [];
     node.ack = undefined;
     out.install = meta;

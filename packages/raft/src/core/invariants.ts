@@ -4,24 +4,27 @@
  */
 import { assert } from "../errors.ts";
 import { memberOf } from "./membership.ts";
-import { type Leading, mayCampaign, type Node } from "./node.ts";
+import { type LeaderState, mayCampaign, type Node } from "./node.ts";
 
 /** Values that must never go back. */
-export interface Past {
+export interface MonotonicState {
   readonly term: number;
   readonly vote: string | undefined;
   readonly commit: number;
 }
 
-export const pastOf = ({ term, vote, commit }: Node): Past => ({ term, vote, commit });
+export const monotonicStateOf = ({ term, vote, commit }: Node): MonotonicState => ({ term, vote, commit });
 
 /** Throws InvariantError if `node` breaks an invariant after a step. */
-export function checkInvariants(node: Node, before: Past): void {
+export function checkInvariants(node: Node, before: MonotonicState): void {
   const { log, leading, config } = node;
   const isKept = node.term > before.term || before.vote === undefined || before.vote === node.vote;
   assert(node.term >= before.term && node.commit >= before.commit && isKept, "1: term, commit and vote never go back");
   const held = Math.min(node.commit, node.durable);
-  assert(log.base.index <= node.handed && node.handed <= held, "2: what is applied is committed and durable");
+  assert(
+    log.base.index <= node.applyRequested && node.applyRequested <= held,
+    "2: what is applied is committed and durable",
+  );
   assert(node.commit <= log.last && node.durable <= log.last, "2: nothing is committed or durable that is not held");
   assert(log.lastTerm <= node.term, "3: no entry is of a later term");
   assert((node.role === "leader") === (leading !== undefined), "4: who leads knows its followers");
@@ -33,9 +36,9 @@ export function checkInvariants(node: Node, before: Past): void {
   assert(!leading || isOwn, "8: a leader commits by an entry of its own term");
 }
 
-function checkLeading(node: Node, leading: Leading): void {
+function checkLeading(node: Node, leading: LeaderState): void {
   const { log, config } = node;
-  const open = log.membershipsAfter(Math.max(node.commit, leading.opening - 1));
+  const open = log.membershipsAfter(Math.max(node.commit, leading.termStartIndex - 1));
   assert(open <= 1, "6: one change of membership at a time");
   for (const peer of leading.peers.values()) {
     assert(peer.match < peer.next && peer.next <= log.last + 1, "7: what a member is sent follows what it holds");

@@ -3,13 +3,13 @@
  */
 
 import { sizeOf } from "./log.ts";
-import { hasQuorum, memberOf, quorumOf } from "./membership.ts";
-import { appendEntries, commitTo, type Leading, type Node, refusal, type Step, send } from "./node.ts";
+import { hasQuorum, memberOf, quorumValue } from "./membership.ts";
+import { appendEntries, commitTo, type LeaderState, type Node, refusal, type Step, send } from "./node.ts";
 import { Progress } from "./progress.ts";
 import { beginEarlyReads, confirmReads, heartbeat } from "./reads.ts";
 import { replicate, replicateToAll } from "./replication.ts";
 import { becomeFollower } from "./step-down.ts";
-import { bestHeir, continueTransfer } from "./transfer.ts";
+import { bestTransferee, continueTransfer } from "./transfer.ts";
 import type { LogEntry, Refusal } from "./types.ts";
 
 export function becomeLeader(step: Step): void {
@@ -21,7 +21,7 @@ export function becomeLeader(step: Step): void {
   node.hasLostLeader = false;
   node.leading = {
     peers: new Map(),
-    opening: log.last + 1,
+    termStartIndex: log.last + 1,
     uncommittedBytes: uncommitted,
     heartbeatElapsed: 0,
     transfer: undefined,
@@ -32,11 +32,11 @@ export function becomeLeader(step: Step): void {
   };
   reconcilePeers(node, node.leading);
   for (const [id, peer] of node.leading.peers) if (node.votes.get(id)) peer.heardAt = node.ticks;
-  appendOwn(step, node.leading, [{ index: log.last + 1, term: node.term }]);
+  appendAsLeader(step, node.leading, [{ index: log.last + 1, term: node.term }]);
 }
 
 /** Adds new members. Removed members stay until the change is committed, so that they learn of it. */
-export function reconcilePeers(node: Node, leading: Leading): void {
+export function reconcilePeers(node: Node, leading: LeaderState): void {
   const { members } = node.log.membership;
   for (const { id } of members)
     if (id !== node.config.id && !leading.peers.has(id)) leading.peers.set(id, new Progress(node.log.last + 1));
@@ -54,7 +54,7 @@ export function propose(step: Step, commands: readonly Uint8Array[], meant: numb
     return refusal("overloaded", `${leading.uncommittedBytes} bytes wait for a majority; retry later`);
   const first = log.last + 1;
   out.accepted = { index: first, term };
-  appendOwn(
+  appendAsLeader(
     step,
     leading,
     commands.map((command, i) => ({ index: first + i, term, command })),
@@ -63,7 +63,7 @@ export function propose(step: Step, commands: readonly Uint8Array[], meant: numb
 }
 
 /** Sends entries before they are durable on the leader's own disk. The leader counts itself only once they are. */
-export function appendOwn(step: Step, leading: Leading, entries: readonly LogEntry[]): void {
+export function appendAsLeader(step: Step, leading: LeaderState, entries: readonly LogEntry[]): void {
   appendEntries(step, entries);
   for (const entry of entries) leading.uncommittedBytes += sizeOf(entry);
   replicateToAll(step, leading, false);
@@ -73,10 +73,10 @@ export function appendOwn(step: Step, leading: Leading, entries: readonly LogEnt
  * Section 5.4.2: an entry of an older term is never committed because a majority holds it, but only by committing a
  * later entry of this term.
  */
-export function advanceCommit(step: Step, leading: Leading): void {
+export function advanceCommit(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { log, config } = node;
-  const index = quorumOf(log.membership, (id) =>
+  const index = quorumValue(log.membership, (id) =>
     id === config.id ? node.durable : (leading.peers.get(id)?.match ?? 0),
   );
   if (index <= node.commit) return;
@@ -86,11 +86,11 @@ export function advanceCommit(step: Step, leading: Leading): void {
   afterCommit(step, leading);
 }
 
-function afterCommit(step: Step, leading: Leading): void {
+function afterCommit(step: Step, leading: LeaderState): void {
   const { node } = step;
   replicateToAll(step, leading, true);
   reconcilePeers(node, leading);
-  if (node.commit >= leading.opening) beginEarlyReads(step, leading);
+  if (node.commit >= leading.termStartIndex) beginEarlyReads(step, leading);
   const hasLeft = node.log.membershipIndex <= node.commit && !memberOf(node.log.membership, node.config.id);
   if (hasLeft) leave(step, leading);
 }
@@ -99,14 +99,14 @@ function afterCommit(step: Step, leading: Leading): void {
  * Thesis 4.2.2: a removed leader leads until its removal is committed. It then tells the best successor to hold an
  * election.
  */
-function leave(step: Step, leading: Leading): void {
+function leave(step: Step, leading: LeaderState): void {
   const { node } = step;
-  const heir = bestHeir(node, leading);
-  if (heir !== undefined) send(step, heir, { type: "timeout-now", term: node.term });
+  const transferee = bestTransferee(node, leading);
+  if (transferee !== undefined) send(step, transferee, { type: "timeout-now", term: node.term });
   becomeFollower(step, node.term, undefined);
 }
 
-export function tickLeader(step: Step, leading: Leading): void {
+export function tickLeader(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { electionTicks, heartbeatTicks, id } = node.config;
   if (leading.transfer && node.ticks >= leading.transfer.deadline) {
@@ -124,7 +124,7 @@ export function tickLeader(step: Step, leading: Leading): void {
   if (++leading.heartbeatElapsed >= heartbeatTicks) heartbeat(step, leading);
 }
 
-export function onHeartbeatReply(step: Step, leading: Leading, from: string, round: number): void {
+export function onHeartbeatReply(step: Step, leading: LeaderState, from: string, round: number): void {
   const peer = leading.peers.get(from);
   if (!peer) return;
   peer.round = Math.max(peer.round, round);
@@ -134,7 +134,7 @@ export function onHeartbeatReply(step: Step, leading: Leading, from: string, rou
   confirmReads(step, leading);
 }
 
-export function onAppendReply(step: Step, leading: Leading, from: string, match: number): void {
+export function onAppendReply(step: Step, leading: LeaderState, from: string, match: number): void {
   const peer = leading.peers.get(from);
   if (!peer || match > step.node.log.last) return;
   if (peer.state === "snapshot") {

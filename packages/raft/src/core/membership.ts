@@ -8,7 +8,7 @@ import type { Membership, Refusal } from "./types.ts";
 /** How many removed ids are remembered. */
 const MAX_REMOVED = 256;
 
-export const NOBODY: Membership = { members: [], removed: [] };
+export const EMPTY_MEMBERSHIP: Membership = { members: [], removed: [] };
 
 export const memberOf = ({ members }: Membership, id: string): Member | undefined =>
   members.find((member) => member.id === id);
@@ -21,7 +21,7 @@ export const isVoter = (membership: Membership, id: string): boolean => memberOf
 const majorityOf = (count: number): number => Math.floor(count / 2) + 1;
 
 /** The highest value that a majority of voters has reached; 0 if there are no voters. */
-export function quorumOf(membership: Membership, reachedBy: (id: string) => number): number {
+export function quorumValue(membership: Membership, reachedBy: (id: string) => number): number {
   const values = votersOf(membership).map(reachedBy);
   values.sort((a, b) => b - a);
   return values[majorityOf(values.length) - 1] ?? 0;
@@ -36,20 +36,20 @@ export function hasQuorum(membership: Membership, isCounted: (id: string) => boo
  * Returns the membership after the change; undefined if nothing would change; a refusal if the change is invalid.
  * Whether the change is safe right now is checked elsewhere (`change.ts`).
  */
-export function changed(
+export function applyChange(
   membership: Membership,
   change: MemberChange,
   maxMembers: number,
 ): Membership | undefined | Refusal {
   switch (change.kind) {
     case "add-learner":
-      return added(membership, change.member, maxMembers);
+      return withMember(membership, change.member, maxMembers);
     case "promote":
-      return edited(membership, change.id, (member) => ({ ...member, isLearner: false }));
+      return withEditedMember(membership, change.id, (member) => ({ ...member, isLearner: false }));
     case "update":
-      return updated(membership, change);
+      return withUpdatedMember(membership, change);
     case "remove":
-      return without(membership, change.id);
+      return withoutMember(membership, change.id);
   }
 }
 
@@ -58,7 +58,7 @@ export const isRefusal = (value: Membership | Refusal | undefined): value is Ref
 
 const invalid = (message: string): Refusal => ({ code: "invalid", message });
 
-function added(membership: Membership, { id, name, address }: Omit<Member, "isLearner">, maxMembers: number) {
+function withMember(membership: Membership, { id, name, address }: Omit<Member, "isLearner">, maxMembers: number) {
   const { members, removed } = membership;
   const present = memberOf(membership, id);
   if (present) {
@@ -66,19 +66,19 @@ function added(membership: Membership, { id, name, address }: Omit<Member, "isLe
     return invalid(`${id} is a member already, as ${present.name} at ${present.address}`);
   }
   if (removed.includes(id)) return invalid(`${id} was removed; a member comes back under a new id`);
-  const namesake = members.find((member) => member.name === name);
-  if (namesake) return invalid(`the name ${name} is borne by ${namesake.id}; remove that one first`);
+  const sameName = members.find((member) => member.name === name);
+  if (sameName) return invalid(`the name ${name} is borne by ${sameName.id}; remove that one first`);
   if (members.length >= maxMembers) return invalid(`the group has ${members.length} members, which is the limit`);
   return { removed, members: [...members, { id, name, address, isLearner: true }] };
 }
 
-function updated(membership: Membership, { id, name, address }: Extract<MemberChange, { kind: "update" }>) {
-  const namesake = membership.members.find((member) => member.name === name && member.id !== id);
-  if (namesake) return invalid(`the name ${name} is borne by ${namesake.id}`);
-  return edited(membership, id, (member) => ({ ...member, name, address }));
+function withUpdatedMember(membership: Membership, { id, name, address }: Extract<MemberChange, { kind: "update" }>) {
+  const sameName = membership.members.find((member) => member.name === name && member.id !== id);
+  if (sameName) return invalid(`the name ${name} is borne by ${sameName.id}`);
+  return withEditedMember(membership, id, (member) => ({ ...member, name, address }));
 }
 
-function edited(membership: Membership, id: string, edit: (member: Member) => Member) {
+function withEditedMember(membership: Membership, id: string, edit: (member: Member) => Member) {
   const present = memberOf(membership, id);
   if (!present) return invalid(`${id} is not a member`);
   const next = edit(present);
@@ -87,7 +87,7 @@ function edited(membership: Membership, id: string, edit: (member: Member) => Me
   return { ...membership, members: membership.members.map((member) => (member === present ? next : member)) };
 }
 
-function without(membership: Membership, id: string) {
+function withoutMember(membership: Membership, id: string) {
   const { members, removed } = membership;
   if (!memberOf(membership, id)) return undefined;
   const left = members.filter((member) => member.id !== id);

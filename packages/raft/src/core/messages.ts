@@ -82,7 +82,7 @@ export interface TimeoutNow {
  * The sender is in a later term than the message that it answers. Without this, a member in a later term that can't win
  * a pre-vote would stay stuck there.
  */
-export interface Stale {
+export interface StaleTerm {
   readonly type: "stale";
   readonly term: number;
 }
@@ -102,5 +102,5 @@ export type Message =
   | Heartbeat
   | HeartbeatReply
   | TimeoutNow
-  | Stale
+  | StaleTerm
   | Removed;

@@ -35,7 +35,7 @@ export interface Node {
   /** Entries up to here are on this member's disk. */
   durable: number;
   /** Last index that the driver was told to apply. */
-  handed: number;
+  applyRequested: number;
   /** Appends that are not durable yet. Once write `write` is durable, the log is durable up to `last`. */
   writes: { readonly write: number; last: number }[];
   nextWrite: number;
@@ -50,7 +50,7 @@ export interface Node {
    */
   hasLostLeader: boolean;
   votes: Map<string, boolean>;
-  leading: Leading | undefined;
+  leading: LeaderState | undefined;
   /**
    * The leader to which entries are acknowledged, how far this log is known to match the leader's (`through`), and what
    * was acknowledged last (`sent`).
@@ -60,10 +60,10 @@ export interface Node {
   isToldRemoved: boolean;
 }
 
-export interface Leading {
+export interface LeaderState {
   readonly peers: Map<string, Progress>;
   /** Index of the entry that opened the term. Once it is committed, so is everything before it. */
-  readonly opening: number;
+  readonly termStartIndex: number;
   uncommittedBytes: number;
   heartbeatElapsed: number;
   transfer: { readonly to: string; readonly deadline: number; isTold: boolean } | undefined;
@@ -77,7 +77,7 @@ export interface Leading {
 }
 
 /** A batch under construction. */
-export class Out implements Batch {
+export class PendingEffects implements Batch {
   hardState: HardState | undefined = undefined;
   install: SnapshotMeta | undefined = undefined;
   append: { readonly write: number; readonly entries: readonly LogEntry[] } | undefined = undefined;
@@ -94,7 +94,7 @@ export class Out implements Batch {
 
 export interface Step {
   readonly node: Node;
-  readonly out: Out;
+  readonly out: PendingEffects;
 }
 
 export function send({ out }: Step, to: string, message: Message): void {
@@ -118,14 +118,14 @@ export const committedMembership = ({ log, commit }: Node): Membership =>
   log.membershipAt(Math.max(commit, log.base.index));
 
 /** Whether the removal of this id is committed. */
-export const isGone = (node: Node, id: string): boolean => committedMembership(node).removed.includes(id);
+export const isRemovalCommitted = (node: Node, id: string): boolean => committedMembership(node).removed.includes(id);
 
 /** Appends entries to the log and to the batch, and removes those that they replace. Call it at most once per step. */
 export function appendEntries({ node, out }: Step, entries: readonly LogEntry[]): void {
   const first = entries[0];
   if (!first) return;
   const { log } = node;
-  if (first.index <= log.last) cut(node, first.index - 1);
+  if (first.index <= log.last) truncateLog(node, first.index - 1);
   log.append(entries);
   const write = node.nextWrite++;
   node.writes.push({ write, last: log.last });
@@ -136,7 +136,7 @@ export function appendEntries({ node, out }: Step, entries: readonly LogEntry[])
  * Truncates the log after `index`. Writes that began earlier no longer count for the removed indexes, since other
  * entries will take their place.
  */
-function cut(node: Node, index: number): void {
+function truncateLog(node: Node, index: number): void {
   node.log.truncateAfter(index);
   node.durable = Math.min(node.durable, index);
   for (const write of node.writes) write.last = Math.min(write.last, index);
@@ -145,15 +145,15 @@ function cut(node: Node, index: number): void {
 /** Commits up to `index`, and has the state machine apply what is also durable here. */
 export function commitTo(step: Step, index: number): void {
   step.node.commit = Math.max(step.node.commit, index);
-  handOver(step);
+  releaseCommitted(step);
 }
 
-export function handOver({ node, out }: Step): void {
+export function releaseCommitted({ node, out }: Step): void {
   const through = Math.min(node.commit, node.durable);
-  if (through <= node.handed) return;
-  node.handed = through;
+  if (through <= node.applyRequested) return;
+  node.applyRequested = through;
   out.applyTo = through;
 }
 
-export const isHeard = (node: Node, peer: Progress): boolean =>
+export const isRecentlyActive = (node: Node, peer: Progress): boolean =>
   !peer.isDown && node.ticks - peer.heardAt <= node.config.electionTicks;

@@ -12,7 +12,7 @@ export type ProgressState =
   /** The member lacks entries that the leader's log no longer has. It gets a snapshot, and no appends. */
   | "snapshot";
 
-interface Flight {
+interface InflightAppend {
   readonly last: number;
   readonly bytes: number;
 }
@@ -31,7 +31,7 @@ export class Progress {
   round = 0;
   /** In `snapshot`: the log's base when the transfer began. The snapshot is not older. */
   snapshotFrom = 0;
-  #flights: Flight[] = [];
+  #flights: InflightAppend[] = [];
   #flightBytes = 0;
 
   constructor(next: number) {
@@ -60,8 +60,8 @@ export class Progress {
   /** Notes that the member holds everything up to `match`. Returns false if that was known already. */
   acknowledged(match: number): boolean {
     this.isWaiting = false;
-    while (this.#flights.length > 0 && (this.#flights[0] as Flight).last <= match)
-      this.#flightBytes -= (this.#flights.shift() as Flight).bytes;
+    while (this.#flights.length > 0 && (this.#flights[0] as InflightAppend).last <= match)
+      this.#flightBytes -= (this.#flights.shift() as InflightAppend).bytes;
     this.next = Math.max(this.next, match + 1);
     if (this.state === "probe") this.state = "replicate";
     if (match <= this.match) return false;

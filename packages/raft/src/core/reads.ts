@@ -5,7 +5,7 @@
  */
 
 import { hasQuorum } from "./membership.ts";
-import { type Leading, refusal, type Step, send } from "./node.ts";
+import { type LeaderState, refusal, type Step, send } from "./node.ts";
 import type { Refusal } from "./types.ts";
 
 export function onRead(step: Step, id: number): Refusal | undefined {
@@ -15,17 +15,17 @@ export function onRead(step: Step, id: number): Refusal | undefined {
   if (leading.early.length + leading.reads.length >= node.config.maxReads)
     return refusal("overloaded", "too many reads wait; retry later");
   // Until the term's first entry is committed, the commit index may be behind what an earlier leader acknowledged.
-  if (node.commit < leading.opening) leading.early.push(id);
+  if (node.commit < leading.termStartIndex) leading.early.push(id);
   else enqueue(step, leading, [id]);
   return undefined;
 }
 
-export function beginEarlyReads(step: Step, leading: Leading): void {
+export function beginEarlyReads(step: Step, leading: LeaderState): void {
   const ids = leading.early.splice(0);
   if (ids.length > 0) enqueue(step, leading, ids);
 }
 
-function enqueue(step: Step, leading: Leading, ids: readonly number[]): void {
+function enqueue(step: Step, leading: LeaderState, ids: readonly number[]): void {
   const { node } = step;
   const round = leading.round + 1;
   for (const id of ids) leading.reads.push({ id, index: node.commit, round });
@@ -33,7 +33,7 @@ function enqueue(step: Step, leading: Leading, ids: readonly number[]): void {
 }
 
 /** Serves the reads whose round a majority has answered, and begins the next round if reads are left. */
-export function confirmReads(step: Step, leading: Leading): void {
+export function confirmReads(step: Step, leading: LeaderState): void {
   const { node, out } = step;
   const { config, log } = node;
   const isConfirmed = (id: string) => id === config.id || (leading.peers.get(id)?.round ?? 0) >= leading.round;
@@ -46,7 +46,7 @@ export function confirmReads(step: Step, leading: Leading): void {
 }
 
 /** Sends a heartbeat to all members, with the round that waiting reads need. */
-export function heartbeat(step: Step, leading: Leading): void {
+export function heartbeat(step: Step, leading: LeaderState): void {
   const { node } = step;
   leading.heartbeatElapsed = 0;
   const wanted = leading.reads.at(-1)?.round ?? 0;

@@ -5,10 +5,10 @@
 
 import { sizeOf } from "./log.ts";
 import type { AppendReject } from "./messages.ts";
-import { isHeard, type Leading, type Step, send } from "./node.ts";
+import { isRecentlyActive, type LeaderState, type Step, send } from "./node.ts";
 import type { Progress } from "./progress.ts";
 
-export function replicateToAll(step: Step, leading: Leading, mayBeEmpty: boolean): void {
+export function replicateToAll(step: Step, leading: LeaderState, mayBeEmpty: boolean): void {
   for (const [id, peer] of leading.peers) replicate(step, leading, id, peer, mayBeEmpty);
 }
 
@@ -16,7 +16,7 @@ export function replicateToAll(step: Step, leading: Leading, mayBeEmpty: boolean
  * Sends as much as the limits allow. With `mayBeEmpty`, even an append without entries is sent, to report the commit
  * index or to probe.
  */
-export function replicate(step: Step, _leading: Leading, id: string, peer: Progress, mayBeEmpty: boolean): void {
+export function replicate(step: Step, _leading: LeaderState, id: string, peer: Progress, mayBeEmpty: boolean): void {
   const { node } = step;
   const { log, config } = node;
   let isFirst = true;
@@ -50,12 +50,12 @@ function sendAppend(step: Step, to: string, peer: Progress, prevTerm: number, is
 }
 
 function beginSnapshot(step: Step, id: string, peer: Progress): void {
-  if (!isHeard(step.node, peer)) return;
+  if (!isRecentlyActive(step.node, peer)) return;
   peer.beginSnapshot(step.node.log.base.index);
   step.out.snapshots.push(id);
 }
 
-export function onSnapshotSent(step: Step, leading: Leading, id: string, index: number, isTaken: boolean): void {
+export function onSnapshotSent(step: Step, leading: LeaderState, id: string, index: number, isTaken: boolean): void {
   const peer = leading.peers.get(id);
   if (peer?.state !== "snapshot") return;
   peer.probe(Math.max(peer.match, isTaken ? index : 0) + 1);
@@ -64,7 +64,7 @@ export function onSnapshotSent(step: Step, leading: Leading, id: string, index: 
   else peer.isWaiting = true;
 }
 
-export function onAppendReject(step: Step, leading: Leading, from: string, reject: AppendReject): void {
+export function onAppendReject(step: Step, leading: LeaderState, from: string, reject: AppendReject): void {
   const peer = leading.peers.get(from);
   if (!peer) return;
   const { index } = step.node.log.lastWithin(reject.hintIndex, reject.hintTerm);
@@ -73,7 +73,7 @@ export function onAppendReject(step: Step, leading: Leading, from: string, rejec
   if (peer.rejected(reject.prevIndex, next)) replicate(step, leading, from, peer, true);
 }
 
-export function onPeerUp(step: Step, leading: Leading, id: string): void {
+export function onPeerUp(step: Step, leading: LeaderState, id: string): void {
   const peer = leading.peers.get(id);
   if (!peer) return;
   peer.isDown = false;

@@ -3,14 +3,14 @@
  * it to hold an election at once.
  */
 import { isVoter, memberOf } from "./membership.ts";
-import { isHeard, type Leading, type Node, refusal, type Step, send } from "./node.ts";
+import { isRecentlyActive, type LeaderState, type Node, refusal, type Step, send } from "./node.ts";
 import type { Refusal } from "./types.ts";
 
 export function onTransfer(step: Step, wanted: string | undefined): Refusal | undefined {
   const { node } = step;
   const { leading, config, log } = node;
   if (!leading) return refusal("no-leader", "this member does not lead");
-  const to = wanted ?? bestHeir(node, leading);
+  const to = wanted ?? bestTransferee(node, leading);
   if (to === undefined) return refusal("not-transferred", "no other voter can be reached");
   if (to === config.id) return refusal("invalid", `${to} leads already`);
   if (!isVoter(log.membership, to)) return refusal("invalid", `${to} is not a voter`);
@@ -22,7 +22,7 @@ export function onTransfer(step: Step, wanted: string | undefined): Refusal | un
 }
 
 /** Tells the successor once it holds everything, and only once: a second election would only disturb the first. */
-export function continueTransfer(step: Step, leading: Leading): void {
+export function continueTransfer(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { transfer } = leading;
   if (!transfer || transfer.isTold) return;
@@ -32,10 +32,10 @@ export function continueTransfer(step: Step, leading: Leading): void {
 }
 
 /** The voter that holds the most, among those that were heard lately. */
-export function bestHeir(node: Node, leading: Leading): string | undefined {
+export function bestTransferee(node: Node, leading: LeaderState): string | undefined {
   let best: { readonly id: string; readonly match: number } | undefined;
   for (const [id, peer] of leading.peers) {
-    if (memberOf(node.log.membership, id)?.isLearner !== false || !isHeard(node, peer)) continue;
+    if (memberOf(node.log.membership, id)?.isLearner !== false || !isRecentlyActive(node, peer)) continue;
     if (!best || peer.match > best.match) best = { id, match: peer.match };
   }
   return best?.id;

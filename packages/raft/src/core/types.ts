@@ -73,7 +73,7 @@ export interface CoreConfig {
 }
 
 /** What was on disk at the start; all of it is durable. */
-export interface Restored {
+export interface RestoredState {
   readonly hardState: HardState;
   /** The position before the first entry, and the membership at that point. */
   readonly base: SnapshotMeta;

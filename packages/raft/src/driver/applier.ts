@@ -14,7 +14,7 @@ export interface ApplierHooks {
   fail(error: unknown): void;
 }
 
-interface Restoring {
+interface PendingRestore {
   readonly meta: SnapshotMeta;
   readonly chunks: () => AsyncIterable<Uint8Array>;
 }
@@ -25,7 +25,7 @@ export class Applier {
   readonly #hooks: ApplierHooks;
   #applied: number;
   #target: number;
-  #restore: Restoring | undefined;
+  #restore: PendingRestore | undefined;
   #running: Promise<void> | undefined;
   #isStopped = false;
   #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
@@ -45,14 +45,14 @@ export class Applier {
 
   advance(index: number): void {
     this.#target = index;
-    this.#go();
+    this.#applyPending();
   }
 
   /** Replaces the state. Entries up to the snapshot's index that are not applied yet never will be. */
   restore(meta: SnapshotMeta, chunks: () => AsyncIterable<Uint8Array>): void {
     this.#restore = { meta, chunks };
     this.#target = meta.index;
-    this.#go();
+    this.#applyPending();
   }
 
   /** Resolves once `index` is applied. Never settles if the applier is stopped before. */
@@ -67,10 +67,10 @@ export class Applier {
   }
 
   /** Does at once what can be done in one turn, and the rest later, turn by turn. */
-  #go(): void {
+  #applyPending(): void {
     if (this.#running || this.#isStopped) return;
     try {
-      const begun = this.#restore ? undefined : this.#turn();
+      const begun = this.#restore ? undefined : this.#applyBatch();
       if (begun || this.#isBehind) this.#running = this.#run(begun);
     } catch (error) {
       this.#hooks.fail(error);
@@ -86,7 +86,7 @@ export class Applier {
       await begun;
       while (this.#isBehind && !this.#isStopped) {
         if (this.#restore) await this.#install();
-        else await this.#turn();
+        else await this.#applyBatch();
         await new Promise((resolve) => setImmediate(resolve));
       }
     } catch (error) {
@@ -97,7 +97,7 @@ export class Applier {
   }
 
   async #install(): Promise<void> {
-    const { meta, chunks } = this.#restore as Restoring;
+    const { meta, chunks } = this.#restore as PendingRestore;
     await this.#stateMachine.restore(meta.index, chunks());
     this.#stateMachine.membersChanged?.(meta.membership.members, meta.index);
     if (this.#restore?.meta === meta) this.#restore = undefined;
@@ -109,19 +109,19 @@ export class Applier {
    * Applies entries up to the next change of membership, because the state machine must hear of the change before any
    * later entry. Returns a promise if the state machine needs more time.
    */
-  #turn(): Promise<void> | undefined {
+  #applyBatch(): Promise<void> | undefined {
     const from = this.#applied + 1;
     const to = Math.min(this.#target, this.#applied + TURN_ENTRIES);
     // The log already begins after the entries needed here: the snapshot that it begins with is about to be restored.
     if (from > to || from <= this.#core.base.index) return undefined;
     const entries = upToMembership(this.#core.entries(from, to, TURN_BYTES));
     const results = this.#stateMachine.apply(entries.map(toEntry));
-    if (results instanceof Promise) return results.then((settled) => this.#done(entries, settled));
-    this.#done(entries, results);
+    if (results instanceof Promise) return results.then((settled) => this.#onApplied(entries, settled));
+    this.#onApplied(entries, results);
     return undefined;
   }
 
-  #done(entries: readonly LogEntry[], results: readonly unknown[]): void {
+  #onApplied(entries: readonly LogEntry[], results: readonly unknown[]): void {
     const { index, membership } = entries.at(-1) as LogEntry;
     this.#moveTo(index);
     this.#hooks.applied(entries, results);

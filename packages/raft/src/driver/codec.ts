@@ -72,13 +72,13 @@ const APPEND_KIND = 0;
 const APPEND_HEAD_BYTES = 1 + 4 * 6;
 const NUMBER_BYTES = 6;
 
-type Small = Exclude<Message["type"], "append">;
+type FixedSizeType = Exclude<Message["type"], "append">;
 type Field = readonly [name: string, type: "number" | "boolean"];
 /**
  * The fields of each message except appends; every number is a term, an index or a round. On the wire, a message's kind
  * is its position in this list, counted from 1. Its fields follow, as u48 or u8.
  */
-const SHAPES: readonly (readonly [Small, readonly Field[]])[] = [
+const SHAPES: readonly (readonly [FixedSizeType, readonly Field[]])[] = [
   [
     "vote",
     [

@@ -10,14 +10,14 @@ import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { Member, MemberChange, Raft, RaftStatus } from "../types.ts";
 import { Applier } from "./applier.ts";
-import { Calls } from "./calls.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
 import { Forwarder } from "./forwarder.ts";
+import { LeaderCalls } from "./leader-calls.ts";
 import { Peers } from "./peers.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadBarriers, unlessAborted } from "./reads.ts";
-import { fromRemote } from "./remote.ts";
-import { answer, SYSTEM_PREFIX } from "./requests.ts";
+import { fromWireError } from "./remote-errors.ts";
+import { handleRequest, SYSTEM_PREFIX } from "./requests.ts";
 import { SnapshotExchange } from "./snapshot-exchange.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { Snapshotter } from "./snapshotter.ts";
@@ -31,7 +31,7 @@ export interface OpenRaft extends Raft {
   abandon(): Promise<void>;
 }
 
-export interface Parts {
+export interface DriverDependencies {
   readonly settings: Settings;
   readonly core: Core;
   readonly storage: Storage;
@@ -50,20 +50,20 @@ export class RaftDriver implements OpenRaft {
   readonly #proposals: Proposals;
   readonly #forwarder: Forwarder;
   readonly #reads: ReadBarriers;
-  readonly #calls: Calls;
+  readonly #calls: LeaderCalls;
   readonly #exchange: SnapshotExchange;
   readonly #snapshotter: Snapshotter;
   readonly #listeners = new Set<(status: RaftStatus) => void>();
   /** Path of a snapshot that was received and checked, and waits for the core's decision. */
   #incoming: string | undefined;
   #ticker: NodeJS.Timeout | undefined;
-  #expirer: NodeJS.Timeout | undefined;
+  #expiryTimer: NodeJS.Timeout | undefined;
   #isFull = false;
   #error: RaftError | undefined;
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
-  constructor({ settings, core, storage, snapshots }: Parts) {
+  constructor({ settings, core, storage, snapshots }: DriverDependencies) {
     this.#settings = settings;
     this.#core = core;
     this.#storage = storage;
@@ -88,7 +88,7 @@ export class RaftDriver implements OpenRaft {
       { core, stepper: this.#stepper, proposals: this.#proposals, endpoint: this.#endpoint },
       { maxBytes: limits.maxAppendBytes, timeoutMs: timing.requestMs },
     );
-    this.#calls = new Calls(
+    this.#calls = new LeaderCalls(
       { core, stepper: this.#stepper, endpoint: this.#endpoint, applier: this.#applier },
       timing.requestMs,
     );
@@ -125,9 +125,9 @@ export class RaftDriver implements OpenRaft {
     this.#peers.set(this.#core.membership.members);
     const { tickMs } = this.#settings.timing;
     this.#ticker = setInterval(() => this.#tick(), tickMs);
-    this.#expirer = setInterval(() => this.#expire(), 250);
+    this.#expiryTimer = setInterval(() => this.#expire(), 250);
     this.#ticker.unref();
-    this.#expirer.unref();
+    this.#expiryTimer.unref();
   }
 
   stop(): Promise<void> {
@@ -147,7 +147,7 @@ export class RaftDriver implements OpenRaft {
         logger.info({ error: String(error) }, "not handed over"),
       );
     clearInterval(this.#ticker);
-    clearInterval(this.#expirer);
+    clearInterval(this.#expiryTimer);
     this.#end(new RaftError("stopped", "this member was stopped"));
     this.#peers.stop();
     await this.#exchange.stop(() => this.#endpoint.stop());
@@ -193,7 +193,7 @@ export class RaftDriver implements OpenRaft {
     try {
       return await this.#endpoint.request(id, SYSTEM_PREFIX + method, payload, options);
     } catch (error) {
-      throw fromRemote(error, "no-leader");
+      throw fromWireError(error, "no-leader");
     }
   }
 
@@ -257,7 +257,7 @@ export class RaftDriver implements OpenRaft {
       limits: { maxFrameBytes: limits.maxCommandBytes + limits.maxAppendBytes + 65_536, ...wire },
       handlers: {
         message: (from, payload) => this.#submit({ type: "message", from, message: decodeMessage(payload) }),
-        request: (from, method, payload, signal) => answer(this.#answers, from, method, payload, signal),
+        request: (from, method, payload, signal) => handleRequest(this.#requestHandlers, from, method, payload, signal),
         stream: (from, header, chunks) => this.#exchange.take(from, header, chunks),
         up: (peer) => {
           this.#submit({ type: "peer-up", id: peer });
@@ -273,11 +273,11 @@ export class RaftDriver implements OpenRaft {
     });
   }
 
-  readonly #answers = {
+  readonly #requestHandlers = {
     propose: (payload: Buffer) => this.#forwarder.take(payload),
-    readIndex: () => this.#calls.readIndexHere(),
-    change: (change: MemberChange) => this.#calls.changeHere(change),
-    transfer: (to: string | undefined) => this.#calls.transferHere(to),
+    readIndex: () => this.#calls.readIndexAsLeader(),
+    change: (change: MemberChange) => this.#calls.changeAsLeader(change),
+    transfer: (to: string | undefined) => this.#calls.transferAsLeader(to),
     snapshotOffer: (payload: Buffer) => this.#exchange.offered(payload),
     system: (from: string, method: string, payload: Buffer, signal: AbortSignal) =>
       this.#settings.onRequest(from, method, payload, signal),

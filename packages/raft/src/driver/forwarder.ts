@@ -4,7 +4,7 @@ import type { Core } from "../core/core.ts";
 import { RaftError } from "../errors.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
 import type { Proposal, Proposals } from "./proposals.ts";
-import { fromRemote } from "./remote.ts";
+import { fromWireError } from "./remote-errors.ts";
 import type { Stepper } from "./stepper.ts";
 
 const TERM_BYTES = 6;
@@ -82,7 +82,7 @@ export class Forwarder {
       await this.#endpoint.request(leader, "propose", payload, { timeoutMs: this.#timeoutMs });
     } catch (error) {
       // If the answer was lost, the outcome is unknown until the log shows it.
-      this.#refused(proposals, term, fromRemote(error, "indeterminate"));
+      this.#refused(proposals, term, fromWireError(error, "indeterminate"));
     }
   }
 

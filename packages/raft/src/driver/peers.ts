@@ -11,7 +11,7 @@ export class Peers {
   readonly #ownId: string;
   readonly #endpoint: Pick<WireEndpoint, "setPeers">;
   #current: readonly WirePeer[] = [];
-  #farewell: NodeJS.Timeout | undefined;
+  #disconnectTimer: NodeJS.Timeout | undefined;
 
   constructor(ownId: string, endpoint: Pick<WireEndpoint, "setPeers">) {
     this.#ownId = ownId;
@@ -22,15 +22,15 @@ export class Peers {
     const wanted = members.filter((member) => member.id !== this.#ownId).map(peerOf);
     const leaving = this.#current.filter((peer) => !wanted.some(({ id }) => id === peer.id));
     this.#current = wanted;
-    clearTimeout(this.#farewell);
+    clearTimeout(this.#disconnectTimer);
     this.#endpoint.setPeers([...wanted, ...leaving]);
     if (leaving.length === 0) return;
-    this.#farewell = setTimeout(() => this.#endpoint.setPeers(this.#current), FAREWELL_MS);
-    this.#farewell.unref();
+    this.#disconnectTimer = setTimeout(() => this.#endpoint.setPeers(this.#current), FAREWELL_MS);
+    this.#disconnectTimer.unref();
   }
 
   stop(): void {
-    clearTimeout(this.#farewell);
+    clearTimeout(this.#disconnectTimer);
   }
 }
 

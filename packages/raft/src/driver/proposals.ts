@@ -135,7 +135,7 @@ export class Proposals {
       this.#settle(proposal)?.resolve(results[i]);
     }
     const term = entries.at(-1)?.term ?? 0;
-    if (term > this.#appliedTerm) this.#outlive(term);
+    if (term > this.#appliedTerm) this.#requeueFromEarlierTerms(term);
     return { count, since };
   }
 
@@ -148,7 +148,7 @@ export class Proposals {
   /**
    * Queues proposals again that were sent in an earlier term. They are not applied by now, so they are certainly lost.
    */
-  #outlive(term: number): void {
+  #requeueFromEarlierTerms(term: number): void {
     this.#appliedTerm = term;
     for (const proposal of this.#pending.values())
       if (proposal.term !== undefined && proposal.term < term) this.putBack([proposal], proposal.term);

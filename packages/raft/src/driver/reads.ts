@@ -1,7 +1,7 @@
 /** Read barriers. Callers that arrive while a round is under way share the next one. */
 import { RaftError } from "../errors.ts";
 
-interface Waiting {
+interface PendingRead {
   readonly at: number;
   readonly resolve: () => void;
   readonly reject: (error: RaftError) => void;
@@ -20,7 +20,7 @@ export class ReadBarriers {
   readonly #source: ReadSource;
   readonly #timeoutMs: number;
   readonly #maxWaiting: number;
-  #waiting: Waiting[] = [];
+  #waiting: PendingRead[] = [];
   #isRunning = false;
   #ended: RaftError | undefined;
 
@@ -60,7 +60,7 @@ export class ReadBarriers {
     this.#isRunning = false;
   }
 
-  async #round(callers: readonly Waiting[]): Promise<RaftError | undefined> {
+  async #round(callers: readonly PendingRead[]): Promise<RaftError | undefined> {
     try {
       const index = await this.#source.readIndex();
       void this.#source.waitFor(index).then(() => {
@@ -72,7 +72,7 @@ export class ReadBarriers {
     }
   }
 
-  async #retry(callers: readonly Waiting[], error: RaftError): Promise<void> {
+  async #retry(callers: readonly PendingRead[], error: RaftError): Promise<void> {
     const isFinal = this.#ended !== undefined || error.code === "overloaded";
     const oldest = this.#source.now() - this.#timeoutMs;
     for (const caller of callers) {

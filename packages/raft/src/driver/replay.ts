@@ -1,5 +1,5 @@
 /** Rebuilds the log from its records, oldest first. The simulator's disks use this, too. */
-import type { HardState, LogEntry, Restored, SnapshotMeta } from "../core/types.ts";
+import type { HardState, LogEntry, RestoredState, SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 
 /** Holds exactly one of the three. Entries replace everything from their first index on; a base replaces everything. */
@@ -11,7 +11,7 @@ export interface LogRecord {
 
 export const CORRUPT_ADVICE = "Remove this member, empty its folder, and let it join under a new id.";
 
-export class Replay {
+export class LogReplay {
   #hardState: HardState = { term: 0, vote: undefined };
   #base: SnapshotMeta | undefined;
   #entries: LogEntry[] = [];
@@ -40,7 +40,7 @@ export class Replay {
    * the snapshot was installed but the log's record of that did not reach the disk. The log then begins anew (`isCut`),
    * as in figure 13. Throws RaftError `corrupt` if entries between snapshot and log are missing.
    */
-  result(snapshot: SnapshotMeta): Restored & { readonly isCut: boolean } {
+  result(snapshot: SnapshotMeta): RestoredState & { readonly isCut: boolean } {
     const { index, term } = snapshot;
     const first = this.#entries[0]?.index ?? (this.#base?.index ?? index) + 1;
     if (first > index + 1)

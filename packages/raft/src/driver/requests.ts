@@ -4,11 +4,11 @@
  */
 import { RaftError } from "../errors.ts";
 import type { MemberChange } from "../types.ts";
-import { toRemote } from "./remote.ts";
+import { toWireError } from "./remote-errors.ts";
 
 export const SYSTEM_PREFIX = "system:";
 
-export interface Answers {
+export interface RequestHandlers {
   propose(payload: Buffer): Promise<Uint8Array>;
   readIndex(): Promise<number>;
   change(change: MemberChange): Promise<number>;
@@ -19,19 +19,19 @@ export interface Answers {
 
 const NOTHING = new Uint8Array(0);
 
-const METHODS: Readonly<Record<string, (answers: Answers, payload: Buffer) => Promise<Uint8Array>>> = {
-  propose: (answers, payload) => answers.propose(payload),
-  "read-index": async (answers) => encodeIndex(await answers.readIndex()),
-  change: async (answers, payload) => encodeIndex(await answers.change(readChange(payload))),
-  transfer: async (answers, payload) => {
-    await answers.transfer(payload.length > 0 ? payload.toString("utf8") : undefined);
+const METHODS: Readonly<Record<string, (handlers: RequestHandlers, payload: Buffer) => Promise<Uint8Array>>> = {
+  propose: (handlers, payload) => handlers.propose(payload),
+  "read-index": async (handlers) => encodeIndex(await handlers.readIndex()),
+  change: async (handlers, payload) => encodeIndex(await handlers.change(readChange(payload))),
+  transfer: async (handlers, payload) => {
+    await handlers.transfer(payload.length > 0 ? payload.toString("utf8") : undefined);
     return NOTHING;
   },
-  "snapshot-offer": (answers, payload) => answers.snapshotOffer(payload),
+  "snapshot-offer": (handlers, payload) => handlers.snapshotOffer(payload),
 };
 
-export async function answer(
-  answers: Answers,
+export async function handleRequest(
+  handlers: RequestHandlers,
   from: string,
   method: string,
   payload: Buffer,
@@ -39,12 +39,12 @@ export async function answer(
 ): Promise<Uint8Array> {
   try {
     if (method.startsWith(SYSTEM_PREFIX))
-      return await answers.system(from, method.slice(SYSTEM_PREFIX.length), payload, signal);
+      return await handlers.system(from, method.slice(SYSTEM_PREFIX.length), payload, signal);
     const handler = Object.hasOwn(METHODS, method) ? METHODS[method] : undefined;
     if (!handler) throw new RaftError("invalid", `there is no method "${method}"`);
-    return await handler(answers, payload);
+    return await handler(handlers, payload);
   } catch (error) {
-    throw toRemote(error);
+    throw toWireError(error);
   }
 }
 

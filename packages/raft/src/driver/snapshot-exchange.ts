@@ -13,7 +13,7 @@ import type { SnapshotStore, StoredSnapshot } from "./snapshot-store.ts";
 const READ_BYTES = 256 << 10;
 const OFFER_TIMEOUT_MS = 10_000;
 
-interface Offer {
+interface SnapshotOffer {
   readonly term: number;
   readonly name: string;
   readonly sizeBytes: number;
@@ -53,7 +53,7 @@ export class SnapshotExchange {
     if (!snapshot) return undefined;
     const startedAt = this.#hooks.now();
     const { signal } = this.#abort;
-    const offer: Offer = { term: this.#hooks.term(), name: nameOf(snapshot), sizeBytes: snapshot.sizeBytes };
+    const offer: SnapshotOffer = { term: this.#hooks.term(), name: nameOf(snapshot), sizeBytes: snapshot.sizeBytes };
     const bytes = Buffer.from(JSON.stringify(offer));
     try {
       const answer = await endpoint.request(to, "snapshot-offer", bytes, { timeoutMs: OFFER_TIMEOUT_MS, signal });
@@ -90,7 +90,7 @@ export class SnapshotExchange {
     }
   }
 
-  async #take(from: string, { term, name, sizeBytes }: Offer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async #take(from: string, { term, name, sizeBytes }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const startedAt = this.#hooks.now();
     const part = await this.#store.incoming(name, sizeBytes);
     const received = await this.#store.receive(part.path, chunks);
@@ -100,7 +100,7 @@ export class SnapshotExchange {
     this.#metrics.snapshotReceived?.(from, sizeBytes, this.#hooks.now() - startedAt);
   }
 
-  #readOffer(payload: Uint8Array): Offer {
+  #readOffer(payload: Uint8Array): SnapshotOffer {
     if (this.#taking) throw new RaftError("busy", "another snapshot is being received");
     try {
       const { term, name, sizeBytes } = JSON.parse(Buffer.from(payload).toString("utf8")) as Record<string, unknown>;

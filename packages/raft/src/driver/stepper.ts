@@ -69,7 +69,7 @@ export class Stepper {
     } catch (error) {
       this.#fail(error);
     }
-    this.#rest();
+    this.#becomeIdle();
   }
 
   #resumeAfter(persisted: Promise<void>, batch: Batch, done: Queued["done"]): void {
@@ -79,7 +79,7 @@ export class Stepper {
         () => this.#run(),
         (error: unknown) => {
           this.#fail(error);
-          this.#rest();
+          this.#becomeIdle();
         },
       );
   }
@@ -89,7 +89,7 @@ export class Stepper {
     done?.(batch);
   }
 
-  #rest(): void {
+  #becomeIdle(): void {
     this.#isRunning = false;
     for (const resolve of this.#idle.splice(0)) resolve();
   }

@@ -11,11 +11,11 @@
 import { join } from "node:path";
 import { messageOf } from "@coracle/base";
 import { openWal, type Wal, WalError } from "@coracle/wal";
-import { NOBODY } from "../core/membership.ts";
-import type { HardState, LogEntry, Restored, SnapshotMeta } from "../core/types.ts";
+import { EMPTY_MEMBERSHIP } from "../core/membership.ts";
+import type { HardState, LogEntry, RestoredState, SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
-import { CORRUPT_ADVICE, type LogRecord, Replay } from "./replay.ts";
+import { CORRUPT_ADVICE, type LogRecord, LogReplay } from "./replay.ts";
 
 const HARD_STATE_KIND = 1;
 const ENTRIES_KIND = 2;
@@ -49,23 +49,23 @@ export class Storage {
   }
 
   /** Reads the log after `snapshot`, which is the current state. Rejects with RaftError `corrupt`. */
-  async recover(snapshot: SnapshotMeta | undefined): Promise<Restored & { readonly isCut: boolean }> {
-    const replay = new Replay();
+  async recover(snapshot: SnapshotMeta | undefined): Promise<RestoredState & { readonly isCut: boolean }> {
+    const replay = new LogReplay();
     for (let record = this.#wal.firstIndex; record <= this.#wal.lastIndex; ) {
       const records = await this.#wal.read(record, READ_BYTES).catch((error: unknown) => {
         throw storageFailure(error);
       });
       for (const bytes of records) this.#replay(replay, record++, bytes);
     }
-    return replay.result(snapshot ?? { index: 0, term: 0, membership: NOBODY });
+    return replay.result(snapshot ?? { index: 0, term: 0, membership: EMPTY_MEMBERSHIP });
   }
 
-  #replay(replay: Replay, record: number, bytes: Uint8Array): void {
+  #replay(replay: LogReplay, record: number, bytes: Uint8Array): void {
     try {
       const read = decodeRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
       replay.take(read);
       const first = read.entries?.[0]?.index;
-      if (first !== undefined) this.#note(first, record);
+      if (first !== undefined) this.#recordPosition(first, record);
     } catch (cause) {
       throw new RaftError("corrupt", `record ${record} of the log is corrupt: ${String(cause)}. ${CORRUPT_ADVICE}`, {
         cause,
@@ -84,7 +84,7 @@ export class Storage {
     if (hardState) records.push(json(HARD_STATE_KIND, hardState));
     const first = entries[0]?.index;
     if (first !== undefined) {
-      this.#note(first, this.#wal.lastIndex + records.length + 1);
+      this.#recordPosition(first, this.#wal.lastIndex + records.length + 1);
       const bytes = encodeEntries(entries, ENTRIES_HEAD_BYTES);
       bytes.writeUIntBE(first, bytes.writeUInt8(ENTRIES_KIND, 0), 6);
       records.push(bytes);
@@ -94,7 +94,7 @@ export class Storage {
     });
   }
 
-  #note(first: number, record: number): void {
+  #recordPosition(first: number, record: number): void {
     while ((this.#positions.at(-1)?.first ?? 0) >= first) this.#positions.pop();
     this.#positions.push({ first, record });
   }

@@ -12,12 +12,12 @@ import {
   type WriteOutcome,
 } from "@coracle/sim";
 import { Core } from "../../src/core/core.ts";
-import { checkInvariants, pastOf } from "../../src/core/invariants.ts";
-import { NOBODY } from "../../src/core/membership.ts";
+import { checkInvariants, monotonicStateOf } from "../../src/core/invariants.ts";
+import { EMPTY_MEMBERSHIP } from "../../src/core/membership.ts";
 import type { Message } from "../../src/core/messages.ts";
 import type { Batch, CoreConfig, Input, LogEntry, SnapshotMeta } from "../../src/core/types.ts";
 import { type Proposal, Proposals } from "../../src/driver/proposals.ts";
-import { type LogRecord, Replay } from "../../src/driver/replay.ts";
+import { type LogRecord, LogReplay } from "../../src/driver/replay.ts";
 import type { RaftError } from "../../src/errors.ts";
 import type { MemberChange } from "../../src/types.ts";
 
@@ -26,7 +26,7 @@ export interface State {
   readonly values: ReadonlyMap<string, string>;
 }
 
-const EMPTY: State = { meta: { index: 0, term: 0, membership: NOBODY }, values: new Map() };
+const EMPTY: State = { meta: { index: 0, term: 0, membership: EMPTY_MEMBERSHIP }, values: new Map() };
 
 /** What survives a crash. */
 export class MemberDisk {
@@ -171,7 +171,7 @@ export class SimNode {
     this.#isBusy = true;
     for (let next = this.#queue.shift(); next && !this.#isDead; next = this.#queue.shift()) {
       const { input, done } = next;
-      const past = pastOf(this.core.state);
+      const past = monotonicStateOf(this.core.state);
       const batch = this.core.step(input);
       checkInvariants(this.core.state, past);
       this.#world.stepped(this);
@@ -420,7 +420,7 @@ function once(task: () => void): () => void {
 }
 
 function recover(disk: MemberDisk, snapshot: SnapshotMeta) {
-  const replay = new Replay();
+  const replay = new LogReplay();
   for (const record of disk.log.slice(disk.log.firstIndex, disk.log.lastIndex)) replay.take(record);
   const { isCut, ...restored } = replay.result(snapshot);
   if (isCut) {

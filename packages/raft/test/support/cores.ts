@@ -3,7 +3,7 @@
  * disks are.
  */
 import { Core } from "../../src/core/core.ts";
-import { NOBODY } from "../../src/core/membership.ts";
+import { EMPTY_MEMBERSHIP } from "../../src/core/membership.ts";
 import type { Message } from "../../src/core/messages.ts";
 import type { Batch, CoreConfig, Input, LogEntry, Membership } from "../../src/core/types.ts";
 
@@ -21,7 +21,7 @@ export const membershipOf = (voters: string, learners = ""): Membership => ({
 export const entry = (index: number, term: number, text?: string): LogEntry =>
   text === undefined ? { index, term } : { index, term, command: Buffer.from(text) };
 
-export const BASE = { index: 0, term: 0, membership: NOBODY };
+export const BASE = { index: 0, term: 0, membership: EMPTY_MEMBERSHIP };
 
 export class Cores {
   readonly cores = new Map<string, Core>();

@@ -2,7 +2,7 @@
 import { decodeBase58check, encodeBase58check } from "./base58check.ts";
 import { AddressError } from "./errors.ts";
 import type { AddressPrefixes } from "./prefixes.ts";
-import { type Destination, destinationOf, named, scriptOf } from "./scripts.ts";
+import { type Destination, destinationOf, destinationOfProgram, scriptOf } from "./scripts.ts";
 import { decodeSegwit, encodeSegwit } from "./segwit.ts";
 
 const HASH_BYTES = 20;
@@ -46,7 +46,7 @@ export function formatAddress(to: Destination, prefixes: AddressPrefixes): strin
 
 function parseSegwit(text: string, prefixes: AddressPrefixes): Destination {
   const { version, program } = decodeSegwit(prefixes.bech32Hrp, text);
-  const destination = named(version, program);
+  const destination = destinationOfProgram(version, program);
   if (!destination) throw new AddressError("its witness program has no meaning");
   return destination;
 }

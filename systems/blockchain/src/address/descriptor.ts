@@ -15,7 +15,7 @@ const COMBINED = Array.from({ length: 32 }, (_, top) =>
 );
 
 /** The 40 bits of the code, which takes symbols of 5 bits. */
-class Sum {
+class Polymod {
   #high = 0;
   #low = 1;
 
@@ -41,7 +41,7 @@ export const isDescriptorText = (text: string): boolean => [...text].every((char
  * Each character contributes its place in a group of 32, and every three characters contribute their groups.
  */
 export class DescriptorChecksum {
-  readonly #sum = new Sum();
+  readonly #sum = new Polymod();
   #groups = 0;
   #count = 0;
 

@@ -45,7 +45,7 @@ export function destinationOf(script: Buffer): Destination | undefined {
   if (isPubKeyHash(script)) return { kind: "pubkeyhash", hash: script.subarray(3, 23) };
   if (isScriptHash(script)) return { kind: "scripthash", hash: script.subarray(2, 22) };
   const witness = witnessOf(script);
-  return witness && named(witness.version, witness.program);
+  return witness && destinationOfProgram(witness.version, witness.program);
 }
 
 const isPubKeyHash = (script: Buffer): boolean =>
@@ -68,7 +68,7 @@ function witnessOf(script: Buffer): { readonly version: number; readonly program
 }
 
 /** A version 0 program of any other length has no address: consensus forbids spending it. */
-export function named(version: number, program: Buffer): Destination | undefined {
+export function destinationOfProgram(version: number, program: Buffer): Destination | undefined {
   if (version === 0 && program.length === 20) return { kind: "witness_v0_keyhash", program };
   if (version === 0 && program.length === 32) return { kind: "witness_v0_scripthash", program };
   if (version === 0) return undefined;

@@ -1,7 +1,7 @@
 /** The log in Bitcoin Core's form, for tools that follow `debug.log`: a time, then the message as plain text. */
 import { closeSync, openSync, writeSync } from "node:fs";
 import { createLogger, type Logger } from "@coracle/pod";
-import { corePhrase } from "./phrases.ts";
+import { coreLogLine } from "./core-log-lines.ts";
 
 export interface DebugLog {
   readonly logger: Logger;
@@ -36,7 +36,7 @@ function textOf(json: string): string {
   const { time, level, msg, ...fields } = JSON.parse(json) as Line;
   const mark = level === "info" || level === "debug" ? "" : `[${level}] `;
   const own = [msg, ...Object.entries(fields).map(([name, value]) => `${name}=${shown(value)}`)].join(" ");
-  return `${time.slice(0, 19)}Z ${mark}${corePhrase(msg, fields) ?? own}\n`;
+  return `${time.slice(0, 19)}Z ${mark}${coreLogLine(msg, fields) ?? own}\n`;
 }
 
 const shown = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));

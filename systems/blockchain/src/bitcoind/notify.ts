@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Logger } from "@coracle/pod";
 import { BlockchainError, messageOf } from "../errors.ts";
-import { Lane } from "../limits/lane.ts";
+import { Semaphore } from "../limits/semaphore.ts";
 import type { BlockchainNode } from "../node/open-node.ts";
 import { hashText } from "../primitives/hash.ts";
 import type { Options } from "./read-options.ts";
@@ -19,7 +19,7 @@ export function notifyCommands(
   { blocknotify, walletnotify }: Pick<Options, "blocknotify" | "walletnotify">,
   logger: Logger,
 ): () => void {
-  const lane = new Lane(MAX_RUNNING);
+  const semaphore = new Semaphore(MAX_RUNNING);
   let [pending, isStopped] = [0, false];
   const run = (template: string, values: Readonly<Record<string, string>>): void => {
     const command = template.replace(/%(\w)/g, (whole, letter: string) => values[letter] ?? whole);
@@ -28,7 +28,7 @@ export function notifyCommands(
       return;
     }
     pending++;
-    lane
+    semaphore
       .run(new AbortController().signal, () => (isStopped ? undefined : shell(command)))
       .catch((error: unknown) => logger.warn("a command failed", { command, reason: messageOf(error) }))
       .finally(() => pending--);

@@ -1,6 +1,6 @@
 /**
- * The options of Bitcoin Core 27's `bitcoind`: which this node follows, which have no effect here, and which it refuses.
- * Bitcoin Core's own help explains them.
+ * The options of Bitcoin Core 27's `bitcoind`: which this node follows, which have no effect here, and which it
+ * refuses. Bitcoin Core's own help explains them.
  */
 
 /** How an option's text is read. */
@@ -137,7 +137,7 @@ export const REASONS: ReadonlyMap<string, string> = new Map(
 );
 
 /** In a configuration file, these apply to a test network only in its section. */
-export const OF_NETWORK: ReadonlySet<string> = new Set([
+export const NETWORK_OPTIONS: ReadonlySet<string> = new Set([
   "addnode",
   "bind",
   "connect",

@@ -6,7 +6,7 @@ import { isAbsolute, join, resolve } from "node:path";
 import { readTextSync } from "@coracle/base/text";
 import { BlockchainError, messageOf } from "../errors.ts";
 import { type ConfigLine, configLines } from "./config-file.ts";
-import { isOption, type Kind, OF_NETWORK, OPTIONS, type OptionName, REASONS } from "./options.ts";
+import { isOption, type Kind, NETWORK_OPTIONS, OPTIONS, type OptionName, REASONS } from "./options.ts";
 
 interface Types {
   readonly flag: boolean;
@@ -32,7 +32,7 @@ export interface ReadOptions {
 }
 
 /** One value. `isOff` for `-noNAME`. */
-interface Given {
+interface GivenValue {
   readonly name: string;
   readonly value: string;
   readonly isOff: boolean;
@@ -40,35 +40,35 @@ interface Given {
 
 const SECTION = "regtest";
 const OTHER_NETWORKS: ReadonlySet<string> = new Set(["main", "test", "signet"]);
-const wrong = (message: string): BlockchainError => new BlockchainError("config", message);
+const configError = (message: string): BlockchainError => new BlockchainError("config", message);
 
 /** Throws BlockchainError `config`, which names the option. */
 export function readOptions(argv: readonly string[]): ReadOptions {
   const line = argv.map(flag);
   const notes = new Set<string>();
-  const first = settle(line, [], notes);
+  const first = mergeOptions(line, [], notes);
   const datadir = resolve(first.datadir ?? missing("datadir"));
   const main = configLines(readFile(datadir, first.conf));
   const { included, warnings } = includedLines(line, sections(main, notes), datadir);
-  const options = settle(line, sections([...main, ...included], notes), notes);
+  const options = mergeOptions(line, sections([...main, ...included], notes), notes);
   if (!options.regtest && options.chain !== "regtest")
-    throw wrong("this node has no main network and no public test network: start it with -regtest");
+    throw configError("this node has no main network and no public test network: start it with -regtest");
   return { options: { ...options, datadir }, notes: [...notes], warnings };
 }
 
 const missing = (name: string): never => {
-  throw wrong(`-${name} is missing: name a folder of this node's own`);
+  throw configError(`-${name} is missing: name a folder of this node's own`);
 };
 
-function flag(text: string): Given {
+function flag(text: string): GivenValue {
   const [, name, value = ""] = /^--?([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
   if (name === undefined)
-    throw wrong(`Command line contains unexpected token '${text}', see bitcoind -h for a list of options.`);
+    throw configError(`Command line contains unexpected token '${text}', see bitcoind -h for a list of options.`);
   return given(name, value);
 }
 
 /** `noNAME` turns an option off, and `noNAME=0` on. */
-function given(name: string, value: string): Given {
+function given(name: string, value: string): GivenValue {
   const plain = name.startsWith("no") && !isKnown(name) ? name.slice(2) : undefined;
   if (plain === undefined) return { name, value, isOff: false };
   return isTrue(value) ? { name: plain, value: "0", isOff: true } : { name: plain, value: "1", isOff: false };
@@ -83,14 +83,14 @@ function readFile(datadir: string, conf: string | undefined): string {
     return readTextSync(path);
   } catch (error) {
     if (conf === undefined && (error as NodeJS.ErrnoException).code === "ENOENT") return "";
-    throw wrong(`the configuration file ${path} can't be read: ${messageOf(error)}`);
+    throw configError(`the configuration file ${path} can't be read: ${messageOf(error)}`);
   }
 }
 
 /** The lines of the files that `bitcoin.conf` includes. These can't include others. */
 function includedLines(
-  line: readonly Given[],
-  main: readonly Given[],
+  line: readonly GivenValue[],
+  main: readonly GivenValue[],
   datadir: string,
 ): { readonly included: readonly ConfigLine[]; readonly warnings: readonly string[] } {
   const namesIn = (all: readonly { readonly name: string; readonly value: string }[]): readonly string[] =>
@@ -98,7 +98,7 @@ function includedLines(
   const given = line.find(({ name }) => name === "includeconf");
   if (given?.isOff) return { included: [], warnings: [] };
   if (given)
-    throw wrong(
+    throw configError(
       `Error parsing command line arguments: -includeconf cannot be used from commandline; -includeconf=${given.value === "1" ? "true" : JSON.stringify(given.value)}`,
     );
   const included = namesIn(main).flatMap((name) => configLines(readIncluded(datadir, name)));
@@ -121,13 +121,13 @@ function readIncluded(datadir: string, name: string): string {
 }
 
 /** The lines for this network, those of its section first. */
-function sections(lines: readonly ConfigLine[], notes: Set<string>): readonly Given[] {
-  const own: Given[] = [];
-  const general: Given[] = [];
+function sections(lines: readonly ConfigLine[], notes: Set<string>): readonly GivenValue[] {
+  const own: GivenValue[] = [];
+  const general: GivenValue[] = [];
   for (const { section, name, value } of lines) {
     const each = given(name, value);
     if (section === SECTION) own.push(each);
-    else if (section === undefined && OF_NETWORK.has(each.name))
+    else if (section === undefined && NETWORK_OPTIONS.has(each.name))
       notes.add(`Config setting for -${each.name} only applied on ${SECTION} network when in [${SECTION}] section.`);
     else if (section === undefined) general.push(each);
     else if (!OTHER_NETWORKS.has(section)) notes.add(`Section [${section}] is not recognized.`);
@@ -135,30 +135,34 @@ function sections(lines: readonly ConfigLine[], notes: Set<string>): readonly Gi
   return [...own, ...general];
 }
 
-function settle(line: readonly Given[], file: readonly Given[], notes: Set<string>): Options {
-  for (const { name, isOff, value } of [...line, ...file]) note(name, isOff || value === "0", notes);
+function mergeOptions(line: readonly GivenValue[], file: readonly GivenValue[], notes: Set<string>): Options {
+  for (const { name, isOff, value } of [...line, ...file]) checkSupported(name, isOff || value === "0", notes);
   const entries = Object.entries(OPTIONS).map(([name, kind]) => [name, read(name, kind, line, file)] as const);
   return Object.fromEntries(entries) as Options;
 }
 
 /** Refuses what this node does not have, unless it is turned off. */
-function note(name: string, isOff: boolean, notes: Set<string>): void {
+function checkSupported(name: string, isOff: boolean, notes: Set<string>): void {
   const reason = REASONS.get(name);
   if (reason !== undefined) notes.add(`-${name} has no effect: ${reason}`);
-  else if (!isOption(name) && !isOff) throw wrong(`-${name} is not supported`);
+  else if (!isOption(name) && !isOff) throw configError(`-${name} is not supported`);
 }
 
-function read(name: string, kind: Kind, line: readonly Given[], file: readonly Given[]): unknown {
-  const [given, written] = [line, file].map((all) => all.filter((each) => each.name === name)) as [Given[], Given[]];
+function read(name: string, kind: Kind, line: readonly GivenValue[], file: readonly GivenValue[]): unknown {
+  const [given, written] = [line, file].map((all) => all.filter((each) => each.name === name)) as [
+    GivenValue[],
+    GivenValue[],
+  ];
   if (kind === "list") return list(given, written);
   // As in Bitcoin Core, the last value counts on the command line, and the first in the file.
   const chosen = given.at(-1) ?? written[0];
   return chosen && READERS[kind](chosen.value, name);
 }
 
-function list(given: readonly Given[], written: readonly Given[]): readonly string[] | undefined {
+function list(given: readonly GivenValue[], written: readonly GivenValue[]): readonly string[] | undefined {
   if (given.length + written.length === 0) return undefined;
-  const afterOff = (all: readonly Given[]): readonly Given[] => all.slice(all.findLastIndex(({ isOff }) => isOff) + 1);
+  const afterOff = (all: readonly GivenValue[]): readonly GivenValue[] =>
+    all.slice(all.findLastIndex(({ isOff }) => isOff) + 1);
   const isCutOff = given.some(({ isOff }) => isOff);
   return [...afterOff(given), ...(isCutOff ? [] : afterOff(written))].map(({ value }) => value);
 }
@@ -167,17 +171,17 @@ const READERS: { readonly [K in Exclude<Kind, "list">]: (value: string, name: st
   flag: isTrue,
   text: (value) => value,
   integer(value, name) {
-    if (!/^-?\d{1,15}$/.test(value)) throw wrong(`-${name}=${value}: expected a whole number`);
+    if (!/^-?\d{1,15}$/.test(value)) throw configError(`-${name}=${value}: expected a whole number`);
     return Number(value);
   },
   amount(value, name) {
-    if (!/^\d{1,8}(\.\d{1,8})?$/.test(value)) throw wrong(`Invalid amount for -${name}=<amount>: '${value}'`);
+    if (!/^\d{1,8}(\.\d{1,8})?$/.test(value)) throw configError(`Invalid amount for -${name}=<amount>: '${value}'`);
     return Math.round(Number(value) * 1e8);
   },
   amountOrOff: (value, name) => (value === "-1" ? -1 : READERS.amount(value, name)),
   hex(value) {
     if (!/^(0x)?[0-9a-fA-F]{1,64}$/.test(value))
-      throw wrong(`Invalid non-hex (${value}) minimum chain work value specified`);
+      throw configError(`Invalid non-hex (${value}) minimum chain work value specified`);
     return BigInt(`0x${value.replace(/^0x/, "")}`);
   },
 };

@@ -6,7 +6,7 @@ import { type AddressType, addressTypes } from "../wallet/types.ts";
 import type { OptionName } from "./options.ts";
 import type { Options } from "./read-options.ts";
 
-const wrong = (message: string): never => {
+const throwConfigError = (message: string): never => {
   throw new BlockchainError("config", message);
 };
 
@@ -19,7 +19,7 @@ export function walletDefaultsOf(options: Options): WalletDefaults {
     hasAllTypes: true,
     changeType: typeNamed("change", options.changetype),
     replaceable: options.walletrbf,
-    usualFeeRate: perByte(options.paytxfee),
+    defaultFeeRate: perByte(options.paytxfee),
     fallbackFeeRate: perByte(options.fallbackfee),
     lowestFeeRate: perByte(options.mintxfee),
     highestFee: options.maxtxfee,
@@ -37,7 +37,7 @@ export function walletDefaultsOf(options: Options): WalletDefaults {
 
 function typeNamed(what: "address" | "change", text: string | undefined): AddressType | undefined {
   const type = addressTypes.find((each) => each === text);
-  return text === undefined || type !== undefined ? type : wrong(`Unknown ${what} type '${text}'`);
+  return text === undefined || type !== undefined ? type : throwConfigError(`Unknown ${what} type '${text}'`);
 }
 
 /** Loading a wallet derives this many addresses of each kind. */
@@ -45,7 +45,9 @@ const MAX_IN_KEYPOOL = 100_000;
 
 function gapLimitOf({ keypool }: Options): number | undefined {
   if (keypool === undefined) return undefined;
-  return keypool > MAX_IN_KEYPOOL ? wrong(`-keypool can be at most ${MAX_IN_KEYPOOL} here`) : Math.max(1, keypool);
+  return keypool > MAX_IN_KEYPOOL
+    ? throwConfigError(`-keypool can be at most ${MAX_IN_KEYPOOL} here`)
+    : Math.max(1, keypool);
 }
 
 const coins = (satoshis: number): string => (satoshis / 1e8).toFixed(8);
@@ -53,7 +55,7 @@ const coins = (satoshis: number): string => (satoshis / 1e8).toFixed(8);
 /** Nodes would not relay payments with lower fees than this. */
 function checkFees({ paytxfee, maxtxfee, minrelaytxfee: min = defaultPolicy.minRelayFeeRate }: Options): void {
   const refuse = (name: string, amount: number, why: string): never =>
-    wrong(`Invalid amount for -${name}=<amount>: '${coins(amount)}' (must be at least ${why})`);
+    throwConfigError(`Invalid amount for -${name}=<amount>: '${coins(amount)}' (must be at least ${why})`);
   const rate = `${coins(min)} BTC/kvB`;
   if (paytxfee !== undefined && paytxfee < min) refuse("paytxfee", paytxfee, rate);
   if (maxtxfee !== undefined && maxtxfee < min)

@@ -2,20 +2,20 @@
 import { limits } from "../limits/limits.ts";
 import { type Block, type BlockHeader, blockHash, blockTotalSize } from "../primitives/block.ts";
 import { hashKey, hashText } from "../primitives/hash.ts";
-import type { Activation } from "./activation.ts";
+import type { ChainActivator } from "./activation.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import type { Lookahead } from "./lookahead.ts";
 import { isPruned } from "./prune/mode.ts";
-import { answer, condemnsHash, type Rules, refuse } from "./rules.ts";
+import { marksHashInvalid, type Rules, refuse, toRejection } from "./rules.ts";
 import { blockRows, type ChainStore, forgetHeader, headerRow } from "./store/chain-store.ts";
 import { Entry } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
 import type { AddOptions, BlockResult, HeadersResult, Rejection } from "./types.ts";
 
-export interface BlockAcceptorParts {
+export interface BlockAcceptorDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
-  readonly activation: Activation;
+  readonly activation: ChainActivator;
   readonly disk: DiskWatch;
   readonly rules: Rules;
   readonly ahead: Lookahead;
@@ -34,14 +34,14 @@ const MAX_AHEAD = 288;
 const noRoom = (): Rejection => refuse("refused", "disk-full", "this node's disk has no room");
 
 export class BlockAcceptor {
-  readonly #parts: BlockAcceptorParts;
+  readonly #deps: BlockAcceptorDependencies;
 
-  constructor(parts: BlockAcceptorParts) {
-    this.#parts = parts;
+  constructor(deps: BlockAcceptorDependencies) {
+    this.#deps = deps;
   }
 
   async headers(headers: readonly BlockHeader[]): Promise<HeadersResult> {
-    const { tree, disk } = this.#parts;
+    const { tree, disk } = this.#deps;
     if (headers.length > MAX_HEADERS) return refuse("invalid", "too-many-headers");
     if (!(await disk.hasRoom(headers.length * HEADER_ROW_BYTES))) return noRoom();
     const added = new Map<string, readonly [Entry, BlockHeader]>();
@@ -49,7 +49,7 @@ export class BlockAcceptor {
     let wrong: Rejection | undefined;
     for (const header of headers) {
       const isNext = last === undefined || header.previous.equals(last.hash);
-      const entry = isNext ? this.#judge(header, added) : refuse("invalid", "non-continuous-headers");
+      const entry = isNext ? this.#acceptHeader(header, added) : refuse("invalid", "non-continuous-headers");
       if (!(entry instanceof Entry)) {
         wrong = entry;
         break;
@@ -63,9 +63,9 @@ export class BlockAcceptor {
   }
 
   async block(block: Block, { requested = true, moreFollow }: AddOptions): Promise<BlockResult> {
-    const { tree, ahead, store, disk, activation } = this.#parts;
+    const { tree, ahead, store, disk, activation } = this.#deps;
     const added = new Map<string, readonly [Entry, BlockHeader]>();
-    const entry = this.#judge(block.header, added);
+    const entry = this.#acceptHeader(block.header, added);
     if (!(entry instanceof Entry)) return entry;
     if (entry.hasBlock || isPruned(entry)) return { ok: true, entry, isNew: false };
     if (!requested && (entry.work < tree.tip.work || entry.height > tree.tip.height + MAX_AHEAD)) {
@@ -77,15 +77,15 @@ export class BlockAcceptor {
     const verdict = ahead.checkBlock(block, parent);
     const flood = await this.#add([...added.values()]);
     if (verdict) {
-      if (!flood && condemnsHash(verdict)) await activation.fail(entry);
-      return answer(verdict);
+      if (!flood && marksHashInvalid(verdict)) await activation.fail(entry);
+      return toRejection(verdict);
     }
     if (flood) return flood;
     if (parent === tree.tip) {
       const invalid = await activation.extend(entry, block, moreFollow);
       if (!invalid) return { ok: true, entry, isNew: true };
-      if (condemnsHash(invalid)) await activation.fail(entry);
-      return answer(invalid);
+      if (marksHashInvalid(invalid)) await activation.fail(entry);
+      return toRejection(invalid);
     }
     // The block will be read from disk again when it is connected, so this copy is no longer needed.
     ahead.forget(block);
@@ -93,15 +93,15 @@ export class BlockAcceptor {
     tree.blockStored(entry, block.transactions.length);
     await activation.run();
     const refusal = activation.refusalOf(entry);
-    if (refusal) return answer(refusal);
+    if (refusal) return toRejection(refusal);
     return entry.isInvalid
       ? refuse("invalid", "duplicate-invalid", "the block was found invalid")
       : { ok: true, entry, isNew: true };
   }
 
   /** The entry of a header. If it is new, it is also put into `added`. */
-  #judge(header: BlockHeader, added: Map<string, readonly [Entry, BlockHeader]>): Entry | Rejection {
-    const { tree, rules, nowSeconds } = this.#parts;
+  #acceptHeader(header: BlockHeader, added: Map<string, readonly [Entry, BlockHeader]>): Entry | Rejection {
+    const { tree, rules, nowSeconds } = this.#deps;
     const key = hashKey(blockHash(header));
     const known = tree.get(key) ?? added.get(key)?.[0];
     if (known) return known.isInvalid ? refuse("invalid", "duplicate-invalid", "known to be invalid") : known;
@@ -110,7 +110,7 @@ export class BlockAcceptor {
     if (!parent) return refuse("unknown", "prev-blk-not-found", hashText(header.previous));
     if (parent.isInvalid) return refuse("invalid", "bad-prevblk", "its parent is known to be invalid");
     const verdict = rules.checkHeader(header, parent, nowSeconds());
-    if (verdict) return answer(verdict);
+    if (verdict) return toRejection(verdict);
     const entry = new Entry(header, parent);
     added.set(key, [entry, header]);
     return entry;
@@ -121,7 +121,7 @@ export class BlockAcceptor {
    * must be in the tree.
    */
   async #add(line: readonly (readonly [Entry, BlockHeader])[]): Promise<Rejection | undefined> {
-    const { tree, store } = this.#parts;
+    const { tree, store } = this.#deps;
     const [first, last] = [line[0]?.[0], line.at(-1)?.[0]];
     if (!first || !last) return undefined;
     const full = await this.#makeRoom(first.parent as Entry, last, line.length);
@@ -136,7 +136,7 @@ export class BlockAcceptor {
 
   /** Limits the cost of a flood of cheap headers: see `HeaderTree`. */
   async #makeRoom(parent: Entry, last: Entry, count: number): Promise<Rejection | undefined> {
-    const { tree, store, maxSideHeaders, maxHeadersAhead, awaitsSnapshot } = this.#parts;
+    const { tree, store, maxSideHeaders, maxHeadersAhead, awaitsSnapshot } = this.#deps;
     if (last.work > tree.best.work) {
       const ahead = last.height - tree.fork(parent).height;
       const isNear = ahead <= maxHeadersAhead || (awaitsSnapshot() && ahead <= limits.headers);

@@ -4,7 +4,7 @@ import type { Rejection as Refusal } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
 import type { DiskWatch } from "./disk-watch.ts";
-import { damaged, forkPruned } from "./errors.ts";
+import { damagedError, forkPrunedError } from "./errors.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Lookahead } from "./lookahead.ts";
 import type { Verdict } from "./rules.ts";
@@ -14,7 +14,7 @@ import type { Entry } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
 import type { ChainEntry } from "./types.ts";
 
-export interface ActivationParts {
+export interface ActivationDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly tipWriter: TipWriter;
@@ -26,18 +26,18 @@ export interface ActivationParts {
 }
 
 /** The most disk space that connecting a block takes besides the block itself: undo data, coins and indexes. */
-export const ROOM_FOR_A_BLOCK = 16 * 2 ** 20;
+export const BLOCK_DISK_BYTES = 16 * 2 ** 20;
 
-export class Activation {
-  readonly #parts: ActivationParts;
+export class ChainActivator {
+  readonly #deps: ActivationDependencies;
   /** The next block, read from disk in advance. */
   #read: { readonly entry: Entry; readonly block: Block } | undefined;
 
   #hasExplained = false;
   #refused: { readonly entry: Entry; readonly refusal: Refusal } | undefined;
 
-  constructor(parts: ActivationParts) {
-    this.#parts = parts;
+  constructor(deps: ActivationDependencies) {
+    this.#deps = deps;
   }
 
   /**
@@ -47,7 +47,7 @@ export class Activation {
    * consistent at the tip it reached.
    */
   async run(): Promise<void> {
-    await this.#settling(() => this.#goOn());
+    await this.#withTipNotification(() => this.#goOn());
   }
 
   /**
@@ -56,15 +56,15 @@ export class Activation {
    */
   async extend(entry: Entry, block: Block, moreFollow: boolean | undefined): Promise<Verdict> {
     let verdict: Verdict;
-    await this.#settling(async () => {
-      verdict = await this.#parts.tipWriter.connect(entry, block, { isStored: false, moreFollow });
+    await this.#withTipNotification(async () => {
+      verdict = await this.#deps.tipWriter.connect(entry, block, { isStored: false, moreFollow });
       await this.#goOn();
     });
     return verdict;
   }
 
   async #goOn(): Promise<void> {
-    const { tree } = this.#parts;
+    const { tree } = this.#deps;
     try {
       for (let goal = tree.goal(); goal !== tree.tip; goal = tree.goal()) {
         if (!(await this.#stepTowards(goal))) return;
@@ -77,10 +77,10 @@ export class Activation {
 
   /** Says once why the tip stays behind the best header, if old blocks must be checked before it can move there. */
   #explainWaiting(): void {
-    const { assumed, best } = this.#parts.tree;
+    const { assumed, best } = this.#deps.tree;
     if (this.#hasExplained || !assumed || best.ancestor(assumed.height) === assumed) return;
     this.#hasExplained = true;
-    this.#parts.logger.warn(
+    this.#deps.logger.warn(
       "a branch with more work leaves this chain before the snapshot's block; this node moves there once it has " +
         "checked all blocks before the snapshot",
       { height: best.height, snapshot: assumed.height },
@@ -88,8 +88,8 @@ export class Activation {
   }
 
   /** Does the work, then tells the listeners once if the tip moved. */
-  async #settling(work: () => Promise<void>): Promise<void> {
-    const { tree, settled } = this.#parts;
+  async #withTipNotification(work: () => Promise<void>): Promise<void> {
+    const { tree, settled } = this.#deps;
     const before = tree.tip;
     try {
       await work();
@@ -105,19 +105,19 @@ export class Activation {
 
   /** Marks the block invalid, here and on disk. */
   async fail(entry: Entry): Promise<void> {
-    const { tree, store } = this.#parts;
+    const { tree, store } = this.#deps;
     tree.fail(entry);
     await store.database.write([store.headerRow(entry)], { durable: true });
   }
 
   async #stepTowards(goal: Entry): Promise<boolean> {
-    const { tree, tipWriter, disk, store } = this.#parts;
-    if (!(await disk.hasRoom(ROOM_FOR_A_BLOCK))) return false;
+    const { tree, tipWriter, disk, store } = this.#deps;
+    if (!(await disk.hasRoom(BLOCK_DISK_BYTES))) return false;
     const fork = tree.fork(goal);
     if (fork !== tree.tip) {
       // Without pruned blocks, the chain could go back only part of the way.
       const next = tree.at(fork.height + 1) as Entry;
-      if (!next.hasBlock) throw forkPruned(fork.height, tree.tip.height, store.database.dir);
+      if (!next.hasBlock) throw forkPrunedError(fork.height, tree.tip.height, store.database.dir);
       await tipWriter.disconnect();
       return true;
     }
@@ -137,14 +137,14 @@ export class Activation {
   /** The block that was read in advance, or else the block from disk. */
   async #takeBlock(entry: Entry): Promise<Block> {
     const read = this.#forgetRead();
-    const block = read?.entry === entry ? read.block : await this.#parts.store.block(entry);
-    if (!block) throw damaged(`the block at height ${entry.height} is missing`);
+    const block = read?.entry === entry ? read.block : await this.#deps.store.block(entry);
+    if (!block) throw damagedError(`the block at height ${entry.height} is missing`);
     return block;
   }
 
   /** Reads the next stored block while the current one is being connected, so that its checks can start early too. */
   async #readAhead(entry: Entry | undefined): Promise<void> {
-    const { ahead, store } = this.#parts;
+    const { ahead, store } = this.#deps;
     // Ignore errors here: they are reported when the block is connected.
     const block = entry && (await store.block(entry).catch(() => undefined));
     if (!block) return;
@@ -155,12 +155,12 @@ export class Activation {
   #forgetRead(): { readonly entry: Entry; readonly block: Block } | undefined {
     const read = this.#read;
     this.#read = undefined;
-    if (read) this.#parts.ahead.forget(read.block);
+    if (read) this.#deps.ahead.forget(read.block);
     return read;
   }
 
   async #refuse(entry: Entry, refusal: Refusal): Promise<void> {
-    const { logger, refused } = this.#parts;
+    const { logger, refused } = this.#deps;
     logger.warn("a block is invalid", { hash: hashText(entry.hash), height: entry.height, reason: refusal.reason });
     this.#refused = { entry, refusal };
     await this.fail(entry);

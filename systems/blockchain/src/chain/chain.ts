@@ -5,24 +5,23 @@ import { BlockchainError } from "../errors.ts";
 import { type Block, type BlockHeader, hashTransactions } from "../primitives/block.ts";
 import { hashKey, hashText } from "../primitives/hash.ts";
 import { type OutPoint, txid as txidOf } from "../primitives/transaction.ts";
-import { inSlices } from "../turns.ts";
+import { inSlices } from "../time-slices.ts";
 import { BlockAcceptor } from "./accept-block.ts";
-import { Activation } from "./activation.ts";
+import { ChainActivator } from "./activation.ts";
 import { CoinSet } from "./coins/coin-set.ts";
 import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.ts";
 import { DiskWatch, logState } from "./disk-watch.ts";
-import { closed, notUndoable } from "./errors.ts";
-import { inspect } from "./inspection.ts";
+import { closedError, notUndoableError } from "./errors.ts";
 import { Listeners } from "./listeners.ts";
 import { formatMark } from "./load.ts";
 import { Lookahead } from "./lookahead.ts";
-import { findFork, locator, missing, tips } from "./navigation.ts";
+import { findFork, locator, missingBlocks, tips } from "./navigation.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { blockBytes, compactPruned, freeSpace, Pruner } from "./prune/pruner.ts";
 import { ScriptQueries } from "./queries.ts";
-import { answer, refuse } from "./rules.ts";
-import { Serial } from "./serial.ts";
-import { SnapshotStart } from "./snapshot/start.ts";
+import { refuse, toRejection } from "./rules.ts";
+import { SerialQueue } from "./serial-queue.ts";
+import { SnapshotLoader } from "./snapshot/start.ts";
 import { ChainStore } from "./store/chain-store.ts";
 import { transactionKey } from "./store/keys.ts";
 import { decodeTxPosition } from "./store/records.ts";
@@ -31,13 +30,13 @@ import { TipWriter } from "./tip-writer.ts";
 import { type Entry, forkOf } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
 import type * as api from "./types.ts";
-import type { BlockHolder, InspectOptions } from "./types.ts";
+import { verifyChain } from "./verify-chain.ts";
 
 const MAX_WAITING = 1024;
 
 export class NodeChain implements api.Chain {
   readonly network: Network;
-  readonly snapshot: SnapshotStart;
+  readonly snapshot: SnapshotLoader;
   readonly #options: ResolvedOptions;
   readonly #tree: HeaderTree;
   readonly #store: ChainStore;
@@ -46,13 +45,13 @@ export class NodeChain implements api.Chain {
   readonly #disk: DiskWatch;
   readonly #ahead: Lookahead;
   readonly #tipWriter: TipWriter;
-  readonly #activation: Activation;
+  readonly #activation: ChainActivator;
   readonly #acceptor: BlockAcceptor;
   readonly #scripts: ScriptQueries;
   readonly #pruner: Pruner;
-  readonly #serial = new Serial(MAX_WAITING);
+  readonly #serial = new SerialQueue(MAX_WAITING);
   readonly #events: Listeners<readonly [api.ChainEvent]>;
-  readonly #settled: Listeners<Parameters<api.SettledListener>>;
+  readonly #settled: Listeners<Parameters<api.TipListener>>;
   readonly #refused: Listeners<Parameters<api.RefusedListener>>;
   readonly #states: Listeners<readonly [api.ChainState]>;
   #closing: Promise<void> | undefined;
@@ -79,7 +78,7 @@ export class NodeChain implements api.Chain {
     });
     const mark = (lacksBlocks: boolean) => formatMark(network, indexes, lacksBlocks);
     this.#pruner = new Pruner({ tree, store: this.#store, indexes, mark: mark(true) });
-    this.snapshot = new SnapshotStart({
+    this.snapshot = new SnapshotLoader({
       ...{ tree, store: this.#store, rules, indexes, mark, logger, trusted: options.snapshotHash },
       isPruned: () => this.#pruner.last > 0,
       hasRoom: (bytes) => this.#disk.hasRoom(bytes),
@@ -88,13 +87,15 @@ export class NodeChain implements api.Chain {
       activate: () => this.#activation.run(),
       fail: (error) => this.#disk.failed(error),
     });
-    this.#pruner.hold({ neededFrom: () => (this.snapshot.oldBlocks?.checked.height ?? Number.POSITIVE_INFINITY) + 1 });
+    const validatedHeight = () => this.snapshot.backgroundValidation?.checked.height ?? Number.POSITIVE_INFINITY;
+    this.#pruner.hold({ neededFrom: () => validatedHeight() + 1 });
     const nowSeconds = (): number => Math.floor(clock.wallMs() / 1000);
     this.#ahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
     const shared = { tree, store: this.#store, rules, ahead: this.#ahead };
     this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#events });
     const hooks = { settled: this.#settled, refused: this.#refused };
-    this.#activation = new Activation({ ...shared, ...hooks, tipWriter: this.#tipWriter, disk: this.#disk, logger });
+    const writing = { tipWriter: this.#tipWriter, disk: this.#disk };
+    this.#activation = new ChainActivator({ ...shared, ...hooks, ...writing, logger });
     this.#acceptor = new BlockAcceptor({
       ...shared,
       activation: this.#activation,
@@ -146,15 +147,15 @@ export class NodeChain implements api.Chain {
   }
 
   isActive(entry: api.ChainEntry): boolean {
-    return this.#tree.isActive(own(entry));
+    return this.#tree.isActive(asTreeEntry(entry));
   }
 
   ancestor(entry: api.ChainEntry, height: number): api.ChainEntry | undefined {
-    return own(entry).ancestor(height);
+    return asTreeEntry(entry).ancestor(height);
   }
 
   fork(a: api.ChainEntry, b: api.ChainEntry): api.ChainEntry {
-    return forkOf(own(a), own(b));
+    return forkOf(asTreeEntry(a), asTreeEntry(b));
   }
 
   medianTimePast(entry: api.ChainEntry): number {
@@ -162,7 +163,7 @@ export class NodeChain implements api.Chain {
   }
 
   header(entry: api.ChainEntry): BlockHeader {
-    return this.#store.header(own(entry));
+    return this.#store.header(asTreeEntry(entry));
   }
 
   coin(outpoint: OutPoint): api.Coin | undefined {
@@ -170,7 +171,7 @@ export class NodeChain implements api.Chain {
   }
 
   locator(from: api.ChainEntry = this.#tree.best): Buffer[] {
-    return locator(own(from));
+    return locator(asTreeEntry(from));
   }
 
   findFork(hashes: readonly Buffer[]): api.ChainEntry {
@@ -183,8 +184,8 @@ export class NodeChain implements api.Chain {
 
   missing(limit: number, target: api.ChainEntry = this.#tree.best): readonly api.ChainEntry[] {
     if (this.snapshot.isAwaited) return [];
-    const found = missing(this.#tree, limit, own(target));
-    return [...found, ...(this.snapshot.oldBlocks?.missing(limit - found.length) ?? [])];
+    const found = missingBlocks(this.#tree, limit, asTreeEntry(target));
+    return [...found, ...(this.snapshot.backgroundValidation?.missing(limit - found.length) ?? [])];
   }
 
   addHeaders(headers: readonly BlockHeader[]): Promise<api.HeadersResult> {
@@ -218,18 +219,18 @@ export class NodeChain implements api.Chain {
       const { tip } = this.#tree;
       if (!block.header.previous.equals(tip.hash)) return refuse("refused", "inconclusive-not-best-prevblk");
       const verdict = this.#options.rules.checkBlock(block, tip);
-      if (verdict) return answer(verdict);
+      if (verdict) return toRejection(verdict);
       const result = await this.#tipWriter.verify(block, tip);
-      return "reason" in result ? answer(result) : { ok: true };
+      return "reason" in result ? toRejection(result) : { ok: true };
     });
   }
 
   invalidate(hash: Buffer): Promise<void> {
     return this.#change(async () => {
-      const entry = this.#known(hash);
+      const entry = this.#requireEntry(hash);
       if (entry === this.#tree.genesis) throw new BlockchainError("bad-request", "Genesis can't be invalidated.");
       if (entry.height <= Math.max(this.#pruner.last, this.#tree.assumed?.height ?? 0) && this.#tree.isActive(entry))
-        throw notUndoable();
+        throw notUndoableError();
       await this.#activation.fail(entry);
       await this.#activation.run();
     });
@@ -237,7 +238,7 @@ export class NodeChain implements api.Chain {
 
   reconsider(hash: Buffer): Promise<void> {
     return this.#change(async () => {
-      const freed = this.#tree.reconsider(this.#known(hash));
+      const freed = this.#tree.reconsider(this.#requireEntry(hash));
       const rows = freed.map((entry) => this.#store.headerRow(entry));
       await this.#store.database.write(rows, { durable: true });
       await this.#activation.run();
@@ -246,14 +247,14 @@ export class NodeChain implements api.Chain {
 
   prefer(hash: Buffer): Promise<void> {
     return this.#change(async () => {
-      this.#tree.prefer(this.#known(hash));
+      this.#tree.prefer(this.#requireEntry(hash));
       await this.#activation.run();
     });
   }
 
-  inspect(options: InspectOptions): Promise<string | undefined> {
+  inspect(options: api.VerifyOptions): Promise<string | undefined> {
     const parts = { tree: this.#tree, store: this.#store, coins: this.#coins, events: this.#events };
-    return inspect({ ...this.#options, ...parts, serial: this.#serial }, options);
+    return verifyChain({ ...this.#options, ...parts, serial: this.#serial }, options);
   }
 
   /** Continues to the best stored tip: after the start, and once a full disk has room again. */
@@ -263,30 +264,30 @@ export class NodeChain implements api.Chain {
   }
 
   rawBlock(entry: api.ChainEntry): Promise<Buffer | undefined> {
-    return this.#store.rawBlock(own(entry));
+    return this.#store.rawBlock(asTreeEntry(entry));
   }
 
   block(entry: api.ChainEntry): Promise<Block | undefined> {
-    return this.#store.block(own(entry));
+    return this.#store.block(asTreeEntry(entry));
   }
 
   spent(entry: api.ChainEntry): Promise<readonly (readonly api.Coin[])[] | undefined> {
-    return this.#store.spent(own(entry));
+    return this.#store.spent(asTreeEntry(entry));
   }
 
   async spentBy({ tx, entry, position }: api.FoundTransaction): Promise<readonly api.Coin[] | undefined> {
-    return (await this.#store.spentBy(own(entry), position)) ?? (await this.#store.kept(txidOf(tx)))?.spent;
+    return (await this.#store.spentBy(asTreeEntry(entry), position)) ?? (await this.#store.kept(txidOf(tx)))?.spent;
   }
 
   blockSize(entry: api.ChainEntry): Promise<number | undefined> {
-    return this.#store.blockSize(own(entry));
+    return this.#store.blockSize(asTreeEntry(entry));
   }
 
   get pruning(): api.Pruning {
     return { mode: this.#options.prune, last: this.#pruner.last };
   }
 
-  holdBlocks(holder: BlockHolder): () => void {
+  holdBlocks(holder: api.BlockHolder): () => void {
     return this.#pruner.hold(holder);
   }
 
@@ -342,7 +343,7 @@ export class NodeChain implements api.Chain {
     return this.#events.add(listener);
   }
 
-  onSettled(listener: api.SettledListener): () => void {
+  onSettled(listener: api.TipListener): () => void {
     return this.#settled.add(listener);
   }
 
@@ -369,7 +370,7 @@ export class NodeChain implements api.Chain {
   async #change<T>(work: () => Promise<T>): Promise<T> {
     return this.#serial.run(async () => {
       const { state } = this.#disk;
-      if (state.kind === "closed") throw closed();
+      if (state.kind === "closed") throw closedError();
       if (state.kind === "failed") throw new BlockchainError("failed", state.message);
       try {
         return await work();
@@ -379,7 +380,7 @@ export class NodeChain implements api.Chain {
     });
   }
 
-  #known(hash: Buffer): Entry {
+  #requireEntry(hash: Buffer): Entry {
     const entry = this.#tree.get(hashKey(hash));
     if (!entry) throw new BlockchainError("not-found", `No block ${hashText(hash)} is known here.`);
     return entry;
@@ -395,4 +396,4 @@ export class NodeChain implements api.Chain {
 const REQUEST_ERRORS: ReadonlySet<string> = new Set(["bad-request", "not-found", "bad-snapshot", "busy"]);
 
 /** The chain only hands out entries of its own tree, so every `ChainEntry` is an `Entry`. */
-const own = (entry: api.ChainEntry): Entry => entry as Entry;
+const asTreeEntry = (entry: api.ChainEntry): Entry => entry as Entry;

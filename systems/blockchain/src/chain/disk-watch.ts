@@ -6,7 +6,7 @@
  */
 import type { Logger } from "@coracle/pod";
 import { type BlockchainError, messageOf } from "../errors.ts";
-import { asDatabaseError, diskFull } from "./errors.ts";
+import { asDatabaseError, diskFullError } from "./errors.ts";
 import type { ChainClock } from "./options.ts";
 import type { Database } from "./store/database.ts";
 import type { ChainState } from "./types.ts";
@@ -27,7 +27,7 @@ export interface DiskWatchOptions {
 export class DiskWatch {
   readonly #options: DiskWatchOptions;
   #state: ChainState = { kind: "running" };
-  #unlooked = Number.POSITIVE_INFINITY;
+  #bytesSinceCheck = Number.POSITIVE_INFINITY;
   #mustReopen = false;
   #cancel: (() => void) | undefined;
 
@@ -42,14 +42,14 @@ export class DiskWatch {
   /** Whether this many bytes may be written now. */
   async hasRoom(bytes: number): Promise<boolean> {
     if (this.#state.kind !== "running") return false;
-    this.#unlooked += bytes;
-    if (this.#unlooked < CHECK_EVERY_BYTES) return true;
+    this.#bytesSinceCheck += bytes;
+    if (this.#bytesSinceCheck < CHECK_EVERY_BYTES) return true;
     const { database, reserveBytes } = this.#options;
     if ((await database.freeBytes()) < reserveBytes + bytes) {
-      this.#full(messageOf(diskFull(database.dir)));
+      this.#markFull(messageOf(diskFullError(database.dir)));
       return false;
     }
-    this.#unlooked = 0;
+    this.#bytesSinceCheck = 0;
     return true;
   }
 
@@ -58,18 +58,18 @@ export class DiskWatch {
     const known = asDatabaseError(error, this.#options.database.dir);
     if (known.code === "disk-full") {
       this.#mustReopen = true;
-      this.#full(known.message);
-    } else if (this.#state.kind !== "closed") this.#become({ kind: "failed", message: known.message });
+      this.#markFull(known.message);
+    } else if (this.#state.kind !== "closed") this.#setState({ kind: "failed", message: known.message });
     return known;
   }
 
   close(): void {
     this.#cancel?.();
-    this.#become({ kind: "closed" });
+    this.#setState({ kind: "closed" });
   }
 
-  #full(message: string): void {
-    if (this.#state.kind === "running") this.#become({ kind: "disk-full", message });
+  #markFull(message: string): void {
+    if (this.#state.kind === "running") this.#setState({ kind: "disk-full", message });
     this.#cancel?.();
     this.#cancel = this.#options.clock.after(RETRY_MS, () => void this.#retry());
   }
@@ -79,19 +79,19 @@ export class DiskWatch {
     const { database, reserveBytes, onRoom } = this.#options;
     const { message } = this.#state;
     try {
-      if ((await database.freeBytes()) < reserveBytes + CHECK_EVERY_BYTES) return this.#full(message);
+      if ((await database.freeBytes()) < reserveBytes + CHECK_EVERY_BYTES) return this.#markFull(message);
       if (this.#mustReopen) await database.reopen();
     } catch {
       // The disk filled up again before the database was open.
-      return this.#full(message);
+      return this.#markFull(message);
     }
     this.#mustReopen = false;
-    this.#unlooked = Number.POSITIVE_INFINITY;
-    this.#become({ kind: "running" });
+    this.#bytesSinceCheck = Number.POSITIVE_INFINITY;
+    this.#setState({ kind: "running" });
     onRoom();
   }
 
-  #become(state: ChainState): void {
+  #setState(state: ChainState): void {
     if (this.#state.kind === state.kind) return;
     this.#state = state;
     this.#options.onChange(state);

@@ -1,7 +1,7 @@
 /** The errors of the chain's database. A refused block or header is not an error but a result: see `Rejection`. */
 import { BlockchainError, messageOf } from "../errors.ts";
 
-export const damaged = (what: string, cause?: unknown): BlockchainError =>
+export const damagedError = (what: string, cause?: unknown): BlockchainError =>
   new BlockchainError(
     "damaged",
     `The chain database is damaged: ${what}. It was left as it is. Wallets are not in it and are safe: ` +
@@ -9,7 +9,7 @@ export const damaged = (what: string, cause?: unknown): BlockchainError =>
     { cause },
   );
 
-export const diskFull = (dir: string, cause?: unknown): BlockchainError =>
+export const diskFullError = (dir: string, cause?: unknown): BlockchainError =>
   new BlockchainError(
     "disk-full",
     `The disk that holds ${dir} has no room. What was stored before is safe, and reads go on. ` +
@@ -24,7 +24,7 @@ const locked = (dir: string, cause: unknown): BlockchainError =>
     { cause },
   );
 
-export const forkPruned = (fork: number, tip: number, dir: string): BlockchainError =>
+export const forkPrunedError = (fork: number, tip: number, dir: string): BlockchainError =>
   new BlockchainError(
     "pruned",
     `A branch with more work than this node's chain leaves it at block ${fork}, and this node has pruned blocks that it ` +
@@ -33,20 +33,20 @@ export const forkPruned = (fork: number, tip: number, dir: string): BlockchainEr
       "fetches the chain from its peers.",
   );
 
-export const prunedBefore = (dir: string): BlockchainError =>
+export const prunedBeforeError = (dir: string): BlockchainError =>
   new BlockchainError(
     "bad-config",
     `The chain database ${dir} has pruned blocks, but PRUNE=0 asks for all. It was left as it is. ` +
       "Set PRUNE as before, or move the folder away and start again: the node then fetches all blocks from its peers.",
   );
 
-export const reopened = (): BlockchainError =>
+export const reopenedError = (): BlockchainError =>
   new BlockchainError(
     "busy",
     "The disk was full, so the chain database had to be opened again. Please try again in a moment.",
   );
 
-export const closed = (): BlockchainError => new BlockchainError("closed", "The chain is closed.");
+export const closedError = (): BlockchainError => new BlockchainError("closed", "The chain is closed.");
 
 /** All messages along the chain of causes. LevelDB's own message is the innermost. */
 function wordsOf(error: unknown): string {
@@ -62,15 +62,15 @@ function wordsOf(error: unknown): string {
 export function asDatabaseError(error: unknown, dir: string): BlockchainError {
   if (error instanceof BlockchainError) return error;
   const words = wordsOf(error);
-  if (/No space left on device|ENOSPC|EDQUOT|quota exceeded/i.test(words)) return diskFull(dir, error);
+  if (/No space left on device|ENOSPC|EDQUOT|quota exceeded/i.test(words)) return diskFullError(dir, error);
   if (/LEVEL_LOCKED|already held by process|lock .*LOCK/i.test(words)) return locked(dir, error);
   if (/corrupt|LEVEL_CORRUPTION|missing files|CURRENT|not a .*manifest|bad block/i.test(words))
-    return damaged(words, error);
+    return damagedError(words, error);
   return new BlockchainError("database", `The chain database ${dir} failed: ${words}`, { cause: error });
 }
 
 /** Without the block, the chain could neither go back nor start again. */
-export const notUndoable = (): BlockchainError =>
+export const notUndoableError = (): BlockchainError =>
   new BlockchainError(
     "bad-request",
     "The block was pruned, or is older than the snapshot, so this node could not undo it.",

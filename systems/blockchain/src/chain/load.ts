@@ -6,12 +6,12 @@ import { type Block, type BlockHeader, blockHash } from "../primitives/block.ts"
 import { hashKey } from "../primitives/hash.ts";
 import { txMerkleRoot } from "../primitives/merkle.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
-import { damaged } from "./errors.ts";
+import { damagedError } from "./errors.ts";
 import { isPruned } from "./prune/mode.ts";
 import { readSnapshotRecord, undoLoad } from "./snapshot/record.ts";
 import { blockRows, type ChainStore, tipRow } from "./store/chain-store.ts";
 import type { Operation } from "./store/database.ts";
-import { FACTS } from "./store/keys.ts";
+import { META_KEYS } from "./store/keys.ts";
 import { Entry } from "./tree/entry.ts";
 import { HeaderTree } from "./tree/tree.ts";
 
@@ -30,11 +30,13 @@ const describe = (network: Network, indexes: IndexOptions, format: number): stri
 /** Marks the database as one that lacks old blocks, or as one that has all. */
 export const formatMark = (network: Network, indexes: IndexOptions, lacksBlocks: boolean): Operation => ({
   type: "put",
-  key: FACTS.format,
+  key: META_KEYS.format,
   value: Buffer.from(describe(network, indexes, lacksBlocks ? PRUNED_FORMAT : FORMAT)),
 });
 
-/** Rejects with `damaged`, or with `bad-config` if the database was created for another network or other indexes. */
+/**
+ * Rejects with `damagedError`, or with `bad-config` if the database was created for another network or other indexes.
+ */
 export async function loadTree(store: ChainStore, network: Network, indexes: IndexOptions): Promise<HeaderTree> {
   const genesis = new Entry(network.genesis.header, undefined);
   await prepare(store, network, indexes, genesis);
@@ -59,11 +61,11 @@ export async function loadTree(store: ChainStore, network: Network, indexes: Ind
 
 async function prepare(store: ChainStore, network: Network, indexes: IndexOptions, genesis: Entry): Promise<void> {
   const wanted = describe(network, indexes, FORMAT);
-  const found = (await store.database.get(FACTS.format))?.toString();
+  const found = (await store.database.get(META_KEYS.format))?.toString();
   if (found === wanted || found === describe(network, indexes, PRUNED_FORMAT)) return;
   if (found !== undefined) throw otherFormat(store.database.dir, found, wanted);
-  if (await store.tipHash()) throw damaged("it has a tip but does not say of which network");
-  const format = { type: "put", key: FACTS.format, value: Buffer.from(wanted) } as const;
+  if (await store.tipHash()) throw damagedError("it has a tip but does not say of which network");
+  const format = { type: "put", key: META_KEYS.format, value: Buffer.from(wanted) } as const;
   await store.database.write([format, ...blockRows(genesis, network.genesis), tipRow(genesis)], { durable: true });
 }
 
@@ -78,14 +80,14 @@ function insertHeader(tree: HeaderTree, header: BlockHeader): Entry {
   const hash = blockHash(header);
   if (hash.equals(tree.genesis.hash)) return tree.genesis;
   const parent = tree.get(hashKey(header.previous));
-  if (!parent) throw damaged("a header has no parent");
+  if (!parent) throw damagedError("a header has no parent");
   return new Entry(header, parent);
 }
 
 async function storedTip(store: ChainStore, tree: HeaderTree): Promise<Entry> {
   const hash = await store.tipHash();
   const tip = hash && tree.get(hashKey(hash));
-  if (!tip || tip.chainTransactionCount === 0) throw damaged("the block at the tip is missing");
+  if (!tip || tip.chainTransactionCount === 0) throw damagedError("the block at the tip is missing");
   return tip;
 }
 
@@ -96,12 +98,12 @@ async function checkTail(store: ChainStore, tree: HeaderTree): Promise<void> {
     // The tip gets here when somebody invalidates the blocks that were left.
     if (isPruned(entry)) return;
     checkBlock(await store.block(entry), height);
-    if (!(await store.spent(entry))) throw damaged(`what undoes the block at height ${height} is missing`);
+    if (!(await store.spent(entry))) throw damagedError(`what undoes the block at height ${height} is missing`);
   }
 }
 
 function checkBlock(block: Block | undefined, height: number): void {
   if (!block?.header.merkleRoot.equals(txMerkleRoot(block.transactions).root)) {
-    throw damaged(`the block at height ${height} has been altered`);
+    throw damagedError(`the block at height ${height} has been altered`);
   }
 }

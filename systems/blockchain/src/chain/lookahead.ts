@@ -18,17 +18,17 @@ import type { Verdict } from "./rules.ts";
 import type { Entry } from "./tree/entry.ts";
 import { type ValidatedBlock, type ValidationContext, validateBlock } from "./validate-block.ts";
 
-export interface LookaheadParts extends ValidationContext {
+export interface LookaheadDependencies extends ValidationContext {
   readonly nowSeconds: () => number;
 }
 
-interface Current {
+interface ConnectingBlock {
   readonly entry: Entry;
   readonly changes: CoinChanges;
 }
 
 /** What is known about a block before its turn. */
-interface Found {
+interface Prevalidated {
   readonly block: Block;
   readonly parent: Entry;
   /** The result of the checks that need no coins. Only a block that passes them is validated further. */
@@ -39,14 +39,14 @@ interface Found {
 const ignore = (): void => undefined;
 
 export class Lookahead {
-  readonly #parts: LookaheadParts;
+  readonly #deps: LookaheadDependencies;
   /** Blocks that will be connected soon, by their parents' hashes. The chain's limit on waiting changes bounds them. */
   readonly #waiting = new Map<string, Block>();
-  #current: Current | undefined;
-  #found: Found | undefined;
+  #current: ConnectingBlock | undefined;
+  #found: Prevalidated | undefined;
 
-  constructor(parts: LookaheadParts) {
-    this.#parts = parts;
+  constructor(deps: LookaheadDependencies) {
+    this.#deps = deps;
   }
 
   /** Announces a block that will be connected soon. Call `forget` afterwards. */
@@ -87,20 +87,20 @@ export class Lookahead {
   /** The result of `Rules.checkBlock`, reusing an earlier one. */
   checkBlock(block: Block, parent: Entry): Verdict {
     const found = this.#foundOf(block, parent);
-    return found ? found.verdict : this.#parts.rules.checkBlock(block, parent);
+    return found ? found.verdict : this.#deps.rules.checkBlock(block, parent);
   }
 
   /** The result of `validateBlock`, reusing an earlier one. `parent` must be the tip. */
   validateBlock(block: Block, parent: Entry): Promise<ValidatedBlock | Rejection> {
-    return this.#foundOf(block, parent)?.examined ?? validateBlock(this.#parts, block, parent);
+    return this.#foundOf(block, parent)?.examined ?? validateBlock(this.#deps, block, parent);
   }
 
-  #foundOf(block: Block, parent: Entry): Found | undefined {
+  #foundOf(block: Block, parent: Entry): Prevalidated | undefined {
     return this.#found?.block === block && this.#found.parent === parent ? this.#found : undefined;
   }
 
-  #prefetch({ entry: parent, changes }: Current, block: Block): void {
-    const { rules, nowSeconds } = this.#parts;
+  #prefetch({ entry: parent, changes }: ConnectingBlock, block: Block): void {
+    const { rules, nowSeconds } = this.#deps;
     // Do no work for a block whose header has no valid proof of work.
     if (rules.checkHeader(block.header, parent, nowSeconds())) return;
     const verdict = rules.checkBlock(block, parent);
@@ -110,7 +110,7 @@ export class Lookahead {
 
   /** Errors reach whoever asks for the result. They are caught here too, because perhaps nobody asks. */
   #validateBlock(block: Block, parent: Entry, changes: CoinChanges): Promise<ValidatedBlock | Rejection> {
-    const validated = validateBlock(this.#parts, block, parent, changes);
+    const validated = validateBlock(this.#deps, block, parent, changes);
     validated.then((result) => ("verdict" in result ? result.verdict.catch(ignore) : undefined)).catch(ignore);
     return validated;
   }

@@ -52,7 +52,7 @@ function firstUnlinked(tree: HeaderTree, target: Entry): number {
   return low;
 }
 
-export function missing(tree: HeaderTree, limit: number, target: Entry): Entry[] {
+export function missingBlocks(tree: HeaderTree, limit: number, target: Entry): Entry[] {
   const found: Entry[] = [];
   if (target.isInvalid) return found;
   const start = firstUnlinked(tree, target);

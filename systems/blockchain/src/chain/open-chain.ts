@@ -2,7 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { diskSpace } from "@coracle/base/disk";
 import { BlockchainError } from "../errors.ts";
 import { NodeChain } from "./chain.ts";
-import { asDatabaseError, prunedBefore } from "./errors.ts";
+import { asDatabaseError, prunedBeforeError } from "./errors.ts";
 import { loadTree } from "./load.ts";
 import { type ChainOptions, resolve } from "./options.ts";
 import { ChainStore } from "./store/chain-store.ts";
@@ -21,7 +21,7 @@ export async function openChain(options: ChainOptions): Promise<NodeChain> {
   try {
     const tree = await loadTree(new ChainStore(database), resolved.network, resolved.indexes);
     const chain = new NodeChain(resolved, database, tree);
-    if (resolved.prune.kind === "off" && chain.pruning.last > 0) throw prunedBefore(dir);
+    if (resolved.prune.kind === "off" && chain.pruning.last > 0) throw prunedBeforeError(dir);
     await chain.snapshot.open();
     await chain.resume();
     return chain;

@@ -29,7 +29,7 @@ const FAULTS: Readonly<Record<Blame, Rejection["fault"]>> = {
 };
 
 /** Converts a refusal by the rules into the chain's answer. */
-export const answer = ({ reason, detail, blame }: Refusal): Rejection => ({
+export const toRejection = ({ reason, detail, blame }: Refusal): Rejection => ({
   ok: false,
   reason,
   detail,
@@ -44,4 +44,4 @@ export const refuse = (fault: Rejection["fault"], reason: string, detail = ""): 
 });
 
 /** Whether the block's hash must be remembered as invalid. Not so if only this copy of the block is wrong. */
-export const condemnsHash = ({ blame }: Refusal): boolean => blame === "consensus" || blame === "header";
+export const marksHashInvalid = ({ blame }: Refusal): boolean => blame === "consensus" || blame === "header";

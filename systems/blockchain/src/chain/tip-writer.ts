@@ -5,7 +5,7 @@
 
 import type { Rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
-import { inSlices, Turns } from "../turns.ts";
+import { inSlices, TimeSlicer } from "../time-slices.ts";
 import { collectRows } from "./blocks/collect.ts";
 import {
   type Direction,
@@ -16,9 +16,9 @@ import {
   scriptRows,
   transactionRows,
 } from "./blocks/index-rows.ts";
-import { type CoinChanges, type Connected, disconnectChanges } from "./coins/changes.ts";
+import { type CoinChanges, type ConnectResult, disconnectChanges } from "./coins/changes.ts";
 import { type CoinSet, operationsOf } from "./coins/coin-set.ts";
-import { damaged } from "./errors.ts";
+import { damagedError } from "./errors.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Lookahead } from "./lookahead.ts";
 import type { Verdict } from "./rules.ts";
@@ -37,7 +37,7 @@ const FRESH_BLOCKS = 6;
 /** While catching up, every 200th block is durable. At most this many are lost. */
 const DURABLE_EVERY = 200;
 
-export interface TipWriterParts {
+export interface TipWriterDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly coins: CoinSet;
@@ -46,7 +46,7 @@ export interface TipWriterParts {
   readonly events: Listeners<readonly [ChainEvent]>;
 }
 
-interface Move {
+interface TipMove {
   readonly direction: Direction;
   readonly entry: Entry;
   readonly block: Block;
@@ -64,10 +64,10 @@ export interface ConnectOptions extends Pick<AddOptions, "moreFollow"> {
 }
 
 export class TipWriter {
-  readonly #parts: TipWriterParts;
+  readonly #deps: TipWriterDependencies;
 
-  constructor(parts: TipWriterParts) {
-    this.#parts = parts;
+  constructor(deps: TipWriterDependencies) {
+    this.#deps = deps;
   }
 
   /**
@@ -75,20 +75,20 @@ export class TipWriter {
    * Returns why the block is invalid.
    */
   async connect(entry: Entry, block: Block, { isStored, moreFollow }: ConnectOptions): Promise<Verdict> {
-    const { tree, ahead } = this.#parts;
+    const { tree, ahead } = this.#deps;
     const parent = entry.parent as Entry;
-    const [began, turns] = [performance.now(), new Turns()];
+    const [began, slicer] = [performance.now(), new TimeSlicer()];
     const validated = await ahead.validateBlock(block, parent);
     if ("reason" in validated) return validated;
     const { spent, changes, verdict: checking } = validated;
     // Its error is taken up below, which may be some turns from now.
     checking.catch(() => undefined);
-    if (turns.isOver) await turns.next();
+    if (slicer.isOver) await slicer.next();
     ahead.begin(entry, changes);
-    if (turns.isOver) await turns.next();
+    if (slicer.isOver) await slicer.next();
     const rows = [undoRow(entry, spent), tipRow(entry)];
     if (!isStored) rows.push(...blockRows(entry, block));
-    const move: Move = { direction: "connect", entry, block, spent, changes, rows, moreFollow };
+    const move: TipMove = { direction: "connect", entry, block, spent, changes, rows, moreFollow };
     // Prepare the rows while threads check the scripts. An error in preparing them counts only if the block is valid.
     const [checked, prepared] = await Promise.allSettled([checking, this.#operations(move)]);
     await ahead.end();
@@ -103,30 +103,30 @@ export class TipWriter {
   }
 
   async disconnect(): Promise<void> {
-    const { tree, store } = this.#parts;
+    const { tree, store } = this.#deps;
     const entry = tree.tip;
     const parent = entry.parent as Entry;
     const [block, spent] = await Promise.all([store.block(entry), store.spent(entry)]);
-    if (!block || !spent) throw damaged(`what undoes the block at height ${entry.height} is missing`);
+    if (!block || !spent) throw damagedError(`what undoes the block at height ${entry.height} is missing`);
     const changes = await inSlices(disconnectChanges(block, entry.height, spent));
-    const move: Move = { direction: "disconnect", entry, block, spent, changes, rows: [tipRow(parent)] };
+    const move: TipMove = { direction: "disconnect", entry, block, spent, changes, rows: [tipRow(parent)] };
     await this.#move(move, await this.#operations(move), () => tree.setTip(parent));
   }
 
   /** Each batch contains what waits, so writing the tip once more is enough. */
   async makeDurable(): Promise<void> {
-    const { tree, store } = this.#parts;
+    const { tree, store } = this.#deps;
     await store.database.write([tipRow(tree.tip)], { durable: true });
   }
 
   /** How a block on the tip `parent` would change the coins, or why it is invalid. */
-  async verify(block: Block, parent: Entry): Promise<Connected | Rejection> {
-    const validated = await this.#parts.ahead.validateBlock(block, parent);
+  async verify(block: Block, parent: Entry): Promise<ConnectResult | Rejection> {
+    const validated = await this.#deps.ahead.validateBlock(block, parent);
     return "reason" in validated ? validated : ((await validated.verdict) ?? validated);
   }
 
-  async #move(move: Move, operations: readonly Operation[], done: () => void, verifyMs = 0): Promise<void> {
-    const { coins, store, events } = this.#parts;
+  async #move(move: TipMove, operations: readonly Operation[], done: () => void, verifyMs = 0): Promise<void> {
+    const { coins, store, events } = this.#deps;
     const { direction, entry, block, spent, changes } = move;
     const options = this.#writeOptions(move);
     await coins.commit(changes, () => store.database.write(operations, options), done);
@@ -134,8 +134,8 @@ export class TipWriter {
     events.notify({ kind, block, entry, height: entry.height, hash: entry.hash, spent, verifyMs });
   }
 
-  async #operations({ direction, entry, block, spent, changes, rows }: Move): Promise<readonly Operation[]> {
-    const { indexes, store } = this.#parts;
+  async #operations({ direction, entry, block, spent, changes, rows }: TipMove): Promise<readonly Operation[]> {
+    const { indexes, store } = this.#deps;
     const sources: Iterable<Operation>[] = [operationsOf(changes)];
     if (indexes.transactions) sources.push(transactionRows(block, entry.height, direction));
     if (indexes.scripts) {
@@ -148,8 +148,8 @@ export class TipWriter {
   }
 
   /** A peer's fresh block is durable, unless its child is here too: then one sync of the disk is enough for both. */
-  #writeOptions({ direction, entry, moreFollow }: Move): WriteOptions {
-    const { tree, ahead } = this.#parts;
+  #writeOptions({ direction, entry, moreFollow }: TipMove): WriteOptions {
+    const { tree, ahead } = this.#deps;
     const isFresh = entry.height > tree.best.height - FRESH_BLOCKS;
     const canWait = moreFollow ?? !isFresh;
     const isFollowed = moreFollow ?? (canWait || (direction === "connect" && ahead.isFollowed(entry)));

@@ -68,7 +68,7 @@ export type ChainListener = (event: ChainEvent) => void;
 /** Called when a stored block turns out invalid on the way to a better tip. It may have come long before. */
 export type RefusedListener = (entry: ChainEntry, refusal: Pick<Rejection, "reason" | "detail">) => void;
 
-export type SettledListener = (tip: ChainEntry, change: { readonly reorganised: boolean }) => void;
+export type TipListener = (tip: ChainEntry, change: { readonly reorganised: boolean }) => void;
 
 /** Why a header or block was not accepted. `reason` is Bitcoin Core's code for it. */
 export interface Rejection {
@@ -253,8 +253,10 @@ export interface Chain extends ChainView {
    * restarts.
    */
   prefer(hash: Buffer): Promise<void>;
-  /** Checks the newest blocks again as they are stored, while others may come. Returns the first fault, or undefined. */
-  inspect(options: InspectOptions): Promise<string | undefined>;
+  /**
+   * Checks the newest blocks again as they are stored, while others may come. Returns the first fault, or undefined.
+   */
+  inspect(options: VerifyOptions): Promise<string | undefined>;
   readonly snapshot: ChainSnapshot;
   readonly pruning: Pruning;
   /**
@@ -273,7 +275,9 @@ export interface Chain extends ChainView {
   block(entry: ChainEntry): Promise<Block | undefined>;
   /** The coins that the block spent. Undefined if it was never connected, or was pruned. */
   spent(entry: ChainEntry): Promise<readonly (readonly Coin[])[] | undefined>;
-  /** Finds a transaction of the active chain. Of pruned blocks, only transactions that a `BlockHolder` keeps are found. */
+  /**
+   * Finds a transaction of the active chain. Of pruned blocks, only transactions that a `BlockHolder` keeps are found.
+   */
   transaction(txid: Buffer): Promise<FoundTransaction | undefined>;
   /** The coins that a found transaction spent, in the order of its inputs. */
   spentBy(found: FoundTransaction): Promise<readonly Coin[] | undefined>;
@@ -289,14 +293,14 @@ export interface Chain extends ChainView {
    * function that unsubscribes.
    */
   subscribe(listener: ChainListener): () => void;
-  onSettled(listener: SettledListener): () => void;
+  onSettled(listener: TipListener): () => void;
   onRefused(listener: RefusedListener): () => void;
   onStateChange(listener: (state: ChainState) => void): () => void;
   /** Waits for the current write. Idempotent. */
   close(): Promise<void>;
 }
 
-export interface InspectOptions {
+export interface VerifyOptions {
   /**
    * What to check: 0 whether blocks can be read, 1 also whether they are valid by themselves, 2 also the data that
    * undoes them, 3 also that undoing them gives consistent coins, 4 also amounts and scripts.
@@ -332,17 +336,17 @@ export interface ChainSnapshot {
   /** Whether this new node takes no blocks until it has its snapshot. */
   readonly isAwaited: boolean;
   /** Undefined if no old blocks must be checked. */
-  readonly oldBlocks: { readonly base: ChainEntry; readonly checked: ChainEntry } | undefined;
+  readonly backgroundValidation: { readonly base: ChainEntry; readonly checked: ChainEntry } | undefined;
   /** Whether the script had coins in the snapshot, and its history is not whole yet. */
   isAssumed(script: Buffer): boolean;
   /**
-   * Calls the listener with the tip when coins and indexes changed otherwise than by blocks: when the snapshot is loaded,
-   * and when all old blocks are checked.
+   * Calls the listener with the tip when coins and indexes changed otherwise than by blocks: when the snapshot is
+   * loaded, and when all old blocks are checked.
    */
   onChange(listener: (tip: ChainEntry) => void): () => void;
   /**
-   * Loads a file into the new node. A wrong file changes nothing. Rejects with `bad-snapshot`, with `not-found` while the
-   * header of its block is not known, and with `bad-request` if the node does not wait for a snapshot.
+   * Loads a file into the new node. A wrong file changes nothing. Rejects with `bad-snapshot`, with `not-found` while
+   * the header of its block is not known, and with `bad-request` if the node does not wait for a snapshot.
    */
   load(path: string): Promise<LoadedSnapshot>;
 }

@@ -2,8 +2,8 @@
 import { type Rejection, rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
 import { isCoinbase, txid } from "../primitives/transaction.ts";
-import { inSlices, Turns } from "../turns.ts";
-import { type CoinChanges, type Connected, coinsOf, connectChanges, neededCoins } from "./coins/changes.ts";
+import { inSlices, TimeSlicer } from "../time-slices.ts";
+import { type CoinChanges, type ConnectResult, coinsOf, connectChanges, neededCoins } from "./coins/changes.ts";
 import type { CoinSet } from "./coins/coin-set.ts";
 import type { Rules, Verdict } from "./rules.ts";
 import type { Entry } from "./tree/entry.ts";
@@ -15,7 +15,7 @@ export interface ValidationContext {
 }
 
 /** A block whose coins were found. Its scripts may still be being checked. */
-export interface ValidatedBlock extends Connected {
+export interface ValidatedBlock extends ConnectResult {
   readonly verdict: Promise<Verdict>;
 }
 
@@ -33,14 +33,14 @@ export async function validateBlock(
   before: CoinChanges = NO_CHANGES,
 ): Promise<ValidatedBlock | Rejection> {
   const height = parent.height + 1;
-  const turns = new Turns();
+  const slicer = new TimeSlicer();
   const made = coinbaseCoins(block, height);
   const known = await coinsBehind(coins, before, [...(await inSlices(neededCoins(block))), ...made]);
   // BIP 30. Only a coinbase can repeat an id: the id of any other transaction covers the unique outputs that it spends.
   if (made.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
   const connected = await inSlices(connectChanges(block, height, known));
   if ("missing" in connected) return rejection("bad-txns-inputs-missingorspent");
-  if (turns.isOver) await turns.next();
+  if (slicer.isOver) await slicer.next();
   return { ...connected, verdict: rules.checkInputs(block, parent, connected.spent) };
 }
 

@@ -155,12 +155,12 @@ const resultText = (result: unknown): string => (typeof result === "string" ? re
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const warn = (line: string): void => void process.stderr.write(`blockchain: ${line}\n`);
 
-function whole(text: string, min: number, max: number): number {
+function parseInteger(text: string, min: number, max: number): number {
   const value = Number(text);
   if (!Number.isInteger(value) || value < min || value > max)
     throw new InvalidArgumentError(`expected a whole number from ${min} to ${max}`);
   return value;
 }
 
-const port = (text: string): number => whole(text, 1, 65_535);
-const positive = (text: string): number => whole(text, 1, 1_000_000);
+const port = (text: string): number => parseInteger(text, 1, 65_535);
+const positive = (text: string): number => parseInteger(text, 1, 1_000_000);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { BlockchainError } from "../errors.ts";
 import { RpcError } from "../rpc/errors.ts";
-import { smallCoins } from "../rpc/json.ts";
+import { reviveSmallAmounts } from "../rpc/json.ts";
 
 export interface RpcTarget {
   readonly host: string;
@@ -40,7 +40,7 @@ export async function readCookie(dataDir: string): Promise<string> {
 export async function callRpc(target: RpcTarget, method: string, params: unknown): Promise<unknown> {
   const path = target.wallet === undefined ? "/" : `/wallet/${encodeURIComponent(target.wallet)}`;
   const url = `http://${target.host}:${target.port}${path}`;
-  const client = jsonRpc(url, { ...LIMITS, credentials: target.credentials, reviver: smallCoins });
+  const client = jsonRpc(url, { ...LIMITS, credentials: target.credentials, reviver: reviveSmallAmounts });
   return client.call(method, params).catch((error: unknown) => {
     throw error instanceof JsonRpcError ? failureOf(url, error) : error;
   });

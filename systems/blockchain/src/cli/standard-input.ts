@@ -22,7 +22,7 @@ export interface StandardInput {
 }
 
 /** Discards everything that readline would echo. */
-const nowhere = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
+const nullOutput = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
 
 /** Reads nothing until the first call of `line` or `rest`. */
 export function standardInput({ input, output }: InputStreams): StandardInput {
@@ -30,7 +30,7 @@ export function standardInput({ input, output }: InputStreams): StandardInput {
   let open: { readonly close: () => void; readonly lines: AsyncIterator<string> } | undefined;
   const lines = (): AsyncIterator<string> => {
     if (open) return open.lines;
-    const reader = createInterface({ input, output: nowhere(), terminal: isTerminal, historySize: 0 });
+    const reader = createInterface({ input, output: nullOutput(), terminal: isTerminal, historySize: 0 });
     open = { close: () => reader.close(), lines: reader[Symbol.asyncIterator]() };
     return open.lines;
   };

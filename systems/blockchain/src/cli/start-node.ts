@@ -4,7 +4,7 @@
  */
 import { BlockchainError } from "../errors.ts";
 
-const TRUTHS: Readonly<Record<string, boolean>> = { yes: true, no: false, true: true, false: false };
+const BOOLEAN_WORDS: Readonly<Record<string, boolean>> = { yes: true, no: false, true: true, false: false };
 
 /** The same settings as flags of `node`. Throws BlockchainError `config`. */
 export function startNodeFlags(argv: readonly string[]): readonly string[] {
@@ -12,8 +12,8 @@ export function startNodeFlags(argv: readonly string[]): readonly string[] {
   const [miner, webServer, ...peers] = end < 0 ? argv : argv.slice(0, end);
   const [address, ...more] = end < 0 ? [] : argv.slice(end + 1);
   if (more.length > 0) throw new BlockchainError("config", "one mining address at most stands behind --");
-  const isMiner = truth("miner", miner);
-  const isWebServer = truth("webserver", webServer);
+  const isMiner = parseBoolean("miner", miner);
+  const isWebServer = parseBoolean("webserver", webServer);
   if (isMiner && isWebServer) throw new BlockchainError("config", "a node is either a miner or a webserver: yes twice");
   return [
     isMiner ? "--node-is-miner" : "--no-node-is-miner",
@@ -23,8 +23,8 @@ export function startNodeFlags(argv: readonly string[]): readonly string[] {
   ];
 }
 
-function truth(what: string, word: string | undefined): boolean {
-  const value = TRUTHS[word?.toLowerCase() ?? ""];
+function parseBoolean(what: string, word: string | undefined): boolean {
+  const value = BOOLEAN_WORDS[word?.toLowerCase() ?? ""];
   if (value === undefined) throw new BlockchainError("config", `${what}: say yes or no, not ${word ?? "nothing"}`);
   return value;
 }

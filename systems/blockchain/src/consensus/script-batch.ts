@@ -13,7 +13,7 @@ import {
 import { TransactionChecker } from "../script/checker.ts";
 import { verifyScript } from "../script/interpreter.ts";
 import type { ScriptError } from "../script/script-error.ts";
-import { Spending } from "../script/spending.ts";
+import { SpendContext } from "../script/spend-context.ts";
 
 /** Some of a transaction's inputs. */
 export interface ScriptJob {
@@ -34,7 +34,7 @@ export interface FailedInput {
 
 /** Checks the inputs one after the other and stops at the first that fails. */
 function checkJob({ tx, spent, txIndex, fromInput, toInput }: ScriptJob, flags: number): FailedInput | undefined {
-  const spending = new Spending(tx, spent);
+  const spending = new SpendContext(tx, spent);
   for (let i = fromInput; i < toInput; i++) {
     const { script, witness } = tx.inputs[i] as TxInput;
     const checked = { script, witness, spent: (spent[i] as TxOutput).script };

@@ -52,7 +52,7 @@ export class ScriptPool {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ batch, size, resolve, reject });
       this.#waitingBytes += size;
-      this.#feed();
+      this.#dispatch();
     });
   }
 
@@ -65,11 +65,11 @@ export class ScriptPool {
     await Promise.all(threads.map(({ worker }) => worker.terminate()));
   }
 
-  #feed(): void {
+  #dispatch(): void {
     while (this.#waiting.length > 0) {
       const thread = this.#leastBusy();
       if (thread === undefined) return;
-      this.#give(thread, this.#waiting.shift() as Task);
+      this.#assign(thread, this.#waiting.shift() as Task);
     }
   }
 
@@ -81,7 +81,7 @@ export class ScriptPool {
     return min !== undefined && min.running.length < BATCHES_PER_THREAD ? min : undefined;
   }
 
-  #give(thread: Thread, task: Task): void {
+  #assign(thread: Thread, task: Task): void {
     this.#waitingBytes -= task.size;
     thread.running.push(task);
     thread.worker.ref();
@@ -92,26 +92,26 @@ export class ScriptPool {
   #start(): Thread {
     const worker = new Worker(workerUrl);
     const thread: Thread = { worker, running: [] };
-    worker.on("message", (failed: FailedInput | undefined) => this.#answered(thread, failed));
-    worker.on("error", (error) => this.#died(thread, messageOf(error)));
-    worker.on("exit", (code) => this.#died(thread, `exit code ${code}`));
+    worker.on("message", (failed: FailedInput | undefined) => this.#onResult(thread, failed));
+    worker.on("error", (error) => this.#onThreadExit(thread, messageOf(error)));
+    worker.on("exit", (code) => this.#onThreadExit(thread, `exit code ${code}`));
     this.#threads.push(thread);
     return thread;
   }
 
-  #answered(thread: Thread, failed: FailedInput | undefined): void {
+  #onResult(thread: Thread, failed: FailedInput | undefined): void {
     thread.running.shift()?.resolve(failed);
     // An idle thread does not keep the process alive.
     if (thread.running.length === 0) thread.worker.unref();
-    this.#feed();
+    this.#dispatch();
   }
 
-  #died(thread: Thread, why: string): void {
+  #onThreadExit(thread: Thread, why: string): void {
     const at = this.#threads.indexOf(thread);
     if (at !== -1) this.#threads.splice(at, 1);
     const error = new BlockchainError("verifier", `the thread that checked scripts died (${why}); nothing was decided`);
     for (const task of thread.running.splice(0)) task.reject(error);
-    if (!this.#closed) this.#feed();
+    if (!this.#closed) this.#dispatch();
   }
 }
 

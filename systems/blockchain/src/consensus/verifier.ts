@@ -46,8 +46,8 @@ export interface Verifier {
    * Checks one transaction synchronously in the calling thread. The mempool needs this, since its answer must match the
    * current tip.
    *
-   * Call `verify` with `remember` first if the transaction exceeds `INLINE_BYTES`; this call then finds it in the cache.
-   * Otherwise it could block the thread for a second.
+   * Call `verify` with `remember` first if the transaction exceeds `INLINE_BYTES`; this call then finds it in the
+   * cache. Otherwise it could block the thread for a second.
    */
   verifyNow(
     transaction: SpendingTransaction,
@@ -81,14 +81,14 @@ export function createVerifier(options: VerifierOptions = {}): Verifier {
     async verify(transactions, { flags = consensusFlags, remember = false } = {}) {
       const unknown = transactions.filter(({ tx }) => !cache.has(tx, flags));
       const failed = await check(unknown, flags, threads > 0 ? pool : undefined);
-      if (failed !== undefined) return named(unknown, failed);
+      if (failed !== undefined) return toInvalidScript(unknown, failed);
       if (remember) for (const { tx } of unknown) cache.add(tx, flags);
       return undefined;
     },
     verifyNow(transaction, { flags = consensusFlags, remember = false } = {}) {
       if (cache.has(transaction.tx, flags)) return undefined;
       const failed = checkJobs(jobsOf([transaction]), flags);
-      if (failed !== undefined) return named([transaction], failed);
+      if (failed !== undefined) return toInvalidScript([transaction], failed);
       if (remember) cache.add(transaction.tx, flags);
       return undefined;
     },
@@ -96,7 +96,7 @@ export function createVerifier(options: VerifierOptions = {}): Verifier {
   };
 }
 
-const named = (
+const toInvalidScript = (
   transactions: readonly SpendingTransaction[],
   { txIndex, input, error }: FailedInput,
 ): InvalidScript => ({

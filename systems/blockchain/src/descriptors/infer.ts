@@ -11,23 +11,23 @@ import { ripemd160 } from "../primitives/hash.ts";
 import { keysOf } from "../script/script-keys.ts";
 import { type KeyExpression, type KeyOrigin, originText } from "./key.ts";
 import { decodeMiniscript, shownKey } from "./miniscript/decode.ts";
-import { miniscriptText, problemOf } from "./miniscript/node.ts";
+import { miniscriptText, sanityProblem } from "./miniscript/node.ts";
 
 /** What is known besides a script: keys, their origins, and other scripts. All are found by their hashes. */
-export interface Known {
+export interface SolvingProvider {
   publicKey(hash: Buffer): Buffer | undefined;
   /** Takes keys of 32 bytes too. */
   origin(publicKey: Buffer): KeyOrigin | undefined;
   script(hash: Buffer): Buffer | undefined;
 }
 
-const nothing: Known = { publicKey: () => undefined, origin: () => undefined, script: () => undefined };
+const nothing: SolvingProvider = { publicKey: () => undefined, origin: () => undefined, script: () => undefined };
 
 /** Where a script stands, which decides what it may contain. */
 type ScriptContext = "top" | "sh" | "wsh";
 
 /** The descriptor with its checksum. */
-export function inferDescriptor(script: Buffer, prefixes: AddressPrefixes, known: Known = nothing): string {
+export function inferDescriptor(script: Buffer, prefixes: AddressPrefixes, known: SolvingProvider = nothing): string {
   return withChecksum(inferText(script, "top", known) ?? plainText(script, prefixes));
 }
 
@@ -37,7 +37,7 @@ function plainText(script: Buffer, prefixes: AddressPrefixes): string {
   return destination ? `addr(${formatAddress(destination, prefixes)})` : `raw(${script.toString("hex")})`;
 }
 
-function inferText(script: Buffer, context: ScriptContext, known: Known): string | undefined {
+function inferText(script: Buffer, context: ScriptContext, known: SolvingProvider): string | undefined {
   const destination = destinationOf(script);
   if (destination) return inferDestination(destination, context, known);
   const { required, keys = [] } = keysOf(script) ?? {};
@@ -47,7 +47,7 @@ function inferText(script: Buffer, context: ScriptContext, known: Known): string
   return required === undefined ? `pk(${texts[0]})` : `multi(${[required, ...texts].join()})`;
 }
 
-function inferMiniscript(script: Buffer, known: Known): string | undefined {
+function inferMiniscript(script: Buffer, known: SolvingProvider): string | undefined {
   const shown = (key: Buffer | undefined): KeyExpression | undefined => {
     const text = keyText(key, "wsh", known);
     return key && text ? shownKey(key, text) : undefined;
@@ -57,10 +57,10 @@ function inferMiniscript(script: Buffer, known: Known): string | undefined {
     key: shown,
     keyWithHash: (hash) => shown(known.publicKey(hash)),
   });
-  return node && problemOf(node) === undefined ? miniscriptText(node, "public") : undefined;
+  return node && sanityProblem(node) === undefined ? miniscriptText(node, "public") : undefined;
 }
 
-function inferDestination(to: Destination, context: ScriptContext, known: Known): string | undefined {
+function inferDestination(to: Destination, context: ScriptContext, known: SolvingProvider): string | undefined {
   switch (to.kind) {
     case "pubkeyhash":
       return call("pkh", keyText(known.publicKey(to.hash), context, known));
@@ -81,11 +81,11 @@ function inferDestination(to: Destination, context: ScriptContext, known: Known)
 
 const call = (name: string, inner: string | undefined): string | undefined => inner && `${name}(${inner})`;
 
-const innerText = (script: Buffer | undefined, context: ScriptContext, known: Known): string | undefined =>
+const innerText = (script: Buffer | undefined, context: ScriptContext, known: SolvingProvider): string | undefined =>
   script && inferText(script, context, known);
 
 /** Undefined for a key that descriptors don't take at this place, such as an uncompressed one in segwit. */
-function keyText(key: Buffer | undefined, context: ScriptContext, known: Known): string | undefined {
+function keyText(key: Buffer | undefined, context: ScriptContext, known: SolvingProvider): string | undefined {
   if (key === undefined || !isPlain(key) || (context === "wsh" && key.length !== 33)) return undefined;
   return originText(known.origin(key)) + key.toString("hex");
 }

@@ -27,35 +27,35 @@ const fail = (message: string): never => {
 const isHex = (text: string): boolean => text.length > 0 && text.length % 2 === 0 && /^[0-9a-fA-F]*$/.test(text);
 
 /** Remembers how hardened steps were marked, to show them in the same way. The last one decides. */
-interface Marks {
+interface HardenedMarker {
   hardened: "'" | "h";
 }
 
 export function parseKey(text: string, forms: KeyForms, prefixes: DescriptorPrefixes): KeyExpression {
-  const marks: Marks = { hardened: "h" };
+  const marker: HardenedMarker = { hardened: "h" };
   const [first = "", key, ...more] = text.split("]");
   if (more.length > 0) return fail("Multiple ']' characters found for a single pubkey");
-  if (key === undefined) return parseBareKey(first, forms, prefixes, marks);
-  const origin = parseOrigin(first, marks);
-  const bare = parseBareKey(key, forms, prefixes, marks);
-  return new KeyWithOrigin(origin, bare, marks.hardened);
+  if (key === undefined) return parseBareKey(first, forms, prefixes, marker);
+  const origin = parseOrigin(first, marker);
+  const bare = parseBareKey(key, forms, prefixes, marker);
+  return new KeyWithOrigin(origin, bare, marker.hardened);
 }
 
-function parseOrigin(text: string, marks: Marks): KeyOrigin {
+function parseOrigin(text: string, marker: HardenedMarker): KeyOrigin {
   if (!text.startsWith("["))
     return fail(`Key origin start '[ character expected but not found, got '${text[0] ?? "]"}' instead`);
   const [fingerprint = "", ...steps] = text.slice(1).split("/");
   if (fingerprint.length !== 8)
     return fail(`Fingerprint is not 4 bytes (${fingerprint.length} characters instead of 8 characters)`);
   if (!isHex(fingerprint)) return fail(`Fingerprint '${fingerprint}' is not hex`);
-  return { fingerprint: Buffer.from(fingerprint, "hex"), path: parsePath(steps, marks) };
+  return { fingerprint: Buffer.from(fingerprint, "hex"), path: parsePath(steps, marker) };
 }
 
-export const parsePath = (steps: readonly string[], marks: Marks): readonly number[] =>
+export const parsePath = (steps: readonly string[], marker: HardenedMarker): readonly number[] =>
   steps.map((step) => {
     const mark = step.at(-1);
     const isHardened = mark === "'" || mark === "h";
-    if (isHardened) marks.hardened = mark;
+    if (isHardened) marker.hardened = mark;
     const digits = isHardened ? step.slice(0, -1) : step;
     const number = /^\d+$/.test(digits) ? Number(digits) : Number.POSITIVE_INFINITY;
     if (number >= 2 ** 32) return fail(`Key path value '${digits}' is not a valid uint32`);
@@ -63,7 +63,12 @@ export const parsePath = (steps: readonly string[], marks: Marks): readonly numb
     return isHardened ? number + HARDENED : number;
   });
 
-function parseBareKey(text: string, forms: KeyForms, prefixes: DescriptorPrefixes, marks: Marks): KeyExpression {
+function parseBareKey(
+  text: string,
+  forms: KeyForms,
+  prefixes: DescriptorPrefixes,
+  marker: HardenedMarker,
+): KeyExpression {
   const [key = "", ...steps] = text.split("/");
   if (key === "") return fail("No key provided");
   if (steps.length === 0) {
@@ -71,15 +76,15 @@ function parseBareKey(text: string, forms: KeyForms, prefixes: DescriptorPrefixe
     const wif = readWif(key, prefixes);
     if (wif !== undefined) return privateKey(wif, forms, prefixes);
   }
-  const wildcard = wildcardOf(steps.at(-1), marks);
-  const path = parsePath(wildcard === "none" ? steps : steps.slice(0, -1), marks);
-  return new ExtendedKey(readExtended(key, prefixes), path, wildcard, marks.hardened);
+  const wildcard = wildcardOf(steps.at(-1), marker);
+  const path = parsePath(wildcard === "none" ? steps : steps.slice(0, -1), marker);
+  return new ExtendedKey(readExtended(key, prefixes), path, wildcard, marker.hardened);
 }
 
-function wildcardOf(step: string | undefined, marks: Marks): Wildcard {
+function wildcardOf(step: string | undefined, marker: HardenedMarker): Wildcard {
   if (step === "*") return "normal";
   if (step !== "*'" && step !== "*h") return "none";
-  marks.hardened = step === "*h" ? "h" : "'";
+  marker.hardened = step === "*h" ? "h" : "'";
   return "hardened";
 }
 

@@ -24,7 +24,7 @@ export interface TaprootOutput {
 }
 
 /** A leaf, and the hashes beside its way to the root. */
-interface Placed {
+interface LeafWithPath {
   readonly script: Buffer;
   readonly hash: Buffer;
   readonly path: readonly Buffer[];
@@ -32,7 +32,7 @@ interface Placed {
 
 interface Subtree {
   readonly hash: Buffer;
-  readonly leaves: readonly Placed[];
+  readonly leaves: readonly LeafWithPath[];
 }
 
 /** An output without scripts. */
@@ -68,7 +68,7 @@ function leafOf(script: Buffer): Subtree {
 }
 
 function join(a: Subtree, b: Subtree): Subtree {
-  const beside = (leaves: readonly Placed[], hash: Buffer) =>
+  const beside = (leaves: readonly LeafWithPath[], hash: Buffer) =>
     leaves.map((leaf) => ({ ...leaf, path: [...leaf.path, hash] }));
   return { hash: tapBranchHash(a.hash, b.hash), leaves: [...beside(a.leaves, b.hash), ...beside(b.leaves, a.hash)] };
 }

@@ -6,22 +6,22 @@ import { checkedNodesOf, type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
 import type { Payments } from "./payments.ts";
 
 /** A block that all nodes had before the fault. */
-export interface Agreed {
+export interface CommonBlock {
   readonly height: number;
   readonly hash: string;
 }
 
 /** Waits until all nodes have the same block at the height of the lowest tip. That height must be at least `min`. */
-export async function agreement(context: ScenarioContext, min = 0): Promise<Agreed> {
-  let agreed: Agreed | undefined;
+export async function waitForCommonBlock(context: ScenarioContext, min = 0): Promise<CommonBlock> {
+  let agreed: CommonBlock | undefined;
   await context.waitFor("the nodes to agree on a chain", async () => {
     agreed = await agreedNow(await checkedNodesOf(context), min);
     return agreed !== undefined;
   });
-  return agreed as Agreed;
+  return agreed as CommonBlock;
 }
 
-async function agreedNow(nodes: readonly DrillNode[], min: number): Promise<Agreed | undefined> {
+async function agreedNow(nodes: readonly DrillNode[], min: number): Promise<CommonBlock | undefined> {
   if (nodes.length === 0 || !nodes.every(({ pod }) => isPodReady(pod))) return undefined;
   const heights = (await Promise.all(nodes.map((node) => node.ask<number>("getblockcount")))).filter(isAnswer);
   const height = Math.min(...heights);
@@ -32,14 +32,18 @@ async function agreedNow(nodes: readonly DrillNode[], min: number): Promise<Agre
 }
 
 /** Judges the nodes after the fault. `before` is the block they agreed on before it. */
-export async function judge(context: ScenarioContext, before: Agreed, payments: Payments): Promise<ScenarioVerdict> {
+export async function checkGuarantees(
+  context: ScenarioContext,
+  before: CommonBlock,
+  payments: Payments,
+): Promise<ScenarioVerdict> {
   const begun = performance.now();
-  const after = await agreement(context, before.height);
+  const after = await waitForCommonBlock(context, before.height);
   const agreedMs = Math.round(performance.now() - begun);
   const nodes = await checkedNodesOf(context);
   context.log(`${nodes.length} nodes agree on block ${after.height}`);
   const broken = [
-    ...(await kept(nodes, before)),
+    ...(await checkBlockKept(nodes, before)),
     ...(await boundedTimes(nodes)),
     ...(await equalCoins(context)),
     ...(await replayedWallets(context, nodes)),
@@ -54,7 +58,7 @@ export async function judge(context: ScenarioContext, before: Agreed, payments: 
   return { facts, broken };
 }
 
-async function kept(nodes: readonly DrillNode[], { height, hash }: Agreed): Promise<string[]> {
+async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: CommonBlock): Promise<string[]> {
   const hashes = await Promise.all(nodes.map((node) => node.ask<string>("getblockhash", height)));
   return nodes.flatMap(({ name }, n) => (hashes[n] === hash ? [] : [`${name} lost block ${height}, agreed on before`]));
 }

@@ -2,7 +2,7 @@
 import { type PodFault, replacePods, wipePod } from "@coracle/drill";
 import type { FaultStep } from "./scenario.ts";
 
-export const ofOne =
+export const onOneNode =
   (fault: PodFault): FaultStep =>
   async ({ context, node }) => {
     await fault(context, node.pod);
@@ -16,6 +16,6 @@ export const outage: FaultStep = async ({ context, nodes }) => {
 };
 
 /** Deletes only the volume with the chain. The wallet's keys exist nowhere else. */
-export const wipe = ofOne(
+export const wipe = onOneNode(
   async (context, pod) => void (await wipePod(context, pod, (claim) => claim.includes("-data-"))),
 );

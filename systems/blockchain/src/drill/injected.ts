@@ -13,7 +13,7 @@ async function minersAmong(nodes: readonly DrillNode[]): Promise<readonly DrillN
   return miners.length > 0 ? miners : nodes;
 }
 
-export const clock =
+export const clockJump =
   (which: "clock-forward" | "clock-back"): FaultStep =>
   async ({ context, nodes }) => {
     const miners = await minersAmong(nodes);

@@ -4,7 +4,7 @@
  */
 import { cutOff, DrillError, onlyEachOtherPolicy, type ScenarioContext } from "@coracle/drill";
 import { type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
-import type { FaultStep, Seen } from "./scenario.ts";
+import type { FaultStep, StepFindings } from "./scenario.ts";
 
 type Side = readonly DrillNode[];
 
@@ -24,7 +24,7 @@ export const partition: FaultStep = async ({ context, nodes, before }) => {
   const pods = nodes.map(({ pod }) => pod);
   const heal = await cutOff(context, names, pods, onlyEachOtherPolicy(names));
   try {
-    await apart(context, sides);
+    await waitUntilApart(context, sides);
     context.log(`${names.join(", ")} cut off from ${others.join(", ")}`);
     await context.pause(context.holdMs);
     const isForked = await bothMined(context, sides);
@@ -40,7 +40,7 @@ export const partition: FaultStep = async ({ context, nodes, before }) => {
  * Waits until the halves no longer hear each other. Some networks never close open connections, and then the drill is
  * impossible.
  */
-async function apart(context: ScenarioContext, [one, two]: readonly [Side, Side]): Promise<void> {
+async function waitUntilApart(context: ScenarioContext, [one, two]: readonly [Side, Side]): Promise<void> {
   const areLinked = async (): Promise<boolean> => (await hears(one, two)) || (await hears(two, one));
   try {
     await context.waitFor("the halves to be apart", async () => !(await areLinked()));
@@ -111,7 +111,11 @@ interface Branch {
 }
 
 /** Reports how many blocks the nodes gave up in favour of the other branch. */
-async function reorganisations(context: ScenarioContext, agreedHeight: number, isForked: boolean): Promise<Seen> {
+async function reorganisations(
+  context: ScenarioContext,
+  agreedHeight: number,
+  isForked: boolean,
+): Promise<StepFindings> {
   const nodes = await nodesOf(context);
   const depths = await Promise.all(nodes.map((node) => lostBranch(node, agreedHeight)));
   const depth = Math.max(...depths);

@@ -3,7 +3,7 @@ import { isRolledOut, restartWorkloads, type ScenarioContext } from "@coracle/dr
 import { nameOf, resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
-import { agreement } from "./check.ts";
+import { waitForCommonBlock } from "./check.ts";
 import { nodesOf } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";
 
@@ -56,7 +56,7 @@ export const scale: FaultStep = async ({ context }) => {
   try {
     await resize(1);
     context.log("one replica more of each set");
-    const { height } = await agreement(context);
+    const { height } = await waitForCommonBlock(context);
     return { facts: { "agreed with one more of each": `block ${height}` } };
   } finally {
     await resize(0);

@@ -1,6 +1,6 @@
 /** Runs one scenario of `coracle drill`: sends payments during a fault, then checks the nodes. */
 import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
-import { type Agreed, agreement, judge } from "./check.ts";
+import { type CommonBlock, checkGuarantees, waitForCommonBlock } from "./check.ts";
 import { type DrillNode, nodesOf } from "./nodes.ts";
 import { Payments } from "./payments.ts";
 
@@ -9,7 +9,7 @@ const PAY_EVERY_MS = 1000;
 export interface StepInput {
   readonly context: ScenarioContext;
   /** The block that all nodes had before. */
-  readonly before: Agreed;
+  readonly before: CommonBlock;
   /** The nodes as they were before. Pods of a StatefulSet keep their names, so these can still be asked later. */
   readonly nodes: readonly DrillNode[];
   /** The node that was chosen by the drill's seed. */
@@ -17,18 +17,18 @@ export interface StepInput {
 }
 
 /** Observations made during the act, in addition to the final judgement. */
-export interface Seen extends Partial<ScenarioVerdict> {
+export interface StepFindings extends Partial<ScenarioVerdict> {
   /** Observations that are possible only once the nodes agree again. */
-  readonly afterwards?: () => Promise<Seen>;
+  readonly afterwards?: () => Promise<StepFindings>;
 }
 
 /** Does something to the nodes. When this resolves, it is over and healed. */
-export type FaultStep = (input: StepInput) => Promise<Seen | undefined>;
+export type FaultStep = (input: StepInput) => Promise<StepFindings | undefined>;
 
 export const scenario = (summary: string, step: FaultStep): Scenario => ({
   summary,
   async run(context) {
-    const before = await agreement(context);
+    const before = await waitForCommonBlock(context);
     context.log(`all agree on block ${before.height}`);
     const nodes = await nodesOf(context);
     const node = nodes[Math.floor(context.random() * nodes.length)] as DrillNode;
@@ -36,11 +36,11 @@ export const scenario = (summary: string, step: FaultStep): Scenario => ({
     const stop = keepPaying(context, payments, nodes);
     const seen = await step({ context, before, nodes, node }).finally(stop);
     await payments.pay(await nodesOf(context));
-    return verdictOf(seen, await judge(context, before, payments), await seen?.afterwards?.());
+    return verdictOf(seen, await checkGuarantees(context, before, payments), await seen?.afterwards?.());
   },
 });
 
-const verdictOf = (...all: readonly (Seen | undefined)[]): ScenarioVerdict => ({
+const verdictOf = (...all: readonly (StepFindings | undefined)[]): ScenarioVerdict => ({
   facts: Object.assign({}, ...all.map((seen) => seen?.facts ?? {})),
   broken: all.flatMap((seen) => seen?.broken ?? []),
 });

@@ -44,7 +44,7 @@ const MIN_BASE_BYTES = 65;
 const CARVE_OUT = { descendants: 1, vbytes: 10_000, ancestors: 1 } as const;
 const NONE = { descendants: 0, vbytes: 0 } as const;
 
-export interface AdmissionParts {
+export interface AdmissionDependencies {
   readonly chain: ChainView;
   readonly graph: PoolGraph;
   readonly policy: MempoolPolicy;
@@ -62,7 +62,7 @@ export interface Admitted {
   readonly replaced: ReadonlySet<PoolEntry>;
 }
 
-export type Refused = Exclude<AcceptResult, { readonly ok: true }>;
+export type AcceptFailure = Exclude<AcceptResult, { readonly ok: true }>;
 
 type Rejected = Extract<AcceptResult, { readonly kind: "rejected" }>;
 
@@ -75,56 +75,56 @@ export const refused = (reason: string, detail = "", isInvalid = false): Rejecte
 });
 
 export class Admission {
-  readonly #parts: AdmissionParts;
+  readonly #deps: AdmissionDependencies;
   /** While a package is judged: its transactions before the current one, by transaction id. */
-  #companions: ReadonlyMap<string, Transaction> | undefined;
+  #earlierInPackage: ReadonlyMap<string, Transaction> | undefined;
 
-  constructor(parts: AdmissionParts) {
-    this.#parts = parts;
+  constructor(deps: AdmissionDependencies) {
+    this.#deps = deps;
   }
 
-  judge(tx: Transaction, options: AcceptOptions = {}): Admitted | Refused {
+  validate(tx: Transaction, options: AcceptOptions = {}): Admitted | AcceptFailure {
     const result = this.#judgeButScripts(tx, options);
-    return result.ok ? (this.judgeScripts(result.entry) ?? result) : result;
+    return result.ok ? (this.validateScripts(result.entry) ?? result) : result;
   }
 
-  judgeScripts(entry: PoolEntry): Refused | undefined {
-    return refusalOf(entry, this.#parts.scripts.verifyScripts(entry.tx, entry.coins));
+  validateScripts(entry: PoolEntry): AcceptFailure | undefined {
+    return refusalOf(entry, this.#deps.scripts.verifyScripts(entry.tx, entry.coins));
   }
 
   /**
-   * All but the scripts of a transaction that may spend from others which are not in the pool yet. Call `judgeScripts`
-   * once all of them have passed.
+   * All but the scripts of a transaction that may spend from others which are not in the pool yet. Call
+   * `validateScripts` once all of them have passed.
    */
-  judgeWith(companions: readonly Transaction[], tx: Transaction, options: AcceptOptions): Admitted | Refused {
-    this.#companions = new Map(companions.map((each) => [hashKey(txid(each)), each]));
+  validateWith(companions: readonly Transaction[], tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
+    this.#earlierInPackage = new Map(companions.map((each) => [hashKey(txid(each)), each]));
     try {
       return this.#judgeButScripts(tx, options);
     } finally {
-      this.#companions = undefined;
+      this.#earlierInPackage = undefined;
     }
   }
 
   /**
-   * Has worker threads check the scripts of a transaction that passes all other checks. `judge` then finds the result
-   * in the cache and repeats only the other checks, whose results may have changed meanwhile.
+   * Has worker threads check the scripts of a transaction that passes all other checks. `validate` then finds the
+   * result in the cache and repeats only the other checks, whose results may have changed meanwhile.
    *
    * Returns a refusal if a script is invalid. Returns undefined if they are all valid, or if another check fails, which
-   * `judge` reports.
+   * `validate` reports.
    */
-  async judgeScriptsAhead(tx: Transaction, options: AcceptOptions = {}): Promise<Refused | undefined> {
+  async prevalidateScripts(tx: Transaction, options: AcceptOptions = {}): Promise<AcceptFailure | undefined> {
     const result = this.#judgeButScripts(tx, options);
     if (!result.ok) return undefined;
-    return refusalOf(result.entry, await this.#parts.scripts.verifyAhead(tx, result.entry.coins));
+    return refusalOf(result.entry, await this.#deps.scripts.verifyAhead(tx, result.entry.coins));
   }
 
-  #judgeButScripts(tx: Transaction, options: AcceptOptions): Admitted | Refused {
+  #judgeButScripts(tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
     const wrong = this.#judgeAlone(tx) ?? this.#judgeKnown(tx);
     if (wrong) return wrong;
-    const { graph, policy } = this.#parts;
+    const { graph, policy } = this.#deps;
     const conflicts = new Set(tx.inputs.flatMap(({ prevout }) => graph.spender(prevout) ?? []));
-    const unwilling = checkSignals(conflicts, policy);
-    if (unwilling) return refused(unwilling.reason, unwilling.detail);
+    const notReplaceable = checkSignals(conflicts, policy);
+    if (notReplaceable) return refused(notReplaceable.reason, notReplaceable.detail);
     const coins = this.#coins(tx);
     if ("ok" in coins) return coins;
     const entry = this.entryOf(tx, coins);
@@ -141,8 +141,8 @@ export class Admission {
    * Set `isReturning` for a transaction from a disconnected block. Its locks and the maturity of coinbases are then
    * checked only after the reorganisation.
    */
-  entryOf(tx: Transaction, coins: readonly Coin[], { isReturning = false } = {}): PoolEntry | Refused {
-    const { chain, policy, now, feeDelta } = this.#parts;
+  entryOf(tx: Transaction, coins: readonly Coin[], { isReturning = false } = {}): PoolEntry | AcceptFailure {
+    const { chain, policy, now, feeDelta } = this.#deps;
     const { tip } = chain;
     if (!isReturning && !locksSatisfied(tx, coins, tip)) return refused("non-BIP68-final");
     const height = isReturning ? Number.POSITIVE_INFINITY : tip.height + 1;
@@ -173,16 +173,16 @@ export class Admission {
    * The output that an input refers to, in the pool or the chain. It may be spent already by a transaction in the pool.
    */
   coinOf(outpoint: OutPoint): Coin | undefined {
-    const { chain, graph } = this.#parts;
-    const parent = graph.get(outpoint.hash)?.tx ?? this.#companions?.get(hashKey(outpoint.hash));
+    const { chain, graph } = this.#deps;
+    const parent = graph.get(outpoint.hash)?.tx ?? this.#earlierInPackage?.get(hashKey(outpoint.hash));
     const output = parent?.outputs[outpoint.index];
     // Treat it as part of the next block, the earliest that could contain it.
     if (output) return { ...output, height: chain.tip.height + 1, isCoinbase: false };
     return chain.coin(outpoint);
   }
 
-  #judgeAlone(tx: Transaction): Refused | undefined {
-    const { policy, chain } = this.#parts;
+  #judgeAlone(tx: Transaction): AcceptFailure | undefined {
+    const { policy, chain } = this.#deps;
     const wrong = checkTransaction(tx);
     if (wrong) return refused(wrong.reason, wrong.detail, true);
     if (isCoinbase(tx)) return refused("coinbase", "", true);
@@ -195,14 +195,14 @@ export class Admission {
     return isFinal(tx, tip.height + 1, chain.medianTimePast(tip)) ? undefined : refused("non-final");
   }
 
-  #judgeKnown(tx: Transaction): Refused | undefined {
-    const { graph } = this.#parts;
+  #judgeKnown(tx: Transaction): AcceptFailure | undefined {
+    const { graph } = this.#deps;
     if (graph.getByWtxid(wtxid(tx))) return refused("txn-already-in-mempool");
     return graph.get(txid(tx)) ? refused("txn-same-nonwitness-data-in-mempool") : undefined;
   }
 
-  #coins(tx: Transaction): readonly Coin[] | Refused {
-    const { chain } = this.#parts;
+  #coins(tx: Transaction): readonly Coin[] | AcceptFailure {
+    const { chain } = this.#deps;
     const coins: Coin[] = [];
     const missing = new Map<string, Buffer>();
     for (const { prevout } of tx.inputs) {
@@ -217,8 +217,8 @@ export class Admission {
     return { ok: false, kind: "orphan", reason: "missing-inputs", missing: [...missing.values()] };
   }
 
-  #judgeFees(entry: PoolEntry, { ignoreRollingMinimum }: AcceptOptions): Refused | undefined {
-    const { policy, rollingMinimum } = this.#parts;
+  #judgeFees(entry: PoolEntry, { ignoreRollingMinimum }: AcceptOptions): AcceptFailure | undefined {
+    const { policy, rollingMinimum } = this.#deps;
     const fee = entry.modifiedFee;
     const rolling = ignoreRollingMinimum ? 0 : feeAt(rollingMinimum(), entry.vsize);
     if (fee < rolling) return refused("mempool min fee not met", `${fee} < ${rolling}`);
@@ -228,15 +228,15 @@ export class Admission {
     return fee < relay && !isPaidFor ? refused("min relay fee not met", `${fee} < ${relay}`) : undefined;
   }
 
-  #checkLimits(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | Refused {
-    const { graph } = this.#parts;
+  #checkLimits(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | AcceptFailure {
+    const { graph } = this.#deps;
     const tooLong = this.chainFault(entry, graph.withDescendants(conflicts));
     if (tooLong) return refused("too-long-mempool-chain", tooLong);
     const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
     const truc = checkTruc(entry, ancestors, conflicts);
     if (!truc) return this.#judgeReplacement(entry, ancestors, conflicts);
     // Nothing is replaced for a package.
-    if (!truc.sibling || this.#companions) return refused(TRUC_VIOLATION, truc.detail);
+    if (!truc.sibling || this.#earlierInPackage) return refused(TRUC_VIOLATION, truc.detail);
     const result = this.#judgeReplacement(entry, ancestors, new Set([...conflicts, truc.sibling]));
     return result.ok ? result : { ...result, reason: `${result.reason} (including sibling eviction)` };
   }
@@ -246,7 +246,7 @@ export class Admission {
     ancestors: ReadonlySet<PoolEntry>,
     conflicts: ReadonlySet<PoolEntry>,
   ): Admitted | Rejected {
-    const { graph, policy } = this.#parts;
+    const { graph, policy } = this.#deps;
     const replaced = graph.withDescendants(conflicts);
     const fault =
       conflicts.size > 0 && checkReplacement({ candidate: entry, conflicts, replaced, ancestors }, graph, policy);
@@ -255,7 +255,7 @@ export class Admission {
 
   /** Why an entry would have too many relatives in the pool. `replaced` are about to leave. */
   chainFault(entry: PoolEntry, replaced: ReadonlySet<PoolEntry> = new Set()): string | undefined {
-    const { graph, policy } = this.#parts;
+    const { graph, policy } = this.#deps;
     const ancestors = graph.ancestorsOf(entry.tx.inputs, policy.maxAncestors - 1);
     if (!ancestors) return `too many unconfirmed ancestors [limit: ${policy.maxAncestors}]`;
     const fault = this.#faultIn(entry, ancestors, replaced);
@@ -269,7 +269,7 @@ export class Admission {
     replaced: ReadonlySet<PoolEntry>,
     carveOut?: typeof CARVE_OUT,
   ): string | undefined {
-    const { policy, graph } = this.#parts;
+    const { policy, graph } = this.#deps;
     const more = carveOut && entry.vsize <= carveOut.vbytes && ancestors.size <= carveOut.ancestors ? carveOut : NONE;
     const maxDescendants = policy.maxDescendants + more.descendants;
     const maxVbytes = policy.maxDescendantVbytes + more.vbytes;
@@ -291,7 +291,7 @@ export class Admission {
   }
 }
 
-function refusalOf(entry: PoolEntry, fault: ScriptFault | undefined): Refused | undefined {
+function refusalOf(entry: PoolEntry, fault: ScriptFault | undefined): AcceptFailure | undefined {
   if (!fault) return undefined;
   const reason = fault.isConsensus ? blockFailure(fault.error) : relayFailure(fault.error);
   const isStripped = lacksWitness(entry);

@@ -7,15 +7,15 @@ import { open } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import { decodeTransactionSteps, encodeTransaction, type Transaction } from "../primitives/transaction.ts";
-import { chainSteps, inSlices, mapSteps, type Steps } from "../turns.ts";
+import { inSlices, mapNestedSteps, mapSteps, type Steps } from "../time-slices.ts";
 
-export interface Waiting {
+export interface SavedTransaction {
   readonly tx: Transaction;
   readonly time: number;
 }
 
 export interface PoolFile {
-  readonly waiting: readonly Waiting[];
+  readonly waiting: readonly SavedTransaction[];
   /** By transaction id. */
   readonly deltas: readonly (readonly [txid: Buffer, feeDelta: number])[];
   /** The fee estimator's state, as JSON. */
@@ -63,7 +63,7 @@ function* decodePool(bytes: Buffer): Steps<PoolFile | undefined> {
   }
   if (!hash.digest().equals(bytes.subarray(-CHECKSUM_BYTES))) return undefined;
   const reader = new ByteReader(content, HEAD.length);
-  const waiting = yield* chainSteps(Array(reader.count(14)), function* () {
+  const waiting = yield* mapNestedSteps(Array(reader.count(14)), function* () {
     return { time: reader.u32(), tx: yield* decodeTransactionSteps(Buffer.from(reader.varBytes())) };
   });
   const deltas = yield* mapSteps(Array(reader.count(40)), () => [Buffer.from(reader.hash()), reader.i64()] as const);

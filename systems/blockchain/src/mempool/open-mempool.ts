@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
 import { hashFromKey, hashKey } from "../primitives/hash.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
-import { eachSteps, inSlices, Turns } from "../turns.ts";
-import { readPool, type Waiting, writePool } from "./file.ts";
+import { eachSteps, inSlices, TimeSlicer } from "../time-slices.ts";
+import { readPool, type SavedTransaction, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
 import { type MempoolOptions, type ResolvedMempoolOptions, resolve } from "./options.ts";
 import { Pool } from "./pool.ts";
@@ -24,7 +24,7 @@ export class NodeMempool implements api.Mempool {
   readonly #options: ResolvedMempoolOptions;
   readonly #pool: Pool;
   readonly #unsubscribe: readonly (() => void)[];
-  readonly #inTurn = createSerialQueue();
+  readonly #enqueue = createSerialQueue();
   #closing: Promise<void> | undefined;
 
   constructor(options: ResolvedMempoolOptions) {
@@ -151,7 +151,7 @@ export class NodeMempool implements api.Mempool {
     logger.info("transactions that waited wait again", { restored, dropped: file.waiting.length - restored });
   }
 
-  prioritised(): readonly api.Prioritised[] {
+  prioritised(): readonly api.PrioritisedTransaction[] {
     const { deltas, graph } = this.#pool;
     return [...deltas].map(([key, feeDelta]) => ({
       txid: hashFromKey(key),
@@ -172,7 +172,7 @@ export class NodeMempool implements api.Mempool {
 
   /** One at a time, since all write the same temporary file. */
   save(): Promise<string | undefined> {
-    return this.#inTurn(() => this.#save());
+    return this.#enqueue(() => this.#save());
   }
 
   async #save(): Promise<string | undefined> {
@@ -201,12 +201,12 @@ export class NodeMempool implements api.Mempool {
     await this.save().catch((error: unknown) => this.#options.logger.warn("the pool was not saved", { error }));
   }
 
-  async #restore(waiting: readonly Waiting[]): Promise<number> {
+  async #restore(waiting: readonly SavedTransaction[]): Promise<number> {
     let restored = 0;
-    const turns = new Turns();
+    const slicer = new TimeSlicer();
     for (const { tx, time } of waiting) {
       if (await this.#pool.restore(tx, time)) restored++;
-      if (turns.isOver) await turns.next();
+      if (slicer.isOver) await slicer.next();
     }
     return restored;
   }

@@ -17,7 +17,7 @@ export const MAX_IN_PACKAGE = 25;
 const HEAVIEST = 404_000;
 
 /** Why transactions are not a package, whatever pool and chain contain. Undefined if they are one. */
-export function packageFault(transactions: readonly Transaction[]): string | undefined {
+export function packageProblem(transactions: readonly Transaction[]): string | undefined {
   if (transactions.length > MAX_IN_PACKAGE) return "package-too-many-transactions";
   const weight = transactions.reduce((sum, tx) => sum + txWeight(tx), 0);
   if (transactions.length > 1 && weight > HEAVIEST) return "package-too-large";
@@ -45,7 +45,7 @@ export function isChildWithParents(transactions: readonly Transaction[]): boolea
   return [...parents].every((parent) => needed.has(parent)) && transactions.slice(0, -1).every(isFree);
 }
 
-export interface PackageParts {
+export interface PackageDependencies {
   readonly chain: ChainView;
   readonly graph: PoolGraph;
   readonly policy: MempoolPolicy;
@@ -54,7 +54,11 @@ export interface PackageParts {
   readonly rollingMinimum: () => number;
 }
 
-export const failed = (reason: string): PackageResult => ({ message: reason, isPolicy: true, outcomes: new Map() });
+export const packageFailure = (reason: string): PackageResult => ({
+  message: reason,
+  isPolicy: true,
+  outcomes: new Map(),
+});
 
 const rejected = (reason: string, detail = ""): PackageOutcome => ({ kind: "rejected", reason, detail });
 
@@ -78,8 +82,8 @@ export const rejection = (result: Exclude<AcceptResult, { ok: true }>): PackageO
  * full pool together. Stops at the first that is refused. Scripts come last, because they cost most, so an outcome of
  * others is known only if a script is why.
  */
-export function judgePackage(
-  { graph, policy, admission, rollingMinimum }: PackageParts,
+export function validatePackage(
+  { graph, policy, admission, rollingMinimum }: PackageDependencies,
   transactions: readonly Transaction[],
   payTogether: boolean,
 ): PackageResult & { readonly entries: readonly PoolEntry[] } {
@@ -92,13 +96,13 @@ export function judgePackage(
     entries: [],
   });
   for (const [index, tx] of transactions.entries()) {
-    const result = admission.judgeWith(transactions.slice(0, index), tx, { ignoreRollingMinimum: payTogether });
+    const result = admission.validateWith(transactions.slice(0, index), tx, { ignoreRollingMinimum: payTogether });
     if (!result.ok) return stop(tx, rejection(result));
     if (result.replaced.size > 0) return stop(tx, rejected("bip125-replacement-disallowed"));
     entries.push(result.entry);
   }
   const violation = trucFault(graph, entries);
-  if (violation) return { ...failed(`${TRUC_VIOLATION}, ${violation}`), entries: [] };
+  if (violation) return { ...packageFailure(`${TRUC_VIOLATION}, ${violation}`), entries: [] };
   const vsize = entries.reduce((sum, entry) => sum + entry.vsize, 0);
   const fees = entries.reduce((sum, entry) => sum + entry.modifiedFee, 0);
   const last = transactions.at(-1);
@@ -109,10 +113,10 @@ export function judgePackage(
   }
   const ancestors = new Set(transactions.flatMap(({ inputs }) => [...(graph.ancestorsOf(inputs) ?? [])]));
   const excess = entries.length > 1 ? excessOf(policy, ancestors, entries.length, vsize) : undefined;
-  if (excess) return { ...failed(`package-mempool-limits, ${excess}`), entries: [] };
+  if (excess) return { ...packageFailure(`package-mempool-limits, ${excess}`), entries: [] };
   const all = entries.map((entry) => entry.wtxid);
   for (const [index, entry] of entries.entries()) {
-    const fault = admission.judgeScripts(entry);
+    const fault = admission.validateScripts(entry);
     if (fault) return stop(entry.tx, rejection(fault));
     const [paid, size] = payTogether ? [fees, vsize] : [entry.modifiedFee, entry.vsize];
     const feeRate = Math.trunc((paid * 1000) / size);
@@ -140,8 +144,8 @@ export function withoutEvicted(result: PackageResult, graph: PoolGraph): Package
 }
 
 /**
- * How a package breaks the limits on relatives, in Bitcoin Core's words. As there, all of it counts for each ancestor in
- * the pool, whichever of its transactions descend from it.
+ * How a package breaks the limits on relatives, in Bitcoin Core's words. As there, all of it counts for each ancestor
+ * in the pool, whichever of its transactions descend from it.
  */
 function excessOf(
   policy: MempoolPolicy,

@@ -19,12 +19,12 @@ import { PoolGraph, totalOf } from "./graph/graph.ts";
 import type { ResolvedMempoolOptions } from "./options.ts";
 import { Orphans } from "./orphans.ts";
 import {
-  failed,
   isReconsidered,
-  judgePackage,
-  type PackageParts,
-  packageFault,
+  type PackageDependencies,
+  packageFailure,
+  packageProblem,
   rejection,
+  validatePackage,
   withoutEvicted,
 } from "./packages.ts";
 import type * as api from "./types.ts";
@@ -100,7 +100,7 @@ export class Pool {
   }
 
   test(tx: Transaction, options?: api.AcceptOptions): api.AcceptResult {
-    const result = this.#admission.judge(tx, options);
+    const result = this.#admission.validate(tx, options);
     return result.ok ? { ...result, replaced: [...result.replaced] } : result;
   }
 
@@ -116,13 +116,13 @@ export class Pool {
    * thread for long.
    */
   async submit(tx: Transaction, options: api.AcceptOptions = {}): Promise<api.AcceptResult> {
-    const fault = isLarge(tx) ? await this.#admission.judgeScriptsAhead(tx, options) : undefined;
+    const fault = isLarge(tx) ? await this.#admission.prevalidateScripts(tx, options) : undefined;
     return fault ?? this.accept(tx, options);
   }
 
   testPackage(transactions: readonly Transaction[]): api.PackageResult {
-    const fault = packageFault(transactions);
-    return fault ? failed(fault) : judgePackage(this.#packageParts, transactions, false);
+    const fault = packageProblem(transactions);
+    return fault ? packageFailure(fault) : validatePackage(this.#packageParts, transactions, false);
   }
 
   async submitPackage(transactions: readonly Transaction[]): Promise<api.PackageResult> {
@@ -131,15 +131,15 @@ export class Pool {
 
   /** Tries each transaction alone first, so that none pays for another that pays enough itself. */
   async #submitAll(transactions: readonly Transaction[]): Promise<api.PackageResult> {
-    const fault = packageFault(transactions) ?? this.#parentsFault(transactions);
-    if (fault) return failed(fault);
+    const fault = packageProblem(transactions) ?? this.#parentsFault(transactions);
+    if (fault) return packageFailure(fault);
     const outcomes = new Map<Transaction, api.PackageOutcome>();
     for (const tx of transactions) outcomes.set(tx, await this.#submitAlone(tx));
-    const poor = transactions.filter((tx) => isReconsidered(outcomes.get(tx)));
-    const isHopeless = [...outcomes].some(([tx, { kind }]) => kind === "rejected" && !poor.includes(tx));
+    const lowFee = transactions.filter((tx) => isReconsidered(outcomes.get(tx)));
+    const isHopeless = [...outcomes].some(([tx, { kind }]) => kind === "rejected" && !lowFee.includes(tx));
     if (isHopeless) return { message: "transaction failed", isPolicy: false, outcomes };
-    if (poor.length === 0) return { message: "success", isPolicy: false, outcomes };
-    const { entries, ...judged } = judgePackage(this.#packageParts, poor, true);
+    if (lowFee.length === 0) return { message: "success", isPolicy: false, outcomes };
+    const { entries, ...judged } = validatePackage(this.#packageParts, lowFee, true);
     if (entries.length === 0) {
       const refusals = [...judged.outcomes].filter(([, { kind }]) => kind === "rejected");
       return { ...judged, outcomes: new Map([...outcomes, ...refusals]) };
@@ -169,7 +169,7 @@ export class Pool {
     return isKnown ? undefined : "package-not-child-with-unconfirmed-parents";
   }
 
-  get #packageParts(): PackageParts {
+  get #packageParts(): PackageDependencies {
     const { chain, policy } = this.#options;
     return { chain, policy, graph: this.graph, admission: this.#admission, rollingMinimum: () => this.#rollingMinimum };
   }
@@ -270,8 +270,8 @@ export class Pool {
   /** Restores a transaction from before a restart, with the time at which it first came. */
   async restore(tx: Transaction, time: number): Promise<boolean> {
     if (time + this.#options.policy.expirySeconds <= this.now) return false;
-    if (isLarge(tx) && (await this.#admission.judgeScriptsAhead(tx))) return false;
-    const result = this.#admission.judge(tx);
+    if (isLarge(tx) && (await this.#admission.prevalidateScripts(tx))) return false;
+    const result = this.#admission.validate(tx);
     if (!result.ok || result.replaced.size > 0) return false;
     const { entry } = result;
     const older = new PoolEntry({ ...entry, bytesPerSigop: this.#options.policy.bytesPerSigop, time });
@@ -284,7 +284,7 @@ export class Pool {
   }
 
   #acceptOne(tx: Transaction, options: api.AcceptOptions): api.AcceptResult {
-    const result = this.#admission.judge(tx, options);
+    const result = this.#admission.validate(tx, options);
     if (!result.ok) return result;
     const { entry, replaced } = result;
     this.remove(replaced, "replaced");
@@ -361,7 +361,7 @@ export class Pool {
     const { chain } = this.#options;
     const medianTime = chain.medianTimePast(chain.tip);
     const stale = [...this.graph.entries.values()].filter(
-      (entry) => entry.isReorgSensitive && !this.#holds(entry, medianTime),
+      (entry) => entry.isReorgSensitive && !this.#isValidAtTip(entry, medianTime),
     );
     this.remove(stale, "reorganisation");
   }
@@ -386,7 +386,7 @@ export class Pool {
     if (spenders.length > 0) this.remove(spenders, "reorganisation");
   }
 
-  #holds({ tx, coins }: PoolEntry, medianTime: number): boolean {
+  #isValidAtTip({ tx, coins }: PoolEntry, medianTime: number): boolean {
     const { tip, network } = this.#options.chain;
     const height = tip.height + 1;
     if (!isFinal(tx, height, medianTime)) return false;

@@ -68,13 +68,13 @@ export interface MempoolEntry {
   readonly coins: readonly Coin[];
   readonly parents: ReadonlySet<MempoolEntry>;
   readonly children: ReadonlySet<MempoolEntry>;
-  readonly ancestors: Relatives;
-  readonly descendants: Relatives;
+  readonly ancestors: PackageTotals;
+  readonly descendants: PackageTotals;
   /** Whether it or an ancestor in the pool may be replaced (BIP 125). */
   readonly isReplaceable: boolean;
 }
 
-export interface Relatives {
+export interface PackageTotals {
   readonly count: number;
   readonly vsize: number;
   /** The sum of modified fees. */
@@ -183,13 +183,13 @@ export interface Mempool {
   /** `blocks` is the target, from 1 to 1008. */
   estimateFee(blocks: number, mode?: "economical" | "conservative"): FeeEstimate;
   /**
-   * The counts behind an estimate: `share` of the transactions must have been confirmed within `blocks`, which is at most
-   * `MAX_TARGET`.
+   * The counts behind an estimate: `share` of the transactions must have been confirmed within `blocks`, which is at
+   * most `MAX_TARGET`.
    */
   explainFee(blocks: number, share: number): RawEstimate;
   subscribe(listener: (event: MempoolEvent) => void): () => void;
   /** All changes of fees by `prioritise`, also those of transactions that are not in the pool. */
-  prioritised(): readonly Prioritised[];
+  prioritised(): readonly PrioritisedTransaction[];
   /** Writes the pool to its file atomically. Returns the file's path, or undefined if the pool has none. */
   save(): Promise<string | undefined>;
   /** Adds the transactions of a file that `save` wrote. Returns false if it is no such file. */
@@ -222,7 +222,7 @@ export interface PackageResult {
   readonly outcomes: ReadonlyMap<Transaction, PackageOutcome>;
 }
 
-export interface Prioritised {
+export interface PrioritisedTransaction {
   readonly txid: Buffer;
   readonly feeDelta: number;
   /** The transaction, if it is in the pool. */

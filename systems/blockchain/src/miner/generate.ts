@@ -4,9 +4,9 @@ import { targetOf, workOf } from "../consensus/target.ts";
 import { BlockchainError } from "../errors.ts";
 import { type Block, blockHash, encodeHeader } from "../primitives/block.ts";
 import { outPointKey, type Transaction, txid } from "../primitives/transaction.ts";
-import type { Steps } from "../turns.ts";
+import type { Steps } from "../time-slices.ts";
 import { createScanner, type Scanner } from "./hash/scanner.ts";
-import type { Hashers } from "./threads/hashers.ts";
+import type { HashWorkerPool } from "./threads/hash-pool.ts";
 
 export interface FindOptions {
   readonly blockOf: (extraNonce: number) => Block;
@@ -26,15 +26,15 @@ const SLICE = 4096;
  * speed. Also returns the number of hashes tried.
  */
 export class NonceFinder {
-  readonly #hashers: Hashers;
+  readonly #hashPool: HashWorkerPool;
   /** Created when it is first needed, because most nodes never generate a block and it takes a while. */
   #scanner: Scanner | undefined;
   /** Never used twice. Otherwise a block that was invalidated manually would be found again. */
   #extraNonce: number;
 
   /** `firstExtraNonce` must be above all that were used before. The current time is. */
-  constructor(hashers: Hashers, firstExtraNonce: number) {
-    this.#hashers = hashers;
+  constructor(hashPool: HashWorkerPool, firstExtraNonce: number) {
+    this.#hashPool = hashPool;
     this.#extraNonce = firstExtraNonce;
   }
 
@@ -46,9 +46,9 @@ export class NonceFinder {
     const next = (): Block => blockOf(this.#extraNonce++);
     const first = next();
     if (workOf(first.header.bits) <= EASY_WORK) return this.#findHere(first, maxHashes, signal);
-    const before = this.#hashers.hashes;
-    const block = await this.#hashers.search({ next, cpuShare: 1, signal, maxHashes });
-    return { block, hashes: this.#hashers.hashes - before };
+    const before = this.#hashPool.hashes;
+    const block = await this.#hashPool.search({ next, cpuShare: 1, signal, maxHashes });
+    return { block, hashes: this.#hashPool.hashes - before };
   }
 
   async #findHere(block: Block, maxHashes: number, signal: AbortSignal) {

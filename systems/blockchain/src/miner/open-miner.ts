@@ -11,12 +11,12 @@ import type { Mempool } from "../mempool/types.ts";
 import { type Block, blockHash } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
 import type { Transaction } from "../primitives/transaction.ts";
-import { inSlices } from "../turns.ts";
+import { inSlices } from "../time-slices.ts";
 import { feesOf, NonceFinder, requireValid, submit } from "./generate.ts";
 import { HashRate } from "./hash-rate.ts";
 import { type MinerOptions, type ResolvedMinerOptions, resolve } from "./options.ts";
 import { createBody, createTemplate } from "./template/template.ts";
-import { Hashers } from "./threads/hashers.ts";
+import { HashWorkerPool } from "./threads/hash-pool.ts";
 import type { BlockTemplate, GenerateOptions, Miner, MinerStatus } from "./types.ts";
 
 export const openMiner = (options: MinerOptions): Miner => new NodeMiner(options);
@@ -31,7 +31,7 @@ const MAX_GENERATED = 10_000;
 
 class NodeMiner implements Miner {
   readonly #options: ResolvedMinerOptions;
-  readonly #hashers: Hashers;
+  readonly #hashPool: HashWorkerPool;
   readonly #rate = new HashRate();
   readonly #finder: NonceFinder;
   readonly #unsubscribe: () => void;
@@ -50,15 +50,15 @@ class NodeMiner implements Miner {
   #foundAt: number;
   #lastTemplate: MinerStatus["lastTemplate"];
   /** The tip on which a block with transactions was refused. Only empty blocks are mined on it. */
-  #mistrusted: Buffer | undefined;
+  #emptyBlocksTip: Buffer | undefined;
   #isClosed = false;
 
   constructor(options: MinerOptions) {
     this.#options = resolve(options);
     this.#script = options.script;
     this.#foundAt = this.#options.clock.now();
-    this.#hashers = new Hashers(Math.max(1, this.#options.workers));
-    this.#finder = new NonceFinder(this.#hashers, this.#options.clock.wallMs());
+    this.#hashPool = new HashWorkerPool(Math.max(1, this.#options.workers));
+    this.#finder = new NonceFinder(this.#hashPool, this.#options.clock.wallMs());
     this.#running.abort();
     this.#unsubscribe = options.chain.onSettled(() => {
       // Each abort creates an error with a stack trace. Avoid that for every block of a sync.
@@ -68,7 +68,7 @@ class NodeMiner implements Miner {
 
   get status(): MinerStatus {
     const { workers, cpuShare, clock } = this.#options;
-    const { hashes } = this.#hashers;
+    const { hashes } = this.#hashPool;
     const isRunning = this.#loop !== undefined;
     return {
       isRunning,
@@ -94,7 +94,7 @@ class NodeMiner implements Miner {
     this.#round.abort();
     await this.#loop;
     this.#loop = undefined;
-    if (this.#demands.size === 0) await this.#hashers.stop();
+    if (this.#demands.size === 0) await this.#hashPool.stop();
   }
 
   setScript(script: Buffer): void {
@@ -104,7 +104,7 @@ class NodeMiner implements Miner {
 
   template(): Promise<BlockTemplate> {
     const { chain, mempool } = this.#options;
-    return this.#templateOf(this.#mistrusted?.equals(chain.tip.hash) ? undefined : mempool);
+    return this.#templateOf(this.#emptyBlocksTip?.equals(chain.tip.hash) ? undefined : mempool);
   }
 
   async #templateOf(pool: Mempool | undefined): Promise<BlockTemplate> {
@@ -121,11 +121,11 @@ class NodeMiner implements Miner {
         new BlockchainError("bad-request", `Between 0 and ${MAX_GENERATED} blocks can be generated at once.`),
       );
     }
-    return this.#inTurn((signal) => this.#generate(count, script, options, signal), options.signal);
+    return this.#enqueue((signal) => this.#generate(count, script, options, signal), options.signal);
   }
 
   generateBlock(script: Buffer, transactions: readonly Transaction[], { submit = true } = {}): Promise<Block> {
-    return this.#inTurn(async (signal) => {
+    return this.#enqueue(async (signal) => {
       const { chain } = this.#options;
       const { height, version, previous, time, bits } = await this.#templateOf(undefined);
       const fees = await inSlices(feesOf(transactions, (outpoint) => chain.coin(outpoint)));
@@ -155,7 +155,7 @@ class NodeMiner implements Miner {
     for (const demand of this.#demands) demand.abort();
     await this.stop();
     await this.#generating;
-    await this.#hashers.stop();
+    await this.#hashPool.stop();
   }
 
   async #mine(signal: AbortSignal): Promise<void> {
@@ -164,7 +164,7 @@ class NodeMiner implements Miner {
       this.#round = new AbortController();
       const round = this.#round.signal;
       try {
-        this.#waitingFor = this.#obstacle();
+        this.#waitingFor = this.#reasonNotToMine();
         if (this.#waitingFor) await this.#pause(TICK_MS, round);
         else await this.#mineOne(await this.template(), this.#script as Buffer, round);
       } catch (error) {
@@ -180,7 +180,7 @@ class NodeMiner implements Miner {
     // Start at a random value, so that two miners with the same address do not try the same blocks.
     let extraNonce = Math.floor(Math.random() * 2 ** 48);
     try {
-      const block = await this.#hashers.search({ next: () => template.block(script, extraNonce++), cpuShare, signal });
+      const block = await this.#hashPool.search({ next: () => template.block(script, extraNonce++), cpuShare, signal });
       if (!block) return;
       await this.#submitTemplate(block);
       logger.info("mined a block", {
@@ -202,12 +202,12 @@ class NodeMiner implements Miner {
     let isStopped = false;
     const paysMore = async (): Promise<boolean> => (await this.template()).fees > template.fees;
     const again = async (): Promise<void> => {
-      this.#rate.record(this.#hashers.hashes, clock.now());
+      this.#rate.record(this.#hashPool.hashes, clock.now());
       const isOld = clock.now() - begun > MAX_AGE_MS;
       const isPoolNew = mempool.sequence !== seen;
       seen = mempool.sequence;
       // If no template can be made, the next round reports why.
-      const isOutdated = isOld || this.#obstacle() || (isPoolNew && (await paysMore().catch(() => true)));
+      const isOutdated = isOld || this.#reasonNotToMine() || (isPoolNew && (await paysMore().catch(() => true)));
       if (isStopped) return;
       if (isOutdated) this.#round.abort();
       else cancel = clock.after(TICK_MS, again);
@@ -220,7 +220,7 @@ class NodeMiner implements Miner {
   }
 
   /** Why the miner can't or shouldn't mine now. */
-  #obstacle(): string | undefined {
+  #reasonNotToMine(): string | undefined {
     const { chain, mempool, policy, isSyncing } = this.#options;
     if (this.#demands.size > 0) return "blocks generated on demand";
     if (!this.#script) return "an address to mine to";
@@ -278,13 +278,13 @@ class NodeMiner implements Miner {
       return await this.#submit(block, moreFollow);
     } catch (error) {
       const isOurs = error instanceof BlockchainError && !NOT_THE_BLOCKS_FAULT.has(error.code);
-      if (isOurs && block.transactions.length > 1) this.#mistrusted = block.header.previous;
+      if (isOurs && block.transactions.length > 1) this.#emptyBlocksTip = block.header.previous;
       throw error;
     }
   }
 
   /** Runs one request at a time. The background miner pauses meanwhile. */
-  #inTurn<T>(work: (signal: AbortSignal) => Promise<T>, outer?: AbortSignal): Promise<T> {
+  #enqueue<T>(work: (signal: AbortSignal) => Promise<T>, outer?: AbortSignal): Promise<T> {
     if (this.#isClosed) return Promise.reject(stopped());
     const demand = new AbortController();
     const abort = (): void => demand.abort();

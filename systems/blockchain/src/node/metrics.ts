@@ -6,7 +6,7 @@ import type { Mempool } from "../mempool/types.ts";
 import type { Miner } from "../miner/types.ts";
 import type { Network } from "../p2p/types.ts";
 
-export interface Observed {
+export interface MetricSources {
   readonly chain: Chain;
   readonly mempool: Mempool;
   readonly miner: Miner;
@@ -16,10 +16,10 @@ export interface Observed {
 interface Row {
   readonly name: string;
   readonly help: string;
-  value(node: Observed): number;
+  value(node: MetricSources): number;
 }
 
-const ready = ({ network }: Observed, isInbound: boolean): number =>
+const ready = ({ network }: MetricSources, isInbound: boolean): number =>
   network.peers().filter((peer) => peer.isReady && peer.isInbound === isInbound).length;
 
 const GAUGES: readonly Row[] = [
@@ -90,7 +90,7 @@ const COUNTERS: readonly Row[] = [
 ];
 
 /** Registers the metrics and starts to observe the node. Returns a function that stops it. */
-export function observeNode(registry: Registry, node: Observed): () => void {
+export function observeNode(registry: Registry, node: MetricSources): () => void {
   for (const { name, help, value } of GAUGES) {
     new Gauge({
       name: `blockchain_${name}`,

@@ -16,8 +16,8 @@ export function miningPolicy(
   settings: Pick<NodeSettings, "miningWhen" | "miningIntervalSeconds">,
   network: NetworkName,
 ): MiningPolicy | undefined {
-  const usual = network === "regtest" ? "demand" : "always";
-  const when = settings.miningWhen === "default" ? usual : settings.miningWhen;
+  const fallback = network === "regtest" ? "demand" : "always";
+  const when = settings.miningWhen === "default" ? fallback : settings.miningWhen;
   if (when === "demand") return undefined;
   if (when === "interval") return { kind: "interval", ms: settings.miningIntervalSeconds * 1000 };
   return when === "always" ? { kind: "always" } : { kind: "transactions", atLeast: 1 };

@@ -21,7 +21,7 @@ import type { Mempool } from "../mempool/types.ts";
 import { scriptVerifier } from "../mempool/verify.ts";
 import { openMiner } from "../miner/open-miner.ts";
 import type { Miner } from "../miner/types.ts";
-import { tcpWiring } from "../p2p/net/tcp.ts";
+import { tcpTransports } from "../p2p/net/tcp.ts";
 import { openNetwork, type PeerNetwork } from "../p2p/network.ts";
 import { NETWORK_DEFAULTS } from "../p2p/options.ts";
 import type { RpcContext } from "../rpc/context.ts";
@@ -41,8 +41,8 @@ import { Notifier } from "../zmq/notifier.ts";
 import { notificationsOf } from "../zmq/settings.ts";
 import { externalHost, type HostPort, hostPort, nodesToDial } from "./addresses.ts";
 import { readBans, writeBans } from "./ban-file.ts";
+import { CleanupStack } from "./cleanup-stack.ts";
 import { type NodeClock, nodeClock } from "./clock.ts";
-import { Closers } from "./closers.ts";
 import { miningPolicy, miningSetting, noMining } from "./mining.ts";
 import { followDiscovery, startDiscovery } from "./peers.ts";
 import type { NodeSettings } from "./settings.ts";
@@ -80,52 +80,52 @@ export interface BlockchainNode {
 
 /** Resolves once the node serves. Rejects with what was wrong, and then leaves nothing open. */
 export async function openNode(options: OpenNodeOptions): Promise<BlockchainNode> {
-  const closers = new Closers(options.logger);
+  const cleanup = new CleanupStack(options.logger);
   try {
-    return { ...(await openParts(options, closers)), stop: () => closers.close() };
+    return { ...(await openParts(options, cleanup)), stop: () => cleanup.close() };
   } catch (error) {
-    await closers.close();
+    await cleanup.close();
     throw error;
   }
 }
 
-async function openParts(options: OpenNodeOptions, closers: Closers): Promise<Omit<BlockchainNode, "stop">> {
+async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promise<Omit<BlockchainNode, "stop">> {
   const { settings, logger, identity, metrics, tuning = {} } = options;
   const clock = nodeClock();
   if (tuning.mockTimeSeconds) clock.setMockTime(tuning.mockTimeSeconds);
   const own = hostPort(settings.nodeAddr);
   const dir = resolve(settings.treeDir, settings.blocksTree);
   await privateFolder(dir);
-  const { chain, mempool } = await openState(options, dir, clock, closers);
-  const wallets = await openWalletFile(options, chain, mempool, clock, closers);
+  const { chain, mempool } = await openState(options, dir, clock, cleanup);
+  const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
   const late: { network?: PeerNetwork } = {};
   const isSyncing = (): boolean => late.network?.isSyncing ?? false;
-  const miner = await openMining(options, { chain, mempool, wallets, clock, isSyncing }, closers);
-  const filters = await openFilterIndex(options, dir, chain, closers);
+  const miner = await openMining(options, { chain, mempool, wallets, clock, isSyncing }, cleanup);
+  const filters = await openFilterIndex(options, dir, chain, cleanup);
   chain.holdBlocks(walletBlocks(wallets));
   if (filters) chain.holdBlocks({ neededFrom: () => filters.neededFrom });
-  closers.add("pruning", startPruning(chain, logger));
-  const network = await joinNetwork(options, own, dir, { chain, mempool, filters, clock }, closers);
+  cleanup.add("pruning", startPruning(chain, logger));
+  const network = await joinNetwork(options, own, dir, { chain, mempool, filters, clock }, cleanup);
   late.network = network;
   const reload = async (): Promise<void> => {
     await wallets.reload();
     if (settings.walletPassphrase) await unlock(wallets, settings.walletPassphrase);
   };
-  closers.add("the snapshot", followSnapshot({ chain, path: settings.snapshot, reload, logger }));
+  cleanup.add("the snapshot", followSnapshot({ chain, path: settings.snapshot, reload, logger }));
   const notifications = notificationsOf(settings);
   const notifier = await Notifier.open({ notifications, chain, mempool, isSyncing, logger });
-  closers.add("ZeroMQ", () => notifier.close());
+  cleanup.add("ZeroMQ", () => notifier.close());
   const served = { chain, mempool, miner, network, wallets, filters, notifier };
-  const rpc = await serveRpc(options, dir, served, clock, closers);
+  const rpc = await serveRpc(options, dir, served, clock, cleanup);
   const noMiner = noMining(settings, settings.network);
   const parts = { chain, mempool, miner, network, wallets, noMining: noMiner, now: () => clock.wallMs() };
   // Loaded only where it is needed: it is most of the code, and a miner starts faster without it.
   const web = settings.nodeIsWebServer
     ? await (await import("../web/open-web.ts")).openWeb({ parts, settings, logger, version: VERSION, metrics })
     : undefined;
-  if (web) closers.add("the web server", () => web.stop());
+  if (web) cleanup.add("the web server", () => web.stop());
   if (settings.nodeIsMiner && miningPolicy(settings, settings.network)) miner.start();
-  closers.add("the background miner", () => miner.stop());
+  cleanup.add("the background miner", () => miner.stop());
   logger.info("node started", { node: identity.name, network: chain.network.name, height: chain.tip.height });
   return { chain, mempool, miner, network, wallets, rpc, web };
 }
@@ -134,11 +134,11 @@ async function openState(
   { settings, logger, tuning = {} }: OpenNodeOptions,
   dir: string,
   clock: NodeClock,
-  closers: Closers,
+  cleanup: CleanupStack,
 ): Promise<{ readonly chain: Chain; readonly mempool: Mempool }> {
   const threads = settings.verificationThreads || Math.max(1, availableParallelism() - 1);
   const verifier = createVerifier({ threads });
-  closers.add("the verification threads", () => verifier.close());
+  cleanup.add("the verification threads", () => verifier.close());
   const { softForks } = tuning;
   const network = { ...networks[settings.network], ...(softForks && { softForks }) };
   const rules = confirmingClock(consensusRules(network, verifier), clock, network);
@@ -146,11 +146,11 @@ async function openState(
   const folder = join(dir, tuning.chainFolder ?? "chain");
   const snapshotHash = trustedHash(settings);
   const chain = await openChain({ dir: folder, network, rules, logger, clock, prune, snapshotHash });
-  closers.add("the chain", () => chain.close());
+  cleanup.add("the chain", () => chain.close());
   const scripts = scriptVerifier(verifier);
   const { savesMempool = true, policy = {} } = tuning;
   const mempool = await openMempool({ chain, ...(savesMempool && { dir }), policy, scripts, logger, clock });
-  closers.add("the mempool", () => mempool.close());
+  cleanup.add("the mempool", () => mempool.close());
   return { chain, mempool };
 }
 
@@ -172,7 +172,7 @@ async function openWalletFile(
   chain: Chain,
   mempool: Mempool,
   clock: NodeClock,
-  closers: Closers,
+  cleanup: CleanupStack,
 ): Promise<Wallets> {
   if (tuning?.hasWallets === false) return noWallets;
   const path = resolve(settings.walletFile);
@@ -190,7 +190,7 @@ async function openWalletFile(
     onError: (message, error) => logger.error(message, { error }),
     ...tuning?.walletDefaults,
   });
-  closers.add("the wallets", () => wallets.close());
+  cleanup.add("the wallets", () => wallets.close());
   for (const name of tuning?.loadedWallets ?? [])
     if (!wallets.get(name) && wallets.names().includes(name)) await wallets.load(name);
   if (settings.walletPassphrase) await unlock(wallets, settings.walletPassphrase);
@@ -206,7 +206,7 @@ async function unlock(wallets: Wallets, passphrase: string): Promise<void> {
   await wallet.unlock(passphrase, UNLOCK_SECONDS);
 }
 
-interface MiningParts {
+interface MiningDependencies {
   readonly chain: Chain;
   readonly mempool: Mempool;
   readonly wallets: Wallets;
@@ -216,8 +216,8 @@ interface MiningParts {
 
 async function openMining(
   { settings, identity, logger, tuning }: OpenNodeOptions,
-  { chain, mempool, wallets, clock, isSyncing }: MiningParts,
-  closers: Closers,
+  { chain, mempool, wallets, clock, isSyncing }: MiningDependencies,
+  cleanup: CleanupStack,
 ): Promise<Miner> {
   const policy = miningPolicy(settings, settings.network);
   const miner = openMiner({
@@ -231,7 +231,7 @@ async function openMining(
     logger,
     clock,
   });
-  closers.add("the miner", () => miner.close());
+  cleanup.add("the miner", () => miner.close());
   if (!settings.nodeIsMiner) return miner;
   const file = join(dirname(resolve(settings.walletFile)), MINING_ADDRESS_FILE);
   const wanted = miningSetting(settings, identity.ordinal);
@@ -245,13 +245,13 @@ async function openFilterIndex(
   { settings, logger }: OpenNodeOptions,
   dir: string,
   chain: Chain,
-  closers: Closers,
+  cleanup: CleanupStack,
 ): Promise<FilterIndex | undefined> {
   if (settings.peerblockfilters && !settings.blockfilterindex)
     throw new BlockchainError("bad-config", "Cannot set -peerblockfilters without -blockfilterindex.");
   if (!settings.blockfilterindex) return undefined;
   const filters = await openFilters(chain, dir, logger);
-  closers.add("the block filters", () => filters.close());
+  cleanup.add("the block filters", () => filters.close());
   if ((filters.best?.height ?? 0) < chain.pruning.last)
     throw new BlockchainError(
       "bad-config",
@@ -261,7 +261,7 @@ async function openFilterIndex(
   return filters;
 }
 
-interface Served {
+interface ServedComponents {
   readonly chain: Chain;
   readonly mempool: Mempool;
   readonly filters: FilterIndex | undefined;
@@ -272,15 +272,15 @@ async function joinNetwork(
   { settings, logger, identity, env, tuning }: OpenNodeOptions,
   own: HostPort,
   dir: string,
-  { chain, mempool, filters, clock }: Served,
-  closers: Closers,
+  { chain, mempool, filters, clock }: ServedComponents,
+  cleanup: CleanupStack,
 ): Promise<PeerNetwork> {
   const banPath = join(dir, tuning?.banFile ?? "bans.json");
   const network = await openNetwork({
     chain,
     mempool,
     filters: settings.peerblockfilters ? filters : undefined,
-    wiring: tcpWiring,
+    transports: tcpTransports,
     clock: clock.network,
     logger,
     host: listenHost(own.host),
@@ -294,11 +294,11 @@ async function joinNetwork(
     onBansChanged: (bans) => writeBans(banPath, bans, logger),
     ...tuning?.peers,
   });
-  closers.add("the peer network", () => network.stop());
+  cleanup.add("the peer network", () => network.stop());
   const fixed = nodesToDial(settings.nodeConnectNodes, settings.centralNode, own);
   const discovery = startDiscovery(env, own.port, logger);
-  closers.add("discovery", () => discovery?.stop());
-  closers.add("following discovery", followDiscovery(network, discovery, fixed, identity));
+  cleanup.add("discovery", () => discovery?.stop());
+  cleanup.add("following discovery", followDiscovery(network, discovery, fixed, identity));
   return network;
 }
 
@@ -307,13 +307,13 @@ async function serveRpc(
   dir: string,
   parts: Pick<RpcContext, "chain" | "mempool" | "miner" | "network" | "wallets" | "filters" | "notifier">,
   clock: NodeClock,
-  closers: Closers,
+  cleanup: CleanupStack,
 ): Promise<RpcServer> {
   if (settings.rpcUser && !settings.rpcPassword)
     logger.warn("RPC_USER has no RPC_PASSWORD, so that user can't log in; the cookie can", { user: settings.rpcUser });
   const { cookiePath = join(dir, COOKIE_NAME), rpcUsers, rpcClients, rpcIdleMs, hasWallets = true } = tuning;
   const access = await openAccess(cookiePath, settings.rpcUser, settings.rpcPassword, rpcUsers);
-  closers.add("the RPC cookie", () => access.close());
+  cleanup.add("the RPC cookie", () => access.close());
   const context = {
     ...parts,
     userAgent: tuning.peers?.userAgent ?? NETWORK_DEFAULTS.userAgent,
@@ -338,6 +338,6 @@ async function serveRpc(
     idleMs: rpcIdleMs,
   });
   logger.debug("JSON-RPC listens", { port: rpc.port });
-  closers.add("JSON-RPC", () => rpc.stop());
+  cleanup.add("JSON-RPC", () => rpc.stop());
   return rpc;
 }

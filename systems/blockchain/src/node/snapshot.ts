@@ -5,8 +5,8 @@ import { BlockchainError, type BlockchainErrorCode } from "../errors.ts";
 import { hashFromText } from "../primitives/hash.ts";
 
 /**
- * After which errors the file is loaded again by itself, and how long after. Before a full disk is noticed, the whole file
- * is read, which takes minutes if it is large.
+ * After which errors the file is loaded again by itself, and how long after. Before a full disk is noticed, the whole
+ * file is read, which takes minutes if it is large.
  */
 const RETRIES: Partial<Record<BlockchainErrorCode, number>> = {
   // The header of the snapshot's block has not come yet.
@@ -34,7 +34,7 @@ export function trustedHash({ snapshot, snapshotHash }: SnapshotSettings): Buffe
   throw new BlockchainError("bad-config", "SNAPSHOT_HASH is not a hash: it has 64 hexadecimal digits.");
 }
 
-export interface SnapshotParts {
+export interface SnapshotDependencies {
   readonly chain: Pick<Chain, "snapshot">;
   /** The file to load. Undefined: `loadtxoutset` names it. */
   readonly path: string | undefined;
@@ -44,7 +44,12 @@ export interface SnapshotParts {
 }
 
 /** Returns a function that ends this, and resolves when nothing is under way. */
-export function followSnapshot({ chain: { snapshot }, path, reload, logger }: SnapshotParts): () => Promise<void> {
+export function followSnapshot({
+  chain: { snapshot },
+  path,
+  reload,
+  logger,
+}: SnapshotDependencies): () => Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   let isOver = false;
   let work: Promise<void> = Promise.resolve();

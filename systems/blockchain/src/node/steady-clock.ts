@@ -26,7 +26,7 @@ export function steadyClock(clock: PodClock): SteadyClock {
   let anchor = { wallMs: clock.wallMs(), atMs: clock.now() };
   /** When the wall clock leapt, by the monotonic clock. */
   let leaptAtMs: number | undefined;
-  const believe = (wallMs: number): number => {
+  const adoptWallTime = (wallMs: number): number => {
     anchor = { wallMs, atMs: clock.now() };
     leaptAtMs = undefined;
     return wallMs;
@@ -34,9 +34,9 @@ export function steadyClock(clock: PodClock): SteadyClock {
   const wallMs = (): number => {
     const [shown, now] = [clock.wallMs(), clock.now()];
     const steady = anchor.wallMs + (now - anchor.atMs);
-    if (shown - steady <= LEAP_MS) return believe(shown);
+    if (shown - steady <= LEAP_MS) return adoptWallTime(shown);
     leaptAtMs ??= now;
-    return now - leaptAtMs < BELIEVED_AFTER_MS ? steady : believe(shown);
+    return now - leaptAtMs < BELIEVED_AFTER_MS ? steady : adoptWallTime(shown);
   };
   return {
     ...clock,
@@ -44,7 +44,7 @@ export function steadyClock(clock: PodClock): SteadyClock {
     confirm(timeMs, aheadMs) {
       const isHeldBack = wallMs() < clock.wallMs() - LEAP_MS;
       if (!isHeldBack || timeMs > clock.wallMs() + aheadMs) return false;
-      believe(clock.wallMs());
+      adoptWallTime(clock.wallMs());
       return true;
     },
   };

@@ -7,7 +7,7 @@
  * newest connection of the host with the most connections, so a host that connects a hundred times displaces its own
  * connections.
  */
-export interface Seated {
+export interface EvictionCandidate {
   readonly host: string;
   readonly isReady: boolean;
   readonly connectedMs: number;
@@ -21,7 +21,7 @@ export interface Seated {
 }
 
 /** Undefined if no peer may be disconnected. Then the new connection must be refused. */
-export function whoMakesRoom<P extends Seated>(
+export function selectInboundToEvict<P extends EvictionCandidate>(
   all: readonly P[],
   isDiscouraged: (host: string) => boolean = () => false,
 ): P | undefined {
@@ -39,14 +39,14 @@ export function whoMakesRoom<P extends Seated>(
   const long = new Set(first(others, Math.floor(others.length / 2), ({ connectedMs }) => connectedMs));
   const rest = others.filter((peer) => !long.has(peer));
   const discouraged = rest.filter(({ host }) => isDiscouraged(host));
-  const crowd = (host: string): number => inbound.filter((peer) => peer.host === host).length;
+  const peersFromHost = (host: string): number => inbound.filter((peer) => peer.host === host).length;
   return (discouraged.length > 0 ? discouraged : rest).sort(
-    (a, b) => crowd(b.host) - crowd(a.host) || b.connectedMs - a.connectedMs,
+    (a, b) => peersFromHost(b.host) - peersFromHost(a.host) || b.connectedMs - a.connectedMs,
   )[0];
 }
 
-const hasBroughtBlock = ({ lastBlockMs }: Seated): boolean => lastBlockMs > 0;
-const hasBroughtTransaction = ({ lastTransactionMs }: Seated): boolean => lastTransactionMs > 0;
+const hasBroughtBlock = ({ lastBlockMs }: EvictionCandidate): boolean => lastBlockMs > 0;
+const hasBroughtTransaction = ({ lastTransactionMs }: EvictionCandidate): boolean => lastTransactionMs > 0;
 
 /** How long a new peer has to prove useful. */
 const TRIAL_MS = 30_000;
@@ -55,7 +55,7 @@ const TRIAL_MS = 30_000;
  * Which outbound peer to disconnect when there is one too many: the one whose last new block is longest ago, or the
  * newest of several that delivered none. Undefined while that peer still has time to prove useful.
  */
-export function whoIsTooMany<P extends Pick<Seated, "connectedMs" | "lastBlockMs">>(
+export function selectOutboundToEvict<P extends Pick<EvictionCandidate, "connectedMs" | "lastBlockMs">>(
   outbound: readonly P[],
   nowMs: number,
 ): P | undefined {

@@ -2,13 +2,13 @@
 import { randomBytes } from "node:crypto";
 import { BoundedMap, BoundedSet } from "./bounded.ts";
 import type { NetState } from "./net-state.ts";
-import type { NetworkTiming, Settled } from "./options.ts";
+import type { NetworkTiming, ResolvedNetworkOptions } from "./options.ts";
 import { LatestBlock } from "./relay/latest-block.ts";
 import { TransactionRequests } from "./relay/requests.ts";
 import { BlockDownloads } from "./sync/downloads.ts";
 import { HeaderSync } from "./sync/header-sync.ts";
 
-type Living =
+type ChangingFields =
   | "peers"
   | "knownPeers"
   | "services"
@@ -22,7 +22,7 @@ type Living =
 const MAX_REFUSED = 50_000;
 const MAX_SENDERS = 1000;
 
-export const fixedState = (options: Settled, timing: NetworkTiming): Omit<NetState, Living> => ({
+export const fixedState = (options: ResolvedNetworkOptions, timing: NetworkTiming): Omit<NetState, ChangingFields> => ({
   chain: options.chain,
   mempool: options.mempool,
   filters: options.filters,

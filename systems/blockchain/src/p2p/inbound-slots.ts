@@ -1,6 +1,6 @@
 /** Decides whether an inbound connection gets a slot, and which peer is evicted for it. */
 
-import { type Seated, whoMakesRoom } from "./eviction.ts";
+import { type EvictionCandidate, selectInboundToEvict } from "./eviction.ts";
 import { isLoopback } from "./misbehaviour.ts";
 
 /** One host gets at least this many slots, and at most half of all. */
@@ -12,7 +12,7 @@ export interface SlotRules {
 }
 
 /** `leaving` must be disconnected first. Undefined if the new connection must be refused. */
-export function findInboundSlot<P extends Seated>(
+export function findInboundSlot<P extends EvictionCandidate>(
   host: string,
   inbound: readonly P[],
   { maxInbound, isDiscouraged }: SlotRules,
@@ -23,6 +23,6 @@ export function findInboundSlot<P extends Seated>(
   const isLastSlot = inbound.length + 1 >= maxInbound;
   if (isCrowd || (isLastSlot && isDiscouraged(host))) return undefined;
   if (inbound.length < maxInbound) return {};
-  const leaving = whoMakesRoom(inbound, isDiscouraged);
+  const leaving = selectInboundToEvict(inbound, isDiscouraged);
   return leaving && { leaving };
 }

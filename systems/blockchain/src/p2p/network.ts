@@ -7,29 +7,30 @@ import { BanList } from "./bans.ts";
 import { Connections } from "./connections.ts";
 import { P2pError } from "./errors.ts";
 import { fixedState } from "./fixed-state.ts";
-import { onRefused } from "./handlers/blocks.ts";
+import { onStoredBlockInvalid } from "./handlers/blocks.ts";
 import { handleMessage } from "./handlers/handlers.ts";
 import { announcePool, sendPing, sendVersion } from "./handlers/handshake.ts";
 import { announceTip } from "./handlers/headers.ts";
 import { queueTransaction } from "./handlers/inventory.ts";
+import { inactivityAction } from "./inactivity.ts";
 import { findInboundSlot } from "./inbound-slots.ts";
 import { Misbehaviour } from "./misbehaviour.ts";
 import { Dialer, type Target } from "./net/dialer.ts";
 import { KnownPeers } from "./net/known-peers.ts";
 import type { Listener, Transport } from "./net/transport.ts";
 import type { NetState } from "./net-state.ts";
-import { NETWORK_DEFAULTS, NETWORK_TIMING, type NetworkOptions, type NetworkTiming, type Settled } from "./options.ts";
+import type { NetworkOptions, NetworkTiming, ResolvedNetworkOptions } from "./options.ts";
+import { NETWORK_DEFAULTS, NETWORK_TIMING } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import { servicesOf } from "./pruned.ts";
 import { flushOutbox } from "./relay/flush.ts";
-import { afterSilence } from "./silence.ts";
 import { SyncProgress, type SyncView } from "./sync/progress.ts";
-import { endExtra, endLate, fetchDue, fetchFrom, heightsInFlight } from "./sync-driver.ts";
+import { evictExtraOutbound, fetchFrom, handleStalledPeers, heightsInFlight, sendDueRequests } from "./sync-driver.ts";
 import type { ConnectionKind, Network, NetworkTotals, PeerInfo } from "./types.ts";
 import type { Protocol } from "./wire/channel.ts";
 
 /** A longer gap between two ticks means that this process was suspended, which is no fault of its peers. */
-const STANDSTILL_MS = 5000;
+const MAX_TICK_GAP_MS = 5000;
 
 /** Starts to listen and to dial. Rejects with P2pError `connection` if it can't listen. */
 export async function openNetwork(options: NetworkOptions): Promise<PeerNetwork> {
@@ -39,10 +40,9 @@ export async function openNetwork(options: NetworkOptions): Promise<PeerNetwork>
 }
 
 export class PeerNetwork implements Network {
-  readonly #options: Settled;
+  readonly #options: ResolvedNetworkOptions;
   readonly #timing: NetworkTiming;
-  /** What this node speaks with peers that can do so as well. */
-  readonly #protocol: Protocol;
+  readonly #bestProtocol: Protocol;
   readonly #connections: Connections;
   readonly #knownPeers = new KnownPeers();
   readonly #bans: BanList;
@@ -65,7 +65,7 @@ export class PeerNetwork implements Network {
     const { clock, logger } = settled;
     this.#options = settled;
     this.#timing = { ...NETWORK_TIMING, ...options.timing };
-    this.#protocol = settled.encrypts ? "v2" : "v1";
+    this.#bestProtocol = settled.encrypts ? "v2" : "v1";
     this.#lastTickMs = clock.now();
     this.#progress = new SyncProgress(this.#lastTickMs);
     this.#connections = new Connections({
@@ -87,14 +87,14 @@ export class PeerNetwork implements Network {
       disconnect: (peer, reason) => this.#connections.disconnect(peer, reason),
     });
     this.#dialer = new Dialer({
-      wiring: options.wiring,
+      transports: options.transports,
       knownPeers: this.#knownPeers,
       clock,
       logger,
       maxOutbound: settled.maxOutbound,
       dialsStrangers: settled.dialsStrangers,
       outbound: () => this.#outbound().length,
-      protocol: this.#protocol,
+      protocol: this.#bestProtocol,
       isConnected: (host, port) => this.#connections.isConnected(host, port),
       isUnwelcome: (host, source) =>
         this.#bans.isBanned(host) || (source === "gossip" && this.#misbehaviour.isDiscouraged(host)),
@@ -104,12 +104,12 @@ export class PeerNetwork implements Network {
   }
 
   async start(): Promise<void> {
-    const { wiring, host, port, listens, chain, mempool } = this.#options;
-    if (listens) this.#listener = await wiring.listen(host, port, (transport) => this.#accept(transport));
+    const { transports, host, port, listens, chain, mempool } = this.#options;
+    if (listens) this.#listener = await transports.listen(host, port, (transport) => this.#accept(transport));
     this.#unsubscribe.push(
       chain.subscribe(({ kind, block }) => kind === "connected" && this.#state.latestBlock.set(block)),
       chain.onSettled((tip) => this.#onTip(tip)),
-      chain.onRefused(({ key }, refusal) => onRefused(this.#state, key, refusal)),
+      chain.onRefused(({ key }, refusal) => onStoredBlockInvalid(this.#state, key, refusal)),
       mempool.subscribe((event) => event.kind === "added" && this.announce(event.entry.txid)),
     );
     this.#timer = setInterval(() => this.tick(), this.#timing.tickMs);
@@ -243,14 +243,14 @@ export class PeerNetwork implements Network {
   tick(): void {
     const { clock } = this.#options;
     const now = clock.now();
-    if (now - this.#lastTickMs > STANDSTILL_MS && !clock.isSet) this.#forgive(now);
+    if (now - this.#lastTickMs > MAX_TICK_GAP_MS && !clock.isSet) this.#resetTimeouts(now);
     this.#lastTickMs = now;
     this.#progress.look(this.#syncView(), now);
     if (this.#isActive) this.#dialer.tick();
     for (const peer of this.#peers()) this.#checkPeer(peer, now);
-    endLate(this.#state);
-    endExtra(this.#state, this.#outbound(), this.#options.maxOutbound);
-    this.#work();
+    handleStalledPeers(this.#state);
+    evictExtraOutbound(this.#state, this.#outbound(), this.#options.maxOutbound);
+    this.#sendDue();
   }
 
   async #stop(): Promise<void> {
@@ -302,7 +302,7 @@ export class PeerNetwork implements Network {
     transport: Transport,
     target?: Target,
     isManual = false,
-    protocol = this.#protocol,
+    protocol = this.#bestProtocol,
     kind: ConnectionKind = "full",
   ): void {
     if (!this.#isActive) {
@@ -344,12 +344,12 @@ export class PeerNetwork implements Network {
   #checkPeer(peer: Peer, now: number): void {
     peer.forget((entry) => this.#options.chain.entry(entry.hash) !== entry);
     announcePool(this.#state, peer);
-    const next = afterSilence(peer, now, this.#timing);
+    const next = inactivityAction(peer, now, this.#timing);
     if (next === "ping") sendPing(this.#state, peer);
     else if (next) this.#connections.disconnect(peer, next.reason);
   }
 
-  #forgive(now: number): void {
+  #resetTimeouts(now: number): void {
     this.#state.headerSync.forgive(now);
     this.#state.downloads.forgive(now);
     for (const peer of this.#peers()) if (peer.ping) peer.ping = { ...peer.ping, sinceMs: now };
@@ -359,13 +359,13 @@ export class PeerNetwork implements Network {
     if (this.#immediate !== undefined || this.#stopped) return;
     this.#immediate = setImmediate(() => {
       this.#immediate = undefined;
-      this.#work();
+      this.#sendDue();
     });
   }
 
-  #work(): void {
+  #sendDue(): void {
     if (this.#stopped) return;
-    fetchDue(this.#state);
+    sendDueRequests(this.#state);
     for (const peer of this.#peers()) flushOutbox(peer);
   }
 

@@ -5,7 +5,7 @@ import type { FilterIndex } from "../indexes/types.ts";
 import type { Mempool } from "../mempool/types.ts";
 import type { Ban } from "./bans.ts";
 import { type NetClock, systemNetClock } from "./clock.ts";
-import type { Wiring } from "./net/transport.ts";
+import type { TransportFactory } from "./net/transport.ts";
 import { type PermissionsOf, permissionsOf } from "./permissions.ts";
 import { DOWNLOAD_TIMING, type DownloadTiming } from "./sync/downloads.ts";
 import { HEADER_SYNC_TIMING, type HeaderSyncTiming } from "./sync/header-sync.ts";
@@ -15,7 +15,7 @@ export interface NetworkOptions {
   readonly mempool: Mempool;
   /** Serves these block filters to light clients (BIP 157). Default: none. */
   readonly filters?: FilterIndex | undefined;
-  readonly wiring: Wiring;
+  readonly transports: TransportFactory;
   readonly logger: Logger;
   readonly host: string;
   /** With 0, a free port is chosen. */
@@ -38,8 +38,8 @@ export interface NetworkOptions {
   /** What the operator allows a peer beyond others. Default: nothing. */
   readonly permissions?: PermissionsOf;
   /**
-   * A chain with less work in total is neither fetched nor passed on, so that nobody can fill the disk with cheap blocks
-   * while this node does not know the real chain yet. Default: 0.
+   * A chain with less work in total is neither fetched nor passed on, so that nobody can fill the disk with cheap
+   * blocks while this node does not know the real chain yet. Default: 0.
    */
   readonly minimumWork?: bigint;
   /** Whether to take transactions from peers. Default: true. */
@@ -102,4 +102,4 @@ export const PROTOCOL_VERSION = 70016;
  */
 export const OLDEST_VERSION = 60001;
 
-export type Settled = NetworkOptions & Required<Pick<NetworkOptions, keyof typeof NETWORK_DEFAULTS>>;
+export type ResolvedNetworkOptions = NetworkOptions & Required<Pick<NetworkOptions, keyof typeof NETWORK_DEFAULTS>>;

@@ -50,8 +50,8 @@ export function permissionsOf(
   entries: readonly string[],
   { relays = true, forcesRelay = false, ofInbound = [] }: PermissionOptions = {},
 ): PermissionsOf {
-  const usual = IMPLICIT.filter((permission) => permission !== "relay" || relays || forcesRelay);
-  const implicit: readonly Permission[] = forcesRelay ? [...usual, "forcerelay"] : usual;
+  const fallback = IMPLICIT.filter((permission) => permission !== "relay" || relays || forcesRelay);
+  const implicit: readonly Permission[] = forcesRelay ? [...fallback, "forcerelay"] : fallback;
   const grantedBy = (entry: string): readonly Permission[] =>
     entry.includes("@") ? grantsOf(entry.slice(0, entry.indexOf("@"))) : implicit;
   const rules = entries.map((entry) => ({

@@ -1,7 +1,7 @@
 /** What pruned nodes promise to their peers (BIP 159): the newest 288 blocks, instead of all. */
 import { BLOCKS_TO_KEEP } from "../chain/prune/mode.ts";
 import type { Chain, ChainEntry } from "../chain/types.ts";
-import type { Settled } from "./options.ts";
+import type { ResolvedNetworkOptions } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import { SERVICES } from "./wire/types.ts";
 
@@ -10,12 +10,12 @@ const RACE = 2;
 
 /** The services that say which blocks this node has. */
 const blockServices = ({ pruning, snapshot }: Pick<Chain, "pruning" | "snapshot">): bigint =>
-  pruning.mode.kind === "off" && !snapshot.isAwaited && !snapshot.oldBlocks
+  pruning.mode.kind === "off" && !snapshot.isAwaited && !snapshot.backgroundValidation
     ? SERVICES.network | SERVICES.networkLimited
     : SERVICES.networkLimited;
 
 /** All that this node offers. */
-export const servicesOf = ({ chain, filters, encrypts }: Settled): bigint =>
+export const servicesOf = ({ chain, filters, encrypts }: ResolvedNetworkOptions): bigint =>
   blockServices(chain) | SERVICES.witness | (filters ? SERVICES.filters : 0n) | (encrypts ? SERVICES.encryption : 0n);
 
 const isLimited = (services: bigint): boolean =>
@@ -29,5 +29,5 @@ export const isTooOldFor = ({ version, best }: Peer, { height }: ChainEntry): bo
  * Whether the block is older than this node promises. As in Bitcoin Core, such blocks are never sent, even those that
  * are still here, so that nobody learns how far this node has pruned.
  */
-export const isTooOldHere = (services: bigint, chain: Pick<Chain, "tip">, { height }: ChainEntry): boolean =>
+export const isTooOldToServe = (services: bigint, chain: Pick<Chain, "tip">, { height }: ChainEntry): boolean =>
   isLimited(services) && chain.tip.height - height > BLOCKS_TO_KEEP + RACE;

@@ -1,17 +1,17 @@
 /** Sends the requests that header sync, block downloads and transaction requests decide on. */
 import type { ChainEntry } from "../chain/types.ts";
 import { hashFromKey } from "../primitives/hash.ts";
-import { whoIsTooMany } from "./eviction.ts";
-import { formFor, isAhead } from "./handlers/announced.ts";
+import { selectOutboundToEvict } from "./eviction.ts";
+import { inventoryTypeFor, isAhead } from "./handlers/announced.ts";
 import { askForHeaders } from "./handlers/headers.ts";
 import type { NetState } from "./net-state.ts";
 import type { Peer } from "./peer.ts";
 import { isTooOldFor } from "./pruned.ts";
-import { DOWNLOAD_WINDOW, type Source, type Wanted } from "./sync/downloads.ts";
+import { type BlockSource, DOWNLOAD_WINDOW, type WantedBlock } from "./sync/downloads.ts";
 import { INVENTORY, SERVICES } from "./wire/types.ts";
 
 /** Requests the headers, blocks and transactions that are due. */
-export function fetchDue(net: NetState): void {
+export function sendDueRequests(net: NetState): void {
   fetchHeaders(net);
   fetchBlocks(net);
   fetchTransactions(net);
@@ -33,7 +33,7 @@ export function fetchFrom(net: NetState, { key, hash }: ChainEntry, id: number):
 }
 
 /** Takes blocks away from peers that are late, so that others are asked. Disconnects peers that are late too often. */
-export function endLate(net: NetState): void {
+export function handleStalledPeers(net: NetState): void {
   for (const peer of net.peers.values()) if (isBusy(peer)) net.downloads.excuse(peer.id, net.clock.now());
   for (const { peer: id, keys, isGivenUp } of net.downloads.late(net.clock.now())) {
     const peer = net.peers.get(id);
@@ -45,10 +45,10 @@ export function endLate(net: NetState): void {
 }
 
 /** Disconnects an outbound peer if there are more than there are slots, but never one that has blocks for us. */
-export function endExtra(net: NetState, outbound: readonly Peer[], freeSlots: number): void {
+export function evictExtraOutbound(net: NetState, outbound: readonly Peer[], freeSlots: number): void {
   if (outbound.length <= freeSlots) return;
   const idle = outbound.filter((peer) => !isAhead(net, peer));
-  const worst = whoIsTooMany(idle, net.clock.now());
+  const worst = selectOutboundToEvict(idle, net.clock.now());
   if (worst) net.disconnect(worst, "another takes its place");
 }
 
@@ -84,24 +84,24 @@ function fetchBlocks(net: NetState): void {
   // Blocks that can't be stored would be fetched again and again.
   if (net.chain.state.kind !== "running") return;
   const ready = [...net.peers.values()].filter((peer) => isAhead(net, peer));
-  if (!ready.some(({ id }) => net.downloads.isHungry(id))) return;
+  if (!ready.some(({ id }) => net.downloads.hasFreeSlots(id))) return;
   const targets = new Set(ready.map(({ best }) => best as ChainEntry).sort((a, b) => (a.work > b.work ? -1 : 1)));
   for (const target of targets) {
     const entries = new Map<string, ChainEntry>();
     for (const entry of net.chain.missing(DOWNLOAD_WINDOW, target))
       if (!net.inHand.has(entry.key)) entries.set(entry.key, entry);
-    const wanted = [...entries.values()].map(({ key, height }): Wanted => ({ key, height }));
+    const wanted = [...entries.values()].map(({ key, height }): WantedBlock => ({ key, height }));
     const sources = ready.map(
-      (peer): Source => ({ peer: peer.id, has: ({ key }) => has(net, peer, entries.get(key)) }),
+      (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => has(net, peer, entries.get(key)) }),
     );
     request(net, net.downloads.plan(wanted, sources, net.clock.now()), entries);
-    contest(net, wanted[0], sources);
+    requestFromIdlePeer(net, wanted[0], sources);
   }
 }
 
 /** If peers are idle because the next block was requested from a slow one, requests it from them. */
-function contest(net: NetState, next: Wanted | undefined, sources: readonly Source[]): void {
-  const isIdle = ({ peer, has }: Source): boolean =>
+function requestFromIdlePeer(net: NetState, next: WantedBlock | undefined, sources: readonly BlockSource[]): void {
+  const isIdle = ({ peer, has }: BlockSource): boolean =>
     next !== undefined && net.downloads.inFlightOf(peer).length === 0 && has(next);
   // If blocks are still being checked here, this node is the slow one.
   if (next && net.inHand.size === 0 && sources.some(isIdle) && net.downloads.takeBack(next.key, net.clock.now()))
@@ -115,14 +115,14 @@ function has(net: NetState, peer: Peer, entry: ChainEntry | undefined): boolean 
 
 function request(
   net: NetState,
-  plan: ReadonlyMap<number, readonly Wanted[]>,
+  plan: ReadonlyMap<number, readonly WantedBlock[]>,
   entries: ReadonlyMap<string, ChainEntry>,
 ): void {
   for (const [id, blocks] of plan) {
     const peer = net.peers.get(id);
     const items = blocks.flatMap(({ key }) => {
       const entry = entries.get(key);
-      return peer && entry ? [{ type: formFor(net, peer, entry), hash: entry.hash }] : [];
+      return peer && entry ? [{ type: inventoryTypeFor(net, peer, entry), hash: entry.hash }] : [];
     });
     peer?.send({ command: "getdata", items });
   }

@@ -1,5 +1,5 @@
 /** Blocks and their headers. Like transactions, they are plain objects that must never be changed. */
-import { atOnce, eachSteps, ITEMS_PER_STEP, type Steps } from "../turns.ts";
+import { eachSteps, ITEMS_PER_STEP, runToEnd, type Steps } from "../time-slices.ts";
 import { ByteReader, ByteWriter, compactSizeLength } from "./bytes.ts";
 import { sha256d } from "./hash.ts";
 import {
@@ -82,7 +82,7 @@ function* blockSteps(reader: ByteReader): Steps<Block> {
   return { header, transactions };
 }
 
-export const readBlock = (reader: ByteReader): Block => atOnce(blockSteps(reader));
+export const readBlock = (reader: ByteReader): Block => runToEnd(blockSteps(reader));
 
 /** Throws `malformed` unless the bytes are exactly one block. */
 export function* decodeBlockSteps(bytes: Uint8Array): Steps<Block> {
@@ -92,7 +92,7 @@ export function* decodeBlockSteps(bytes: Uint8Array): Steps<Block> {
   return block;
 }
 
-export const decodeBlock = (bytes: Uint8Array): Block => atOnce(decodeBlockSteps(bytes));
+export const decodeBlock = (bytes: Uint8Array): Block => runToEnd(decodeBlockSteps(bytes));
 
 /** Computes both ids of every transaction, which then has them in its cache. */
 export const hashTransactions = ({ transactions }: Block): Steps<void> =>

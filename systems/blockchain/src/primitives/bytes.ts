@@ -165,46 +165,46 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    // Call `#room` first: it may replace the buffer.
-    const at = this.#room(1);
+    // Call `#reserve` first: it may replace the buffer.
+    const at = this.#reserve(1);
     this.#bytes[at] = value;
     return this;
   }
 
   u16(value: number): this {
-    const at = this.#room(2);
+    const at = this.#reserve(2);
     this.#bytes.writeUInt16LE(value, at);
     return this;
   }
 
   /** Big-endian, as the ports in the peer protocol are. */
   u16be(value: number): this {
-    const at = this.#room(2);
+    const at = this.#reserve(2);
     this.#bytes.writeUInt16BE(value, at);
     return this;
   }
 
   u32(value: number): this {
-    const at = this.#room(4);
+    const at = this.#reserve(4);
     this.#bytes.writeUInt32LE(value, at);
     return this;
   }
 
   i32(value: number): this {
-    const at = this.#room(4);
+    const at = this.#reserve(4);
     this.#bytes.writeInt32LE(value, at);
     return this;
   }
 
   u64(value: bigint): this {
-    const at = this.#room(8);
+    const at = this.#reserve(8);
     this.#bytes.writeBigUInt64LE(value, at);
     return this;
   }
 
   /** A signed 64-bit integer from a safe integer. */
   i64(value: number): this {
-    const at = this.#room(8);
+    const at = this.#reserve(8);
     this.#bytes.writeUInt32LE(value >>> 0, at);
     this.#bytes.writeInt32LE(Math.floor(value / 0x100000000), at + 4);
     return this;
@@ -218,14 +218,14 @@ export class ByteWriter {
   }
 
   bytes(value: Uint8Array): this {
-    const at = this.#room(value.length);
+    const at = this.#reserve(value.length);
     this.#bytes.set(value, at);
     return this;
   }
 
   /** Copies part of a larger buffer without creating a view. */
   copy(source: Buffer, from: number, to: number): this {
-    const at = this.#room(to - from);
+    const at = this.#reserve(to - from);
     source.copy(this.#bytes, at, from, to);
     return this;
   }
@@ -245,7 +245,7 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#offset);
   }
 
-  #room(size: number): number {
+  #reserve(size: number): number {
     const at = this.#offset;
     this.#offset = at + size;
     if (this.#offset > this.#bytes.length) {

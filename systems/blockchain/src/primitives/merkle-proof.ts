@@ -5,7 +5,7 @@
  * its children follow. Of all others, and of the proven transactions, `hashes` has the hash.
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { sha256d } from "./hash.ts";
+import { merkleParent } from "./merkle.ts";
 
 export interface MerkleProof {
   /** The number of transactions in the block. */
@@ -27,14 +27,12 @@ function heightOf(count: number): number {
   return height;
 }
 
-const parentOf = (left: Buffer, right: Buffer): Buffer => sha256d(Buffer.concat([left, right]));
-
 /** Proves the transactions for which `isProven` returns true. `ids` has those of the whole block. */
 export function proveTransactions(ids: readonly Buffer[], isProven: (id: Buffer) => boolean): MerkleProof {
   const levels: (readonly Buffer[])[] = [ids];
   for (let nodes = ids; nodes.length > 1; levels.push(nodes))
     nodes = Array.from({ length: widthAt(nodes.length, 1) }, (_, at) =>
-      parentOf(nodes[at * 2] as Buffer, nodes[at * 2 + 1] ?? (nodes[at * 2] as Buffer)),
+      merkleParent(nodes[at * 2] as Buffer, nodes[at * 2 + 1] ?? (nodes[at * 2] as Buffer)),
     );
   const proven = ids.map(isProven);
   const hashes: Buffer[] = [];
@@ -68,10 +66,10 @@ export function checkProof({ count, hashes, flags }: MerkleProof) {
       return own;
     }
     const left = visit(height - 1, at * 2);
-    if (left === undefined || at * 2 + 1 >= widthAt(count, height - 1)) return left && parentOf(left, left);
+    if (left === undefined || at * 2 + 1 >= widthAt(count, height - 1)) return left && merkleParent(left, left);
     const right = visit(height - 1, at * 2 + 1);
     // Equal halves would let one tree stand for another with more transactions (CVE-2012-2459).
-    return right === undefined || right.equals(left) ? undefined : parentOf(left, right);
+    return right === undefined || right.equals(left) ? undefined : merkleParent(left, right);
   };
   const root = visit(heightOf(count), 0);
   const isUsedUp = Math.ceil(flag / 8) === Math.ceil(flags.length / 8) && hash === hashes.length;

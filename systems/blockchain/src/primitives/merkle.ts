@@ -83,3 +83,5 @@ export function committedWitness(block: Block): Buffer | undefined {
   const script = coinbase.outputs[witnessCommitmentIndex(coinbase)]?.script;
   return script?.subarray(commitmentHeader.length, COMMITMENT_SIZE);
 }
+
+export const merkleParent = (left: Buffer, right: Buffer): Buffer => sha256d(Buffer.concat([left, right]));

@@ -13,7 +13,7 @@ function add(v: State, a: number, b: number): void {
 }
 
 /** Rotates a word by less than 32 bits, then XORs it with another word. */
-function turn(v: State, a: number, bits: number, b: number): void {
+function rotateXor(v: State, a: number, bits: number, b: number): void {
   const [low, high] = [v[a] as number, v[a + 1] as number];
   v[a] = ((low << bits) | (high >>> (32 - bits))) ^ (v[b] as number);
   v[a + 1] = ((high << bits) | (low >>> (32 - bits))) ^ (v[b + 1] as number);
@@ -30,14 +30,14 @@ const [v0, v1, v2, v3] = [0, 2, 4, 6] as const;
 
 function round(v: State): void {
   add(v, v0, v1);
-  turn(v, v1, 13, v0);
+  rotateXor(v, v1, 13, v0);
   swap(v, v0);
   add(v, v2, v3);
-  turn(v, v3, 16, v2);
+  rotateXor(v, v3, 16, v2);
   add(v, v0, v3);
-  turn(v, v3, 21, v0);
+  rotateXor(v, v3, 21, v0);
   add(v, v2, v1);
-  turn(v, v1, 17, v2);
+  rotateXor(v, v1, 17, v2);
   swap(v, v2);
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { BlockchainError } from "../errors.ts";
-import { atOnce, ITEMS_PER_STEP, type Steps } from "../turns.ts";
+import { ITEMS_PER_STEP, runToEnd, type Steps } from "../time-slices.ts";
 import { type ByteReader, ByteWriter, compactSizeLength, ByteReader as Reader } from "./bytes.ts";
 import { sha256d } from "./hash.ts";
 
@@ -210,7 +210,7 @@ export function* transactionSteps(reader: ByteReader, options: ReadOptions = {})
 }
 
 export const readTransaction = (reader: ByteReader, options?: ReadOptions): Transaction =>
-  atOnce(transactionSteps(reader, options));
+  runToEnd(transactionSteps(reader, options));
 
 /** Throws `malformed` unless the bytes are exactly one transaction. */
 export function* decodeTransactionSteps(bytes: Uint8Array, options?: ReadOptions): Steps<Transaction> {
@@ -221,7 +221,7 @@ export function* decodeTransactionSteps(bytes: Uint8Array, options?: ReadOptions
 }
 
 export const decodeTransaction = (bytes: Uint8Array, options?: ReadOptions): Transaction =>
-  atOnce(decodeTransactionSteps(bytes, options));
+  runToEnd(decodeTransactionSteps(bytes, options));
 
 export const hasWitness = (tx: Transaction): boolean =>
   tx instanceof ReadTransaction ? tx.hasWitness : tx.inputs.some((input) => input.witness.length > 0);

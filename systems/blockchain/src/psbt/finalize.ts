@@ -6,7 +6,7 @@ import type { Field, FieldMap } from "./maps.ts";
 import { isFinal, type Psbt } from "./psbt.ts";
 
 /** The parts of an input that make it valid. */
-export type Unlocking = Pick<TxInput, "script" | "witness">;
+export type InputScripts = Pick<TxInput, "script" | "witness">;
 
 const nothing = Buffer.alloc(0);
 
@@ -15,12 +15,12 @@ export function extractTransaction({ transaction, inputs }: Psbt): Transaction |
   if (!inputs.every(isFinal)) return undefined;
   return {
     ...transaction,
-    inputs: transaction.inputs.map((input, index) => ({ ...input, ...finalUnlocking(inputs[index]!) })),
+    inputs: transaction.inputs.map((input, index) => ({ ...input, ...finalScripts(inputs[index]!) })),
   };
 }
 
 /** The script and witness of a final input. */
-export function finalUnlocking(map: FieldMap): Unlocking {
+export function finalScripts(map: FieldMap): InputScripts {
   const witness = map.get(inputField.finalWitness);
   const reader = witness && new ByteReader(witness);
   return {
@@ -30,7 +30,7 @@ export function finalUnlocking(map: FieldMap): Unlocking {
 }
 
 /** BIP 174: a final input keeps only the spent outputs and unknown fields. */
-export function finalMap(map: FieldMap, { script, witness }: Unlocking): FieldMap {
+export function finalMap(map: FieldMap, { script, witness }: InputScripts): FieldMap {
   const isUtxo = ({ key }: Field): boolean => key[0] === inputField.nonWitnessUtxo || key[0] === inputField.witnessUtxo;
   const kept = map.filter((field) => isUtxo(field) || !inputRows.some(({ type }) => type === field.key[0]));
   const scripted = script.length > 0 ? kept.with(inputField.finalScript, script) : kept;

@@ -1,14 +1,14 @@
 /** The parts of the node that JSON-RPC methods can use. */
 import type { Chain } from "../chain/types.ts";
 import type { FilterIndex } from "../indexes/types.ts";
-import type { Bound } from "../limits/bounds.ts";
+import type { RequestClass } from "../limits/request-classes.ts";
 import type { Mempool } from "../mempool/types.ts";
 import type { Miner } from "../miner/types.ts";
 import type { Network } from "../p2p/types.ts";
 import type { Wallets } from "../wallet/api.ts";
 import type { Notifier } from "../zmq/notifier.ts";
 import { type Call, type Method, type ParameterTable, method as row, type ValuesOf } from "./method.ts";
-import { METHOD_BOUNDS, type MethodName } from "./method-bounds.ts";
+import { METHOD_CLASSES, type MethodName } from "./method-classes.ts";
 import type { RunningCalls } from "./running-calls.ts";
 
 export interface RpcContext {
@@ -38,7 +38,7 @@ export interface RpcContext {
 }
 
 export interface RpcMethod extends Method<RpcContext> {
-  readonly bound: Bound;
+  readonly requestClass: RequestClass;
 }
 
 /** Defines a method of the node. */
@@ -48,4 +48,4 @@ export const rpc = <const P extends ParameterTable>(
   help: string,
   parameters: P,
   run: (context: RpcContext, values: ValuesOf<P>, call: Call) => unknown,
-): RpcMethod => ({ ...row<RpcContext, P>(name, category, help, parameters, run), bound: METHOD_BOUNDS[name] });
+): RpcMethod => ({ ...row<RpcContext, P>(name, category, help, parameters, run), requestClass: METHOD_CLASSES[name] });

@@ -23,3 +23,7 @@ export function errorBody(error: unknown): { readonly code: number; readonly mes
   if (error instanceof BlockchainError) return { code: RPC_CODES.misc, message: error.message };
   return { code: RPC_CODES.misc, message: messageOf(error) };
 }
+
+export function throwInvalidParameter(message: string): never {
+  throw new RpcError("invalidParameter", message);
+}

@@ -5,20 +5,20 @@
 import { randomUUID } from "node:crypto";
 
 /** An amount of coins. Works like any number; only `jsonText` knows the difference. */
-export class Coins extends Number {}
+export class CoinAmount extends Number {}
 
 /** Unguessable, so that no text of a user can pass for an amount. */
 const MARK = `${randomUUID()}:`;
 const MARKED = new RegExp(`"${MARK}([-\\d.]+)"`, "g");
 
-const marked = (_: string, value: unknown): unknown => (value instanceof Coins ? MARK + value.toFixed(8) : value);
+const marked = (_: string, value: unknown): unknown => (value instanceof CoinAmount ? MARK + value.toFixed(8) : value);
 
 /** `indent` is the number of spaces for each level. Default: all in one line. */
 export const jsonText = (value: unknown, indent?: number): string =>
   JSON.stringify(value, marked, indent).replace(MARKED, "$1");
 
 /** For `JSON.parse`: keeps the amounts that JavaScript would write with an exponent. */
-export const smallCoins = (_: string, value: unknown): unknown =>
+export const reviveSmallAmounts = (_: string, value: unknown): unknown =>
   typeof value === "number" && value !== 0 && Math.abs(value) < 1e-6 && Number(value.toFixed(8)) === value
-    ? new Coins(value)
+    ? new CoinAmount(value)
     : value;

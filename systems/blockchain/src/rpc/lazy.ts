@@ -1,12 +1,12 @@
 /**
- * Long lists and texts in results. Their items are made only while the answer is written, so they take neither the thread nor the
- * memory all at once. The chain may move on meanwhile: a view must read nothing that changes.
+ * Long lists and texts in results. Their items are made only while the answer is written, so they take neither the
+ * thread nor the memory all at once. The chain may move on meanwhile: a view must read nothing that changes.
  */
 
 /** Most transactions have no more inputs or outputs. Such lists are made at once. */
 const SHORT = 2;
 
-export class Lazy {
+export class LazyCollection {
   /** Whether the items are pairs of a name and a value, which make an object. */
   readonly isObject: boolean;
   readonly items: () => Iterable<unknown>;
@@ -38,8 +38,11 @@ function* mapped<T>(items: readonly T[], view: (item: T, index: number) => unkno
   for (const [index, item] of items.entries()) yield view(item, index);
 }
 
-export const lazyList = <T>(items: readonly T[], view: (item: T, index: number) => unknown): Lazy | unknown[] =>
-  items.length <= SHORT ? items.map(view) : new Lazy(() => mapped(items, view));
+export const lazyList = <T>(
+  items: readonly T[],
+  view: (item: T, index: number) => unknown,
+): LazyCollection | unknown[] =>
+  items.length <= SHORT ? items.map(view) : new LazyCollection(() => mapped(items, view));
 
 export const lazyObject = <T>(items: readonly T[], entry: (item: T) => readonly [string, unknown]): object =>
-  items.length <= SHORT ? Object.fromEntries(items.map(entry)) : new Lazy(() => mapped(items, entry), true);
+  items.length <= SHORT ? Object.fromEntries(items.map(entry)) : new LazyCollection(() => mapped(items, entry), true);

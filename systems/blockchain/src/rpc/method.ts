@@ -64,7 +64,7 @@ const kind = <T>(help: string, read: (value: unknown, name: string) => T): Param
 const typeOf = (value: unknown): string =>
   value === null ? "null" : Array.isArray(value) ? "array" : typeof value === "boolean" ? "bool" : typeof value;
 
-const wrong = (name: string, value: unknown, expected: string): never => {
+const throwWrongType = (name: string, value: unknown, expected: string): never => {
   throw new RpcError("type", `${name}: JSON value of type ${typeOf(value)} is not of expected type ${expected}`);
 };
 
@@ -76,7 +76,7 @@ export const DECIMAL = /^-?\d+(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
 /** The types of parameters. */
 export const param = {
   string: (help: string) =>
-    kind(help, (value, name) => (typeof value === "string" ? value : wrong(name, value, "string"))),
+    kind(help, (value, name) => (typeof value === "string" ? value : throwWrongType(name, value, "string"))),
   /** `otherwise` is the error's code for numbers out of range. */
   integer: (
     help: string,
@@ -85,7 +85,7 @@ export const param = {
     otherwise: RpcCode = "invalidParameter",
   ) =>
     kind(help, (value, name) => {
-      if (typeof value !== "number") return wrong(name, value, "number");
+      if (typeof value !== "number") return throwWrongType(name, value, "number");
       if (!Number.isSafeInteger(value) || (otherwise === "misc" && (value < min || value > max)))
         throw new RpcError("misc", `${name}: JSON integer out of range`);
       if (value < min || value > max) throw new RpcError(otherwise, `${name} is out of range`);
@@ -93,10 +93,10 @@ export const param = {
     }),
   number: (help: string) =>
     kind(help, (value, name) =>
-      typeof value === "number" && Number.isFinite(value) ? value : wrong(name, value, "number"),
+      typeof value === "number" && Number.isFinite(value) ? value : throwWrongType(name, value, "number"),
     ),
   boolean: (help: string) =>
-    kind(help, (value, name) => (typeof value === "boolean" ? value : wrong(name, value, "bool"))),
+    kind(help, (value, name) => (typeof value === "boolean" ? value : throwWrongType(name, value, "bool"))),
   /** Amounts and fee rates can be numbers or text. The errors are Bitcoin Core's. */
   amount: (help: string) =>
     kind(help, (value) => {
@@ -108,7 +108,7 @@ export const param = {
   /** Returns the hash in internal byte order. */
   hash: (help: string) =>
     kind(help, (value, name) => {
-      if (typeof value !== "string") return wrong(name, value, "string");
+      if (typeof value !== "string") return throwWrongType(name, value, "string");
       const hash = hashFromText(value);
       if (hash !== undefined) return hash;
       const shown = value.slice(0, 100);
@@ -121,7 +121,7 @@ export const param = {
   /** `otherwise` is the error's code for text that is not hexadecimal, and `what` names the content in its text. */
   hex: (help: string, otherwise: RpcCode = "deserialization", what = "TX") =>
     kind(help, (value, name) => {
-      if (typeof value !== "string") return wrong(name, value, "string");
+      if (typeof value !== "string") return throwWrongType(name, value, "string");
       if (value.length % 2 === 0 && /^[0-9a-fA-F]*$/.test(value)) return Buffer.from(value, "hex");
       const failure = otherwise === "deserialization" ? `${what} decode failed. ` : "";
       throw new RpcError(otherwise, `${failure}${name} must be hexadecimal string (not '${value.slice(0, 100)}')`);
@@ -132,19 +132,19 @@ export const param = {
     kind(help, (value, name) =>
       typeof value === "object" && value !== null && !Array.isArray(value)
         ? (value as Readonly<Record<string, unknown>>)
-        : wrong(name, value, "object"),
+        : throwWrongType(name, value, "object"),
     ),
   /** `elementName` is what errors call an element; default: its index. */
   list: <T>(help: string, element: Parameter<T>, elementName?: string) =>
     kind(help, (value, name) =>
       Array.isArray(value)
         ? (value as unknown[]).map((each, index) => element.read(each, elementName ?? `${name}[${index}]`))
-        : wrong(name, value, "array"),
+        : throwWrongType(name, value, "array"),
     ),
   /** `otherwise` is the error's code for any other text. */
   oneOf: <const T extends string>(help: string, values: readonly T[], otherwise: RpcCode = "invalidParameter") =>
     kind(help, (value, name) => {
-      if (typeof value !== "string") return wrong(name, value, "string");
+      if (typeof value !== "string") return throwWrongType(name, value, "string");
       const found = values.find((each) => each === value);
       if (found !== undefined) return found;
       throw new RpcError(otherwise, `'${value.slice(0, 100)}' is not a valid ${name}: one of ${values.join(", ")}`);
@@ -153,7 +153,7 @@ export const param = {
   verbosity: (help: string) =>
     kind(help, (value, name) => {
       if (typeof value === "boolean") return value ? 1 : 0;
-      return typeof value === "number" && Number.isInteger(value) ? value : wrong(name, value, "number");
+      return typeof value === "number" && Number.isInteger(value) ? value : throwWrongType(name, value, "number");
     }),
 };
 
@@ -204,11 +204,14 @@ function byName(method: string, parameters: ParameterTable, given: unknown): Rea
     named.set("verbosity", named.get("verbose"));
     named.delete("verbose");
   }
-  return gathered(parameters, named);
+  return nestNamedFields(parameters, named);
 }
 
 /** Puts named fields into the object that they belong to. */
-function gathered(parameters: ParameterTable, named: ReadonlyMap<string, unknown>): ReadonlyMap<string, unknown> {
+function nestNamedFields(
+  parameters: ParameterTable,
+  named: ReadonlyMap<string, unknown>,
+): ReadonlyMap<string, unknown> {
   const others = [...named].filter(([key]) => !Object.hasOwn(parameters, key));
   const [first] = others[0] ?? [];
   if (first === undefined) return named;

@@ -6,11 +6,11 @@ import { blockchainMethods } from "./methods/blockchain.ts";
 import { chainStateMethods } from "./methods/chain-state.ts";
 import { coinScanMethods } from "./methods/coin-scan.ts";
 import { controlMethods } from "./methods/control.ts";
+import { createTransactionMethods } from "./methods/create-transaction.ts";
 import { descriptorUtilMethods } from "./methods/descriptors.ts";
 import { feeMethods } from "./methods/fees.ts";
 import { indexMethods } from "./methods/indexes.ts";
 import { keyMethods } from "./methods/keys.ts";
-import { makingMethods } from "./methods/making.ts";
 import { mempoolMethods } from "./methods/mempool.ts";
 import { miningMethods } from "./methods/mining.ts";
 import { networkMethods } from "./methods/network.ts";
@@ -39,7 +39,7 @@ export function rpcMethods(more: readonly RpcMethod[] = []): readonly RpcMethod[
     ...rawSigningMethods,
     ...psbtMethods,
     ...keyMethods,
-    ...makingMethods,
+    ...createTransactionMethods,
     ...mempoolMethods,
     ...feeMethods,
     ...miningMethods,

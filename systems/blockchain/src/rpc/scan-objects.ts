@@ -5,7 +5,7 @@ import { HARDENED } from "../descriptors/key.ts";
 import type { DescriptorPrefixes } from "../descriptors/parse-key.ts";
 import type { Expansion } from "../descriptors/scripts.ts";
 import { requireFreeHeap } from "../limits/limits.ts";
-import { inSlices, mapSteps, type Steps } from "../turns.ts";
+import { inSlices, mapSteps, type Steps } from "../time-slices.ts";
 import { RpcError } from "./errors.ts";
 import { param } from "./method.ts";
 

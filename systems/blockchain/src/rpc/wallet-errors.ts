@@ -5,7 +5,7 @@ import { WalletError, type WalletErrorCode } from "../wallet-error.ts";
 import { type RpcContext, type RpcMethod, rpc } from "./context.ts";
 import { RpcError } from "./errors.ts";
 import type { Call, ParameterTable, ValuesOf } from "./method.ts";
-import type { MethodName } from "./method-bounds.ts";
+import type { MethodName } from "./method-classes.ts";
 
 const CATEGORY = "Wallet";
 
@@ -41,7 +41,7 @@ const CODES: Readonly<Record<WalletErrorCode, RpcCode>> = {
 /**
  * Defines a method that converts wallet errors to Bitcoin Core's codes. `codes` lists the exceptions for this method.
  */
-export function row<const P extends ParameterTable>(
+export function methodWithWalletErrors<const P extends ParameterTable>(
   name: MethodName,
   help: string,
   parameters: P,

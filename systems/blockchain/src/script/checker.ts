@@ -7,7 +7,7 @@ import { isTweakedKey, verifyEcdsa, verifySchnorr } from "./curve.ts";
 import type { ScriptResult } from "./script-error.ts";
 import { parseDerLax } from "./signature-encoding.ts";
 import { legacySignatureHash, segwitSignatureHash } from "./signature-hash.ts";
-import type { Spending } from "./spending.ts";
+import type { SpendContext } from "./spend-context.ts";
 import { type TapscriptContext, taprootSignatureHash } from "./taproot.ts";
 
 export interface TaprootContext {
@@ -44,7 +44,7 @@ interface SignedCode {
 }
 
 export class TransactionChecker implements Checker {
-  readonly #spending: Spending;
+  readonly #spending: SpendContext;
   readonly #index: number;
   /**
    * The last hash for each hash type, at most 512 entries. The signatures of a script mostly sign the same hash.
@@ -53,7 +53,7 @@ export class TransactionChecker implements Checker {
    */
   #hashes: Map<number, SignedCode> | undefined;
 
-  constructor(spending: Spending, index: number) {
+  constructor(spending: SpendContext, index: number) {
     this.#spending = spending;
     this.#index = index;
   }

@@ -5,7 +5,7 @@ import { type Transaction, type TxInput, writeOutput } from "../primitives/trans
 import { op } from "./opcodes.ts";
 import { ScriptCursor } from "./parse.ts";
 import { sigHash } from "./signature-encoding.ts";
-import type { Spending } from "./spending.ts";
+import type { SpendContext } from "./spend-context.ts";
 
 /**
  * The number one in little-endian. SIGHASH_SINGLE signs this if no output has the input's index. This bug of the first
@@ -86,7 +86,7 @@ function writeOutputs(writer: ByteWriter, tx: Transaction, index: number, base: 
   }
 }
 
-function outputsHash(spending: Spending, index: number, base: number): Buffer {
+function outputsHash(spending: SpendContext, index: number, base: number): Buffer {
   if (base !== sigHash.single && base !== sigHash.none) return spending.twice.outputs;
   const output = base === sigHash.single ? spending.tx.outputs[index] : undefined;
   if (output === undefined) return zeroHash;
@@ -96,7 +96,12 @@ function outputsHash(spending: Spending, index: number, base: number): Buffer {
 }
 
 /** The hash that signatures of segwit v0 inputs sign (BIP 143). */
-export function segwitSignatureHash(spending: Spending, index: number, scriptCode: Buffer, hashType: number): Buffer {
+export function segwitSignatureHash(
+  spending: SpendContext,
+  index: number,
+  scriptCode: Buffer,
+  hashType: number,
+): Buffer {
   const { tx, spent } = spending;
   const base = baseType(hashType);
   const input = tx.inputs[index] as TxInput;

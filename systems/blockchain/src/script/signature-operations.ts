@@ -10,10 +10,10 @@ const MAX_OPERATIONS = 201;
 const SIGNATURE_WEIGHT = 50;
 
 /** Whether a signature is valid, or the error with which the whole script fails. */
-type Checked = { readonly valid: boolean } | { readonly error: NonNullable<ScriptResult> };
+type SignatureResult = { readonly valid: boolean } | { readonly error: NonNullable<ScriptResult> };
 
-const valid: Checked = { valid: true };
-const invalid: Checked = { valid: false };
+const valid: SignatureResult = { valid: true };
+const invalid: SignatureResult = { valid: false };
 
 /** The part of the script that signatures cover. Before segwit, the signatures themselves are removed from it. */
 function scriptCodeOf(m: Machine, signatures: readonly Buffer[]): { code: Buffer; changed: boolean } {
@@ -24,7 +24,7 @@ function scriptCodeOf(m: Machine, signatures: readonly Buffer[]): { code: Buffer
   return { code, changed: code !== whole };
 }
 
-function checkBeforeTapscript(m: Machine, signature: Buffer, key: Buffer): Checked {
+function checkBeforeTapscript(m: Machine, signature: Buffer, key: Buffer): SignatureResult {
   const { code, changed } = scriptCodeOf(m, [signature]);
   if (changed && m.has("CONST_SCRIPTCODE")) return { error: "SIG_FINDANDDELETE" };
   const isWitness = m.version === "witness";
@@ -35,7 +35,7 @@ function checkBeforeTapscript(m: Machine, signature: Buffer, key: Buffer): Check
 }
 
 /** Checks a signature by BIP 342. An empty signature counts as invalid; any other invalid one makes the script fail. */
-function checkInTapscript(m: Machine, run: TapscriptRun, signature: Buffer, key: Buffer): Checked {
+function checkInTapscript(m: Machine, run: TapscriptRun, signature: Buffer, key: Buffer): SignatureResult {
   const present = signature.length > 0;
   if (present) {
     run.weightLeft -= SIGNATURE_WEIGHT;
@@ -51,7 +51,7 @@ function checkInTapscript(m: Machine, run: TapscriptRun, signature: Buffer, key:
   return error === undefined ? { valid: present } : { error };
 }
 
-const check = (m: Machine, signature: Buffer, key: Buffer): Checked =>
+const check = (m: Machine, signature: Buffer, key: Buffer): SignatureResult =>
   m.tapscript === undefined
     ? checkBeforeTapscript(m, signature, key)
     : checkInTapscript(m, m.tapscript, signature, key);
@@ -103,7 +103,7 @@ function readMultisig(m: Machine): Multisig | NonNullable<ScriptResult> {
  * Whether each signature is valid for one of the keys, both in the same order. Encodings are checked only for the pairs
  * that are tried.
  */
-function matchKeys(m: Machine, { signatures, keys }: Multisig, code: Buffer): Checked {
+function matchKeys(m: Machine, { signatures, keys }: Multisig, code: Buffer): SignatureResult {
   const isWitness = m.version === "witness";
   let s = 0;
   for (let k = 0; s < signatures.length; k++) {

@@ -3,7 +3,7 @@ import { ByteWriter } from "../primitives/bytes.ts";
 import { sha256, taggedHash } from "../primitives/hash.ts";
 import { type TxInput, type TxOutput, writeOutput } from "../primitives/transaction.ts";
 import { sigHash } from "./signature-encoding.ts";
-import type { Spending } from "./spending.ts";
+import type { SpendContext } from "./spend-context.ts";
 
 /** The first byte of an annex. A witness can have one as its last element. */
 export const ANNEX_TAG = 0x50;
@@ -33,7 +33,7 @@ const isTaprootHashType = (type: number): boolean => type <= 3 || (type >= 0x81 
  * The hash that a taproot input signs. Undefined if the hash type does not exist, or if it needs an output at the
  * input's index and there is none.
  */
-export function taprootSignatureHash(spending: Spending, signed: TaprootSigned): Buffer | undefined {
+export function taprootSignatureHash(spending: SpendContext, signed: TaprootSigned): Buffer | undefined {
   const { tx } = spending;
   const { index, hashType, annex, tapscript } = signed;
   const outputs = hashType === sigHash.default ? sigHash.all : hashType & 3;
@@ -52,12 +52,12 @@ export function taprootSignatureHash(spending: Spending, signed: TaprootSigned):
   return taggedHash("TapSighash", writer.take());
 }
 
-function writeShared(writer: ByteWriter, spending: Spending): void {
+function writeShared(writer: ByteWriter, spending: SpendContext): void {
   writer.bytes(spending.prevouts).bytes(spending.amounts);
   writer.bytes(spending.scripts).bytes(spending.sequences);
 }
 
-function writeOwnInput(writer: ByteWriter, { tx, spent }: Spending, index: number): void {
+function writeOwnInput(writer: ByteWriter, { tx, spent }: SpendContext, index: number): void {
   const { prevout, sequence } = tx.inputs[index] as TxInput;
   writer.bytes(prevout.hash).u32(prevout.index);
   writeOutput(writer, spent[index] as TxOutput);

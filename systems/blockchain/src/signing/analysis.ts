@@ -3,15 +3,15 @@ import { isMoney } from "../consensus/limits.ts";
 import { KeyStore } from "../descriptors/key-store.ts";
 import { virtualSize } from "../mempool/graph/entry.ts";
 import type { TxOutput } from "../primitives/transaction.ts";
-import { finalUnlocking } from "../psbt/finalize.ts";
+import { finalScripts } from "../psbt/finalize.ts";
 import { type Psbt, previousOf, spentOutput, spentOutputs } from "../psbt/psbt.ts";
 import { standardFlags } from "../script/flags.ts";
 import { isUnspendable } from "../script/programs.ts";
 import { sigOpCost } from "../script/sigops.ts";
-import { mapSteps, type Steps } from "../turns.ts";
-import type { Findings } from "./findings.ts";
-import type { SignatureMaker } from "./parts.ts";
+import { mapSteps, type Steps } from "../time-slices.ts";
+import type { SignatureCreator } from "./context.ts";
 import { isFinalAndValid, solveInput } from "./psbt.ts";
+import type { SignatureData } from "./signature-data.ts";
 import { noSignatures } from "./signatures.ts";
 
 /** The roles of BIP 174, in the order in which they work. */
@@ -22,7 +22,7 @@ export interface InputAnalysis {
   readonly hasUtxo: boolean;
   readonly isFinal: boolean;
   readonly next: Role;
-  readonly missing: Findings["missing"] | undefined;
+  readonly missing: SignatureData["missing"] | undefined;
 }
 
 export type Analysis =
@@ -37,7 +37,7 @@ export type Analysis =
   | { readonly error: string };
 
 /** Signatures of the usual size, to learn the size of the whole transaction. */
-const dummySignatures: SignatureMaker = {
+const dummySignatures: SignatureCreator = {
   ecdsa: () => Buffer.alloc(71),
   schnorr: () => Buffer.alloc(64),
   times: { checkLockTime: () => true, checkSequence: () => true },
@@ -78,7 +78,7 @@ function analyzeInput(psbt: Psbt, index: number): InputAnalysis {
 
 function* estimatedSize(psbt: Psbt, spent: readonly TxOutput[]): Steps<number | undefined> {
   const unlockings = yield* mapSteps(psbt.inputs, (map, index) => {
-    if (isFinalAndValid(psbt, index)) return finalUnlocking(map);
+    if (isFinalAndValid(psbt, index)) return finalScripts(map);
     const solved = solveInput(psbt, index, new KeyStore(), () => dummySignatures);
     return solved?.unlocking.isSolved ? solved.unlocking : undefined;
   });

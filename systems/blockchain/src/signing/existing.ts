@@ -6,12 +6,12 @@ import { standardFlags } from "../script/flags.ts";
 import { verifyScript } from "../script/interpreter.ts";
 import { ScriptCursor } from "../script/parse.ts";
 import { keysOf } from "../script/script-keys.ts";
-import type { Spending } from "../script/spending.ts";
-import type { Findings } from "./findings.ts";
+import type { SpendContext } from "../script/spend-context.ts";
+import type { SignatureData } from "./signature-data.ts";
 
 /** Whether an input unlocks the output that it spends, with its own script and witness or with others. */
-export function isUnlocked(
-  spending: Spending,
+export function isInputValid(
+  spending: SpendContext,
   index: number,
   { script, witness }: Pick<TxInput, "script" | "witness"> = spending.tx.inputs[index] as TxInput,
 ): boolean {
@@ -19,8 +19,8 @@ export function isUnlocked(
   return verifyScript({ script, witness, spent }, standardFlags, new TransactionChecker(spending, index)) === undefined;
 }
 
-/** Adds the scripts of an input and its valid signatures of a multisig script to the findings. */
-export function findExisting(spending: Spending, index: number, found: Findings): void {
+/** Adds the scripts of an input and its valid signatures of a multisig script to `found`. */
+export function addExistingSignatures(spending: SpendContext, index: number, found: SignatureData): void {
   const input = spending.tx.inputs[index] as TxInput;
   let stack = pushesOf(input.script);
   let script = (spending.spent[index] as TxOutput).script;

@@ -11,9 +11,9 @@ export interface Satisfier {
 }
 
 /** Items for the stack: one, or those of two other ways, the second on top. */
-interface Way {
+interface Satisfaction {
   readonly item?: Buffer;
-  readonly parts?: readonly [Way, Way];
+  readonly parts?: readonly [Satisfaction, Satisfaction];
   readonly size: number;
   readonly isSigned: boolean;
   /** Whether others could change it. */
@@ -21,17 +21,17 @@ interface Way {
 }
 
 /** Undefined where there is no way. */
-interface Ways {
-  readonly refuse: Way | undefined;
-  readonly satisfy: Way | undefined;
+interface Satisfactions {
+  readonly refuse: Satisfaction | undefined;
+  readonly satisfy: Satisfaction | undefined;
 }
 
-const nothing: Way = { size: 0, isSigned: false, isMalleable: false };
-const item = (data: Buffer): Way => ({ ...nothing, item: data, size: data.length + 1 });
+const nothing: Satisfaction = { size: 0, isSigned: false, isMalleable: false };
+const item = (data: Buffer): Satisfaction => ({ ...nothing, item: data, size: data.length + 1 });
 const zero = item(Buffer.alloc(0));
 const one = item(Buffer.of(1));
 
-function join(a: Way | undefined, b: Way | undefined): Way | undefined {
+function join(a: Satisfaction | undefined, b: Satisfaction | undefined): Satisfaction | undefined {
   if (!a || !b) return undefined;
   return {
     parts: [a, b],
@@ -41,9 +41,10 @@ function join(a: Way | undefined, b: Way | undefined): Way | undefined {
   };
 }
 
-const joinAll = (ways: readonly Way[]): Way => ways.reduce((all, way) => join(all, way) as Way, nothing);
+const joinAll = (ways: readonly Satisfaction[]): Satisfaction =>
+  ways.reduce((all, way) => join(all, way) as Satisfaction, nothing);
 
-function itemsOf(way: Way): readonly Buffer[] {
+function itemsOf(way: Satisfaction): readonly Buffer[] {
   const items: Buffer[] = [];
   const left = [way];
   for (let next = left.pop(); next; next = left.pop()) {
@@ -53,9 +54,9 @@ function itemsOf(way: Way): readonly Buffer[] {
   return items.reverse();
 }
 
-const malleable = (way: Way | undefined): Way | undefined => way && { ...way, isMalleable: true };
+const malleable = (way: Satisfaction | undefined): Satisfaction | undefined => way && { ...way, isMalleable: true };
 
-function better(a: Way | undefined, b: Way | undefined): Way | undefined {
+function better(a: Satisfaction | undefined, b: Satisfaction | undefined): Satisfaction | undefined {
   if (!a || !b) return a ?? b;
   // Others can always take the way without a signature, so a witness must not rely on the other one.
   if (a.isSigned !== b.isSigned) return a.isSigned ? b : a;
@@ -65,8 +66,8 @@ function better(a: Way | undefined, b: Way | undefined): Way | undefined {
 }
 
 /** The best ways to satisfy 0, 1, 2... of several parts. Later parts stand higher on the stack. */
-const choices = (parts: readonly Ways[], start: Way): readonly (Way | undefined)[] =>
-  parts.reduce<readonly (Way | undefined)[]>(
+const choices = (parts: readonly Satisfactions[], start: Satisfaction): readonly (Satisfaction | undefined)[] =>
+  parts.reduce<readonly (Satisfaction | undefined)[]>(
     (before, { refuse, satisfy }) =>
       Array.from({ length: before.length + 1 }, (_, count) =>
         better(join(before[count], refuse), count > 0 ? join(before[count - 1], satisfy) : undefined),
@@ -80,25 +81,27 @@ export function satisfy(node: Miniscript, satisfier: Satisfier): readonly Buffer
   return way?.isSigned && !way.isMalleable ? itemsOf(way) : undefined;
 }
 
-function waysOf(node: Miniscript, satisfier: Satisfier): Ways {
+function waysOf(node: Miniscript, satisfier: Satisfier): Satisfactions {
   const subs = node.subs.map((sub) => waysOf(sub, satisfier));
-  return subs.length === 0 ? plainWays(node, satisfier) : combinedWays(node, subs as [Ways, Ways, Ways]);
+  return subs.length === 0
+    ? plainWays(node, satisfier)
+    : combinedWays(node, subs as [Satisfactions, Satisfactions, Satisfactions]);
 }
 
 /** Undefined if there are too few. */
-function smallest(ways: readonly (Way | undefined)[], count: number): ReadonlySet<Way> | undefined {
+function smallest(ways: readonly (Satisfaction | undefined)[], count: number): ReadonlySet<Satisfaction> | undefined {
   const known = ways.filter((way) => way !== undefined);
   return known.length < count ? undefined : new Set(known.sort((a, b) => a.size - b.size).slice(0, count));
 }
 
 const bytesOf = (key: KeyExpression): Buffer => key.derive(0)?.publicKey as Buffer;
 
-function plainWays({ fragment, keys, number, hash }: Miniscript, satisfier: Satisfier): Ways {
-  const signed = keys.map((key): Way | undefined => {
+function plainWays({ fragment, keys, number, hash }: Miniscript, satisfier: Satisfier): Satisfactions {
+  const signed = keys.map((key): Satisfaction | undefined => {
     const signature = satisfier.sign(bytesOf(key));
     return signature && { ...item(signature), isSigned: true };
   });
-  const only = (way: Way | undefined): Ways => ({ refuse: undefined, satisfy: way });
+  const only = (way: Satisfaction | undefined): Satisfactions => ({ refuse: undefined, satisfy: way });
   switch (fragment) {
     case "0":
       return { refuse: nothing, satisfy: undefined };
@@ -117,8 +120,8 @@ function plainWays({ fragment, keys, number, hash }: Miniscript, satisfier: Sati
     case "multi": {
       const used = smallest(signed, number);
       return {
-        refuse: joinAll(Array<Way>(number + 1).fill(zero)),
-        satisfy: used && joinAll([zero, ...signed.filter((way) => way && used.has(way))] as Way[]),
+        refuse: joinAll(Array<Satisfaction>(number + 1).fill(zero)),
+        satisfy: used && joinAll([zero, ...signed.filter((way) => way && used.has(way))] as Satisfaction[]),
       };
     }
     case "multi_a": {
@@ -137,7 +140,10 @@ function plainWays({ fragment, keys, number, hash }: Miniscript, satisfier: Sati
   }
 }
 
-function combinedWays({ fragment, number }: Miniscript, subs: [Ways, Ways, Ways]): Ways {
+function combinedWays(
+  { fragment, number }: Miniscript,
+  subs: [Satisfactions, Satisfactions, Satisfactions],
+): Satisfactions {
   const [x, y, z] = subs;
   switch (fragment) {
     case "v":

@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import { inputField, outputField, preimageFields } from "../psbt/fields.ts";
 import type { FieldMap } from "../psbt/maps.ts";
 import { TAPSCRIPT_LEAF_VERSION } from "../script/taproot.ts";
-import { Findings } from "./findings.ts";
+import { SignatureData } from "./signature-data.ts";
 
 type SharedFields = Pick<
   typeof inputField | typeof outputField,
@@ -28,7 +28,7 @@ function originBytes({ fingerprint, path }: KeyOrigin): Buffer {
 }
 
 /** Reads what inputs and outputs have in common. */
-function readShared(map: FieldMap, field: SharedFields, found: Findings): void {
+function readShared(map: FieldMap, field: SharedFields, found: SignatureData): void {
   found.redeemScript = map.get(field.redeemScript);
   found.witnessScript = map.get(field.witnessScript);
   found.taproot.internalKey = map.get(field.tapInternalKey);
@@ -42,7 +42,7 @@ function readShared(map: FieldMap, field: SharedFields, found: Findings): void {
 }
 
 /** Adds what was found. Fields that are there already stay as they are. */
-function withShared(map: FieldMap, field: SharedFields, found: Findings): FieldMap {
+function withShared(map: FieldMap, field: SharedFields, found: SignatureData): FieldMap {
   let all = map;
   const add = (type: number, value: Buffer | undefined, keyData?: Buffer): void => {
     if (value && !all.get(type, keyData)) all = all.with(type, value, keyData);
@@ -59,8 +59,8 @@ function withShared(map: FieldMap, field: SharedFields, found: Findings): FieldM
   return all;
 }
 
-export function readInput(map: FieldMap): Findings {
-  const found = new Findings();
+export function readInput(map: FieldMap): SignatureData {
+  const found = new SignatureData();
   readShared(map, inputField, found);
   for (const { keyData: publicKey, value: signature } of map.all(inputField.partialSignature))
     found.signatures.set(publicKey.toString("hex"), { publicKey, signature });
@@ -79,7 +79,7 @@ export function readInput(map: FieldMap): Findings {
   return found;
 }
 
-export function withInputFindings(map: FieldMap, found: Findings): FieldMap {
+export function withInputSignatureData(map: FieldMap, found: SignatureData): FieldMap {
   let all = withShared(map, inputField, found);
   for (const { publicKey, signature } of found.signatures.values())
     all = all.with(inputField.partialSignature, signature, publicKey);
@@ -93,13 +93,17 @@ export function withInputFindings(map: FieldMap, found: Findings): FieldMap {
   return all;
 }
 
-export function readOutput(map: FieldMap): Findings {
-  const found = new Findings();
+export function readOutput(map: FieldMap): SignatureData {
+  const found = new SignatureData();
   readShared(map, outputField, found);
   return found;
 }
 
-export function withOutputFindings(map: FieldMap, found: Findings, taproot: TaprootOutput | undefined): FieldMap {
+export function withOutputSignatureData(
+  map: FieldMap,
+  found: SignatureData,
+  taproot: TaprootOutput | undefined,
+): FieldMap {
   const all = withShared(map, outputField, found);
   if (!taproot || taproot.leaves.length === 0) return all;
   const writer = new ByteWriter();

@@ -11,25 +11,25 @@ import {
   writeOutput,
 } from "../primitives/transaction.ts";
 import { inputField } from "../psbt/fields.ts";
-import { finalMap, finalUnlocking } from "../psbt/finalize.ts";
+import { finalMap, finalScripts } from "../psbt/finalize.ts";
 import type { FieldMap } from "../psbt/maps.ts";
 import { isFinal, type Psbt, spentOutput } from "../psbt/psbt.ts";
 import { TransactionChecker } from "../script/checker.ts";
 import { sigHash } from "../script/signature-encoding.ts";
-import { Spending } from "../script/spending.ts";
-import { inSlices, mapSteps, type Steps, Turns } from "../turns.ts";
+import { SpendContext } from "../script/spend-context.ts";
+import { inSlices, mapSteps, type Steps, TimeSlicer } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
-import { isUnlocked } from "./existing.ts";
-import type { Findings } from "./findings.ts";
-import type { SignatureMaker } from "./parts.ts";
-import { readInput, readOutput, withInputFindings, withOutputFindings } from "./psbt-fields.ts";
-import { type InputToSign, noSignatures, signatureMaker } from "./signatures.ts";
+import type { SignatureCreator } from "./context.ts";
+import { isInputValid } from "./existing.ts";
+import { readInput, readOutput, withInputSignatureData, withOutputSignatureData } from "./psbt-fields.ts";
+import type { SignatureData } from "./signature-data.ts";
+import { type InputToSign, noSignatures, signatureCreator } from "./signatures.ts";
 import { type Solution, solve } from "./solver.ts";
 
 const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
 
 interface WithSpent {
-  readonly spending: Spending;
+  readonly spending: SpendContext;
   readonly hasAllSpent: boolean;
 }
 
@@ -41,7 +41,7 @@ function spendingOf(psbt: Psbt): WithSpent {
   const before = spendings.get(psbt);
   if (before) return before;
   const spent = psbt.inputs.map((_, index) => spentOutput(psbt, index));
-  const spending = new Spending(
+  const spending = new SpendContext(
     psbt.transaction,
     spent.map((output) => output ?? unknown),
   );
@@ -51,7 +51,7 @@ function spendingOf(psbt: Psbt): WithSpent {
 }
 
 export interface SolvedInput {
-  readonly found: Findings;
+  readonly found: SignatureData;
   readonly unlocking: Solution;
   /** Whether the input really unlocks its output. */
   readonly isComplete: boolean;
@@ -62,7 +62,7 @@ export function solveInput(
   psbt: Psbt,
   index: number,
   store: KeyStore,
-  makerOf: (spending: Spending, hasAllSpent: boolean) => SignatureMaker,
+  makerOf: (spending: SpendContext, hasAllSpent: boolean) => SignatureCreator,
 ): SolvedInput | undefined {
   const output = spentOutput(psbt, index);
   if (!output) return undefined;
@@ -73,14 +73,14 @@ export function solveInput(
   const unlocking = solve({ store, make, found, times }, output.script);
   // Without the previous transaction, only a witness proves which amount is spent.
   const isProven = found.isWitness || psbt.inputs[index]!.get(inputField.nonWitnessUtxo) !== undefined;
-  return { found, unlocking, isComplete: unlocking.isSolved && isProven && isUnlocked(spending, index, unlocking) };
+  return { found, unlocking, isComplete: unlocking.isSolved && isProven && isInputValid(spending, index, unlocking) };
 }
 
 /** Whether a final input unlocks its output. */
 export function isFinalAndValid(psbt: Psbt, index: number): boolean {
   const map = psbt.inputs[index]!;
   if (!isFinal(map) || !spentOutput(psbt, index)) return false;
-  return isUnlocked(spendingOf(psbt).spending, index, finalUnlocking(map));
+  return isInputValid(spendingOf(psbt).spending, index, finalScripts(map));
 }
 
 export interface SigningOptions extends Pick<InputToSign, "ecdsa"> {
@@ -104,7 +104,7 @@ export const processPsbt = async (psbt: Psbt, store: KeyStore, options: ProcessO
 
 /** Adds the outputs that the inputs spend. Each input may bring a whole transaction, so their sum has a limit. */
 export async function withSpentOutputs(psbt: Psbt, store: KeyStore, lookups: Lookups): Promise<Psbt> {
-  const [inputs, turns] = [[] as FieldMap[], new Turns()];
+  const [inputs, slicer] = [[] as FieldMap[], new TimeSlicer()];
   let bytes = 0;
   for (const at of psbt.inputs.keys()) {
     const map = await withUtxo(psbt, at, store, lookups);
@@ -115,7 +115,7 @@ export async function withSpentOutputs(psbt: Psbt, store: KeyStore, lookups: Loo
         "bad-argument",
         `The transactions that the inputs spend from have more than ${limits.psbtBytes} bytes. Spend fewer coins at once`,
       );
-    if (turns.isOver) await turns.next();
+    if (slicer.isOver) await slicer.next();
   }
   return { ...psbt, inputs };
 }
@@ -128,7 +128,11 @@ export function* signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions):
     const { script } = psbt.transaction.outputs[index]!;
     solve({ store, make: noSignatures, found }, script);
     const to = destinationOf(script);
-    return withOutputFindings(map, found, to?.kind === "witness_v1_taproot" ? store.taproot(to.program) : undefined);
+    return withOutputSignatureData(
+      map,
+      found,
+      to?.kind === "witness_v1_taproot" ? store.taproot(to.program) : undefined,
+    );
   });
   return withoutNeedless({ ...psbt, inputs, outputs });
 }
@@ -179,11 +183,11 @@ function processInput(
   // Taproot tells the two apart, and both sign everything.
   const hashType = wanted === sigHash.default && askedType(map) === sigHash.all ? sigHash.all : wanted;
   const solved = solveInput(psbt, index, store, (spending, hasAllSpent) =>
-    hashType === undefined ? noSignatures : signatureMaker(store, { spending, index, hashType, hasAllSpent, ecdsa }),
+    hashType === undefined ? noSignatures : signatureCreator(store, { spending, index, hashType, hasAllSpent, ecdsa }),
   );
   if (!solved || (!solved.found.isWitness && !map.get(inputField.nonWitnessUtxo))) return map;
   const { found, unlocking, isComplete } = solved;
-  const updated = isComplete && finalize ? finalMap(map, unlocking) : withInputFindings(map, found);
+  const updated = isComplete && finalize ? finalMap(map, unlocking) : withInputSignatureData(map, found);
   const output = spentOutput(psbt, index) as TxOutput;
   return found.isWitness ? updated.with(inputField.witnessUtxo, outputBytes(output)) : updated;
 }

@@ -3,14 +3,14 @@ import { signSchnorr } from "tiny-secp256k1";
 import type { KeyStore } from "../descriptors/key-store.ts";
 import { sigHash } from "../script/signature-encoding.ts";
 import { legacySignatureHash, segwitSignatureHash } from "../script/signature-hash.ts";
-import type { Spending } from "../script/spending.ts";
+import type { SpendContext } from "../script/spend-context.ts";
 import { taprootSignatureHash } from "../script/taproot.ts";
+import type { SignatureCreator } from "./context.ts";
 import { signEcdsa } from "./ecdsa.ts";
-import type { SignatureMaker } from "./parts.ts";
 import { tweakPrivateKey } from "./taproot-keys.ts";
 
 export interface InputToSign {
-  readonly spending: Spending;
+  readonly spending: SpendContext;
   readonly index: number;
   readonly hashType: number;
   /** Whether all spent outputs are known. A taproot signature covers them. */
@@ -24,9 +24,9 @@ const NO_SEPARATOR = 0xffffffff;
 const AUXILIARY = Buffer.alloc(32);
 
 /** Makes no signatures, to find out what is missing. */
-export const noSignatures: SignatureMaker = { ecdsa: () => undefined, schnorr: () => undefined };
+export const noSignatures: SignatureCreator = { ecdsa: () => undefined, schnorr: () => undefined };
 
-export function signatureMaker(store: KeyStore, input: InputToSign): SignatureMaker {
+export function signatureCreator(store: KeyStore, input: InputToSign): SignatureCreator {
   const { spending, index, hashType, hasAllSpent, ecdsa = signEcdsa } = input;
   const isSingle = (hashType & ~sigHash.anyoneCanPay) === sigHash.single;
   // Such a signature would sign the number one instead of the transaction, so anybody could use it again.

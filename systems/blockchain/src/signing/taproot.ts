@@ -5,24 +5,24 @@ import { decodeMiniscript, shownKey } from "../descriptors/miniscript/decode.ts"
 import type { TaprootOutput } from "../descriptors/taproot-output.ts";
 import { hash160 } from "../primitives/hash.ts";
 import { TAPSCRIPT_LEAF_VERSION, tapLeafHash } from "../script/taproot.ts";
-import type { TapLeaf, TaprootFindings } from "./findings.ts";
+import { type SigningContext, satisfierOf } from "./context.ts";
 import { satisfy } from "./miniscript.ts";
-import { type Parts, satisfierOf } from "./parts.ts";
+import type { TapLeaf, TaprootSignatureData } from "./signature-data.ts";
 
 /** The witness, or undefined if signatures are missing. */
-export function solveTaproot(parts: Parts, outputKey: Buffer): readonly Buffer[] | undefined {
-  const { store, make, found } = parts;
+export function solveTaproot(context: SigningContext, outputKey: Buffer): readonly Buffer[] | undefined {
+  const { store, make, found } = context;
   const { taproot } = found;
   const known = store.taproot(outputKey);
-  if (known) note(taproot, known);
-  if (taproot.internalKey) noteKey(parts, taproot.internalKey);
+  if (known) recordTaprootOutput(taproot, known);
+  if (taproot.internalKey) noteKey(context, taproot.internalKey);
   taproot.keySignature ??=
     (taproot.internalKey && make.schnorr(taproot.internalKey, { root: taproot.merkleRoot ?? Buffer.alloc(0) })) ??
     make.schnorr(outputKey, {});
   if (taproot.keySignature) return [taproot.keySignature];
   const leaves = [...taproot.leaves.values()].sort((a, b) => Buffer.compare(a.script, b.script));
   const witnesses = leaves.flatMap((leaf) => {
-    const items = leaf.leafVersion === TAPSCRIPT_LEAF_VERSION ? solveLeaf(parts, leaf.script) : undefined;
+    const items = leaf.leafVersion === TAPSCRIPT_LEAF_VERSION ? solveLeaf(context, leaf.script) : undefined;
     return items ? [[...items, leaf.script, leaf.controlBlock]] : [];
   });
   return witnesses.sort((a, b) => sizeOf(a) - sizeOf(b))[0];
@@ -30,7 +30,7 @@ export function solveTaproot(parts: Parts, outputKey: Buffer): readonly Buffer[]
 
 const sizeOf = (items: readonly Buffer[]): number => items.reduce((sum, { length }) => sum + length, items.length);
 
-function note(taproot: TaprootFindings, { internalKey, merkleRoot, leaves }: TaprootOutput): void {
+function recordTaprootOutput(taproot: TaprootSignatureData, { internalKey, merkleRoot, leaves }: TaprootOutput): void {
   taproot.internalKey ??= internalKey;
   taproot.merkleRoot ??= merkleRoot;
   for (const { script, controlBlock } of leaves) {
@@ -40,7 +40,7 @@ function note(taproot: TaprootFindings, { internalKey, merkleRoot, leaves }: Tap
 }
 
 /** Notes where a key comes from, and the leaf that contains it. */
-function noteKey({ store, found }: Parts, publicKey: Buffer, leafHash?: Buffer): void {
+function noteKey({ store, found }: SigningContext, publicKey: Buffer, leafHash?: Buffer): void {
   const origin = store.origin(publicKey);
   if (!origin) return;
   const name = publicKey.toString("hex");
@@ -50,32 +50,32 @@ function noteKey({ store, found }: Parts, publicKey: Buffer, leafHash?: Buffer):
   found.taproot.keys.set(name, { ...origin, publicKey, leafHashes });
 }
 
-function solveLeaf(parts: Parts, script: Buffer): readonly Buffer[] | undefined {
+function solveLeaf(context: SigningContext, script: Buffer): readonly Buffer[] | undefined {
   const node = decodeMiniscript(script, {
     isTapscript: true,
     key: (bytes) => shownKey(bytes),
     keyWithHash(hash) {
-      const key = tapKeyWith(parts, hash);
+      const key = tapKeyWith(context, hash);
       return key && shownKey(key);
     },
   });
   if (!node) return undefined;
-  const { found, make } = parts;
+  const { found, make } = context;
   const leafHash = tapLeafHash(TAPSCRIPT_LEAF_VERSION, script);
   const sign = (key: Buffer): Buffer | undefined => {
-    noteKey(parts, key, leafHash);
+    noteKey(context, key, leafHash);
     const name = key.toString("hex") + leafHash.toString("hex");
     const signature = found.taproot.signatures.get(name) ?? make.schnorr(key, { leafHash });
     if (signature) found.taproot.signatures.set(name, signature);
     return signature;
   };
-  return satisfy(node, satisfierOf(parts, sign));
+  return satisfy(node, satisfierOf(context, sign));
 }
 
 /** The 32 bytes of the key with this hash. */
-function tapKeyWith(parts: Parts, hash: Buffer): Buffer | undefined {
-  const known = [...parts.found.taproot.keys.values()].find(({ publicKey }) => hash160(publicKey).equals(hash));
-  const key = known?.publicKey ?? parts.store.publicKey(hash);
-  if (!key) parts.found.missing.publicKeys.push(hash);
+function tapKeyWith(context: SigningContext, hash: Buffer): Buffer | undefined {
+  const known = [...context.found.taproot.keys.values()].find(({ publicKey }) => hash160(publicKey).equals(hash));
+  const key = known?.publicKey ?? context.store.publicKey(hash);
+  if (!key) context.found.missing.publicKeys.push(hash);
   return key?.length === 33 ? xOnly(key) : key;
 }

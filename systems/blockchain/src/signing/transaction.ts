@@ -6,11 +6,11 @@ import { TransactionChecker } from "../script/checker.ts";
 import { scriptErrorText } from "../script/error-text.ts";
 import { standardFlags } from "../script/flags.ts";
 import { verifyScript } from "../script/interpreter.ts";
-import { Spending } from "../script/spending.ts";
-import { mapSteps, type Steps } from "../turns.ts";
-import { findExisting, isUnlocked } from "./existing.ts";
-import { Findings } from "./findings.ts";
-import { noSignatures, signatureMaker } from "./signatures.ts";
+import { SpendContext } from "../script/spend-context.ts";
+import { mapSteps, type Steps } from "../time-slices.ts";
+import { addExistingSignatures, isInputValid } from "./existing.ts";
+import { SignatureData } from "./signature-data.ts";
+import { noSignatures, signatureCreator } from "./signatures.ts";
 import { solve } from "./solver.ts";
 
 /** An output that is to be spent. The value is undefined if the caller does not know it. */
@@ -19,7 +19,7 @@ export interface SpentOutput {
   readonly value: number | undefined;
 }
 
-export interface Signed {
+export interface SignResult {
   readonly transaction: Transaction;
   readonly errors: readonly { readonly index: number; readonly error: string }[];
 }
@@ -27,27 +27,27 @@ export interface Signed {
 const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
 
 /**
- * Signs what the store has keys for. Keeps valid signatures that are there already. A witness signs the value of what it
- * spends, so its signatures are worth nothing if that is not known.
+ * Signs what the store has keys for. Keeps valid signatures that are there already. A witness signs the value of what
+ * it spends, so its signatures are worth nothing if that is not known.
  */
 export function* signTransaction(
   tx: Transaction,
   spentBy: (outpoint: OutPoint) => SpentOutput | undefined,
   store: KeyStore,
   hashType: number,
-): Steps<Signed> {
+): Steps<SignResult> {
   const known = yield* mapSteps(tx.inputs, ({ prevout }) => spentBy(prevout));
-  const spending = new Spending(
+  const spending = new SpendContext(
     tx,
     known.map((output) => (output ? { script: output.script, value: output.value ?? 0 } : unknown)),
   );
   const hasAllSpent = known.every((output) => output?.value !== undefined);
   const inputs = yield* mapSteps(tx.inputs, (input, index) => {
     const output = known[index];
-    if (!output || isUnlocked(spending, index)) return input;
-    const found = new Findings();
-    findExisting(spending, index, found);
-    const make = signatureMaker(store, { spending, index, hashType, hasAllSpent });
+    if (!output || isInputValid(spending, index)) return input;
+    const found = new SignatureData();
+    addExistingSignatures(spending, index, found);
+    const make = signatureCreator(store, { spending, index, hashType, hasAllSpent });
     const { script, witness } = solve(
       { store, make, found, times: new TransactionChecker(spending, index) },
       output.script,
@@ -55,7 +55,7 @@ export function* signTransaction(
     return { ...input, script, witness };
   });
   const transaction = { ...tx, inputs };
-  const signed = new Spending(transaction, spending.spent);
+  const signed = new SpendContext(transaction, spending.spent);
   const errors = yield* mapSteps(inputs, (_, index) => {
     const error = known[index] ? errorOf(signed, index) : "Input not found or already spent";
     return error === undefined ? [] : [{ index, error }];
@@ -64,7 +64,7 @@ export function* signTransaction(
 }
 
 /** Bitcoin Core's words for what is wrong with an input. */
-function errorOf(spending: Spending, index: number): string | undefined {
+function errorOf(spending: SpendContext, index: number): string | undefined {
   const { script, witness } = spending.tx.inputs[index] as TxInput;
   const spent = (spending.spent[index] as TxOutput).script;
   const error = verifyScript({ script, witness, spent }, standardFlags, new TransactionChecker(spending, index));
@@ -79,14 +79,14 @@ export function* combineTransactions(
   spent: readonly TxOutput[],
 ): Steps<Transaction> {
   const [first] = copies;
-  const spendings = copies.map((tx) => new Spending(tx, spent));
+  const spendings = copies.map((tx) => new SpendContext(tx, spent));
   const inputs = yield* mapSteps(first.inputs, (input, index): TxInput => {
     const having = spendings.filter(({ tx }) => tx.inputs.length > index);
-    const complete = having.find((spending) => isUnlocked(spending, index));
+    const complete = having.find((spending) => isInputValid(spending, index));
     if (complete) return unlockedLike(input, complete.tx.inputs[index] as TxInput);
-    const found = new Findings();
-    for (const spending of having) findExisting(spending, index, found);
-    const times = new TransactionChecker(new Spending(first, spent), index);
+    const found = new SignatureData();
+    for (const spending of having) addExistingSignatures(spending, index, found);
+    const times = new TransactionChecker(new SpendContext(first, spent), index);
     const parts = { store: new KeyStore(), make: noSignatures, found, times };
     return unlockedLike(input, solve(parts, (spent[index] as TxOutput).script));
   });

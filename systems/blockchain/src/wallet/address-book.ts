@@ -1,11 +1,11 @@
 /** A wallet's addresses with their labels. Labels may also name addresses of other people. */
 import { addressOfScript, scriptOfAddress } from "../address/address.ts";
 import { AddressError } from "../address/errors.ts";
-import { filterSteps, mapSteps, type Steps } from "../turns.ts";
+import { filterSteps, mapSteps, type Steps } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { WalletNetwork } from "./config.ts";
 import { pathText } from "./keys/account.ts";
-import { type KeyRing, type Owned, solutionOf } from "./keys/ring.ts";
+import { type KeyPool, type OwnedScript, solutionOf } from "./keys/key-pool.ts";
 import type { AddressRecord, LabelledAddress } from "./types.ts";
 
 const MAX_LABEL_LENGTH = 255;
@@ -13,14 +13,14 @@ const MAX_LABELS = 100_000;
 
 export class AddressBook {
   readonly #network: WalletNetwork;
-  readonly #ring: KeyRing;
+  readonly #keyPool: KeyPool;
   readonly #labels: Map<string, string>;
   /** Long lists need the same addresses again and again. */
   readonly #addresses = new WeakMap<Buffer, string>();
 
-  constructor(network: WalletNetwork, ring: KeyRing, labels: Readonly<Record<string, string>>) {
+  constructor(network: WalletNetwork, keyPool: KeyPool, labels: Readonly<Record<string, string>>) {
     this.#network = network;
-    this.#ring = ring;
+    this.#keyPool = keyPool;
     this.#labels = new Map(Object.entries(labels));
   }
 
@@ -68,7 +68,7 @@ export class AddressBook {
   }
 
   /** `paid` has the scripts that have ever received a payment. Undefined if the script has no address. */
-  recordOf(owned: Owned, paid: ReadonlySet<Owned>): AddressRecord | undefined {
+  recordOf(owned: OwnedScript, paid: ReadonlySet<OwnedScript>): AddressRecord | undefined {
     const address = this.addressOf(owned.script);
     if (address === undefined) return undefined;
     const label = this.#labels.get(address);
@@ -86,8 +86,8 @@ export class AddressBook {
   }
 
   /** Of all addresses that were handed out, oldest first. */
-  *records(paid: ReadonlySet<Owned>): Steps<AddressRecord[]> {
-    const all = yield* mapSteps(this.#ring.handedOut(), (owned) => this.recordOf(owned, paid));
+  *records(paid: ReadonlySet<OwnedScript>): Steps<AddressRecord[]> {
+    const all = yield* mapSteps(this.#keyPool.handedOut(), (owned) => this.recordOf(owned, paid));
     return all.filter((record) => record !== undefined);
   }
 
@@ -110,13 +110,13 @@ export class AddressBook {
   }
 
   /** The key behind an address, if the address is ours. Throws `bad-address`. */
-  find(address: string): Owned | undefined {
-    return this.#ring.ownerOf(this.scriptOf(address));
+  find(address: string): OwnedScript | undefined {
+    return this.#keyPool.ownerOf(this.scriptOf(address));
   }
 }
 
 /** The path of the only key. Undefined if there are several, or if the key was given without one. */
-function pathOf(owned: Owned, coinType: number): string | undefined {
+function pathOf(owned: OwnedScript, coinType: number): string | undefined {
   const { account } = owned.branch;
   // Lists of addresses are long, and this saves a derivation for each.
   if (account) return `m/${account.purpose}'/${coinType}'/0'/${account.branch}/${owned.index}`;

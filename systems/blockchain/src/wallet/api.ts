@@ -1,5 +1,5 @@
 /** The wallet operations that JSON-RPC and the REST API can call. */
-import type { Steps } from "../turns.ts";
+import type { Steps } from "../time-slices.ts";
 import type { ImportOutcome } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
 import type { BumpOptions } from "./spend/bump.ts";
@@ -15,9 +15,9 @@ import type {
   HistoryEntry,
   LabelledAddress,
   Payment,
-  ScriptFacts,
+  ScriptInfo,
   SendOptions,
-  Sent,
+  SentPayment,
   WalletDescriptor,
   WalletEvent,
   WalletInfo,
@@ -67,7 +67,7 @@ export interface Wallet {
   labelOf(address: string): string | undefined;
   owns(script: Buffer): boolean;
   /** Undefined if the script is not ours. */
-  script(script: Buffer): ScriptFacts | undefined;
+  script(script: Buffer): ScriptInfo | undefined;
   /** Addresses that the chain shows to have one owner. */
   addressGroups(): Steps<readonly (readonly string[])[]>;
   setLabel(address: string, label: string): Promise<void>;
@@ -92,9 +92,9 @@ export interface Wallet {
    * Selects coins, signs the payment and submits it to the mempool. Rejects with `insufficient`, `locked`,
    * `bad-address`, or the mempool's reason.
    */
-  send(payments: readonly Payment[], options?: SendOptions): Promise<Sent>;
+  send(payments: readonly Payment[], options?: SendOptions): Promise<SentPayment>;
   /** Replaces one of our unconfirmed payments by one with a higher fee. */
-  bumpFee(txid: string, options?: BumpOptions): Promise<Sent & { readonly oldFee: number }>;
+  bumpFee(txid: string, options?: BumpOptions): Promise<SentPayment & { readonly oldFee: number }>;
   /** Abandons a payment that is in neither a block nor the mempool. Its coins can be spent again. */
   abandon(txid: string): Promise<void>;
 

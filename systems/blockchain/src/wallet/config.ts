@@ -1,6 +1,6 @@
 /** The settings and dependencies that the node passes to its wallets. */
 import type { AddressPrefixes } from "../address/prefixes.ts";
-import type { Cost } from "./file/seal.ts";
+import type { ScryptCost } from "./file/seal.ts";
 import type { WalletChain, WalletPool } from "./ports.ts";
 import type { AddressType } from "./types.ts";
 
@@ -23,7 +23,7 @@ export interface WalletDefaults {
   /** Whether payments signal BIP 125. Default: true. */
   readonly replaceable?: boolean | undefined;
   /** In satoshis per virtual byte, for payments that name no fee rate. Default: an estimate. */
-  readonly usualFeeRate?: number | undefined;
+  readonly defaultFeeRate?: number | undefined;
   /** In satoshis per virtual byte, for payments while there is no estimate. 0 refuses them. Default: 2. */
   readonly fallbackFeeRate?: number | undefined;
   /** The lowest fee rate of a payment, in satoshis per virtual byte. Default: what the mempool accepts. */
@@ -68,5 +68,5 @@ export interface WalletConfig extends WalletDefaults {
   /** Called for errors that no caller would see. */
   readonly onError?: (message: string, error: unknown) => void;
   /** The cost of scrypt. Tests use a lower one. */
-  readonly cost?: Cost;
+  readonly cost?: ScryptCost;
 }

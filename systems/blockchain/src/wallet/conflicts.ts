@@ -6,7 +6,7 @@
  * while this node was off.
  */
 import { outPointKey, type Transaction } from "../primitives/transaction.ts";
-import type { Placed, WalletChain } from "./ports.ts";
+import type { ConfirmedTransaction, WalletChain } from "./ports.ts";
 
 /** The most transactions to check for one script, so that a busy script does not mean reading the whole chain. */
 const MAX_LOOKED_AT = 10_000;
@@ -15,8 +15,8 @@ export async function conflictsOf(
   chain: WalletChain,
   isOurs: (script: Buffer) => boolean,
   transactions: readonly Transaction[],
-): Promise<Placed[]> {
-  const conflicts: Placed[] = [];
+): Promise<ConfirmedTransaction[]> {
+  const conflicts: ConfirmedTransaction[] = [];
   for (const { prevout } of transactions.flatMap(({ inputs }) => inputs)) {
     const parent = await chain.transaction(prevout.hash);
     const script = parent?.outputs[prevout.index]?.script;
@@ -26,7 +26,11 @@ export async function conflictsOf(
   return conflicts;
 }
 
-async function spenderOf(chain: WalletChain, script: Buffer, outpoint: string): Promise<Placed | undefined> {
+async function spenderOf(
+  chain: WalletChain,
+  script: Buffer,
+  outpoint: string,
+): Promise<ConfirmedTransaction | undefined> {
   let count = 0;
   for await (const placed of chain.historyOf(script, 0)) {
     if (placed.transaction.inputs.some(({ prevout }) => outPointKey(prevout) === outpoint)) return placed;

@@ -5,49 +5,49 @@
 
 import { WalletError } from "../wallet-error.ts";
 import type { WalletConfig } from "./config.ts";
-import type { Follower } from "./follow.ts";
 import { purposeOf } from "./keys/account.ts";
 import { accountBranches } from "./keys/branches.ts";
+import { type Branch, GAP_LIMIT, type KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
-import { type Branch, GAP_LIMIT, type KeyRing } from "./keys/ring.ts";
+import type { LedgerSync } from "./ledger-sync.ts";
 import type { WalletChain } from "./ports.ts";
 import type { AddressType } from "./types.ts";
 
 export interface AddressSources {
   readonly config: WalletConfig;
-  readonly ring: KeyRing;
+  readonly keyPool: KeyPool;
   readonly keychain: Keychain;
-  readonly follower: Follower;
+  readonly ledgerSync: LedgerSync;
 }
 
 /** Rejects with `no-addresses`, or with `locked` if the wallet needs its words to add an account. */
 export async function branchFor(sources: AddressSources, type: AddressType, isChange: boolean): Promise<Branch> {
-  const { ring, keychain } = sources;
-  const active = ring.active(type, isChange);
+  const { keyPool, keychain } = sources;
+  const active = keyPool.active(type, isChange);
   if (active) return active;
   if (keychain.record.accounts) await addAccount(sources, type);
-  const added = ring.active(type, isChange);
+  const added = keyPool.active(type, isChange);
   if (added) return added;
-  if (!ring.branches.some((branch) => branch.isActive))
+  if (!keyPool.branches.some((branch) => branch.isActive))
     throw new WalletError("no-private-keys", "Error: This wallet has no available keys");
   throw new WalletError("no-addresses", `Error: No ${type} addresses available.`);
 }
 
-async function addAccount({ config, ring, keychain, follower }: AddressSources, type: AddressType): Promise<void> {
+async function addAccount({ config, keyPool, keychain, ledgerSync }: AddressSources, type: AddressType): Promise<void> {
   const [all, purpose] = [keychain.accounts(), purposeOf(type)];
   const { accounts, fingerprint } = keychain.record;
   const key = all?.[purpose];
   if (key === undefined) return;
   const added = { accounts: { [purpose]: key }, fingerprint, next: {}, birthday: 0 };
-  const branches = accountBranches(added, config.network, config.gapLimit ?? GAP_LIMIT).map((one) => ring.add(one));
+  const branches = accountBranches(added, config.network, config.gapLimit ?? GAP_LIMIT).map((one) => keyPool.add(one));
   keychain.adoptAccounts({ ...accounts, [purpose]: key });
   // A copy of the wallet may have used the account before.
   if (!isUsed(config.chain, branches)) return;
   try {
-    await follower.rescan();
+    await ledgerSync.rescan();
   } catch (error) {
     // A wallet whose history this node lacks could not be loaded again.
-    for (const branch of branches) ring.remove(branch);
+    for (const branch of branches) keyPool.remove(branch);
     keychain.adoptAccounts(accounts!);
     throw error;
   }

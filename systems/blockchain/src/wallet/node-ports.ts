@@ -4,7 +4,7 @@ import { bumpFee } from "../mempool/fees/ancestors.ts";
 import type { Mempool } from "../mempool/types.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
-import type { Placed, WalletChain, WalletPool } from "./ports.ts";
+import type { ConfirmedTransaction, WalletChain, WalletPool } from "./ports.ts";
 
 const PAGE = 1_000;
 /** Converts the mempool's rates, which are per 1000 virtual bytes. */
@@ -29,7 +29,9 @@ export function walletChain(chain: Chain): WalletChain {
 
 const isUsed = ({ transactionCount, coinCount }: ScriptSummary): boolean => transactionCount > 0 || coinCount > 0;
 
-/** The blocks that the wallets need: all while they read their history, later only those with their own transactions. */
+/**
+ * The blocks that the wallets need: all while they read their history, later only those with their own transactions.
+ */
 export const walletBlocks = (wallets: Wallets): BlockHolder => ({
   neededFrom: () => (wallets.isReading ? 0 : Number.POSITIVE_INFINITY),
   keeps: (script) => wallets.owns(script),
@@ -45,11 +47,11 @@ const prunedError = (): WalletError =>
       "with PRUNE=0: it then fetches all blocks again.",
   );
 
-const notChecked = ({ snapshot: { oldBlocks } }: Chain): WalletError =>
+const notChecked = ({ snapshot: { backgroundValidation } }: Chain): WalletError =>
   new WalletError(
     "scanning",
     `The wallet has payments from before this node's snapshot. It is loaded once their blocks are checked: ` +
-      `${oldBlocks?.checked.height ?? 0} of ${oldBlocks?.base.height ?? 0} are.`,
+      `${backgroundValidation?.checked.height ?? 0} of ${backgroundValidation?.base.height ?? 0} are.`,
   );
 
 async function lacksHistory(chain: Chain, script: Buffer, fromHeight: number): Promise<boolean> {
@@ -82,7 +84,7 @@ async function* historyPages(chain: Chain, script: Buffer): AsyncGenerator<reado
   } while (cursor !== undefined);
 }
 
-async function* historyOf(chain: Chain, script: Buffer, fromHeight: number): AsyncGenerator<Placed> {
+async function* historyOf(chain: Chain, script: Buffer, fromHeight: number): AsyncGenerator<ConfirmedTransaction> {
   for await (const items of historyPages(chain, script)) {
     for (const item of items) {
       const placed = item.height >= fromHeight ? await placedOf(chain, item) : undefined;
@@ -92,7 +94,7 @@ async function* historyOf(chain: Chain, script: Buffer, fromHeight: number): Asy
 }
 
 /** Undefined if the transaction's block has left the chain meanwhile. An event reports that. */
-async function placedOf(chain: Chain, { txid }: HistoryItem): Promise<Placed | undefined> {
+async function placedOf(chain: Chain, { txid }: HistoryItem): Promise<ConfirmedTransaction | undefined> {
   const found = await chain.transaction(txid);
   if (!found) return undefined;
   const { tx, entry, position } = found;
@@ -132,11 +134,11 @@ export function walletPool(mempool: Mempool, rejectsLongChains = true): WalletPo
     },
     minimumFeeRate: () => perByte(mempool.info().minFeeRate),
     bumpFee: (feeRate, spent) => bumpFee(mempool, feeRate, spent),
-    crowding: (txid) => crowding(mempool, txid),
+    chainLimitShare: (txid) => chainLimitShare(mempool, txid),
   };
 }
 
-function crowding(mempool: Mempool, txid: Buffer): number {
+function chainLimitShare(mempool: Mempool, txid: Buffer): number {
   const entry = mempool.get(txid);
   if (!entry) return 0;
   const { maxAncestors, maxDescendants } = mempool.info();

@@ -1,15 +1,15 @@
 import type { WalletConfig } from "./config.ts";
 import type { WalletRecord } from "./file/document.ts";
+import type { KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
-import type { KeyRing } from "./keys/ring.ts";
 import type { WalletEvent } from "./types.ts";
 
 /** What a wallet is constructed from: its record and keys, and callbacks for saving and for events. */
-export interface WalletParts {
+export interface WalletDependencies {
   readonly config: WalletConfig;
   readonly record: WalletRecord;
   readonly keychain: Keychain;
-  readonly ring: KeyRing;
+  readonly keyPool: KeyPool;
   /** Resolves once the record is on disk. */
   readonly save: (record: WalletRecord) => Promise<void>;
   readonly backup: (record: WalletRecord, path: string) => Promise<void>;

@@ -11,7 +11,7 @@ export interface ChainEvent {
 }
 
 /** The position of a confirmed transaction. */
-export interface Placed {
+export interface ConfirmedTransaction {
   readonly transaction: Transaction;
   readonly height: number;
   readonly blockHash: Buffer;
@@ -25,7 +25,7 @@ export interface WalletChain {
   tip(): { readonly height: number; readonly hash: Buffer; readonly time: number };
   subscribe(listener: (event: ChainEvent) => void): () => void;
   /** All confirmed transactions from this height on that pay to the script or spend from it. */
-  historyOf(script: Buffer, fromHeight: number): AsyncIterable<Placed>;
+  historyOf(script: Buffer, fromHeight: number): AsyncIterable<ConfirmedTransaction>;
   transaction(txid: Buffer): Promise<Transaction | undefined>;
   /** Whether any block paid to the script, even one that was pruned. */
   isUsed(script: Buffer): boolean;
@@ -62,5 +62,5 @@ export interface WalletPool {
    * How close a payment that spends from this transaction comes to the most related transactions that the mempool
    * takes: 0 if the transaction is confirmed, and more than 1 if the payment would be refused.
    */
-  crowding(txid: Buffer): number;
+  chainLimitShare(txid: Buffer): number;
 }

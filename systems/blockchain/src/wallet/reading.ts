@@ -1,9 +1,9 @@
 /** Reads a wallet's long lists as a consistent snapshot, in time slices between which the event loop runs. */
 
 import { requireFreeHeap } from "../limits/limits.ts";
-import { atOnce, type Steps, Turns } from "../turns.ts";
+import { runToEnd, type Steps, TimeSlicer } from "../time-slices.ts";
 
-export interface Changing {
+export interface ChangeGuarded {
   /** Returns a function that tells whether the wallet is unchanged since this call. */
   changeGuard(): () => boolean;
 }
@@ -16,24 +16,26 @@ const MAX_SLICED_ATTEMPTS = 3;
  * `onTurn` is called between slices, and may throw.
  */
 export async function readConsistently<T>(
-  wallet: Changing,
+  wallet: ChangeGuarded,
   read: () => Steps<T>,
   { signal, onTurn }: { readonly signal?: AbortSignal | undefined; readonly onTurn?: () => void } = {},
 ): Promise<T> {
-  const turns = new Turns(signal);
+  const slicer = new TimeSlicer(signal);
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
     const [isUnchanged, steps] = [wallet.changeGuard(), read()];
     for (let step = steps.next(); ; step = steps.next()) {
       if (step.done) return step.value;
-      if (!turns.isOver) continue;
-      await turns.next();
+      if (!slicer.isOver) continue;
+      await slicer.next();
       if (!isUnchanged()) break;
       onTurn?.();
     }
   }
-  return atOnce(read());
+  return runToEnd(read());
 }
 
-/** As `readConsistently`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap. */
-export const readWallet = <T>(wallet: Changing, signal: AbortSignal, read: () => Steps<T>): Promise<T> =>
+/**
+ * As `readConsistently`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap.
+ */
+export const readWallet = <T>(wallet: ChangeGuarded, signal: AbortSignal, read: () => Steps<T>): Promise<T> =>
   readConsistently(wallet, read, { signal, onTurn: requireFreeHeap });

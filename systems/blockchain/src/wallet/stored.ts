@@ -3,25 +3,25 @@ import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, outPointKey } from "../primitives/transaction.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { StoredNote, StoredTransaction } from "./file/document.ts";
-import type { Remembered } from "./follow.ts";
-import type { Note } from "./ledger/row.ts";
+import type { TxNote } from "./ledger/wallet-tx.ts";
+import type { UnconfirmedRecord } from "./ledger-sync.ts";
 
-export const remember = ({ hex, ...facts }: StoredTransaction): Remembered => ({
+export const fromStoredTransaction = ({ hex, ...facts }: StoredTransaction): UnconfirmedRecord => ({
   transaction: decodeTransaction(Buffer.from(hex, "hex")),
   ...facts,
 });
 
-export const stored = ({ transaction, received, abandoned }: Remembered): StoredTransaction => ({
+export const toStoredTransaction = ({ transaction, received, abandoned }: UnconfirmedRecord): StoredTransaction => ({
   hex: encodeTransaction(transaction).toString("hex"),
   received,
   abandoned,
 });
 
 /** By the `hashKey` of the transaction's id. */
-export const notesFrom = (notes: readonly StoredNote[]): ReadonlyMap<string, Note> =>
+export const notesFrom = (notes: readonly StoredNote[]): ReadonlyMap<string, TxNote> =>
   new Map(notes.map(({ txid, ...note }) => [hashKey(hashFromText(txid) ?? Buffer.alloc(0)), note]));
 
-export const storedNote = ([key, note]: readonly [string, Note]): StoredNote => ({
+export const storedNote = ([key, note]: readonly [string, TxNote]): StoredNote => ({
   txid: hashText(Buffer.from(key, "latin1")),
   ...note,
 });

@@ -167,10 +167,10 @@ export interface SendOptions {
   /** Spends coins of addresses that were spent from, too. */
   readonly includeReused?: boolean | undefined;
   /** Called with the signed payment. It goes out only once this resolves, and not at all if it rejects. */
-  readonly onSigned?: ((sent: Sent) => Promise<void>) | undefined;
+  readonly onSigned?: ((sent: SentPayment) => Promise<void>) | undefined;
 }
 
-export interface Sent {
+export interface SentPayment {
   readonly txid: string;
   readonly fee: number;
   readonly vsize: number;
@@ -200,7 +200,7 @@ export interface WalletInfo {
   readonly unusedAddresses: number;
   readonly unusedChangeAddresses: number;
   /** In satoshis per virtual byte, for payments that name none. */
-  readonly usualFeeRate: number | undefined;
+  readonly defaultFeeRate: number | undefined;
 }
 
 export interface WalletEvent {
@@ -233,7 +233,7 @@ export interface WalletDescriptor {
 }
 
 /** What a wallet knows about one of its scripts. */
-export interface ScriptFacts {
+export interface ScriptInfo {
   /** Without its checksum. Undefined if nobody knows how to spend the script. */
   readonly descriptor: string | undefined;
   /** The descriptor that the script comes from, with its checksum. */

@@ -1,34 +1,34 @@
 /** One wallet: its keys, its transactions, and its record in the file. */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
-import { inSlices, type Steps } from "../turns.ts";
+import { inSlices, type Steps } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import { AddressBook } from "./address-book.ts";
 import type { Wallet } from "./api.ts";
 import { CoinLocks } from "./coin-locks.ts";
 import { coinsOf } from "./coins.ts";
 import type { WalletRecord } from "./file/document.ts";
-import { Follower, type Remembered, rememberedOf } from "./follow.ts";
 import { type ImportOutcome, importDescriptors } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
-import { keyFacts, listDescriptors } from "./keys/facts.ts";
-import { descriptorOf } from "./keys/pinned.ts";
-import { solutionOf } from "./keys/ring.ts";
-import { balancesOf, type ChainFacts } from "./ledger/balance.ts";
+import { descriptorOf } from "./keys/derived-descriptor.ts";
+import { keyInfo, listDescriptors } from "./keys/key-info.ts";
+import { solutionOf } from "./keys/key-pool.ts";
+import { balancesOf, type ChainInfo } from "./ledger/balance.ts";
 import { addressGroups } from "./ledger/groups.ts";
-import { entriesAfter, entriesBetween, entriesOf, type Statement, transactionOf } from "./ledger/history.ts";
-import type { RowChange } from "./ledger/ledger.ts";
+import { entriesAfter, entriesBetween, entriesOf, type HistoryContext, transactionOf } from "./ledger/history.ts";
+import type { TxChange } from "./ledger/ledger.ts";
 import { paidOwners, reusedScripts } from "./ledger/reuse.ts";
+import { LedgerSync, type UnconfirmedRecord, unconfirmedRecordsOf } from "./ledger-sync.ts";
 import { branchFor } from "./new-address.ts";
-import { Offers } from "./offers.ts";
-import type { WalletParts } from "./parts.ts";
+import type { WalletDependencies } from "./parts.ts";
 import { Passphrase } from "./passphrase.ts";
+import { Rebroadcaster } from "./rebroadcaster.ts";
 import { recordOf } from "./record.ts";
 import type { BumpOptions } from "./spend/bump.ts";
 import { Payer } from "./spend/payer.ts";
 import { Quotes } from "./spend/quotes.ts";
 import { WalletSigner } from "./spend/signer.ts";
 import type { SpendView } from "./spend/spender.ts";
-import { notesFrom, outpointOf, remember } from "./stored.ts";
+import { fromStoredTransaction, notesFrom, outpointOf } from "./stored.ts";
 import type {
   AddressRecord,
   AddressType,
@@ -37,9 +37,9 @@ import type {
   HistoryEntry,
   LabelledAddress,
   Payment,
-  ScriptFacts,
+  ScriptInfo,
   SendOptions,
-  Sent,
+  SentPayment,
   WalletDescriptor,
   WalletInfo,
   WalletTransaction,
@@ -47,53 +47,53 @@ import type {
 
 export class ChainWallet implements Wallet {
   readonly name: string;
-  readonly #parts: WalletParts;
-  readonly #follower: Follower;
+  readonly #deps: WalletDependencies;
+  readonly #ledgerSync: LedgerSync;
   readonly #book: AddressBook;
   readonly #locks: CoinLocks;
-  readonly #offers: Offers;
+  readonly #rebroadcaster: Rebroadcaster;
   readonly locksLast: boolean;
   #avoidReuse: boolean;
-  #usualFeeRate: number | undefined;
+  #defaultFeeRate: number | undefined;
   readonly #passphrase: Passphrase;
   readonly payer: Payer;
   readonly signer: WalletSigner;
   readonly quotes: Quotes;
 
-  constructor(parts: WalletParts) {
-    const { config, record, ring, keychain } = parts;
+  constructor(deps: WalletDependencies) {
+    const { config, record, keyPool, keychain } = deps;
     this.name = record.name;
-    this.#parts = parts;
-    this.#book = new AddressBook(config.network, ring, record.labels);
+    this.#deps = deps;
+    this.#book = new AddressBook(config.network, keyPool, record.labels);
     this.#locks = new CoinLocks(record.lockedCoins.map(outpointOf));
     this.#avoidReuse = record.avoidReuse ?? false;
-    this.#usualFeeRate = config.usualFeeRate;
+    this.#defaultFeeRate = config.defaultFeeRate;
     this.locksLast = config.locksLast ?? true;
-    this.#follower = new Follower({ ...config, ring, onChange: (change) => this.#changed(change) });
-    this.#offers = new Offers({
+    this.#ledgerSync = new LedgerSync({ ...config, keyPool, onChange: (change) => this.#changed(change) });
+    this.#rebroadcaster = new Rebroadcaster({
       ...config,
-      ledger: () => this.#follower.ledger,
-      inTurn: (work) => this.payer.inTurn(work),
+      ledger: () => this.#ledgerSync.ledger,
+      enqueue: (work) => this.payer.enqueue(work),
     });
-    this.signer = new WalletSigner({ view: () => this.#view, keychain, ring });
+    this.signer = new WalletSigner({ view: () => this.#view, keychain, keyPool });
     this.payer = new Payer({
       changeGuard: () => this.changeGuard(),
       view: () => this.#view,
       keychain,
-      ring,
+      keyPool,
       book: this.#book,
       signer: this.signer,
       // A payment without change needs none, so its absence is an error only later.
       provideChange: async (type) =>
-        void (await branchFor({ ...parts, follower: this.#follower }, type, true).catch(() => undefined)),
+        void (await branchFor({ ...deps, ledgerSync: this.#ledgerSync }, type, true).catch(() => undefined)),
       lock: (outpoints, locked) => (locked ? this.#locks.lock(outpoints, true) : this.#locks.unlock(outpoints)),
       save: () => this.#save(),
-      takeBack: (row) => this.#follower.takeBack(row),
+      takeBack: (wtx) => this.#ledgerSync.takeBack(wtx),
     });
     this.#passphrase = new Passphrase({
       keychain,
-      inTurn: (work) => this.payer.inTurn(work),
-      save: (secret) => parts.save({ ...this.record(), ...secret }),
+      enqueue: (work) => this.payer.enqueue(work),
+      save: (secret) => deps.save({ ...this.record(), ...secret }),
     });
     this.quotes = new Quotes({ view: () => this.#view, planner: this.payer.planner });
   }
@@ -103,78 +103,83 @@ export class ChainWallet implements Wallet {
    * forgotten.
    */
   async start(): Promise<void> {
-    const { record } = this.#parts;
-    await this.#follower.start(record.unconfirmed.map(remember), notesFrom(record.notes));
-    await this.#offers.start();
+    const { record } = this.#deps;
+    await this.#ledgerSync.start(record.unconfirmed.map(fromStoredTransaction), notesFrom(record.notes));
+    await this.#rebroadcaster.start();
   }
 
   /** Stops following the chain and wipes the keys. */
   async stop(): Promise<void> {
-    this.#offers.stop();
-    this.#follower.stop();
+    this.#rebroadcaster.stop();
+    this.#ledgerSync.stop();
     await this.payer.settled();
-    this.#parts.keychain.close();
+    this.#deps.keychain.close();
   }
 
-  get #facts(): ChainFacts {
-    const { network, spendsUnconfirmedChange } = this.#parts.config;
-    return { height: this.#follower.height, coinbaseMaturity: network.coinbaseMaturity, spendsUnconfirmedChange };
+  get #chainInfo(): ChainInfo {
+    const { network, spendsUnconfirmedChange } = this.#deps.config;
+    return { height: this.#ledgerSync.height, coinbaseMaturity: network.coinbaseMaturity, spendsUnconfirmedChange };
   }
 
-  get #statement(): Statement {
+  get #statement(): HistoryContext {
     return {
-      ledger: this.#follower.ledger,
-      facts: this.#facts,
+      ledger: this.#ledgerSync.ledger,
+      chainInfo: this.#chainInfo,
       addressOf: (script) => this.#book.addressOf(script),
       labelOf: (address) => this.#book.labelOf(address),
     };
   }
 
   get #view(): SpendView & { readonly scanning: boolean } {
-    const { ledger, scanning } = this.#follower;
+    const { ledger, scanning } = this.#ledgerSync;
     return {
-      config: this.#parts.config,
+      config: this.#deps.config,
       ledger,
-      facts: this.#facts,
+      chainInfo: this.#chainInfo,
       locked: this.#locks.all,
       avoidReuse: this.#avoidReuse,
-      usualFeeRate: this.#usualFeeRate,
+      defaultFeeRate: this.#defaultFeeRate,
       scanning,
     };
   }
 
   info(): WalletInfo {
-    const { keychain, ring, record } = this.#parts;
-    const { ledger, height, scanning, scan } = this.#follower;
+    const { keychain, keyPool, record } = this.#deps;
+    const { ledger, height, scanning, scan } = this.#ledgerSync;
     return {
-      ...keyFacts(keychain, ring),
+      ...keyInfo(keychain, keyPool),
       name: this.name,
-      birthday: ring.branches.reduce(
+      birthday: keyPool.branches.reduce(
         (min, { birthday }) => Math.min(min, birthday),
-        ring.size ? height : record.birthday,
+        keyPool.size ? height : record.birthday,
       ),
       transactions: ledger.size,
       height,
       scanning,
       scan,
       avoidReuse: this.#avoidReuse,
-      usualFeeRate: this.#usualFeeRate,
+      defaultFeeRate: this.#defaultFeeRate,
     };
   }
 
   balances(): Balances {
-    const { ledger } = this.#follower;
-    return balancesOf(ledger, this.#facts, this.#avoidReuse ? reusedScripts(ledger) : undefined);
+    const { ledger } = this.#ledgerSync;
+    return balancesOf(ledger, this.#chainInfo, this.#avoidReuse ? reusedScripts(ledger) : undefined);
   }
 
   changeGuard(): () => boolean {
-    const { ledger, height } = this.#follower;
+    const { ledger, height } = this.#ledgerSync;
     const { version } = ledger;
-    return () => this.#follower.ledger === ledger && ledger.version === version && this.#follower.height === height;
+    return () => this.#ledgerSync.ledger === ledger && ledger.version === version && this.#ledgerSync.height === height;
   }
 
   coins(): Steps<readonly Coin[]> {
-    return coinsOf({ ledger: this.#follower.ledger, facts: this.#facts, locked: this.#locks.all, book: this.#book });
+    return coinsOf({
+      ledger: this.#ledgerSync.ledger,
+      chainInfo: this.#chainInfo,
+      locked: this.#locks.all,
+      book: this.#book,
+    });
   }
 
   history({ withChange = false, afterHeight = -1 } = {}): Steps<readonly HistoryEntry[]> {
@@ -183,7 +188,7 @@ export class ChainWallet implements Wallet {
 
   *lastSeen(): Iterable<HistoryEntry> {
     const statement = this.#statement;
-    for (const row of [...statement.ledger.rows()].reverse()) yield* entriesOf(statement, row).reverse();
+    for (const wtx of [...statement.ledger.wtxs()].reverse()) yield* entriesOf(statement, wtx).reverse();
   }
 
   historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number } {
@@ -193,36 +198,36 @@ export class ChainWallet implements Wallet {
 
   transaction(txid: string): WalletTransaction | undefined {
     const hash = hashFromText(txid);
-    const row = hash && this.#follower.ledger.row(hashKey(hash));
-    return row && transactionOf(this.#statement, row);
+    const wtx = hash && this.#ledgerSync.ledger.wtx(hashKey(hash));
+    return wtx && transactionOf(this.#statement, wtx);
   }
 
   async newAddress(options: { label?: string | undefined; type?: AddressType | undefined } = {}): Promise<string> {
-    const address = await this.#handOut(options.type ?? this.#parts.config.addressType ?? "bech32", false);
+    const address = await this.#handOut(options.type ?? this.#deps.config.addressType ?? "bech32", false);
     if (options.label) this.#book.label(address, options.label);
     await this.#save();
     return address;
   }
 
   async newChangeAddress(type?: AddressType): Promise<string> {
-    const { changeType, addressType = "bech32" } = this.#parts.config;
+    const { changeType, addressType = "bech32" } = this.#deps.config;
     const address = await this.#handOut(type ?? changeType ?? addressType, true);
     await this.#save();
     return address;
   }
 
   async #handOut(type: AddressType, isChange: boolean): Promise<string> {
-    const branch = await branchFor({ ...this.#parts, follower: this.#follower }, type, isChange);
-    return this.#book.addressOf(this.#parts.ring.handOut(branch).script)!;
+    const branch = await branchFor({ ...this.#deps, ledgerSync: this.#ledgerSync }, type, isChange);
+    return this.#book.addressOf(this.#deps.keyPool.handOut(branch).script)!;
   }
 
   addresses(): Steps<readonly AddressRecord[]> {
-    return this.#book.records(paidOwners(this.#follower.ledger));
+    return this.#book.records(paidOwners(this.#ledgerSync.ledger));
   }
 
   address(address: string): AddressRecord | undefined {
     const owned = this.#book.find(address);
-    return owned && this.#book.recordOf(owned, paidOwners(this.#follower.ledger));
+    return owned && this.#book.recordOf(owned, paidOwners(this.#ledgerSync.ledger));
   }
 
   labelled(): Steps<readonly LabelledAddress[]> {
@@ -233,9 +238,9 @@ export class ChainWallet implements Wallet {
     return this.#book.listedLabelOf(address);
   }
 
-  script(script: Buffer): ScriptFacts | undefined {
-    const { ring, config } = this.#parts;
-    const owned = ring.ownerOf(script);
+  script(script: Buffer): ScriptInfo | undefined {
+    const { keyPool, config } = this.#deps;
+    const owned = keyPool.ownerOf(script);
     if (!owned) return undefined;
     const { text: parent, timestamp } = owned.branch;
     return {
@@ -252,11 +257,11 @@ export class ChainWallet implements Wallet {
   }
 
   owns(script: Buffer): boolean {
-    return this.#parts.ring.ownerOf(script) !== undefined;
+    return this.#deps.keyPool.ownerOf(script) !== undefined;
   }
 
   addressGroups(): Steps<readonly (readonly string[])[]> {
-    return addressGroups(this.#follower.ledger, (script) => this.#book.addressOf(script));
+    return addressGroups(this.#ledgerSync.ledger, (script) => this.#book.addressOf(script));
   }
 
   async setLabel(address: string, label: string): Promise<void> {
@@ -266,7 +271,7 @@ export class ChainWallet implements Wallet {
   }
 
   betweenPayments<T>(work: () => Promise<T>): Promise<T> {
-    return this.payer.inTurn(work);
+    return this.payer.enqueue(work);
   }
 
   async lockCoins(
@@ -276,7 +281,7 @@ export class ChainWallet implements Wallet {
   ): Promise<void> {
     const outpoints = coins.map(({ txid, vout }) => outpointOf(`${txid}:${vout}`));
     for (const outpoint of outpoints) {
-      if (!this.#follower.ledger.coin(outpoint))
+      if (!this.#ledgerSync.ledger.coin(outpoint))
         throw new WalletError("bad-argument", "Invalid parameter, unknown transaction");
     }
     if (locked) this.#locks.lock(outpoints, lasting);
@@ -284,23 +289,23 @@ export class ChainWallet implements Wallet {
     await this.#save();
   }
 
-  send(payments: readonly Payment[], options: SendOptions = {}): Promise<Sent> {
+  send(payments: readonly Payment[], options: SendOptions = {}): Promise<SentPayment> {
     return this.payer.send(payments, options);
   }
 
-  bumpFee(txid: string, options: BumpOptions = {}): Promise<Sent & { readonly oldFee: number }> {
+  bumpFee(txid: string, options: BumpOptions = {}): Promise<SentPayment & { readonly oldFee: number }> {
     return this.payer.bump(txid, options);
   }
 
   /** Whoever abandons a payment may make it anew, so this must not overlap with another attempt to send the old one. */
   async abandon(txid: string): Promise<void> {
     const hash = hashFromText(txid);
-    if (hash) await this.#offers.settled(hashKey(hash));
+    if (hash) await this.#rebroadcaster.settled(hashKey(hash));
     await this.payer.abandon(txid);
   }
 
   setFeeRate(feeRate: number | undefined): void {
-    this.#usualFeeRate = feeRate;
+    this.#defaultFeeRate = feeRate;
   }
 
   async setAvoidReuse(avoidReuse: boolean): Promise<void> {
@@ -313,10 +318,10 @@ export class ChainWallet implements Wallet {
   }
 
   async unlock(passphrase: string, seconds: number): Promise<void> {
-    const { keychain, ring } = this.#parts;
+    const { keychain, keyPool } = this.#deps;
     await keychain.unlock(passphrase, seconds);
-    keychain.requireImported(ring.branches.flatMap(({ account, text }) => (account ? [] : [text])));
-    ring.refill();
+    keychain.requireImported(keyPool.branches.flatMap(({ account, text }) => (account ? [] : [text])));
+    keyPool.refill();
   }
 
   lock(): void {
@@ -328,24 +333,24 @@ export class ChainWallet implements Wallet {
   }
 
   descriptors(): readonly WalletDescriptor[] {
-    const { ring, keychain, config } = this.#parts;
-    return listDescriptors(ring, keychain, config.network.coinType);
+    const { keyPool, keychain, config } = this.#deps;
+    return listDescriptors(keyPool, keychain, config.network.coinType);
   }
 
   importDescriptors(requests: readonly DescriptorRequest[]): Promise<readonly ImportOutcome[]> {
-    const parts = { ...this.#parts, book: this.#book, follower: this.#follower, save: () => this.#save() };
-    return this.payer.inTurn(() => importDescriptors(parts, requests));
+    const deps = { ...this.#deps, book: this.#book, ledgerSync: this.#ledgerSync, save: () => this.#save() };
+    return this.payer.enqueue(() => importDescriptors(deps, requests));
   }
 
   async extendLookAhead(addresses: number): Promise<void> {
-    const { keychain, ring } = this.#parts;
+    const { keychain, keyPool } = this.#deps;
     if (keychain.hasSecret) keychain.requireOpen();
-    await this.payer.inTurn(() => inSlices(ring.extendLookAhead(addresses)));
+    await this.payer.enqueue(() => inSlices(keyPool.extendLookAhead(addresses)));
     await this.#save();
   }
 
   mnemonic(): string {
-    return this.#parts.keychain.mnemonic();
+    return this.#deps.keychain.mnemonic();
   }
 
   /**
@@ -353,8 +358,8 @@ export class ChainWallet implements Wallet {
    * payment, which may get into an earlier block when the chain is reorganized.
    */
   async rescan(fromHeight: number, toHeight?: number): Promise<void> {
-    await this.#follower.rescan({ first: fromHeight, last: toHeight });
-    for (const { block, credits } of this.#follower.ledger.rows())
+    await this.#ledgerSync.rescan({ first: fromHeight, last: toHeight });
+    for (const { block, credits } of this.#ledgerSync.ledger.wtxs())
       for (const { owner } of credits)
         if (block && block.height < owner.branch.birthday)
           owner.branch.birthday = Math.min(owner.branch.birthday, fromHeight);
@@ -362,31 +367,31 @@ export class ChainWallet implements Wallet {
   }
 
   abortRescan(): boolean {
-    return this.#follower.abort();
+    return this.#ledgerSync.abort();
   }
 
   backup(path: string): Promise<void> {
-    return this.#parts.backup(this.record(), path);
+    return this.#deps.backup(this.record(), path);
   }
 
-  unconfirmed(): readonly Remembered[] {
-    return rememberedOf(this.#follower.ledger);
+  unconfirmed(): readonly UnconfirmedRecord[] {
+    return unconfirmedRecordsOf(this.#ledgerSync.ledger);
   }
 
   record(): WalletRecord {
-    const [follower, book, locks] = [this.#follower, this.#book, this.#locks];
-    return recordOf({ ...this.#parts, follower, book, locks, avoidReuse: this.#avoidReuse });
+    const [ledgerSync, book, locks] = [this.#ledgerSync, this.#book, this.#locks];
+    return recordOf({ ...this.#deps, ledgerSync, book, locks, avoidReuse: this.#avoidReuse });
   }
 
   #save(): Promise<void> {
-    return this.#parts.save(this.record());
+    return this.#deps.save(this.record());
   }
 
-  #changed({ row, kind }: RowChange): void {
-    const { amount } = transactionOf(this.#statement, row);
+  #changed({ wtx, kind }: TxChange): void {
+    const { amount } = transactionOf(this.#statement, wtx);
     // After a payment of ours has lost its block, perhaps nobody else has it. So save it.
-    if (kind === "unconfirmed" && this.#follower.ledger.debitOf(row).value > 0)
-      this.#save().catch((error: unknown) => this.#parts.config.onError?.("a wallet could not be saved", error));
-    this.#parts.onEvent({ wallet: this.name, kind, txid: hashText(row.txid), amount });
+    if (kind === "unconfirmed" && this.#ledgerSync.ledger.debitOf(wtx).value > 0)
+      this.#save().catch((error: unknown) => this.#deps.config.onError?.("a wallet could not be saved", error));
+    this.#deps.onEvent({ wallet: this.name, kind, txid: hashText(wtx.txid), amount });
   }
 }

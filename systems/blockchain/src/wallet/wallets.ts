@@ -8,12 +8,12 @@ import type { WalletRecord } from "./file/document.ts";
 import { readWallets, WalletFile } from "./file/store.ts";
 import { firstPurposes, purposes } from "./keys/account.ts";
 import { accountBranches, importedBranch } from "./keys/branches.ts";
-import { Keychain, type KeychainOptions, type PublicFacts } from "./keys/keychain.ts";
+import { GAP_LIMIT, KeyPool } from "./keys/key-pool.ts";
+import { Keychain, type KeychainOptions, type KeyRecord } from "./keys/keychain.ts";
 import { entropyBytes, entropyOf } from "./keys/mnemonic.ts";
-import { GAP_LIMIT, KeyRing } from "./keys/ring.ts";
-import { UnloadedRings } from "./keys/unloaded.ts";
+import { UnloadedKeyPools } from "./keys/unloaded.ts";
 import { isUsed } from "./new-address.ts";
-import { remember } from "./stored.ts";
+import { fromStoredTransaction } from "./stored.ts";
 import type { CreateWalletOptions, Purpose, WalletEvent } from "./types.ts";
 import { ChainWallet } from "./wallet.ts";
 
@@ -53,15 +53,15 @@ export class ChainWallets implements Wallets {
   readonly #config: WalletConfig;
   readonly #loaded = new Map<string, ChainWallet>();
   readonly #listeners = new Set<(event: WalletEvent) => void>();
-  readonly #unloaded: UnloadedRings;
+  readonly #unloaded: UnloadedKeyPools;
   #turn: Promise<unknown> = Promise.resolve();
-  #turns = 0;
+  #slicer = 0;
   #closed = false;
 
   constructor(file: WalletFile, config: WalletConfig) {
     this.#file = file;
     this.#config = { random: (n) => randomInt(n), ...config };
-    this.#unloaded = new UnloadedRings((record) => this.#ringOf(record), config.chain);
+    this.#unloaded = new UnloadedKeyPools((record) => this.#ringOf(record), config.chain);
   }
 
   names(): readonly string[] {
@@ -77,7 +77,7 @@ export class ChainWallets implements Wallets {
   }
 
   create(name: string, options: CreateWalletOptions = {}): Promise<ChainWallet> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       this.#requireFree(name);
       if (options.passphrase === "") throw new WalletError("bad-passphrase", "passphrase cannot be empty");
       // Scan from genesis even for new keys: a deep reorganisation may put a payment below today's tip, and the index
@@ -92,14 +92,14 @@ export class ChainWallets implements Wallets {
   }
 
   /** Drops the accounts that are added only when they are needed, unless restored words show that they were used. */
-  #withUsedAccounts(facts: PublicFacts, isRestored: boolean): PublicFacts & Pick<WalletRecord, "next"> {
+  #withUsedAccounts(facts: KeyRecord, isRestored: boolean): KeyRecord & Pick<WalletRecord, "next"> {
     const { network, chain, gapLimit = GAP_LIMIT, hasAllTypes = false } = this.#config;
     const accounts: Partial<Record<Purpose, string>> = {};
     const next: Partial<Record<Purpose, readonly [number, number]>> = {};
     for (const purpose of purposes) {
       const key = facts.accounts![purpose]!;
       const one = { accounts: { [purpose]: key }, fingerprint: facts.fingerprint, next: {}, birthday: 0 };
-      const wasUsed = (): boolean => isUsed(chain, new KeyRing(accountBranches(one, network, gapLimit)).branches);
+      const wasUsed = (): boolean => isUsed(chain, new KeyPool(accountBranches(one, network, gapLimit)).branches);
       if (!hasAllTypes && !firstPurposes.includes(purpose) && !(isRestored && wasUsed())) continue;
       accounts[purpose] = key;
       next[purpose] = [0, 0];
@@ -112,7 +112,7 @@ export class ChainWallets implements Wallets {
   }
 
   restore(name: string, backupPath: string, atStart = this.#staysLoaded): Promise<ChainWallet> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       this.#requireFree(name);
       const document = await readWallets(backupPath);
       if (!document) throw new WalletError("not-found", `${backupPath} does not exist.`);
@@ -126,7 +126,7 @@ export class ChainWallets implements Wallets {
   }
 
   load(name: string, atStart?: boolean): Promise<ChainWallet> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (this.#loaded.has(name)) throw new WalletError("exists", `Wallet "${name}" is already loaded.`);
       const record = this.#file.records.find((one) => one.name === name);
       if (!record)
@@ -141,7 +141,7 @@ export class ChainWallets implements Wallets {
   }
 
   unload(name: string, atStart?: boolean): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const wallet = this.#loaded.get(name);
       if (!wallet) throw new WalletError("not-found", "Requested wallet does not exist or is not loaded");
       await wallet.stop();
@@ -155,7 +155,7 @@ export class ChainWallets implements Wallets {
   async reload(): Promise<void> {
     const names = this.loaded().map(({ name }) => name);
     const waiting = this.#file.records.filter(({ loaded }) => loaded).map(({ name }) => name);
-    await this.#inTurn(async () => {
+    await this.#enqueue(async () => {
       for (const wallet of this.loaded()) {
         await wallet.stop();
         await this.#file.put(wallet.record());
@@ -178,13 +178,13 @@ export class ChainWallets implements Wallets {
 
   inputsOfUnconfirmed(): ReadonlySet<string> {
     const waiting = this.#file.records.flatMap(
-      ({ name, unconfirmed }) => this.#loaded.get(name)?.unconfirmed() ?? unconfirmed.map(remember),
+      ({ name, unconfirmed }) => this.#loaded.get(name)?.unconfirmed() ?? unconfirmed.map(fromStoredTransaction),
     );
     return new Set(waiting.flatMap(({ transaction }) => transaction.inputs.map(({ prevout }) => outPointKey(prevout))));
   }
 
   get isReading(): boolean {
-    return this.#turns > 0 || this.loaded().some((wallet) => wallet.info().scanning);
+    return this.#slicer > 0 || this.loaded().some((wallet) => wallet.info().scanning);
   }
 
   subscribe(listener: (event: WalletEvent) => void): () => void {
@@ -231,27 +231,27 @@ export class ChainWallets implements Wallets {
   }
 
   /** The scripts of a wallet that does not follow the chain. */
-  #ringOf(record: WalletRecord): KeyRing {
+  #ringOf(record: WalletRecord): KeyPool {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const imported = (record.descriptors ?? []).map((one) =>
       importedBranch(one, network, () => undefined, this.#config.gapLimit),
     );
-    return new KeyRing([...accountBranches(record, network, gapLimit), ...imported]);
+    return new KeyPool([...accountBranches(record, network, gapLimit), ...imported]);
   }
 
   async #start(record: WalletRecord): Promise<ChainWallet> {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const keychain = await Keychain.load(record, this.#keychainOptions());
-    const ring = new KeyRing();
-    for (const branch of accountBranches(record, network, gapLimit)) await ring.addSlowly(branch);
+    const keyPool = new KeyPool();
+    for (const branch of accountBranches(record, network, gapLimit)) await keyPool.addSlowly(branch);
     const withKeys = (text: string): string | undefined => (keychain.isOpen ? keychain.imported(text) : undefined);
     for (const one of record.descriptors ?? [])
-      await ring.addSlowly(importedBranch(one, network, withKeys, this.#config.gapLimit));
+      await keyPool.addSlowly(importedBranch(one, network, withKeys, this.#config.gapLimit));
     const wallet = new ChainWallet({
       config: this.#config,
       record,
       keychain,
-      ring,
+      keyPool,
       save: (changed) => this.#file.put(changed),
       backup: (changed, path) => this.#file.backup(changed, path),
       onEvent: (event) => this.#emit(event),
@@ -283,13 +283,13 @@ export class ChainWallets implements Wallets {
     }
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     if (this.#closed) throw new WalletError("closed", "The node is stopping.");
-    this.#turns++;
+    this.#slicer++;
     const turn = this.#turn
       .catch(() => undefined)
       .then(work)
-      .finally(() => this.#turns--);
+      .finally(() => this.#slicer--);
     this.#turn = turn;
     return turn;
   }

@@ -1,18 +1,18 @@
 /** Serves the REST API's table of routes, and its event streams. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { BlockchainError } from "../errors.ts";
-import { createLanes } from "../limits/bounds.ts";
-import type { Lane } from "../limits/lane.ts";
+import { createSemaphores } from "../limits/request-classes.ts";
+import type { Semaphore } from "../limits/semaphore.ts";
 import { type Access, type ApiKeys, createGate } from "./access.ts";
 import type { WebBackend } from "./backend.ts";
 import { success } from "./envelope.ts";
 import type { EventHub } from "./events.ts";
-import { type FirstAnswers, keyIn, type Task } from "./first-answers.ts";
+import { type IdempotencyStore, idempotencyKeyIn, type Task } from "./idempotency.ts";
 import { addressOf } from "./limits/client-address.ts";
 import { accessAt, type Mount, type Route } from "./routes/route.ts";
 import { routes } from "./routes/routes.ts";
-import { securityHeaders } from "./safety.ts";
 import { envelope, eventsQuery, idempotencyKey } from "./schemas.ts";
+import { securityHeaders } from "./security-headers.ts";
 import type { WalletView } from "./views.ts";
 import type { WalletRouter } from "./wallet-routing/router.ts";
 
@@ -29,7 +29,7 @@ export interface ApiContext {
   readonly backend: WebBackend;
   readonly events: EventHub;
   readonly walletRouter: WalletRouter;
-  readonly firstAnswers: FirstAnswers;
+  readonly idempotency: IdempotencyStore;
   readonly now: () => number;
   /** Whether `/api/v1` spends and mines without a key. */
   readonly openSpending: boolean;
@@ -54,14 +54,21 @@ const accessOfUnknown = (url: string): Access =>
 export function installApi(server: FastifyInstance, context: ApiContext): void {
   for (const mount of ["v1", "wallet", "admin"] as const) {
     // Each has its own, so that anonymous clients can't make those with a key wait.
-    const lanes = createLanes();
-    for (const row of routes) if (row.at.includes(mount)) serve(server, mount, row, lanes.get(row.bound), context);
+    const semaphores = createSemaphores();
+    for (const row of routes)
+      if (row.at.includes(mount)) serve(server, mount, row, semaphores.get(row.requestClass), context);
   }
   for (const mount of ["v1", "wallet", "admin"] as const) serveEvents(server, mount, context);
 }
 
-function serve(server: FastifyInstance, mount: Mount, row: Route, lane: Lane | undefined, context: ApiContext): void {
-  const { backend, walletRouter, firstAnswers, now, openSpending, trustedHops } = context;
+function serve(
+  server: FastifyInstance,
+  mount: Mount,
+  row: Route,
+  semaphore: Semaphore | undefined,
+  context: ApiContext,
+): void {
+  const { backend, walletRouter, idempotency, now, openSpending, trustedHops } = context;
   const access = accessAt(mount, row, openSpending);
   const status = row.status ?? 200;
   server.route({
@@ -85,14 +92,14 @@ function serve(server: FastifyInstance, mount: Mount, row: Route, lane: Lane | u
       const { params, query, body } = request;
       const withOthers = (own: readonly WalletView[]) => walletRouter.withOthers(request, own);
       const once = <T>(task: Task<T>): Promise<T> => {
-        const key = keyIn(request.headers["idempotency-key"]);
-        return firstAnswers.once(key === undefined ? undefined : { key, request: [row.path, params, body] }, task);
+        const key = idempotencyKeyIn(request.headers["idempotency-key"]);
+        return idempotency.once(key === undefined ? undefined : { key, request: [row.path, params, body] }, task);
       };
       const { idOf } = walletRouter;
-      const { find: made } = firstAnswers;
+      const { find: made } = idempotency;
       const signal = goneSignal(reply);
       const handle = (): unknown => row.handle({ backend, params, query, body, signal, once, made, idOf, withOthers });
-      const data = await (lane ? lane.run(signal, handle) : handle());
+      const data = await (semaphore ? semaphore.run(signal, handle) : handle());
       return reply.status(status).send(success(data, now()));
     },
   });

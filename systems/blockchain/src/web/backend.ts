@@ -3,7 +3,7 @@
  * implements it.
  */
 import type { Wallets } from "../wallet/api.ts";
-import type { ConfirmedWords } from "./confirmed-words.ts";
+import type { ConfirmedMnemonics } from "./confirmed-mnemonics.ts";
 import type {
   AddressView,
   BlockView,
@@ -45,7 +45,7 @@ export interface WebBackend {
   setMining(on: boolean): Promise<MiningView>;
   peers(): readonly PeerView[];
   readonly wallets: Wallets;
-  readonly confirmedWords: ConfirmedWords;
+  readonly confirmedMnemonics: ConfirmedMnemonics;
   /** Resolves with the transaction id. Rejects with BlockchainError("rejected") and the reason. */
   broadcast(hex: string): Promise<string>;
   /** Mines blocks now and resolves with their hashes. Stops early if aborted or after `maxTries` nonces. */

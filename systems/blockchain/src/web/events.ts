@@ -53,7 +53,7 @@ export interface Listener {
   readonly lastId: string | undefined;
 }
 
-interface Kept {
+interface BufferedEvent {
   readonly number: number;
   readonly isPublic: boolean;
   readonly text: string;
@@ -67,7 +67,7 @@ export function createEventHub(backend: Pick<WebBackend, "subscribe">, options: 
   const { maxClients, maxPerAddress, heartbeatMs, kept, maxUnreadBytes } = { ...defaults, ...options };
   const run = randomBytes(6).toString("hex");
   const clients = new Set<Client>();
-  const recent: Kept[] = [];
+  const recent: BufferedEvent[] = [];
   let number = 0;
 
   const send = (client: Client, text: string): void => {

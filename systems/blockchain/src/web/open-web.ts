@@ -2,17 +2,17 @@
 import { type Logger, listenHost, podIdentity } from "@coracle/pod";
 import type { Registry } from "prom-client";
 import type { KeySettings } from "./api-keys.ts";
-import { confirmedWordsPath, openConfirmedWords } from "./confirmed-words.ts";
-import { firstAnswersPath, openFirstAnswers } from "./first-answers.ts";
+import { confirmedMnemonicsPath, openConfirmedMnemonics } from "./confirmed-mnemonics.ts";
+import { idempotencyPath, openIdempotencyStore } from "./idempotency.ts";
 import { readLimitSettings, unlimited } from "./limits/settings.ts";
 import type { LimitSettings } from "./limits/types.ts";
-import { type NodeParts, nodeBackend } from "./node/backend.ts";
+import { type NodeDependencies, nodeBackend } from "./node/backend.ts";
 import { openKeys } from "./open-keys.ts";
 import { createWebServer, type WebServer, type WebSettings } from "./server.ts";
 import { findWebservers } from "./wallet-routing/webservers.ts";
 
 export interface OpenWebOptions {
-  readonly parts: Omit<NodeParts, "confirmedWords">;
+  readonly parts: Omit<NodeDependencies, "confirmedMnemonics">;
   readonly settings: Omit<WebSettings, "webHost" | "anyName"> &
     KeySettings & {
       /** Default: in a pod every address, elsewhere only this machine. */
@@ -31,16 +31,16 @@ export interface OpenWebOptions {
 const DEFAULT_LIMITS_PATH = "./Settings.toml";
 
 /** Resolves once the server listens. Rejects with BlockchainError("config") if a setting is invalid. */
-export async function openWeb({ parts, settings, logger, version, metrics }: OpenWebOptions): Promise<WebServer> {
+export async function openWeb({ parts: deps, settings, logger, version, metrics }: OpenWebOptions): Promise<WebServer> {
   const limits = await limitsOf(settings.rlSettingsPath, logger);
   const keys = await openKeys(settings, logger);
   const identity = podIdentity();
   const { inKubernetes: anyName } = identity;
   const webHost = listenHost(settings.webHost ?? (anyName ? "0.0.0.0" : "127.0.0.1"));
-  const confirmedWords = await openConfirmedWords(confirmedWordsPath(settings.walletFile));
-  const { wallets, now } = parts;
-  const firstAnswers = await openFirstAnswers(firstAnswersPath(settings.walletFile), { wallets, now, logger });
-  const backend = nodeBackend({ ...parts, confirmedWords });
+  const confirmedMnemonics = await openConfirmedMnemonics(confirmedMnemonicsPath(settings.walletFile));
+  const { wallets, now } = deps;
+  const idempotency = await openIdempotencyStore(idempotencyPath(settings.walletFile), { wallets, now, logger });
+  const backend = nodeBackend({ ...deps, confirmedMnemonics });
   const webservers = findWebservers({ service: settings.webServiceName, identity, port: settings.webPort, logger });
   try {
     const web = await createWebServer({
@@ -52,7 +52,7 @@ export async function openWeb({ parts, settings, logger, version, metrics }: Ope
       version,
       metrics,
       webservers,
-      firstAnswers,
+      idempotency,
       now,
     });
     logger.info("the web is served", { host: web.host, port: web.port, limiters: limits.limiters.length });

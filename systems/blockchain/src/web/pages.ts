@@ -4,8 +4,8 @@ import { join } from "node:path";
 import fastifyStatic from "@fastify/static";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { notFound } from "./failures.ts";
-import { isApi } from "./safety.ts";
 import { object } from "./schemas.ts";
+import { isApi } from "./security-headers.ts";
 
 const NOT_BUILT = `<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>blockchain</title>

@@ -16,8 +16,8 @@ import type { WebBackend } from "./backend.ts";
 import { failure } from "./envelope.ts";
 import { createEventHub, type EventsOptions } from "./events.ts";
 import { failureOf } from "./failures.ts";
-import { createFirstAnswers, type FirstAnswers } from "./first-answers.ts";
 import { installHealth } from "./health.ts";
+import { createIdempotencyStore, type IdempotencyStore } from "./idempotency.ts";
 import { type Buckets, createBuckets } from "./limits/buckets.ts";
 import { installGuard } from "./limits/guard.ts";
 import { createLocalStore } from "./limits/local-store.ts";
@@ -26,9 +26,9 @@ import type { LimitSettings } from "./limits/types.ts";
 import { limitUnread } from "./limits/unread.ts";
 import { registerWebMetrics } from "./metrics.ts";
 import { installOpenApi } from "./openapi.ts";
+import { installOriginGuard } from "./origin-guard.ts";
 import { installPages } from "./pages.ts";
-import { installSafety } from "./safety.ts";
-import { refuseStrangers } from "./strangers.ts";
+import { installSecurityHeaders } from "./security-headers.ts";
 import { createWalletRouter } from "./wallet-routing/router.ts";
 import type { Webservers } from "./wallet-routing/webservers.ts";
 
@@ -61,7 +61,7 @@ export interface WebServerOptions {
   /** The webservers that share this one's public address, if there are several. */
   readonly webservers?: Webservers | undefined;
   /** Default: they are kept in memory only. */
-  readonly firstAnswers?: FirstAnswers;
+  readonly idempotency?: IdempotencyStore;
   /** In milliseconds since 1970. */
   readonly now?: () => number;
 }
@@ -94,9 +94,9 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
 
   reportFailures(server, logger, now);
   server.addHook("onResponse", async (_, reply) => metrics.answered(reply.statusCode));
-  installSafety(server);
+  installSecurityHeaders(server);
   limitUnread(server, nodeLimits.answerBytes);
-  refuseStrangers(server, settings, now, walletRouter.sentByWebserver);
+  installOriginGuard(server, settings, now, walletRouter.sentByWebserver);
   installGuard(server, {
     settings: limits,
     buckets,
@@ -108,8 +108,8 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
   await installOpenApi(server, version);
   installHealth(server, { backend, buckets, version, now, startedAt: now() });
   const { openSpending, trustedProxyHops: trustedHops } = settings;
-  const { firstAnswers = createFirstAnswers({ wallets: backend.wallets, now }) } = options;
-  installApi(server, { backend, events, walletRouter, firstAnswers, now, openSpending, trustedHops });
+  const { idempotency = createIdempotencyStore({ wallets: backend.wallets, now }) } = options;
+  installApi(server, { backend, events, walletRouter, idempotency, now, openSpending, trustedHops });
   await installPages(server, options.pagesDir ?? defaultPages);
   // End the event streams first: they never end by themselves, and close() waits for them.
   server.addHook("preClose", async () => {

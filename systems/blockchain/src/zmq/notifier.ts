@@ -9,7 +9,7 @@ import type { Chain, ChainEvent } from "../chain/types.ts";
 import type { Mempool, MempoolEvent } from "../mempool/types.ts";
 import { Publisher } from "./publisher.ts";
 import type { Notification } from "./settings.ts";
-import { bodyOf, type Notice } from "./topics.ts";
+import { bodyOf, type NodeEvent } from "./topics.ts";
 
 export interface NotifierOptions {
   readonly notifications: readonly Notification[];
@@ -20,11 +20,11 @@ export interface NotifierOptions {
   readonly logger: Logger;
 }
 
-type Active = Notification & { readonly publisher: Publisher; count: number };
+type ActiveNotification = Notification & { readonly publisher: Publisher; count: number };
 
 export class Notifier {
   readonly #options: NotifierOptions;
-  readonly #active: Active[] = [];
+  readonly #active: ActiveNotification[] = [];
   readonly #publishers = new Map<string, Publisher>();
   #unsubscribe: readonly (() => void)[] = [];
   #last: ChainEvent | undefined;
@@ -32,7 +32,7 @@ export class Notifier {
    * What happened in the mempool since the last pause. The mempool takes back the transactions of a disconnected block
    * before the block is announced here, but subscribers must hear of the block first.
    */
-  #ofPool: Notice[] = [];
+  #ofPool: NodeEvent[] = [];
 
   private constructor(options: NotifierOptions) {
     this.#options = options;
@@ -81,7 +81,7 @@ export class Notifier {
     ];
   }
 
-  #notify(notice: Notice): void {
+  #notify(notice: NodeEvent): void {
     for (const active of this.#active) {
       const body = bodyOf(active.topic, notice);
       if (!body) continue;

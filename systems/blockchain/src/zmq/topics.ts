@@ -2,7 +2,7 @@
 import { type Block, encodeBlock } from "../primitives/block.ts";
 import { encodeTransaction, type Transaction, txid } from "../primitives/transaction.ts";
 
-export type Notice =
+export type NodeEvent =
   /** A transaction came into the mempool, or is in a block that was connected or disconnected. */
   | { readonly kind: "transaction"; readonly transaction: Transaction }
   /** The chain has a new tip. */
@@ -14,20 +14,20 @@ export type Notice =
   | { readonly kind: "sequence"; readonly label: "C" | "D"; readonly hash: Buffer }
   | { readonly kind: "sequence"; readonly label: "A" | "R"; readonly hash: Buffer; readonly sequence: number };
 
-interface Topic<K extends Notice["kind"]> {
+interface Topic<K extends NodeEvent["kind"]> {
   readonly kind: K;
-  body(notice: Extract<Notice, { readonly kind: K }>): Buffer;
+  body(event: Extract<NodeEvent, { readonly kind: K }>): Buffer;
 }
 
-const topic = <K extends Notice["kind"]>(kind: K, body: Topic<K>["body"]): Topic<K> => ({ kind, body });
+const topic = <K extends NodeEvent["kind"]>(kind: K, body: Topic<K>["body"]): Topic<K> => ({ kind, body });
 
 const reversed = (hash: Buffer): Buffer => Buffer.from(hash).reverse();
 
-function sequenceBody(notice: Extract<Notice, { readonly kind: "sequence" }>): Buffer {
-  const parts = [reversed(notice.hash), Buffer.from(notice.label, "latin1")];
-  if (!("sequence" in notice)) return Buffer.concat(parts);
+function sequenceBody(event: Extract<NodeEvent, { readonly kind: "sequence" }>): Buffer {
+  const parts = [reversed(event.hash), Buffer.from(event.label, "latin1")];
+  if (!("sequence" in event)) return Buffer.concat(parts);
   const sequence = Buffer.alloc(8);
-  sequence.writeBigUInt64LE(BigInt(notice.sequence));
+  sequence.writeBigUInt64LE(BigInt(event.sequence));
   return Buffer.concat([...parts, sequence]);
 }
 
@@ -42,7 +42,7 @@ export const TOPICS = {
 export type TopicName = keyof typeof TOPICS;
 
 /** The topic's message about the notice. Undefined if the topic is about something else. */
-export function bodyOf(name: TopicName, notice: Notice): (() => Buffer) | undefined {
-  const { kind, body } = TOPICS[name] as Topic<Notice["kind"]>;
-  return notice.kind === kind ? () => body(notice as never) : undefined;
+export function bodyOf(name: TopicName, event: NodeEvent): (() => Buffer) | undefined {
+  const { kind, body } = TOPICS[name] as Topic<NodeEvent["kind"]>;
+  return event.kind === kind ? () => body(event as never) : undefined;
 }

@@ -65,7 +65,7 @@ describe("the options of bitcoind", () => {
       loadedWallets: ["w"],
     });
     const more = read("", "-paytxfee=0.0002", "-avoidpartialspends", "-keypool=0").options;
-    expect(tuningOf(more).walletDefaults).toMatchObject({ usualFeeRate: 20, avoidPartialSpends: true, gapLimit: 1 });
+    expect(tuningOf(more).walletDefaults).toMatchObject({ defaultFeeRate: 20, avoidPartialSpends: true, gapLimit: 1 });
     expect(() => tuningOf(read("", "-addresstype=p2pk").options)).toThrow("Unknown address type 'p2pk'");
   });
 
@@ -146,8 +146,8 @@ describe("translating bitcoind's options to the node's settings", () => {
     const permissions = tuningOf(options).peers?.permissions;
     expect([...permissions!("1.2.3.4", true)]).toEqual(["noban", "download"]);
     expect([...permissions!("1.2.3.4", false)]).toEqual([]);
-    const usual = tuningOf(read("", "-whitebind=127.0.0.1:5").options).peers?.permissions;
-    expect([...usual!("1.2.3.4", true)]).toEqual(["noban", "mempool", "download", "relay"]);
+    const fallback = tuningOf(read("", "-whitebind=127.0.0.1:5").options).peers?.permissions;
+    expect([...fallback!("1.2.3.4", true)]).toEqual(["noban", "mempool", "download", "relay"]);
     const wrong = (...argv: string[]) => expect(() => settingsOf(read("", ...argv).options));
     wrong("-whitebind=noban@127.0.0.1/10").toThrow("Cannot resolve -whitebind address");
     wrong("-whitebind=noban@127.0.0.1", "-listen=0").toThrow("together with -listen=0");

@@ -1,6 +1,6 @@
 /** Which blocks are fetched next, towards a branch that replaces a long part of the active one. */
 import { expect, it } from "vitest";
-import { missing } from "../../src/chain/navigation.ts";
+import { missingBlocks } from "../../src/chain/navigation.ts";
 import { Entry } from "../../src/chain/tree/entry.ts";
 import { HeaderTree } from "../../src/chain/tree/tree.ts";
 import { genesis, makeLine } from "./support/blocks.ts";
@@ -24,13 +24,13 @@ it("the download window of 1,024 blocks covers a whole branch that forks far bel
   }
   const branch = plant(tree, 1101);
   const target = branch.at(-1)!;
-  expect(missing(tree, 2000, target)).toEqual(branch.slice(0, 1024));
+  expect(missingBlocks(tree, 2000, target)).toEqual(branch.slice(0, 1024));
   // The first block is late: no more are stored out of order.
   for (const entry of branch.slice(1, 1024)) tree.blockStored(entry, 1);
-  expect(missing(tree, 2000, target)).toEqual(branch.slice(0, 1));
+  expect(missingBlocks(tree, 2000, target)).toEqual(branch.slice(0, 1));
   tree.blockStored(branch[0]!, 1);
-  expect(missing(tree, 2000, target)).toEqual(branch.slice(1024));
+  expect(missingBlocks(tree, 2000, target)).toEqual(branch.slice(1024));
   for (const entry of branch.slice(1024)) tree.blockStored(entry, 1);
-  expect(missing(tree, 2000, target)).toEqual([]);
+  expect(missingBlocks(tree, 2000, target)).toEqual([]);
   expect(tree.goal()).toBe(target);
 });

@@ -98,7 +98,7 @@ async function everything(chain: NodeChain) {
   };
 }
 const isChecked = (chain: NodeChain) =>
-  expect.poll(() => chain.snapshot.oldBlocks, { timeout: 20_000 }).toBeUndefined();
+  expect.poll(() => chain.snapshot.backgroundValidation, { timeout: 20_000 }).toBeUndefined();
 
 describe("a chain that starts from a UTXO snapshot", { timeout: 60_000 }, () => {
   it("accepts headers up to the snapshot's height, unless they exceed the memory limit", async () => {
@@ -136,13 +136,13 @@ describe("a chain that starts from a UTXO snapshot", { timeout: 60_000 }, () => 
     for (const block of line.slice(5, BASE)) await chain.addBlock(block);
     await close(chain);
     const again = await open("new");
-    expect(again.snapshot.oldBlocks?.checked.height).toBe(0);
+    expect(again.snapshot.backgroundValidation?.checked.height).toBe(0);
     for (const block of line.slice(0, 5)) await again.addBlock(block);
     await isChecked(again);
     expect(await everything(again)).toEqual(await everything(old));
     await close(again);
     const last = await open("new");
-    expect(last.snapshot.oldBlocks).toBeUndefined();
+    expect(last.snapshot.backgroundValidation).toBeUndefined();
     expect(await everything(last)).toEqual(await everything(old));
   });
 
@@ -298,7 +298,7 @@ describe("a chain that has loaded a UTXO snapshot", { timeout: 60_000 }, () => {
     database.free = 2 ** 20;
     await chain.addBlock(line[0]!);
     await expect.poll(() => chain.state.kind).toBe("disk-full");
-    expect(chain.snapshot.oldBlocks?.checked.height).toBe(0);
+    expect(chain.snapshot.backgroundValidation?.checked.height).toBe(0);
     database.free = undefined;
     clock.advance(2_000);
     await isChecked(chain);
@@ -319,7 +319,7 @@ describe("the end of a snapshot's background validation", { timeout: 60_000 }, (
   const isCheckedInTheEnd = async () => {
     const kind = () => {
       clock.advance(2_000);
-      return [chain.state.kind, chain.snapshot.oldBlocks];
+      return [chain.state.kind, chain.snapshot.backgroundValidation];
     };
     await expect.poll(kind, { timeout: 20_000 }).toEqual(["running", undefined]);
   };

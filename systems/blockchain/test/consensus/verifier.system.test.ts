@@ -9,7 +9,7 @@ import { hash160 } from "../../src/primitives/hash.ts";
 import type { Transaction, TxInput, TxOutput } from "../../src/primitives/transaction.ts";
 import { txid } from "../../src/primitives/transaction.ts";
 import { consensusFlags, standardFlags } from "../../src/script/flags.ts";
-import { Spending } from "../../src/script/spending.ts";
+import { SpendContext } from "../../src/script/spend-context.ts";
 import { taprootSignatureHash } from "../../src/script/taproot.ts";
 import { blockOn, coinbaseOf, inputOf, transactionOf } from "./blocks.ts";
 import { nodesAt } from "./chain-nodes.ts";
@@ -23,7 +23,7 @@ function signed(inputs: number, seed: number): SpendingTransaction {
   const points = Array.from({ length: inputs }, (_, i) => ({ hash: hash160of(seed), index: i }));
   const tx = transactionOf({ inputs: points.map((point) => inputOf(point)) });
   const spent = points.map(() => output);
-  const spending = new Spending(tx, spent);
+  const spending = new SpendContext(tx, spent);
   const witnessed = tx.inputs.map((input, index) => {
     const hash = taprootSignatureHash(spending, { index, hashType: 0 }) as Buffer;
     return { ...input, witness: [Buffer.from(curve.signSchnorr(hash, privateKey))] };

@@ -4,8 +4,8 @@ import { type MempoolOptions, resolve } from "../../src/mempool/options.ts";
 it("the mempool's default size shrinks as headers take more memory, but a configured size does not", () => {
   const bestHeader = { height: 0 };
   const policyOf = (policy = {}) => resolve({ chain: { bestHeader }, policy } as MempoolOptions).policy;
-  const [usual, chosen] = [policyOf(), policyOf({ maxSizeBytes: 200e6 })];
-  expect(usual.maxSizeBytes).toBeGreaterThan(100e6);
+  const [fallback, chosen] = [policyOf(), policyOf({ maxSizeBytes: 200e6 })];
+  expect(fallback.maxSizeBytes).toBeGreaterThan(100e6);
   bestHeader.height = 10e6;
-  expect([usual.maxSizeBytes, chosen.maxSizeBytes]).toEqual([5e6, 200e6]);
+  expect([fallback.maxSizeBytes, chosen.maxSizeBytes]).toEqual([5e6, 200e6]);
 });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isChildWithParents, packageFault } from "../../src/mempool/packages.ts";
+import { isChildWithParents, packageProblem } from "../../src/mempool/packages.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid, wtxid } from "../../src/primitives/transaction.ts";
 import { outputOf, spend } from "../chain/support/node.ts";
@@ -24,11 +24,11 @@ describe("transaction packages", { timeout: 60_000 }, () => {
     const [a, b, c] = shared.coins;
     const parent = pay([a], 49e8);
     const child = pay([outputOf(parent, 0, 1)], 48e8);
-    expect(packageFault([parent, child])).toBeUndefined();
-    expect(packageFault([child, parent])).toBe("package-not-sorted");
-    expect(packageFault([parent, parent])).toBe("package-contains-duplicates");
-    expect(packageFault([parent, pay([a], 48e8)])).toBe("conflict-in-package");
-    expect(packageFault(Array(26).fill(parent))).toBe("package-too-many-transactions");
+    expect(packageProblem([parent, child])).toBeUndefined();
+    expect(packageProblem([child, parent])).toBe("package-not-sorted");
+    expect(packageProblem([parent, parent])).toBe("package-contains-duplicates");
+    expect(packageProblem([parent, pay([a], 48e8)])).toBe("conflict-in-package");
+    expect(packageProblem(Array(26).fill(parent))).toBe("package-too-many-transactions");
     const other = pay([b], 49e8);
     const both = pay([outputOf(parent, 0, 1), outputOf(other, 0, 1)], 97e8);
     expect(isChildWithParents([parent, other, both])).toBe(true);
@@ -65,10 +65,10 @@ describe("transaction packages", { timeout: 60_000 }, () => {
       ...pay([coins[6]], 50e8 - 1000),
       inputs: [{ ...pay([coins[6]], 1).inputs[0], script: Buffer.of(0) }],
     };
-    const judge = (...txs) => rpc.call("testmempoolaccept", txs.map(hex));
-    expect(await judge(good, forged)).toMatchObject([{ allowed: true, fees }, { allowed: false }]);
+    const validate = (...txs) => rpc.call("testmempoolaccept", txs.map(hex));
+    expect(await validate(good, forged)).toMatchObject([{ allowed: true, fees }, { allowed: false }]);
     const lost = { ...good, inputs: [{ ...input, prevout: { hash: Buffer.alloc(32, 7), index: 0 } }] };
-    const [unsaid, missing] = await judge(good, lost);
+    const [unsaid, missing] = await validate(good, lost);
     expect([Object.keys(unsaid), missing["reject-reason"]]).toEqual([["txid", "wtxid"], "missing-inputs"]);
   });
 

@@ -7,12 +7,12 @@ import { bitsOf, meetsTarget } from "../../src/consensus/target.ts";
 import { createScanner } from "../../src/miner/hash/scanner.ts";
 import { merkleBranch, rootOver } from "../../src/miner/template/merkle-branch.ts";
 import { createTemplate } from "../../src/miner/template/template.ts";
-import { Hashers } from "../../src/miner/threads/hashers.ts";
+import { HashWorkerPool } from "../../src/miner/threads/hash-pool.ts";
 import { blockHash } from "../../src/primitives/block.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { merkleRoot } from "../../src/primitives/merkle.ts";
 import { txid } from "../../src/primitives/transaction.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { genesis, simpleRules } from "../chain/support/blocks.ts";
 import { network, outputOf, scriptOf, spend, TestNode } from "../chain/support/node.ts";
 import { Random } from "../chain/support/random.ts";
@@ -58,28 +58,28 @@ describe("the nonce scanner", () => {
 describe("a merkle branch", () => {
   it.each([1, 2, 3, 4, 5, 8, 9, 31])("leads from the first of %i leaves to the root", (count) => {
     const leaves = Array.from({ length: count }, (_, i) => sha256(Buffer.from([i])));
-    expect(rootOver(leaves[0]!, atOnce(merkleBranch(leaves.slice(1))))).toEqual(merkleRoot(leaves).root);
+    expect(rootOver(leaves[0]!, runToEnd(merkleBranch(leaves.slice(1))))).toEqual(merkleRoot(leaves).root);
   });
 });
 
 describe("the miner's hashing threads", () => {
-  let hashers: Hashers;
+  let hashPool: HashWorkerPool;
   beforeEach(() => {
-    hashers = new Hashers(2);
+    hashPool = new HashWorkerPool(2);
   });
-  afterEach(() => hashers.stop());
+  afterEach(() => hashPool.stop());
 
   const search = (bits: number, signal: AbortSignal, cpuShare = 1) => {
     let extra = 0;
     const next = () => ({ ...genesis, header: { ...genesis.header, bits, version: ++extra } });
-    return hashers.search({ next, cpuShare, signal });
+    return hashPool.search({ next, cpuShare, signal });
   };
 
   it("find a block that meets its target", async () => {
     const bits = bitsOf(2n ** 240n);
     const found = await search(bits, new AbortController().signal);
     expect(found && meetsTarget(blockHash(found.header), bits, 0x207fffff)).toBe(true);
-    expect(hashers.hashes).toBeGreaterThan(0);
+    expect(hashPool.hashes).toBeGreaterThan(0);
   });
 
   it("stop on abort, also while throttled, and can search again", async () => {

@@ -6,7 +6,7 @@ import { pubKeyHashScript } from "../../src/address/scripts.ts";
 import { createVerifier } from "../../src/consensus/verifier.ts";
 import { openMempool } from "../../src/mempool/open-mempool.ts";
 import { scriptVerifier } from "../../src/mempool/verify.ts";
-import { tcpWiring } from "../../src/p2p/net/tcp.ts";
+import { tcpTransports } from "../../src/p2p/net/tcp.ts";
 import { hashFromText, hashText } from "../../src/primitives/hash.ts";
 import { type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { Bcoin } from "./support/bcoin.ts";
@@ -25,7 +25,7 @@ async function openNode(): Promise<TestNode & { mempool: Awaited<ReturnType<type
   const verifier = createVerifier({ threads: 0 });
   let mempool: Awaited<ReturnType<typeof openMempool>> | undefined;
   const node = await nodes.add([], {
-    wiring: tcpWiring,
+    transports: tcpTransports,
     host: "127.0.0.1",
     externalHost: undefined,
     port: 0,

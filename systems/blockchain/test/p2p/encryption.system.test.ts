@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Transport, Wiring } from "../../src/p2p/net/transport.ts";
+import type { Transport, TransportFactory } from "../../src/p2p/net/transport.ts";
 import type { PeerInfo } from "../../src/p2p/types.ts";
 import type { RpcContext } from "../../src/rpc/context.ts";
 import { createInvoke } from "../../src/rpc/invoke.ts";
@@ -36,20 +36,20 @@ const ready = ({ network }: TestNode): readonly PeerInfo[] => network.peers().fi
 const protocols = (...of: readonly TestNode[]): string[] => of.flatMap(ready).map(({ protocol }) => protocol);
 
 /** Also counts the connections to a host. */
-function counting(wiring: Wiring, counted: string): Wiring & { readonly dials: () => number } {
+function counting(transports: TransportFactory, counted: string): TransportFactory & { readonly dials: () => number } {
   let dials = 0;
   return {
-    ...wiring,
+    ...transports,
     dials: () => dials,
     dial: (host, ...more) => {
       if (host === counted) dials++;
-      return wiring.dial(host, ...more);
+      return transports.dial(host, ...more);
     },
   };
 }
 
 /** Changes one bit in the next chunk that arrives from a host after `spoil`. */
-function noisy(wiring: Wiring, from: string): Wiring & { spoil(): void } {
+function noisy(transports: TransportFactory, from: string): TransportFactory & { spoil(): void } {
   let isDue = false;
   async function* changed(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
@@ -60,12 +60,12 @@ function noisy(wiring: Wiring, from: string): Wiring & { spoil(): void } {
     }
   }
   return {
-    ...wiring,
+    ...transports,
     spoil: () => {
       isDue = true;
     },
     dial: async (host, ...more) => {
-      const transport = await wiring.dial(host, ...more);
+      const transport = await transports.dial(host, ...more);
       if (host !== from) return transport;
       return Object.create(transport, { chunks: { value: changed(transport.chunks) } }) as Transport;
     },
@@ -93,13 +93,13 @@ describe("two nodes", () => {
   ])("use v1 unless both support v2 (outbound: %s, inbound: %s), after %i connections", async (one, other, count) => {
     const a = await nodes.add([], { encrypts: other });
     await extend(a.chain, 20);
-    const wiring = counting(nodes.net.wiring("10.0.0.2"), a.host);
-    const b = await nodes.add([a.host], { encrypts: one, wiring });
+    const transports = counting(nodes.net.transports("10.0.0.2"), a.host);
+    const b = await nodes.add([a.host], { encrypts: one, transports });
     await until(() => agree([a, b]), "in step");
     await extend(b.chain, 1);
     await until(() => agree([a, b]), "in step again");
     expect(protocols(a, b)).toEqual(["v1", "v1"]);
-    expect(wiring.dials()).toBe(count);
+    expect(transports.dials()).toBe(count);
   });
 
   it("switch to v2 once the v1-only node restarts with v2", async () => {
@@ -114,11 +114,11 @@ describe("two nodes", () => {
 
   it("reconnect after data was corrupted in transit, without discouraging the peer", async () => {
     const a = await nodes.add();
-    const wiring = noisy(nodes.net.wiring("10.0.0.2"), a.host);
-    const b = await nodes.add([a.host], { ...impatient, wiring });
+    const transports = noisy(nodes.net.transports("10.0.0.2"), a.host);
+    const b = await nodes.add([a.host], { ...impatient, transports });
     await until(() => agree([a, b]) && protocols(b)[0] === "v2", "connected");
     const before = ready(b)[0]?.sessionId;
-    wiring.spoil();
+    transports.spoil();
     await extend(a.chain, 1);
     await until(() => agree([a, b]), "in step");
     expect([b.network.totals().messagesRefused, b.network.isDiscouraged(a.host)]).toEqual([1, false]);
@@ -137,7 +137,7 @@ describe("a v2 peer", () => {
 
   it("that stalls during the key exchange is disconnected", async () => {
     const node = await nodes.add([], { timing: { handshakeMs: 200 } });
-    const transport = await nodes.net.wiring("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
+    const transport = await nodes.net.transports("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
     transport.write(randomBytes(63));
     expect(nodes.net.connections).toBe(1);
     await until(() => nodes.net.connections === 0, "let go");

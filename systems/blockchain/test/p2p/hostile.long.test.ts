@@ -163,7 +163,7 @@ describe("messages from a hostile peer", () => {
   it("whose replies are never read end the connection at the send queue's limit", async () => {
     const node = await nodes.add([], { maxQueueBytes: 200_000 });
     await extend(node.chain, 50);
-    const transport = await nodes.net.wiring("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
+    const transport = await nodes.net.transports("10.9.9.9").dial(node.host, PORT, new AbortController().signal);
     const raw = RawPeer.mute(transport);
     raw.sendVersion();
     raw.send({ command: "verack" });

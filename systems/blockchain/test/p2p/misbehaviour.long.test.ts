@@ -125,7 +125,7 @@ describe("a peer", () => {
 
   it("that was added manually stays connected although it misbehaves", async () => {
     const accepted: RawPeer[] = [];
-    await nodes.net.wiring("10.9.9.9").listen("", PORT, (transport) => accepted.push(RawPeer.mute(transport)));
+    await nodes.net.transports("10.9.9.9").listen("", PORT, (transport) => accepted.push(RawPeer.mute(transport)));
     const node = await nodes.add(["10.9.9.9"], { encrypts: false });
     await until(() => accepted.length === 1, "dialled");
     const [raw] = accepted;

@@ -77,7 +77,7 @@ it("a node started from a snapshot syncs to the tip, and downloads the older blo
   expect([fresh.chain.tip.height, fresh.network.services & 1n]).toEqual([0, 0n]);
   await fresh.chain.snapshot.load(file);
   await until(() => agree([full, fresh]), "in step");
-  await until(() => fresh.chain.snapshot.oldBlocks === undefined, "the old blocks checked");
+  await until(() => fresh.chain.snapshot.backgroundValidation === undefined, "the old blocks checked");
   expect(fresh.network.services & 1n).toBe(1n);
   expect(await fresh.chain.block(fresh.chain.at(1)!)).toEqual(await full.chain.block(full.chain.at(1)!));
 });

@@ -2,20 +2,20 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { addressOfScript } from "../../src/address/address.ts";
 import { withChecksum } from "../../src/address/descriptor.ts";
-import { type Bound, createLanes } from "../../src/limits/bounds.ts";
+import { createSemaphores, type RequestClass } from "../../src/limits/request-classes.ts";
 import { readPool } from "../../src/mempool/file.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid } from "../../src/primitives/transaction.ts";
-import { AnswerWriter } from "../../src/rpc/answer-writer.ts";
 import type { RpcContext } from "../../src/rpc/context.ts";
 import { createInvoke } from "../../src/rpc/invoke.ts";
 import { jsonText } from "../../src/rpc/json.ts";
-import { METHOD_BOUNDS } from "../../src/rpc/method-bounds.ts";
+import { METHOD_CLASSES } from "../../src/rpc/method-classes.ts";
+import { ResponseWriter } from "../../src/rpc/response-writer.ts";
 import { ROUTES } from "../../src/rpc/rest/routes.ts";
 import { rpcMethods } from "../../src/rpc/rpc-methods.ts";
 import { answer } from "../../src/rpc/server/protocol.ts";
 import { walletMethods } from "../../src/rpc/wallet-methods.ts";
-import { ITEMS_PER_STEP, Turns } from "../../src/turns.ts";
+import { ITEMS_PER_STEP, TimeSlicer } from "../../src/time-slices.ts";
 import { TransactionViews } from "../../src/web/node/transactions.ts";
 import { routes } from "../../src/web/routes/routes.ts";
 import { network, outputOf, scriptOf, spend } from "../chain/support/node.ts";
@@ -27,7 +27,7 @@ const call = { signal: new AbortController().signal, wallet: undefined };
 const KEY =
   "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
 const written = async (value: unknown): Promise<string> =>
-  Buffer.concat(await new AnswerWriter(call.signal).write(value)).toString();
+  Buffer.concat(await new ResponseWriter(call.signal).write(value)).toString();
 const outputs = (count: number) => Array.from({ length: count }, () => ({ value: 1e6, owner: 1 }));
 
 /** A node whose last block has a transaction with 50 outputs. 40 transactions wait, each with one of these. */
@@ -44,17 +44,17 @@ async function busyNode() {
 
 describe("the resource limits of RPC methods and routes", () => {
   it("are declared for every method and route, and for no method that does not exist", () => {
-    expect(methods.map(({ name }) => name).sort()).toEqual(Object.keys(METHOD_BOUNDS).sort());
-    const known: readonly Bound[] = ["fixed", "request", "ledger", "scan", ...createLanes().keys()];
+    expect(methods.map(({ name }) => name).sort()).toEqual(Object.keys(METHOD_CLASSES).sort());
+    const known: readonly RequestClass[] = ["fixed", "request", "ledger", "scan", ...createSemaphores().keys()];
     const rows = [
-      ...methods.map(({ name, bound }) => [name, bound] as const),
-      ...ROUTES.map(([prefix, bound]) => [prefix, bound] as const),
-      ...routes.map(({ path, bound }) => [path, bound] as const),
+      ...methods.map(({ name, requestClass }) => [name, requestClass] as const),
+      ...ROUTES.map(([prefix, requestClass]) => [prefix, requestClass] as const),
+      ...routes.map(({ path, requestClass }) => [path, requestClass] as const),
     ];
-    expect(rows.filter(([, bound]) => !known.includes(bound))).toEqual([]);
+    expect(rows.filter(([, requestClass]) => !known.includes(requestClass))).toEqual([]);
   });
 
-  const limited = methods.filter(({ bound }) => createLanes().has(bound) && bound !== "wait");
+  const limited = methods.filter(({ requestClass }) => createSemaphores().has(requestClass) && requestClass !== "wait");
   it.each(limited)("limit concurrent calls of $name until their results are written", async (method) => {
     const run = vi.fn();
     const invoke = createInvoke({} as RpcContext, [{ ...method, parameters: {}, run }]);
@@ -63,7 +63,7 @@ describe("the resource limits of RPC methods and routes", () => {
       invoke(method.name, [], { ...call, whenWritten: (done) => writing.push(done) }),
     );
     await new Promise(setImmediate);
-    expect(run).toHaveBeenCalledTimes(method.bound === "mempool" ? 2 : 4);
+    expect(run).toHaveBeenCalledTimes(method.requestClass === "mempool" ? 2 : 4);
     for (const each of first) {
       await each;
       writing.shift()?.();
@@ -185,7 +185,7 @@ describe("a JSON-RPC request", () => {
     for (const [name, params] of Object.entries(calls))
       expect((await turnsDuring(() => rpc(name, ...params))).turns, name).toBeGreaterThanOrEqual(39);
     const path = (await node.mempool.save()) as string;
-    const pauses = vi.spyOn(Turns.prototype, "next");
+    const pauses = vi.spyOn(TimeSlicer.prototype, "next");
     onTestFinished(() => pauses.mockRestore());
     expect((await readPool(path))?.waiting).toHaveLength(40);
     expect(pauses.mock.calls.length).toBeGreaterThanOrEqual(40);
@@ -268,7 +268,7 @@ it("connecting a block yields to the event loop, and readers see a matching tip 
   const sights = new Set<string>();
   const look = () => sights.add([node.chain.tip === tip, !node.chain.coin(outputOf(large, 1999, 1))].join());
   shortSlices();
-  const pauses = vi.spyOn(Turns.prototype, "next");
+  const pauses = vi.spyOn(TimeSlicer.prototype, "next");
   onTestFinished(() => pauses.mockRestore());
   expect((await turnsDuring(() => node.chain.addBlock(block), look)).value).toMatchObject({ ok: true });
   look();

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { RpcContext } from "../../src/rpc/context.ts";
 import { RpcError } from "../../src/rpc/errors.ts";
 import { createInvoke } from "../../src/rpc/invoke.ts";
-import { jsonText, smallCoins } from "../../src/rpc/json.ts";
+import { jsonText, reviveSmallAmounts } from "../../src/rpc/json.ts";
 import { method, optional, param, readParameters, withDefault, withFields } from "../../src/rpc/method.ts";
 import { controlMethods } from "../../src/rpc/methods/control.ts";
 import { answer } from "../../src/rpc/server/protocol.ts";
@@ -161,7 +161,9 @@ it("JSON-RPC writes amounts with eight decimals, and leaves other numbers unchan
 
 it("the CLI prints small amounts without an exponent, and keeps difficulties exact", () => {
   const text = "[0.00000001,-0.00000099,0.00002820,4.656542373906925e-10,0]";
-  expect(jsonText(JSON.parse(text, smallCoins))).toBe("[0.00000001,-0.00000099,0.0000282,4.656542373906925e-10,0]");
+  expect(jsonText(JSON.parse(text, reviveSmallAmounts))).toBe(
+    "[0.00000001,-0.00000099,0.0000282,4.656542373906925e-10,0]",
+  );
 });
 
 it("a method that distinguishes null from a missing parameter receives the null", async () => {

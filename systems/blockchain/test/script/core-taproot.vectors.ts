@@ -11,7 +11,7 @@ import { TransactionChecker } from "../../src/script/checker.ts";
 import { verifySchnorr } from "../../src/script/curve.ts";
 import { parseFlags } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
-import { Spending } from "../../src/script/spending.ts";
+import { SpendContext } from "../../src/script/spend-context.ts";
 import { tapBranchHash, tapLeafHash, taprootSignatureHash, tapTweakHash } from "../../src/script/taproot.ts";
 import { vectorPath } from "./core-vectors.ts";
 
@@ -85,7 +85,7 @@ describe.skipIf(wallet === undefined)("bip341_wallet_vectors.json", () => {
   test("signature hashes, and signatures by the output's key", () => {
     for (const { given, intermediary, inputSpending } of vectors().keyPathSpending) {
       const spent = given.utxosSpent.map((out) => ({ value: out.amountSats, script: hex(out.scriptPubKey) }));
-      const spending = new Spending(decodeTransaction(hex(given.rawUnsignedTx)), spent);
+      const spending = new SpendContext(decodeTransaction(hex(given.rawUnsignedTx)), spent);
       expect(spending.amounts.toString("hex")).toBe(intermediary.hashAmounts);
       expect(spending.scripts.toString("hex")).toBe(intermediary.hashScriptPubkeys);
       for (const { given: input, intermediary: expected, expected: result } of inputSpending) {
@@ -142,7 +142,7 @@ const combinations = Array.from({ length: 1 << soft.length }, (_, bits) => soft.
 function passes(asset: Asset, spend: Spend, flags: number): boolean {
   const tx = decodeTransaction(hex(asset.tx));
   const spent = asset.prevouts.map((bytes) => readOutput(new ByteReader(hex(bytes))));
-  const checker = new TransactionChecker(new Spending(tx, spent), asset.index);
+  const checker = new TransactionChecker(new SpendContext(tx, spent), asset.index);
   const { script } = spent[asset.index] as TxOutput;
   const input = { script: hex(spend.scriptSig), witness: spend.witness.map(hex), spent: script };
   return verifyScript(input, flags, checker) === undefined;

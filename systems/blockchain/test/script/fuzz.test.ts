@@ -19,7 +19,7 @@ import {
 } from "../../src/script/parse.ts";
 import { checkSignatureEncoding, isStrictDer, parseDerLax } from "../../src/script/signature-encoding.ts";
 import { sigOpCount } from "../../src/script/sigops.ts";
-import { Spending } from "../../src/script/spending.ts";
+import { SpendContext } from "../../src/script/spend-context.ts";
 import { trimFlags } from "./transaction-cases.ts";
 
 const bytes = (maxLength: number) => fc.uint8Array({ maxLength }).map((array) => Buffer.from(array));
@@ -48,7 +48,7 @@ const accepting: Checker = {
 };
 
 const real = new TransactionChecker(
-  new Spending(
+  new SpendContext(
     {
       version: 2,
       inputs: [{ prevout: { hash: Buffer.alloc(32), index: 1 }, script: Buffer.alloc(0), sequence: 1, witness: [] }],

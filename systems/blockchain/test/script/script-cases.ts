@@ -8,7 +8,7 @@ import { type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { TransactionChecker } from "../../src/script/checker.ts";
 import { parseFlags } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
-import { Spending } from "../../src/script/spending.ts";
+import { SpendContext } from "../../src/script/spend-context.ts";
 import { TAPSCRIPT_LEAF_VERSION, tapLeafHash, tapTweakHash } from "../../src/script/taproot.ts";
 import { assemble } from "./assembly.ts";
 
@@ -86,6 +86,6 @@ const spending = (credit: Transaction, script: Buffer, witness: readonly Buffer[
 /** Returns the name of the error, or `OK`. */
 export function runScriptCase({ script, spent, witness, value, flags }: ScriptCase): string {
   const credit = crediting(spent, value);
-  const checker = new TransactionChecker(new Spending(spending(credit, script, witness), credit.outputs), 0);
+  const checker = new TransactionChecker(new SpendContext(spending(credit, script, witness), credit.outputs), 0);
   return verifyScript({ script, witness, spent }, parseFlags(flags), checker) ?? "OK";
 }

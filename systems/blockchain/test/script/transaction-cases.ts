@@ -6,7 +6,7 @@ import { decodeTransaction, outPointKey, type Transaction, type TxOutput } from 
 import { TransactionChecker } from "../../src/script/checker.ts";
 import { scriptFlag } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
-import { Spending } from "../../src/script/spending.ts";
+import { SpendContext } from "../../src/script/spend-context.ts";
 import { assemble } from "./assembly.ts";
 
 export interface TransactionCase {
@@ -32,7 +32,7 @@ export const isWellFormed = ({ tx }: TransactionCase): boolean => checkTransacti
 
 /** Whether the scripts of all inputs succeed. */
 export function scriptsPass({ tx, spent }: TransactionCase, flags: number): boolean {
-  const spending = new Spending(tx, spent);
+  const spending = new SpendContext(tx, spent);
   return tx.inputs.every((input, i) => {
     const checked = { script: input.script, witness: input.witness, spent: (spent[i] as TxOutput).script };
     return verifyScript(checked, flags, new TransactionChecker(spending, i)) === undefined;

@@ -5,7 +5,7 @@ import { inputField } from "../../src/psbt/fields.ts";
 import { createPsbt } from "../../src/psbt/psbt.ts";
 import { analyzePsbt } from "../../src/signing/analysis.ts";
 import { finalizePsbt } from "../../src/signing/psbt.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { scriptOf } from "../chain/support/node.ts";
 
 /** A payment of `count` coins, each from a transaction of its own. */
@@ -29,7 +29,7 @@ it.each([
   const readsOf = (count: number): number => {
     const psbt = payment(count);
     const get = vi.spyOn(psbt.inputs[0]!, "get");
-    atOnce<unknown>(work(psbt));
+    runToEnd<unknown>(work(psbt));
     return get.mock.calls.length;
   };
   expect(readsOf(2)).toBeGreaterThan(0);

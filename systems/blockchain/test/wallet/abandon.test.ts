@@ -2,7 +2,7 @@
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import type { ChainWallet } from "../../src/wallet/wallet.ts";
 import { WalletError } from "../../src/wallet-error.ts";
 import { foreignPayment } from "./support/chain.ts";
@@ -67,7 +67,7 @@ describe("a payment that the mempool refuses", { timeout: 60_000 }, () => {
     });
     goOn();
     await search;
-    expect(atOnce(wallet.history()).map(({ category }) => category)).toEqual(["receive"]);
+    expect(runToEnd(wallet.history()).map(({ category }) => category)).toEqual(["receive"]);
   });
 
   it("is not resubmitted by a concurrent rebroadcast", async () => {

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { hashFromText } from "../../src/primitives/hash.ts";
-import { METHOD_BOUNDS } from "../../src/rpc/method-bounds.ts";
+import { METHOD_CLASSES } from "../../src/rpc/method-classes.ts";
 import { shortSlices, turnsDuring, withLimits } from "../rpc/support/turns.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, openRpc } from "./support/rpc.ts";
@@ -44,7 +44,9 @@ describe("a wallet", () => {
       listtransactions: ["*", 100],
       lockunspent: [true],
     };
-    const names = Object.entries(METHOD_BOUNDS).flatMap(([name, bound]) => (bound === "wallet" ? [name] : []));
+    const names = Object.entries(METHOD_CLASSES).flatMap(([name, requestClass]) =>
+      requestClass === "wallet" ? [name] : [],
+    );
     const ask = (name: string) => call(name, ...(given[name] ?? []));
     const atOnce = await Promise.all(names.map(ask));
     shortSlices();

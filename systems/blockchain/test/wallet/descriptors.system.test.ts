@@ -7,7 +7,7 @@ import { withChecksum } from "../../src/address/descriptor.ts";
 import { scriptOf } from "../../src/address/scripts.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { txVsize } from "../../src/primitives/transaction.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, code, openRpc, type RpcNode, withRpc } from "./support/rpc.ts";
 import { elsewhere, openNode, strangersAddress, tidy } from "./support/wallets.ts";
@@ -242,12 +242,12 @@ describe("a wallet file of the first version", { timeout: 60_000 }, () => {
     const opened = withRpc(await node.reopen());
     const [plain, sealed] = ["plain", "sealed"].map((name) => opened.wallets.get(name)!);
     expect(plain!.mnemonic()).toBe(`${"abandon ".repeat(11)}about`);
-    expect(atOnce(plain!.addresses()).map(({ label }) => label)).toContain("mined");
+    expect(runToEnd(plain!.addresses()).map(({ label }) => label)).toContain("mined");
     // This chain lacks the coin that the payment spends, but the payment itself is in the file.
-    expect(atOnce(plain!.history())).toMatchObject([{ comment: "bread", status: { kind: "inactive" } }]);
+    expect(runToEnd(plain!.history())).toMatchObject([{ comment: "bread", status: { kind: "inactive" } }]);
     await sealed!.unlock("right", 60);
     expect(sealed!.mnemonic()).toBe(`${"abandon ".repeat(23)}art`);
-    expect(atOnce(sealed!.addresses()).map(({ label }) => label)).toEqual(["caf\u00e9"]);
+    expect(runToEnd(sealed!.addresses()).map(({ label }) => label)).toEqual(["caf\u00e9"]);
     expect(sealed!.record().lockedCoins).toHaveLength(1);
     expect(await readFile(node.path, "utf8")).toMatch(/^coracle-wallets 1 /);
     const legacy = await plain!.newAddress({ type: "legacy" });

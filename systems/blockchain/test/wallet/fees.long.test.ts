@@ -11,7 +11,7 @@ afterEach(tidy);
 
 /** A wallet with coins of this value, all at one address. */
 async function openWith(coins: number, options: Partial<WalletConfig> = {}) {
-  const node = await openRpc({ usualFeeRate: 20, ...options });
+  const node = await openRpc({ defaultFeeRate: 20, ...options });
   await node.call("createwallet", "payer");
   const on = (name: string, ...params: unknown[]): Promise<Answer> => node.on("payer", name, ...params);
   const script = node.scriptOf(await on("getnewaddress"));
@@ -43,10 +43,10 @@ describe("a payment", { timeout: 60_000 }, () => {
 
   it("adds the fee that its unconfirmed ancestors lack (CPFP)", async () => {
     const { on, pool } = await openWith(1);
-    const usual = await on("gettransaction", await on("sendtoaddress", strangersAddress, 0.1));
+    const fallback = await on("gettransaction", await on("sendtoaddress", strangersAddress, 0.1));
     pool.bumpFee = () => (outpoints) => outpoints.length * 1000;
     const more = await on("gettransaction", await on("sendtoaddress", strangersAddress, 0.1));
-    expect(Math.round((usual.fee - more.fee) * 1e8)).toBe(1000);
+    expect(Math.round((fallback.fee - more.fee) * 1e8)).toBe(1000);
   });
 
   it("is bumped from its own fee rate, not counting what it paid for its ancestors", async () => {
@@ -68,7 +68,7 @@ describe("a payment", { timeout: 60_000 }, () => {
   it("is refused if it would exceed the mempool's chain limits", async () => {
     const { on, pool } = await openWith(1);
     await on("sendtoaddress", strangersAddress, 0.1);
-    pool.crowding = () => 1.04;
+    pool.chainLimitShare = () => 1.04;
     await expect(on("sendtoaddress", strangersAddress, 0.1)).rejects.toMatchObject({
       ...code("walletInsufficientFunds"),
       message: expect.stringContaining("creates a chain of transactions that will be rejected by the mempool"),
@@ -118,7 +118,7 @@ describe("a payment", { timeout: 60_000 }, () => {
   });
 
   it("fails without a fee estimate if there is no fallback fee rate", async () => {
-    const { on, pool } = await openWith(1, { usualFeeRate: undefined, fallbackFeeRate: 0 });
+    const { on, pool } = await openWith(1, { defaultFeeRate: undefined, fallbackFeeRate: 0 });
     pool.feeRate = () => undefined as never;
     await expect(on("sendtoaddress", strangersAddress, 0.1)).rejects.toThrow("Fee estimation failed");
   });

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { decodeWallets, encodeWallets } from "../../src/wallet/file/format.ts";
 import { WalletError } from "../../src/wallet-error.ts";
 import { foreignPayment } from "./support/chain.ts";
@@ -159,7 +159,7 @@ describe("a wallet with imported keys", { timeout: 60_000 }, () => {
     await node.call("sendtoaddress", strangersAddress, 1);
     const [payment] = node.pool.held.values();
     expect(payment!.outputs).toHaveLength(2);
-    const coins = atOnce(node.wallets.get("keys")!.coins());
+    const coins = runToEnd(node.wallets.get("keys")!.coins());
     expect(coins).toMatchObject([{ change: true, solvable: true }]);
   });
 });

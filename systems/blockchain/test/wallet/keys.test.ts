@@ -10,10 +10,10 @@ import { publicKeyOf } from "../../src/signing/ecdsa.ts";
 import { tweakPrivateKey, tweakPublicKey, xOnly } from "../../src/signing/taproot-keys.ts";
 import { branchNumbers, deriveAccounts } from "../../src/wallet/keys/account.ts";
 import { accountBranches, nextIndexes } from "../../src/wallet/keys/branches.ts";
+import { KeyPool } from "../../src/wallet/keys/key-pool.ts";
 import type { Keychain } from "../../src/wallet/keys/keychain.ts";
 import { entropyOf, mnemonicOf, seedOf } from "../../src/wallet/keys/mnemonic.ts";
 import { privateKeys } from "../../src/wallet/keys/private-keys.ts";
-import { KeyRing } from "../../src/wallet/keys/ring.ts";
 import type { Purpose } from "../../src/wallet/types.ts";
 
 const main: AddressPrefixes = { bech32Hrp: "bc", base58: { pubKeyHash: 0, scriptHash: 5, secretKey: 128 } };
@@ -112,9 +112,11 @@ describe("accounts", () => {
     const { accounts, fingerprint } = deriveAccounts(seed, 0, versions);
     const keys = Object.fromEntries(Object.entries(accounts).map(([purpose, key]) => [purpose, key.publicExtendedKey]));
     const record = { accounts: keys, fingerprint: fingerprint.toString("hex"), next: {}, birthday: 0 };
-    const ring = new KeyRing(accountBranches(record, mainNetwork, 5));
+    const keyPool = new KeyPool(accountBranches(record, mainNetwork, 5));
     const handOut = (purpose: Purpose, branch: 0 | 1) =>
-      ring.handOut(ring.branches.find(({ account }) => account!.purpose === purpose && account!.branch === branch)!);
+      keyPool.handOut(
+        keyPool.branches.find(({ account }) => account!.purpose === purpose && account!.branch === branch)!,
+      );
     return { accounts, handOut };
   };
 
@@ -170,33 +172,33 @@ describe("a wallet's key pool (KeyRing)", () => {
   const account = HDKey.fromMasterSeed(Buffer.alloc(32, 9), versions).publicExtendedKey;
   const ringOf = (next = { 84: [0, 0], 86: [0, 0] } as const) => {
     const record = { accounts: { 84: account, 86: account }, fingerprint: "00000000", next, birthday: 0 };
-    const ring = new KeyRing(accountBranches(record, mainNetwork, 3));
-    return { ring, branch: ring.branches[0]! };
+    const keyPool = new KeyPool(accountBranches(record, mainNetwork, 3));
+    return { keyPool, branch: keyPool.branches[0]! };
   };
 
   it("never hands out a key twice, nor one that was paid", () => {
-    const { ring, branch } = ringOf();
-    const first = ring.handOut(branch);
-    ring.markUsed({ branch, index: 2 });
-    const later = ring.handOut(branch);
+    const { keyPool, branch } = ringOf();
+    const first = keyPool.handOut(branch);
+    keyPool.markUsed({ branch, index: 2 });
+    const later = keyPool.handOut(branch);
     expect([first.index, later.index]).toEqual([0, 3]);
-    expect(ring.markUsed({ branch, index: 1 })).toBe(false);
+    expect(keyPool.markUsed({ branch, index: 1 })).toBe(false);
   });
 
   it("recognises scripts up to the gap limit beyond the last used, and no further", () => {
-    const [{ ring, branch }, far] = [ringOf(), ringOf({ 84: [100, 0], 86: [0, 0] } as never)];
+    const [{ keyPool, branch }, far] = [ringOf(), ringOf({ 84: [100, 0], 86: [0, 0] } as never)];
     const script = (index: number) => far.branch.scripts[index]!.script;
-    expect(ring.ownerOf(script(2))?.index).toBe(2);
-    expect(ring.ownerOf(script(3))).toBeUndefined();
-    ring.markUsed({ branch, index: 2 });
-    expect(ring.ownerOf(script(5))?.index).toBe(5);
-    expect(ring.ownerOf(script(6))).toBeUndefined();
+    expect(keyPool.ownerOf(script(2))?.index).toBe(2);
+    expect(keyPool.ownerOf(script(3))).toBeUndefined();
+    keyPool.markUsed({ branch, index: 2 });
+    expect(keyPool.ownerOf(script(5))?.index).toBe(5);
+    expect(keyPool.ownerOf(script(6))).toBeUndefined();
   });
 
   it("resumes at the stored indexes", () => {
-    const { ring } = ringOf({ 84: [4, 2], 86: [0, 0] } as never);
-    expect([ring.handOut(ring.branches[0]!).index, ring.handOut(ring.branches[1]!).index]).toEqual([4, 2]);
-    expect(nextIndexes(ring.branches)).toEqual({ 84: [5, 3], 86: [0, 0] });
+    const { keyPool } = ringOf({ 84: [4, 2], 86: [0, 0] } as never);
+    expect([keyPool.handOut(keyPool.branches[0]!).index, keyPool.handOut(keyPool.branches[1]!).index]).toEqual([4, 2]);
+    expect(nextIndexes(keyPool.branches)).toEqual({ 84: [5, 3], 86: [0, 0] });
   });
 });
 
@@ -206,13 +208,13 @@ it("a public key shared by all scripts of a ranged descriptor causes only one pr
     "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
   const text = `wsh(multi(1,${parent}/*,${shared}))`;
   const descriptor = parseDescriptor(text, regtest);
-  const ring = new KeyRing([
+  const keyPool = new KeyPool([
     { descriptor, text, isActive: true, isChange: false, birthday: 0, next: 0, lookAhead: 50 },
   ]);
   const asked: string[] = [];
   const imported = (name: string) => [text, asked.push(name)][0];
   const keychain = { imported } as unknown as Keychain;
-  expect(ring.ownersOfKey(Buffer.from(shared, "hex"))).toHaveLength(50);
-  expect(privateKeys(ring, keychain, regtest)(Buffer.from(shared, "hex"), () => true)).toBeUndefined();
+  expect(keyPool.ownersOfKey(Buffer.from(shared, "hex"))).toHaveLength(50);
+  expect(privateKeys(keyPool, keychain, regtest)(Buffer.from(shared, "hex"), () => true)).toBeUndefined();
   expect(asked).toEqual([text]);
 });

@@ -10,7 +10,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { scriptOfAddress } from "../../src/address/address.ts";
 import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import type { Wallet } from "../../src/wallet/api.ts";
 
 const running: BlockchainNode[] = [];
@@ -34,7 +34,7 @@ async function open(home: string): Promise<BlockchainNode> {
 
 const sightOf = (wallet: Wallet) => ({
   balances: wallet.balances(),
-  coins: atOnce(wallet.coins())
+  coins: runToEnd(wallet.coins())
     .map(({ txid, vout, value, depth }) => `${txid}:${vout} ${value} ${depth}`)
     .sort(),
 });
@@ -52,7 +52,7 @@ describe("wallets of a node", { timeout: 180_000 }, () => {
     const compare = async (name: string): Promise<void> => {
       // A replay can't know payments that are in no block and not in the mempool. Their coins stay reserved until the
       // payments are abandoned.
-      for (const { txid, status } of atOnce(own().history()))
+      for (const { txid, status } of runToEnd(own().history()))
         if (status.kind === "inactive" && own().transaction(txid)?.status.kind === "inactive")
           await own().abandon(txid);
       const replayed = await node.wallets.create(name, { mnemonic: own().mnemonic() });

@@ -13,7 +13,7 @@ import { createPsbt, decodePsbt, encodePsbt, formatPsbt, type Psbt, parsePsbt } 
 import { sigHash } from "../../src/script/signature-encoding.ts";
 import { publicKeyOf, signEcdsaPlainly } from "../../src/signing/ecdsa.ts";
 import { finalizePsbt, signPsbt } from "../../src/signing/psbt.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { WalletError } from "../../src/wallet-error.ts";
 
 interface Vectors {
@@ -101,7 +101,7 @@ describe("parsing a PSBT", { timeout: 60_000 }, () => {
       try {
         const psbt = decodePsbt(bytes);
         expect(encodePsbt(decodePsbt(encodePsbt(psbt)))).toEqual(encodePsbt(psbt));
-        atOnce(finalizePsbt(atOnce(signPsbt(psbt, new AnyKey(), all))));
+        runToEnd(finalizePsbt(runToEnd(signPsbt(psbt, new AnyKey(), all))));
       } catch (error) {
         expect(error).toBeInstanceOf(WalletError);
       }
@@ -128,7 +128,7 @@ describe("the example PSBT of BIP 174", () => {
       "cNBc3SWUip9PPm1GjRoLEJT6T41iNzCYtD7qro84FMnM5zEqeJsE",
     ],
   ] as const)("is signed (%s)", (name, ...wifs) => {
-    const signed = atOnce(signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaPlainly }));
+    const signed = runToEnd(signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaPlainly }));
     expect(formatPsbt(signed)).toBe(sameAs(workflow[name]!));
   });
 
@@ -139,7 +139,7 @@ describe("the example PSBT of BIP 174", () => {
   });
 
   it("is finalized and extracted", () => {
-    const { psbt, complete } = atOnce(finalizePsbt(parsePsbt(workflow["combined"]!)));
+    const { psbt, complete } = runToEnd(finalizePsbt(parsePsbt(workflow["combined"]!)));
     expect(complete).toBe(true);
     expect(formatPsbt(psbt)).toBe(sameAs(workflow["finalized"]!));
     expect(encodeTransaction(extractTransaction(psbt)!).toString("hex")).toBe(workflow["extractedHex"]);
@@ -151,7 +151,7 @@ describe("the example PSBT of BIP 174", () => {
   });
 
   it("is neither finalized nor extracted with too few signatures", () => {
-    const { psbt, complete } = atOnce(finalizePsbt(parsePsbt(workflow["signedFirst"]!)));
+    const { psbt, complete } = runToEnd(finalizePsbt(parsePsbt(workflow["signedFirst"]!)));
     expect(complete).toBe(false);
     expect(extractTransaction(psbt)).toBeUndefined();
   });
@@ -165,7 +165,7 @@ describe("the example PSBT of BIP 174", () => {
         return map.with(inputField.partialSignature, first!.value, second!.keyData);
       }),
     };
-    expect(atOnce(finalizePsbt(broken)).complete).toBe(false);
+    expect(runToEnd(finalizePsbt(broken)).complete).toBe(false);
   });
 });
 
@@ -176,7 +176,7 @@ describe("a PSBT signer", () => {
       const psbt = parsePsbt(text);
       // One of the two inputs is in order.
       const at = number < 2 ? 0 : 1;
-      const { inputs } = atOnce(signPsbt(psbt, new AnyKey(), all));
+      const { inputs } = runToEnd(signPsbt(psbt, new AnyKey(), all));
       expect(inputs[at]).toEqual(psbt.inputs[at]);
     },
   );
@@ -202,8 +202,8 @@ describe("a PSBT signer", () => {
     const map = empty.inputs[0]!.with(inputField.witnessUtxo, output)
       .with(inputField.redeemScript, redeem)
       .with(inputField.derivation, Buffer.alloc(4), publicKey);
-    const { psbt, complete } = atOnce(
-      finalizePsbt(atOnce(signPsbt({ ...empty, inputs: [map] }, storeOf(privateKey), all))),
+    const { psbt, complete } = runToEnd(
+      finalizePsbt(runToEnd(signPsbt({ ...empty, inputs: [map] }, storeOf(privateKey), all))),
     );
     expect(complete).toBe(true);
     expect(extractTransaction(psbt)!.inputs[0]!.script).toEqual(Buffer.concat([Buffer.of(22), redeem]));

@@ -3,7 +3,7 @@
  * restored from its words and only reads the final chain.
  */
 import { afterEach, describe, expect, it } from "vitest";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import type { Wallet } from "../../src/wallet/api.ts";
 import type { HistoryEntry } from "../../src/wallet/types.ts";
 import { foreignPayment } from "./support/chain.ts";
@@ -69,7 +69,7 @@ const steps: readonly ((world: World) => Promise<void>)[] = [
       .catch(expectCode("insufficient", "bad-amount"));
   },
   async ({ wallet, random }) => {
-    const pending = atOnce(wallet.history()).filter(
+    const pending = runToEnd(wallet.history()).filter(
       ({ category, status }) => category === "send" && status.kind === "mempool",
     );
     const chosen = pending[random(pending.length + 1)];
@@ -100,22 +100,22 @@ const expectCode =
 /** Everything about the wallet that follows from the chain and the mempool alone. */
 const sightOf = (wallet: Wallet) => ({
   balances: wallet.balances(),
-  coins: atOnce(wallet.coins())
+  coins: runToEnd(wallet.coins())
     .map(({ txid, vout, value, depth, spendable }) => `${txid}:${vout} ${value} ${depth} ${spendable}`)
     .sort(),
-  confirmed: atOnce(wallet.history())
+  confirmed: runToEnd(wallet.history())
     .filter(({ status }) => status.kind === "confirmed")
     .map(({ txid, category, amount, fee, vout, address }) => `${txid} ${category} ${amount} ${fee} ${vout} ${address}`)
     .sort(),
 });
 
 /**
- * Reads the history in parts whose limits split transactions. Together they must be the complete history: what waits for
- * a block and what it replaced, then the rest, each newest first.
+ * Reads the history in parts whose limits split transactions. Together they must be the complete history: what waits
+ * for a block and what it replaced, then the rest, each newest first.
  */
 function expectParts(wallet: Wallet): void {
   const whole = new Map<string, HistoryEntry[]>();
-  for (const entry of atOnce(wallet.history())) whole.set(entry.txid, [...(whole.get(entry.txid) ?? []), entry]);
+  for (const entry of runToEnd(wallet.history())) whole.set(entry.txid, [...(whole.get(entry.txid) ?? []), entry]);
   const waits = ({ status, replacedBy }: HistoryEntry): number =>
     Number(status.kind === "mempool" || (status.kind === "inactive" && replacedBy !== undefined));
   const newestFirst = [...whole.values()].reverse().sort(([a], [b]) => waits(b!) - waits(a!) || b!.time - a!.time);
@@ -131,7 +131,7 @@ function expectParts(wallet: Wallet): void {
  * reserve.
  */
 async function giveUpLost(wallet: Wallet): Promise<void> {
-  const ids = new Set(atOnce(wallet.history()).map(({ txid }) => txid));
+  const ids = new Set(runToEnd(wallet.history()).map(({ txid }) => txid));
   for (const id of ids)
     if (wallet.transaction(id)?.status.kind === "inactive") await wallet.abandon(id).catch(expectCode("bad-argument"));
 }
@@ -170,7 +170,7 @@ describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
     const taken = [];
     for (let count = 0; count < 101; count++) taken.push(node.chain.unwind(node.pool));
     expect(wallet.balances()).toEqual({ trusted: 0, pending: 0, immature: 0, confirmed: 0 });
-    expect(atOnce(wallet.history()).map(({ category, status }) => [category, status.kind])).toEqual([
+    expect(runToEnd(wallet.history()).map(({ category, status }) => [category, status.kind])).toEqual([
       ["orphan", "conflicted"],
       ["send", "conflicted"],
     ]);
@@ -185,11 +185,11 @@ describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
     const payment = foreignPayment([{ value: 5000, script: node.scriptOf(await wallet.newAddress()) }], 1);
     node.pool.add(payment);
     node.chain.mine(elsewhere, [foreignPayment([{ value: 4000, script: elsewhere }], 1)], node.pool);
-    const [line] = atOnce(wallet.history());
+    const [line] = runToEnd(wallet.history());
     expect(line?.status.kind).toBe("conflicted");
     expect(wallet.balances().pending).toBe(0);
     node.chain.unwind();
-    expect(atOnce(wallet.history())[0]?.status.kind).toBe("inactive");
+    expect(runToEnd(wallet.history())[0]?.status.kind).toBe("inactive");
     node.chain.mine(elsewhere, [payment]);
     expect(wallet.balances().trusted).toBe(5000);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { scriptOfAddress } from "../../src/address/address.ts";
 import { regtest } from "../../src/consensus/params.ts";
-import { atOnce } from "../../src/turns.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { type BuildOptions, buildTransaction, type SpendableCoin } from "../../src/wallet/spend/build.ts";
 import { type SelectionGoal, selectCoins } from "../../src/wallet/spend/select.ts";
 import { dustLimit, keyInputWeight } from "../../src/wallet/spend/weights.ts";
@@ -16,7 +16,7 @@ const goal: SelectionGoal = {
   minChange: 294,
   maxWeight: 400_000,
 };
-const build = (given: BuildOptions) => atOnce(buildTransaction(given));
+const build = (given: BuildOptions) => runToEnd(buildTransaction(given));
 /** A coin with this effective value at 10 satoshis per byte. */
 const worth = (effective: number) => ({
   coin: effective,
@@ -24,7 +24,7 @@ const worth = (effective: number) => ({
   weight: keyInputWeight.bech32,
 });
 const chosen = (values: readonly number[], changes: Partial<SelectionGoal> = {}) => {
-  const selection = atOnce(selectCoins(values.map(worth), { ...goal, ...changes }));
+  const selection = runToEnd(selectCoins(values.map(worth), { ...goal, ...changes }));
   return (
     selection && {
       coins: selection.coins.map(({ coin }) => coin).sort((a, b) => b - a),

@@ -4,8 +4,8 @@ import { decodeTransaction, type Transaction, txid } from "../../src/primitives/
 import { TransactionChecker } from "../../src/script/checker.ts";
 import { consensusFlags, standardFlags } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
-import { Spending } from "../../src/script/spending.ts";
-import { atOnce } from "../../src/turns.ts";
+import { SpendContext } from "../../src/script/spend-context.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import type { Wallet } from "../../src/wallet/api.ts";
 import type { WalletEvent } from "../../src/wallet/types.ts";
 import { openWallets } from "../../src/wallet/wallets.ts";
@@ -32,7 +32,7 @@ function requireValid(transaction: Transaction, { chain, pool }: TestNode): void
   const spent = transaction.inputs.map(
     ({ prevout }) => known.find((one) => txid(one).equals(prevout.hash))!.outputs[prevout.index]!,
   );
-  const spending = new Spending(transaction, spent);
+  const spending = new SpendContext(transaction, spent);
   for (const [index, { script, witness }] of transaction.inputs.entries()) {
     const checker = new TransactionChecker(spending, index);
     const input = { script, witness, spent: spent[index]!.script };
@@ -72,7 +72,7 @@ describe("a wallet's balances", { timeout: 60_000 }, () => {
     ];
     node.chain.mine(elsewhere, [foreignPayment(outputs, 1)]);
     expect(wallet.balances().trusted).toBe(3000);
-    expect(atOnce(wallet.history()).map(({ category, amount, address }) => [category, amount, address])).toEqual([
+    expect(runToEnd(wallet.history()).map(({ category, amount, address }) => [category, amount, address])).toEqual([
       ["receive", 1000, segwit],
       ["receive", 2000, taproot],
     ]);
@@ -95,7 +95,7 @@ describe("sending from a wallet", { timeout: 60_000 }, () => {
       expect(transaction.inputs.every(({ sequence }) => sequence === 0xfffffffd)).toBe(true);
     }
     expect(
-      atOnce(wallet.history())
+      runToEnd(wallet.history())
         .filter(({ category }) => category === "send")
         .map(({ amount }) => amount / COIN),
     ).toEqual([-120, -10, -10]);
@@ -128,7 +128,7 @@ describe("sending from a wallet", { timeout: 60_000 }, () => {
   it("fails if concurrent payments raise its fee above maxFee", async () => {
     const { wallet, pool } = await richNode(2);
     const payment = { address: strangersAddress, amount: 30 * COIN };
-    const { fee: maxFee } = atOnce(wallet.quotes.payment(payment, { feeRate: 2 }));
+    const { fee: maxFee } = runToEnd(wallet.quotes.payment(payment, { feeRate: 2 }));
     // The third needs what the first two leave, and so one input more.
     const sent = await Promise.allSettled([1, 2, 3].map(() => wallet.send([payment], { feeRate: 2, maxFee })));
     expect(sent).toMatchObject([
@@ -141,7 +141,7 @@ describe("sending from a wallet", { timeout: 60_000 }, () => {
 
   it("spends coins of chosen addresses only, and none that are locked", async () => {
     const { wallet, ...node } = await richNode(2);
-    const [first, second] = atOnce(wallet.coins());
+    const [first, second] = runToEnd(wallet.coins());
     const { txid: id } = await wallet.send([{ address: strangersAddress, amount: COIN }], {
       fromAddresses: [second!.address],
     });
@@ -248,20 +248,20 @@ describe("a restart of the wallet", { timeout: 60_000 }, () => {
     const address = await wallet.newAddress({ label: "rent" });
     const sent = await wallet.send([{ address: strangersAddress, amount: COIN }], { comment: "bread", feeRate: 2 });
     await wallet.bumpFee(sent.txid);
-    await wallet.lockCoins([atOnce(wallet.coins()).find(({ spendable }) => spendable)!], true);
+    await wallet.lockCoins([runToEnd(wallet.coins()).find(({ spendable }) => spendable)!], true);
     const before = [
       wallet.balances(),
-      atOnce(wallet.addresses()),
-      new Set(atOnce(wallet.history())),
-      atOnce(wallet.coins()),
+      runToEnd(wallet.addresses()),
+      new Set(runToEnd(wallet.history())),
+      runToEnd(wallet.coins()),
     ];
     const reopened = await node.reopen();
     const again = reopened.wallets.get("rich")!;
     expect([
       again.balances(),
-      atOnce(again.addresses()),
-      new Set(atOnce(again.history())),
-      atOnce(again.coins()),
+      runToEnd(again.addresses()),
+      new Set(runToEnd(again.history())),
+      runToEnd(again.coins()),
     ]).toEqual(before);
     expect(again.address(address)?.label).toBe("rent");
     expect(again.transaction(sent.txid)?.entries[0]).toMatchObject({ comment: "bread" });
@@ -338,7 +338,7 @@ describe("a restart of the wallet", { timeout: 60_000 }, () => {
     const { wallet, ...node } = await richNode();
     const script = Buffer.from([0x51, 0x51]);
     const theirs = node.chain.mine(script).transactions[0]!;
-    const [coin] = atOnce(wallet.coins());
+    const [coin] = runToEnd(wallet.coins());
     const inputOf = (hash: Buffer, index: number) => ({
       prevout: { hash, index },
       script: Buffer.alloc(0),
@@ -382,7 +382,7 @@ describe("restoring a wallet", { timeout: 60_000 }, () => {
     node.chain.mine(elsewhere, [...node.pool.transactions()], node.pool);
     const restored = await node.wallets.create("again", { mnemonic: wallet.mnemonic() });
     expect(restored.balances()).toEqual(wallet.balances());
-    expect(atOnce(restored.coins())).toEqual(atOnce(wallet.coins()));
+    expect(runToEnd(restored.coins())).toEqual(runToEnd(wallet.coins()));
     expect(restored.address(late)?.used).toBe(true);
   });
 

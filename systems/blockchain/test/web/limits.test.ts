@@ -1,7 +1,7 @@
 /** The parts of rate limits that need no server: the token bucket, the settings, and which bucket a request uses. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type Bucket, drawAll } from "../../src/web/limits/bucket.ts";
+import { type Bucket, takeTokens } from "../../src/web/limits/bucket.ts";
 import { claimsOf, type LimitedRequest } from "../../src/web/limits/claims.ts";
 import { clientAddress } from "../../src/web/limits/client-address.ts";
 import { limitHeaders, strictest } from "../../src/web/limits/headers.ts";
@@ -33,7 +33,7 @@ describe("a token bucket", () => {
           for (const gap of gaps) {
             now += gap;
             tokens = Math.min(capacity, tokens + gap / refillMs);
-            const [draw] = drawAll([{ capacity, refillMs }], [fullAt - now]);
+            const [draw] = takeTokens([{ capacity, refillMs }], [fullAt - now]);
             const isNear = Math.abs(tokens - Math.round(tokens)) < 1e-6;
             const whole = isNear ? Math.round(tokens) : Math.floor(tokens);
             expect(draw?.allowed).toBe(whole >= 1);
@@ -162,7 +162,7 @@ describe("the client's address", () => {
 
 describe("rate limit headers", () => {
   it("report the strictest limit and Retry-After", () => {
-    const [wide, narrow] = drawAll(
+    const [wide, narrow] = takeTokens(
       [
         { capacity: 20, refillMs: 6000 },
         { capacity: 2, refillMs: 1500 },

@@ -3,8 +3,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { afterEach, describe, expect, it } from "vitest";
-import { atOnce } from "../../src/turns.ts";
-import { openFirstAnswers } from "../../src/web/first-answers.ts";
+import { runToEnd } from "../../src/time-slices.ts";
+import { openIdempotencyStore } from "../../src/web/idempotency.ts";
 import { elsewhere, newFolder, openNode, strangersAddress, type TestNode, tidy } from "../wallet/support/wallets.ts";
 import { fakeBackend } from "./support/fake-backend.ts";
 import { startWeb, type TestServer, walletKey } from "./support/server.ts";
@@ -25,8 +25,8 @@ async function richNode(): Promise<TestNode> {
 
 const serve = async ({ wallets, clock }: TestNode, file: string): Promise<TestServer> => {
   const now = () => clock.now;
-  const firstAnswers = await openFirstAnswers(file, { wallets, now, logger: silentLogger });
-  return startWeb({ backend: { ...fakeBackend(), wallets }, now, firstAnswers });
+  const idempotency = await openIdempotencyStore(file, { wallets, now, logger: silentLogger });
+  return startWeb({ backend: { ...fakeBackend(), wallets }, now, idempotency });
 };
 
 describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
@@ -124,7 +124,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     const web = await serve(node, join(folder, "file", "keys.json"));
     expect((await web.post(path, payment, once("k"))).status).toBe(500);
     expect(node.pool.held.size).toBe(0);
-    expect(atOnce(node.wallets.get("rich")!.history())).toHaveLength(3);
+    expect(runToEnd(node.wallets.get("rich")!.history())).toHaveLength(3);
   });
 
   it("enters the wallet only after the callback that stores its response", async () => {

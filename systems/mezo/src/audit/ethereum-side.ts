@@ -7,7 +7,7 @@ import type { Entry } from "@coracle/bridge";
 import { fromHex, keccak256, toHex } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
 import { PrecompileClient } from "../bridge/contract-client.ts";
-import { type BlockHead, readHead, readHeld, readSequence, stalenessOf } from "../bridge/contract-state.ts";
+import { type BlockHead, readHead, readSequence, readTokenBalance, stalenessOf } from "../bridge/contract-state.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { LockedEvent } from "../bridge/events.ts";
 import type { EthereumIdentity } from "../bridge/identity.ts";
@@ -49,12 +49,14 @@ export class EthereumSide {
     this.sequence = sequence;
   }
 
-  /** Reads the state at once, because nodes keep it only for a short time. `minted` is the last lock that was minted. */
+  /**
+   * Reads the state at once, because nodes keep it only for a short time. `minted` is the last lock that was minted.
+   */
   static async open(options: EthereumSideOptions, minted: bigint): Promise<EthereumSide> {
     const { node, identity, signal } = options;
     return retrying(options, async () => {
       const head = await finalHead(options);
-      const held = await readHeld(node, identity, head.number, signal);
+      const held = await readTokenBalance(node, identity, head.number, signal);
       const sequence = await readSequence(node, identity.bridge, head.number, signal);
       if (sequence < minted && (await isLagging(options, minted)))
         throw new MezoError(

@@ -6,7 +6,7 @@
 import type { BackupContext } from "@coracle/drill";
 import { isKubeError, nameOf } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
-import { type LastBlock, nextRevision, notBefore } from "../genesis/beginning.ts";
+import { type LastBlock, nextRevision, withRevisionAtLeast } from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
@@ -15,8 +15,8 @@ import { keepSecrets, keepSettled } from "./kept.ts";
 
 /**
  * Restores genesis, settings and, if the backup contains them, keys. With the keys of another chain, validators could
- * not sign. The genesis keeps the revision of the chain that is here, if that is higher than the backup's. Replaced keys
- * and settled withdrawals are kept too. Returns what the operator must know about these.
+ * not sign. The genesis keeps the revision of the chain that is here, if that is higher than the backup's. Replaced
+ * keys and settled withdrawals are kept too. Returns what the operator must know about these.
  */
 export async function putObjects(context: BackupContext, objects: Objects): Promise<readonly string[]> {
   const { items } = await context.kube.list(configMaps, { namespace: context.namespace });
@@ -30,7 +30,7 @@ export async function putObjects(context: BackupContext, objects: Objects): Prom
       return map;
     }
     const hasRevision = id !== undefined && nameOf(saved) === GENESIS.map;
-    return hasRevision ? { ...saved, data: dataOf(notBefore(genesisIn(saved), id)) } : saved;
+    return hasRevision ? { ...saved, data: dataOf(withRevisionAtLeast(genesisIn(saved), id)) } : saved;
   });
   // Said at once, because the restore may fail later.
   for (const note of notes) context.log(note);

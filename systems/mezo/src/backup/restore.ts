@@ -14,7 +14,7 @@ import { isKubeError, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";
-import type { LastBlock } from "../genesis/beginning.ts";
+import type { LastBlock } from "../genesis/consensus-start.ts";
 import { claims, FILES, HOME, type Objects, statefulSets, validatorSets } from "./context.ts";
 import { beginRevision, putObjects, putUnchanged, unlessThere } from "./objects.ts";
 import { objectsOf } from "./save.ts";

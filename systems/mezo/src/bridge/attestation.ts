@@ -21,7 +21,7 @@ import { address, array, bool, bytes, encodeValues, struct, uint8, uint256 } fro
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 
 /** Identifies the contract that pays out withdrawals. */
-export interface Payer {
+export interface PayoutContract {
   readonly chainId: bigint;
   /** Address of the tBTC contract. */
   readonly token: Address;
@@ -32,7 +32,7 @@ export interface Payer {
 }
 
 /** Tells the contract who its signers are from now on. */
-export interface Handover {
+export interface SignerHandover {
   /** In lower-case hex and rising order. */
   readonly accounts: readonly string[];
   /**
@@ -80,18 +80,23 @@ const DOMAIN = [
 const WITHDRAWAL = hashOf("Withdrawal(uint256 number,address recipient,uint256 amount)");
 const HANDOVER = hashOf("Handover(address[] validators,uint256 asOf)");
 
-const typedDigest = ({ chainId, bridge = new Uint8Array(20), mezoChainId = 0n }: Payer, message: Bytes): Bytes =>
-  keccak256(concat(Uint8Array.of(0x19, 1), hashWords(...DOMAIN, chainId, bridge, mezoChainId), message));
+const typedDigest = (
+  { chainId, bridge = new Uint8Array(20), mezoChainId = 0n }: PayoutContract,
+  message: Bytes,
+): Bytes => keccak256(concat(Uint8Array.of(0x19, 1), hashWords(...DOMAIN, chainId, bridge, mezoChainId), message));
 
-export function withdrawalDigest(withdrawal: Withdrawal, payer: Payer): Bytes {
+export function withdrawalDigest(withdrawal: Withdrawal, payoutContract: PayoutContract): Bytes {
   const { sequence, recipient, amount } = withdrawal;
-  if (payer.mezoChainId !== undefined) return typedDigest(payer, hashWords(WITHDRAWAL, sequence, recipient, amount));
-  const hash = keccak256(encodeValues([uint256, assetsUnlocked], [payer.chainId, entryOf(withdrawal, payer.token)]));
+  if (payoutContract.mezoChainId !== undefined)
+    return typedDigest(payoutContract, hashWords(WITHDRAWAL, sequence, recipient, amount));
+  const hash = keccak256(
+    encodeValues([uint256, assetsUnlocked], [payoutContract.chainId, entryOf(withdrawal, payoutContract.token)]),
+  );
   return keccak256(concat(Buffer.from("\x19Ethereum Signed Message:\n32"), hash));
 }
 
-export const handoverDigest = ({ accounts, asOf }: Handover, payer: Payer): Bytes =>
-  typedDigest(payer, hashWords(HANDOVER, hashWords(...accounts.map((account) => fromHex(account))), asOf));
+export const handoverDigest = ({ accounts, asOf }: SignerHandover, payoutContract: PayoutContract): Bytes =>
+  typedDigest(payoutContract, hashWords(HANDOVER, hashWords(...accounts.map((account) => fromHex(account))), asOf));
 
 /** What the contract remembers of a payout, besides its number. Logs have only the hash of the recipient. */
 export const fingerprintOf = (recipientHash: Bytes, amount: bigint): bigint =>
@@ -123,5 +128,5 @@ export const ecdsa: SignatureScheme = {
   },
 };
 
-export const signWithdrawal = (withdrawal: Withdrawal, payer: Payer, privateKey: Bytes): Bytes =>
-  ecdsa.sign(withdrawalDigest(withdrawal, payer), privateKey);
+export const signWithdrawal = (withdrawal: Withdrawal, payoutContract: PayoutContract, privateKey: Bytes): Bytes =>
+  ecdsa.sign(withdrawalDigest(withdrawal, payoutContract), privateKey);

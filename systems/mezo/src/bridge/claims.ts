@@ -8,7 +8,7 @@ import { fingerprintOf } from "./attestation.ts";
 import { PAID_TO_SOMEBODY, type Signed, UNPAID } from "./payout-chain.ts";
 import type { PayoutStatus, Signers } from "./payout-report.ts";
 
-export class Claim {
+export class PayoutClaim {
   readonly withdrawal: Withdrawal;
   /** By their signers. */
   readonly signatures = new Map<string, Bytes>();
@@ -51,7 +51,7 @@ export class Claim {
   }
 }
 
-export interface Circumstances {
+export interface PayoutContext {
   readonly signers: Signers | undefined;
   /** The hash of the transaction that waits for a block, if it pays this withdrawal. */
   readonly sentIn: string | undefined;
@@ -62,7 +62,7 @@ export interface Circumstances {
 type Progress = Omit<PayoutStatus, "needsSignature">;
 const UNKNOWN: Progress = { state: "unknown", waitsFor: "" };
 
-export function progressOf(claim: Claim, { signers, sentIn, problem }: Circumstances): Progress {
+export function progressOf(claim: PayoutClaim, { signers, sentIn, problem }: PayoutContext): Progress {
   const { withdrawal, latest, final, refused } = claim;
   if (claim.isSettled && final !== PAID_TO_SOMEBODY) {
     if (final === fingerprintOf(keccak256(withdrawal.recipient), withdrawal.amount))
@@ -103,9 +103,9 @@ const BYTES_WITHOUT_SIGNATURES = 500;
 const RETRY_BLOCKS = 5;
 
 /** Returns what to try next: the oldest of those that were never refused, and then the others in turn. */
-export function nextBatch(claims: Iterable<Claim>, signers: Signers, block: number): readonly Claim[] {
+export function nextBatch(claims: Iterable<PayoutClaim>, signers: Signers, block: number): readonly PayoutClaim[] {
   const size = Math.min(MAX_BATCH, MAX_BATCH_BYTES / (BYTES_WITHOUT_SIGNATURES + 65 * signers.threshold));
-  const triedAt = ({ refused }: Claim): number => refused?.block ?? -RETRY_BLOCKS;
+  const triedAt = ({ refused }: PayoutClaim): number => refused?.block ?? -RETRY_BLOCKS;
   return [...claims]
     .filter((claim) => claim.isOpen && claim.countOf(signers) >= signers.threshold)
     .filter((claim) => block >= triedAt(claim) + RETRY_BLOCKS)

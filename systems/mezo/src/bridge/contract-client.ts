@@ -35,7 +35,7 @@ export class PrecompileClient {
     name: N,
     ...values: ValuesOf<M[N]["inputs"]>
   ): Promise<ValuesOf<M[N]["outputs"]>> {
-    const output = await this.#ask(
+    const output = await this.#request(
       "eth_call",
       { to: toHex(contract.address), data: inputOf(contract, name, values) },
       this.#block,
@@ -55,7 +55,7 @@ export class PrecompileClient {
   ): Promise<string> {
     const data = inputOf(contract, name, values);
     const hash = await this.#inTurn(() => this.#submit(account, contract.address, data));
-    await this.#included(hash);
+    await this.#waitForInclusion(hash);
     return hash;
   }
 
@@ -77,12 +77,12 @@ export class PrecompileClient {
       maxFeePerGas: 2n * (await this.#quantity("eth_gasPrice")) + tip,
       accessList: [],
     } as const;
-    return String(await this.#ask("eth_sendRawTransaction", toHex(signTransaction(fields, privateKey).encoded)));
+    return String(await this.#request("eth_sendRawTransaction", toHex(signTransaction(fields, privateKey).encoded)));
   }
 
-  async #included(hash: string): Promise<void> {
+  async #waitForInclusion(hash: string): Promise<void> {
     for (const end = performance.now() + TIMEOUT_MS; performance.now() < end; await delay(POLL_MS)) {
-      const receipt = (await this.#ask("eth_getTransactionReceipt", hash)) as { readonly status: string } | null;
+      const receipt = (await this.#request("eth_getTransactionReceipt", hash)) as { readonly status: string } | null;
       if (receipt?.status === "0x1") return;
       if (receipt)
         throw new MezoError("invalid", `The transaction ${hash} failed: something has changed since it was sent.`);
@@ -94,10 +94,10 @@ export class PrecompileClient {
   }
 
   async #quantity(method: string, ...params: readonly unknown[]): Promise<bigint> {
-    return BigInt(quantityOf(await this.#ask(method, ...params)));
+    return BigInt(quantityOf(await this.#request(method, ...params)));
   }
 
-  async #ask(method: string, ...params: readonly unknown[]): Promise<unknown> {
+  async #request(method: string, ...params: readonly unknown[]): Promise<unknown> {
     try {
       return await this.#node.request(method, params, this.#signal);
     } catch (error) {

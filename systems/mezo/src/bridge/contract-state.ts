@@ -38,7 +38,7 @@ export const readSequence = (node: EthereumNode, bridge: string, block: number, 
   readNumber(node, { to: bridge, data: inputOf(bitcoinBridge(bridge), "sequence", []) }, block, signal);
 
 /** Resolves with the contract's tBTC. */
-export const readHeld = (
+export const readTokenBalance = (
   node: EthereumNode,
   { bridge, token }: EthereumIdentity,
   block: number,

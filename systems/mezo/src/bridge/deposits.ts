@@ -2,8 +2,8 @@
 import type { Transfer } from "@coracle/bridge";
 import { MezoError } from "../errors.ts";
 import type { LockedEvent } from "./events.ts";
-import type { Follower } from "./follower.ts";
 import type { EthereumIdentity } from "./identity.ts";
+import type { LockFollower } from "./lock-follower.ts";
 
 export interface Deposit {
   /** The lock's number, in digits. */
@@ -42,7 +42,7 @@ export interface DepositSource {
 export const isHash = (id: string): boolean => /^0x[0-9a-f]{64}$/i.test(id);
 
 /** Answers from the follower's memory, so that no question costs a request to Ethereum. */
-export const depositsOf = (follower: Follower): DepositSource => ({
+export const depositsOf = (follower: LockFollower): DepositSource => ({
   async report(first, limit) {
     const { identity, final, failure, events, confirming } = follower;
     if (!identity || !final) throw new MezoError("unreachable", failure ?? "nothing read yet");

@@ -5,7 +5,7 @@ export interface Fees {
   readonly tip: bigint;
 }
 
-export interface Market {
+export interface MarketFees {
   readonly baseFee: bigint;
   /** What the node suggests. */
   readonly tip: bigint;
@@ -16,18 +16,18 @@ export const DEFAULT_MAX_FEE_GWEI = 200;
 export const MAX_MISSED_BLOCKS = 3;
 
 export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+export const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 const raised = (price: bigint, percent: bigint): bigint => price + (price * percent) / 100n + 1n;
 
 /** Twice the base fee lasts for six full blocks. Only the base fee of the block and the tip are paid. */
-export const firstFees = ({ baseFee, tip }: Market, ceiling: bigint): Fees =>
+export const firstFees = ({ baseFee, tip }: MarketFees, ceiling: bigint): Fees =>
   capped({ maxFee: 2n * baseFee + tip, tip }, ceiling);
 
 /**
  * Returns the fees of a transaction that replaces one with the fees `old`. Pools want a tenth more of both. Returns
  * undefined if that is above the ceiling.
  */
-export function replacementFees(old: Fees, market: Market, ceiling: bigint): Fees | undefined {
+export function replacementFees(old: Fees, market: MarketFees, ceiling: bigint): Fees | undefined {
   if (raised(old.maxFee, 10n) > ceiling) return undefined;
   const { maxFee, tip } = firstFees(market, ceiling);
   return capped({ maxFee: max(maxFee, raised(old.maxFee, 25n)), tip: max(tip, raised(old.tip, 25n)) }, ceiling);

@@ -1,10 +1,10 @@
 /** Collects the signatures that authorize a handover: a change of the signers of the bridge's contract on Ethereum. */
 import type { Bytes } from "@coracle/evm";
-import type { Handover } from "./attestation.ts";
+import type { SignerHandover } from "./attestation.ts";
 import type { Signed } from "./payout-chain.ts";
 import { type Signers, thresholdOf } from "./payout-report.ts";
 
-interface Proposal extends Handover {
+interface Proposal extends SignerHandover {
   readonly signatures: Map<string, Bytes>;
   readonly madeAt: number;
 }
@@ -13,13 +13,21 @@ interface Proposal extends Handover {
 const MAX_AGE_MS = 120_000;
 const MAX_PROPOSALS = 256;
 
-export class Handovers {
+export class SignerHandovers {
   readonly #proposals = new Map<string, Proposal>();
   /** Since when signers have asked for a handover without a pause. */
   #dueSince = 0;
 
-  /** The present and the proposed signers sign in any order. Anybody can propose itself, so room is kept for the present. */
-  add({ accounts, asOf, signature }: Handover & { signature: Bytes }, signer: string, signers: Signers, now: number) {
+  /**
+   * The present and the proposed signers sign in any order. Anybody can propose itself, so room is kept for the
+   * present.
+   */
+  add(
+    { accounts, asOf, signature }: SignerHandover & { signature: Bytes },
+    signer: string,
+    signers: Signers,
+    now: number,
+  ) {
     const name = `${asOf} ${accounts}`;
     const isSigner = signers.accounts.includes(signer);
     if (!isSigner && !accounts.includes(signer)) return;
@@ -37,7 +45,7 @@ export class Handovers {
   }
 
   /** Returns the newest one that the contract would accept. */
-  ready(signers: Signers): Signed<Handover> | undefined {
+  ready(signers: Signers): Signed<SignerHandover> | undefined {
     const [newest] = [...this.#proposals.values()]
       .filter(({ accounts, signatures }) =>
         [signers.accounts, accounts].every(

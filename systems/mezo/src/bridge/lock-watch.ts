@@ -6,15 +6,15 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { BftLogger } from "@coracle/bft";
 import { fromHex } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
-import type { Binding } from "./binding.ts";
 import type { Lock, SidecarClient } from "./client.ts";
 import type { DepositReport, DepositSource } from "./deposits.ts";
 import { MAX_LOCKS } from "./extension.ts";
+import type { IdentityPin } from "./identity-pin.ts";
 
 export interface LockWatchOptions {
   readonly sidecar: Pick<SidecarClient, "locksFrom"> & Partial<Pick<DepositSource, "report">>;
   /** Default: any Ethereum is accepted. */
-  readonly binding?: Pick<Binding, "load" | "check">;
+  readonly identityPin?: Pick<IdentityPin, "load" | "check">;
   /** Returns the number of the last lock that the chain has minted. */
   readonly tip: () => bigint;
   readonly logger: BftLogger;
@@ -100,11 +100,11 @@ export class LockWatch {
 
   /** Resolves with undefined if the sidecar is of a version that makes no reports. */
   async #checkedReport(limit: number): Promise<DepositReport | undefined> {
-    const { sidecar, binding } = this.#options;
-    await binding?.load();
+    const { sidecar, identityPin } = this.#options;
+    await identityPin?.load();
     const tip = this.#options.tip();
     const report = await sidecar.report?.(tip + 1n, limit);
-    if (report) await binding?.check(report.identity, BigInt(report.sequence), tip);
+    if (report) await identityPin?.check(report.identity, BigInt(report.sequence), tip);
     return report;
   }
 }

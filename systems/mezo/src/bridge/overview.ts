@@ -5,7 +5,7 @@ import type { LockWatch } from "./lock-watch.ts";
 import { Shortfall } from "./shortfall.ts";
 
 /** The bridge on the validators' chain, in its newest block. */
-export interface ChainFacts {
+export interface BridgeChainState {
   /** The number of the last lock that was minted. */
   readonly tip: bigint;
   readonly minted: bigint;
@@ -17,7 +17,7 @@ export interface ChainFacts {
 }
 
 export interface OverviewOptions {
-  readonly chain: () => ChainFacts;
+  readonly chain: () => BridgeChainState;
   readonly locks: Pick<LockWatch, "report" | "failure">;
   readonly withdrawals: {
     readonly waiting: number;
@@ -35,7 +35,7 @@ export interface OverviewOptions {
 const NO_REPORTS =
   "The sidecar is of an older version. Until it is upgraded, its Ethereum and its coins are not checked.";
 
-export class Overview {
+export class BridgeOverview {
   readonly #options: OverviewOptions;
   readonly #shortfall = new Shortfall();
   /** When this node first saw that the next deposit waits, for nodes of Ethereum that tell no times. */
@@ -96,14 +96,14 @@ export class Overview {
 const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
 const quorumOf = (count: number): string => `${Math.floor((count * 2) / 3) + 1} of the ${count}`;
 
-function needOf({ isInPaused, privileged, others }: ChainFacts): string {
+function needOf({ isInPaused, privileged, others }: BridgeChainState): string {
   if (isInPaused) return "the pool's owner to end the lockdown";
   if (privileged === 0) return "a validator with the bridge privilege";
   if (others === 0) return `the votes of ${quorumOf(privileged)} validators`;
   return `the votes of ${quorumOf(privileged)} validators with the bridge privilege, and of ${quorumOf(others)} without it`;
 }
 
-function obstacleOf({ isInPaused, privileged }: ChainFacts): string | undefined {
+function obstacleOf({ isInPaused, privileged }: BridgeChainState): string | undefined {
   if (isInPaused) return "Deposits are paused. The pool's owner ends that with setBridgeLockdown.";
   return privileged === 0 ? "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR" : undefined;
 }

@@ -4,7 +4,7 @@
  */
 import type { Bytes } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
-import type { Handover, Payer } from "./attestation.ts";
+import type { PayoutContract, SignerHandover } from "./attestation.ts";
 import type { Fees } from "./fees.ts";
 import type { Signers } from "./payout-report.ts";
 
@@ -19,7 +19,7 @@ export const UNPAID = 0n;
 export const PAID_TO_SOMEBODY = 1n;
 
 export interface ContractState {
-  readonly payer: Payer;
+  readonly payoutContract: PayoutContract;
   /** Its tBTC. */
   readonly held: bigint;
   readonly signers: Signers;
@@ -31,7 +31,9 @@ export interface ContractState {
 export type Signed<T> = T & { readonly signatures: readonly Bytes[] };
 
 /** What one transaction does. */
-export type Job = { readonly payouts: readonly Signed<Withdrawal>[] } | { readonly handover: Signed<Handover> };
+export type PayoutJob =
+  | { readonly payouts: readonly Signed<Withdrawal>[] }
+  | { readonly handover: Signed<SignerHandover> };
 
 /** The account that pays Ethereum's fees. */
 export interface FeeAccount {
@@ -41,7 +43,7 @@ export interface FeeAccount {
   readonly balance: bigint;
 }
 
-export interface Offer extends Fees {
+export interface TransactionTerms extends Fees {
   readonly nonce: number;
   readonly gas: bigint;
 }
@@ -62,7 +64,7 @@ export interface PayoutChain {
   /** Undefined if there is none. */
   account(block: number): Promise<FeeAccount | undefined>;
   tip(): Promise<bigint>;
-  gas(job: Job): Promise<bigint>;
+  gas(job: PayoutJob): Promise<bigint>;
   /** Resolves with the nonce that the transaction has got, which differs only if others use the account too. */
-  send(job: Job, offer: Offer): Promise<{ readonly nonce: number; readonly hash: string }>;
+  send(job: PayoutJob, offer: TransactionTerms): Promise<{ readonly nonce: number; readonly hash: string }>;
 }

@@ -1,7 +1,7 @@
 /** What a validator and its sidecar tell each other about withdrawals. Accounts are in lower-case hex with 0x. */
 import type { Bytes } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
-import type { Handover } from "./attestation.ts";
+import type { SignerHandover } from "./attestation.ts";
 
 /** The maximum number of withdrawals in a request, and in one call to Ethereum. */
 export const PAGE_SIZE = 500;
@@ -21,7 +21,7 @@ export interface PayoutsRequest {
   /** The accounts of all validators. */
   readonly validators: readonly string[];
   readonly withdrawals: readonly (Withdrawal & { readonly signature?: Bytes | undefined })[];
-  readonly handover?: (Handover & { readonly signature: Bytes }) | undefined;
+  readonly handover?: (SignerHandover & { readonly signature: Bytes }) | undefined;
 }
 
 export const PAYOUT_STATES = ["unknown", "waiting", "sent", "stuck", "paid"] as const;

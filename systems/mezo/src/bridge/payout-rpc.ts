@@ -11,7 +11,15 @@ import type { EthereumNode } from "./ethereum-node.ts";
 import { LogRanges } from "./log-ranges.ts";
 import { quantityOf } from "./logs.ts";
 import { NETWORKS } from "./networks.ts";
-import type { Block, ContractState, FeeAccount, Job, Offer, PayoutChain, Signed } from "./payout-chain.ts";
+import type {
+  Block,
+  ContractState,
+  FeeAccount,
+  PayoutChain,
+  PayoutJob,
+  Signed,
+  TransactionTerms,
+} from "./payout-chain.ts";
 
 export interface PayoutRpcOptions {
   readonly node: EthereumNode;
@@ -64,7 +72,7 @@ export class PayoutRpc implements PayoutChain {
   }
 
   async block(tag: "latest" | "finalized"): Promise<Block | undefined> {
-    const block = (await this.#ask("eth_getBlockByNumber", tag, false)) as Readonly<Record<string, unknown>> | null;
+    const block = (await this.#request("eth_getBlockByNumber", tag, false)) as Readonly<Record<string, unknown>> | null;
     return block ? { number: quantityOf(block.number), baseFee: integerOf(block.baseFeePerGas) } : undefined;
   }
 
@@ -78,7 +86,7 @@ export class PayoutRpc implements PayoutChain {
     [this.#chainId, this.#token] = [chainId, token];
     const signers = found.filter((account) => account.some(Boolean)).map((account) => toHex(account));
     return {
-      payer: { chainId, token, bridge, mezoChainId: mezoChainId || undefined },
+      payoutContract: { chainId, token, bridge, mezoChainId: mezoChainId || undefined },
       held,
       signers: { accounts: signers.sort(), threshold: Number(threshold), asOf },
       payouts,
@@ -107,23 +115,23 @@ export class PayoutRpc implements PayoutChain {
     this.#from ??= await this.#nodeAccount();
     if (this.#from === undefined) return undefined;
     const [count, balance] = await Promise.all([
-      this.#ask("eth_getTransactionCount", this.#from, hexOf(block)),
-      this.#ask("eth_getBalance", this.#from, hexOf(block)),
+      this.#request("eth_getTransactionCount", this.#from, hexOf(block)),
+      this.#request("eth_getBalance", this.#from, hexOf(block)),
     ]);
     return { address: this.#from, nonce: Math.max(quantityOf(count), this.#lastNonce), balance: integerOf(balance) };
   }
 
   async tip(): Promise<bigint> {
-    return integerOf(await this.#ask("eth_maxPriorityFeePerGas"));
+    return integerOf(await this.#request("eth_maxPriorityFeePerGas"));
   }
 
-  async gas(job: Job): Promise<bigint> {
+  async gas(job: PayoutJob): Promise<bigint> {
     // Not on the pending state: that has the transaction which this one is to replace.
-    const estimate = await this.#ask("eth_estimateGas", { from: this.#from, ...this.#callOf(job) }, "latest");
+    const estimate = await this.#request("eth_estimateGas", { from: this.#from, ...this.#callOf(job) }, "latest");
     return (integerOf(estimate) * 12n) / 10n;
   }
 
-  async send(job: Job, offer: Offer) {
+  async send(job: PayoutJob, offer: TransactionTerms) {
     const { account } = this.#options;
     if (!account) return this.#sendByNode(job, offer);
     const { to, data } = this.#callOf(job);
@@ -140,16 +148,21 @@ export class PayoutRpc implements PayoutChain {
       accessList: [],
     } as const;
     const { encoded, hash } = signTransaction(fields, account.privateKey);
-    await this.#ask("eth_sendRawTransaction", toHex(encoded));
+    await this.#request("eth_sendRawTransaction", toHex(encoded));
     return { nonce: offer.nonce, hash: toHex(hash) };
   }
 
   /** Others use the node's account too, and their transactions must not be replaced. So the node chooses new nonces. */
-  async #sendByNode(job: Job, { nonce, gas, maxFee, tip }: Offer) {
+  async #sendByNode(job: PayoutJob, { nonce, gas, maxFee, tip }: TransactionTerms) {
     const fees = { gas: hexOf(gas), maxFeePerGas: hexOf(maxFee), maxPriorityFeePerGas: hexOf(tip) };
     const own = nonce === this.#lastNonce && { nonce: hexOf(nonce) };
-    const hash = await this.#ask("eth_sendTransaction", { from: this.#from, ...this.#callOf(job), ...fees, ...own });
-    const sent = (await this.#ask("eth_getTransactionByHash", hash)) as { readonly nonce?: unknown } | null;
+    const hash = await this.#request("eth_sendTransaction", {
+      from: this.#from,
+      ...this.#callOf(job),
+      ...fees,
+      ...own,
+    });
+    const sent = (await this.#request("eth_getTransactionByHash", hash)) as { readonly nonce?: unknown } | null;
     this.#lastNonce = quantityOf(sent?.nonce);
     return { nonce: this.#lastNonce, hash: String(hash) };
   }
@@ -157,11 +170,11 @@ export class PayoutRpc implements PayoutChain {
   async #nodeAccount(): Promise<string | undefined> {
     if (Object.values(NETWORKS).some(({ chainId }) => chainId === Number(this.#chainId))) return undefined;
     // Providers without accounts return none, or refuse the method.
-    const accounts = await this.#ask("eth_accounts").catch(() => []);
+    const accounts = await this.#request("eth_accounts").catch(() => []);
     return Array.isArray(accounts) && typeof accounts[0] === "string" ? accounts[0] : undefined;
   }
 
-  #callOf(job: Job): { readonly to?: string; readonly data: string } {
+  #callOf(job: PayoutJob): { readonly to?: string; readonly data: string } {
     const to = this.#options.bridge;
     if ("handover" in job) {
       const { accounts, asOf, signatures } = job.handover;
@@ -188,10 +201,10 @@ export class PayoutRpc implements PayoutChain {
 
   /** Runs a constructor without deploying anything, and returns its answer. */
   async #call(data: string, block: number): Promise<Uint8Array> {
-    return fromHex(String(await this.#ask("eth_call", { data }, hexOf(block))));
+    return fromHex(String(await this.#request("eth_call", { data }, hexOf(block))));
   }
 
-  #ask(method: string, ...params: readonly unknown[]): Promise<unknown> {
+  #request(method: string, ...params: readonly unknown[]): Promise<unknown> {
     return this.#options.node.request(method, params, this.#options.signal);
   }
 }

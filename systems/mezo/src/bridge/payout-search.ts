@@ -6,13 +6,13 @@
 import { codeOf } from "../errors.ts";
 import type { PayoutChain } from "./payout-chain.ts";
 
-export interface Sought {
+export interface PayoutQuery {
   readonly sequence: bigint;
   /** No earlier block has the payout. */
   readonly floor: number;
 }
 
-interface Search extends Sought {
+interface Search extends PayoutQuery {
   /** The newest block that is still to be searched. Undefined before a pass. */
   cursor?: number | undefined;
   /** The pause after the next pass that finds nothing. */
@@ -46,10 +46,12 @@ export class PayoutSearch {
     return this.#found.get(sequence);
   }
 
-  /** Searches for a while. All of `sought` were paid by block `final`. Never rejects, because no payout depends on it. */
-  async step(sought: readonly Sought[], final: number): Promise<void> {
+  /**
+   * Searches for a while. All of `sought` were paid by block `final`. Never rejects, because no payout depends on it.
+   */
+  async step(sought: readonly PayoutQuery[], final: number): Promise<void> {
     if (this.#found.size > MAX_FOUND) this.#found.clear();
-    const searchOf = (one: Sought): Search =>
+    const searchOf = (one: PayoutQuery): Search =>
       this.#searches.get(one.sequence) ?? { ...one, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
     this.#searches = new Map(sought.map((one) => [one.sequence, searchOf(one)]));
     const end = this.#now() + MAX_ROUND_MS;

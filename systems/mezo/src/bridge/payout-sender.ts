@@ -6,7 +6,7 @@
 import type { Logger } from "@coracle/pod";
 import { codeOf, messageOf } from "../errors.ts";
 import { type Fees, firstFees, gwei, MAX_MISSED_BLOCKS, min, replacementFees } from "./fees.ts";
-import type { Block, FeeAccount, Job, PayoutChain } from "./payout-chain.ts";
+import type { Block, FeeAccount, PayoutChain, PayoutJob } from "./payout-chain.ts";
 
 interface Attempt extends Fees {
   readonly nonce: number;
@@ -23,7 +23,7 @@ export class PayoutSender {
   readonly #ceiling: bigint;
   readonly #logger: Pick<Logger, "info">;
   #attempt: Attempt | undefined;
-  #sent: { readonly job: Job; readonly hash: string } | undefined;
+  #sent: { readonly job: PayoutJob; readonly hash: string } | undefined;
   #problem: string | undefined;
 
   /** `ceiling` is the highest fee for a unit of gas, in wei. */
@@ -39,12 +39,12 @@ export class PayoutSender {
   }
 
   /** The transaction that waits for a block. */
-  get sent(): { readonly job: Job; readonly hash: string } | undefined {
+  get sent(): { readonly job: PayoutJob; readonly hash: string } | undefined {
     return this.#sent;
   }
 
   /** Sends what `nextJob` returns for this block, unless the last transaction may still get into one. */
-  async step(block: Block, nextJob: () => Promise<Job | undefined>): Promise<void> {
+  async step(block: Block, nextJob: () => Promise<PayoutJob | undefined>): Promise<void> {
     const account = await this.#chain.account(block.number);
     if (account?.nonce !== this.#attempt?.nonce) [this.#attempt, this.#sent] = [undefined, undefined];
     if (this.#attempt && block.number < this.#attempt.dueAt) return;
@@ -59,7 +59,7 @@ export class PayoutSender {
   }
 
   /** Resolves with the problem, if there is one. */
-  async #send(job: Job, { number, baseFee }: Block, account: FeeAccount): Promise<string | undefined> {
+  async #send(job: PayoutJob, { number, baseFee }: Block, account: FeeAccount): Promise<string | undefined> {
     if (baseFee > this.#ceiling) return this.#tooExpensive(baseFee);
     if (account.balance === 0n) return lacksEther(account);
     const [gas, tip] = await Promise.all([this.#chain.gas(job), this.#chain.tip()]);

@@ -10,11 +10,11 @@ import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MezoError, messageOf } from "../errors.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
-import { ecdsa, handoverDigest, type Payer, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
-import { Claim, nextBatch, progressOf } from "./claims.ts";
+import { ecdsa, handoverDigest, type PayoutContract, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
+import { nextBatch, PayoutClaim, progressOf } from "./claims.ts";
 import { DEFAULT_MAX_FEE_GWEI } from "./fees.ts";
-import { Handovers } from "./handovers.ts";
-import { type ContractState, type Job, PAID_TO_SOMEBODY, type PayoutChain, UNPAID } from "./payout-chain.ts";
+import { SignerHandovers } from "./handovers.ts";
+import { type ContractState, PAID_TO_SOMEBODY, type PayoutChain, type PayoutJob, UNPAID } from "./payout-chain.ts";
 import { type PayoutStatus, type PayoutsReport, type PayoutsRequest, pagesOf, type Signers } from "./payout-report.ts";
 import { PayoutRpc, type PayoutRpcOptions } from "./payout-rpc.ts";
 import { PayoutSearch } from "./payout-search.ts";
@@ -55,8 +55,8 @@ export class Payouts {
   readonly #now: () => number;
   readonly #sender: PayoutSender;
   readonly #search: PayoutSearch;
-  readonly #handovers = new Handovers();
-  readonly #claims = new Map<string, Claim>();
+  readonly #handovers = new SignerHandovers();
+  readonly #claims = new Map<string, PayoutClaim>();
   /** Accounts that may be signers of a contract that can't list its own, and whether it was asked about them. */
   readonly #candidates = new Map<string, boolean>();
   #state: ContractState | undefined;
@@ -92,9 +92,9 @@ export class Payouts {
   }
 
   /** Returns which contract pays. Waits for Ethereum only the first time. */
-  async terms(): Promise<Payer> {
-    if (!this.#state) await this.#work();
-    if (this.#state) return this.#state.payer;
+  async terms(): Promise<PayoutContract> {
+    if (!this.#state) await this.#startRound();
+    if (this.#state) return this.#state.payoutContract;
     throw new MezoError("unreachable", this.#failure ?? "The bridge's contract has not been read yet.");
   }
 
@@ -104,7 +104,7 @@ export class Payouts {
     const state = this.#state;
     if (signer && state?.signers.accounts.includes(signer)) this.#heardAt.set(signer, this.#now());
     if (handover && state) {
-      const from = this.#scheme.signerOf(handoverDigest(handover, state.payer), handover.signature);
+      const from = this.#scheme.signerOf(handoverDigest(handover, state.payoutContract), handover.signature);
       if (from !== undefined) this.#handovers.add(handover, from, state.signers, this.#now());
     }
     const statuses = withdrawals.map(({ signature, ...withdrawal }) => {
@@ -112,7 +112,7 @@ export class Payouts {
       if (claim && signature) this.#count(claim, this.#signerOf(withdrawal, signature), signature);
       return claim ? this.#statusOf(claim, signer) : UNKNOWN;
     });
-    void this.#work();
+    void this.#startRound();
     const isExamined = validators.every((account) => this.#candidates.get(account) !== false);
     const signers = isExamined ? { signers: state?.signers, finalSigners: this.#finalSigners } : {};
     return { statuses, ...signers, ...this.#attendance(), problems: this.problems };
@@ -132,38 +132,38 @@ export class Payouts {
       throw new MezoError("invalid", `The bridge's contract knows no validator ${signer ?? "with this signature"}.`);
     const claim = this.#claimOf(withdrawal);
     if (claim) this.#count(claim, signer, signature);
-    void this.#work();
+    void this.#startRound();
     return claim?.isSettled ?? false;
   }
 
   #consider(accounts: readonly string[]): void {
-    if (this.#state?.payer.mezoChainId !== undefined) return;
+    if (this.#state?.payoutContract.mezoChainId !== undefined) return;
     for (const account of accounts) if (!this.#candidates.has(account)) this.#candidates.set(account, false);
     const signers = this.#state?.signers.accounts ?? [];
     for (const account of this.#candidates.keys())
       if (this.#candidates.size > MAX_CANDIDATES && !signers.includes(account)) this.#candidates.delete(account);
   }
 
-  #claimOf(withdrawal: Withdrawal): Claim | undefined {
+  #claimOf(withdrawal: Withdrawal): PayoutClaim | undefined {
     const name = `${withdrawal.sequence} ${toHex(withdrawal.recipient)} ${withdrawal.amount}`;
     if (!this.#claims.has(name) && this.#claims.size < MAX_CLAIMS)
-      this.#claims.set(name, new Claim(withdrawal, this.#now()));
+      this.#claims.set(name, new PayoutClaim(withdrawal, this.#now()));
     const claim = this.#claims.get(name);
     if (claim) claim.askedAt = this.#now();
     return claim;
   }
 
   #signerOf(withdrawal: Withdrawal, signature: Bytes): string | undefined {
-    return this.#state && this.#scheme.signerOf(withdrawalDigest(withdrawal, this.#state.payer), signature);
+    return this.#state && this.#scheme.signerOf(withdrawalDigest(withdrawal, this.#state.payoutContract), signature);
   }
 
-  #count(claim: Claim, signer: string | undefined, signature: Bytes): void {
+  #count(claim: PayoutClaim, signer: string | undefined, signature: Bytes): void {
     if (signer === undefined || !this.#state?.signers.accounts.includes(signer)) return;
     this.#heardAt.set(signer, this.#now());
     claim.signatures.set(signer, signature);
   }
 
-  #statusOf(claim: Claim, signer = ""): PayoutStatus {
+  #statusOf(claim: PayoutClaim, signer = ""): PayoutStatus {
     const signers = this.#state?.signers;
     const { job, hash } = this.#sender.sent ?? {};
     const isSent =
@@ -196,7 +196,7 @@ export class Payouts {
   }
 
   /** Begins a round, unless one is under way or it is too early. Never rejects. */
-  #work(): Promise<void> | undefined {
+  #startRound(): Promise<void> | undefined {
     if (this.#round || this.#now() < this.#nextRoundAt) return this.#round;
     this.#nextRoundAt = this.#now() + (this.#options.intervalMs ?? 0);
     const before = this.problems.length;
@@ -230,29 +230,29 @@ export class Payouts {
     // Neither waits for the other, nor fails with it.
     const results = await Promise.allSettled([
       this.#sender.step(block, () => this.#nextJob(block.number, state)),
-      final && this.#settle(final.number, claims, candidates),
+      final && this.#checkFinality(final.number, claims, candidates),
     ]);
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
   async #read(
     block: number,
-    claims: readonly Claim[],
+    claims: readonly PayoutClaim[],
     candidates: readonly string[],
-    note: (claim: Claim, payout: bigint) => void,
+    note: (claim: PayoutClaim, payout: bigint) => void,
   ): Promise<ContractState | undefined> {
     let state: ContractState | undefined;
     for (const page of pagesOf(claims)) {
       const numbers = page.map(({ withdrawal }) => withdrawal.sequence);
       state = await this.#chain.read(block, numbers, candidates);
-      if (state) this.#requireOwn(state.payer);
+      if (state) this.#requireOwn(state.payoutContract);
       for (const [index, claim] of page.entries()) note(claim, state?.payouts[index] ?? UNPAID);
     }
     return state;
   }
 
-  #requireOwn({ chainId, mezoChainId, token }: Payer): void {
-    const known = this.#state?.payer;
+  #requireOwn({ chainId, mezoChainId, token }: PayoutContract): void {
+    const known = this.#state?.payoutContract;
     const isOwn = known
       ? known.chainId === chainId && known.mezoChainId === mezoChainId && areEqual(known.token, token)
       : !this.#options.chainId || this.#options.chainId() === Number(chainId);
@@ -264,7 +264,7 @@ export class Payouts {
   }
 
   /** Finds out which payouts are final, and whom they have paid. */
-  async #settle(final: number, claims: readonly Claim[], candidates: readonly string[]): Promise<void> {
+  async #checkFinality(final: number, claims: readonly PayoutClaim[], candidates: readonly string[]): Promise<void> {
     const mined = claims.filter(({ latest }) => latest !== UNPAID);
     const state = await this.#read(final, mined, candidates, (claim, payout) => {
       claim.final = payout;
@@ -287,7 +287,7 @@ export class Payouts {
   }
 
   /** A handover goes first: those who sign it may be about to leave. */
-  async #nextJob(block: number, { signers, held }: ContractState): Promise<Job | undefined> {
+  async #nextJob(block: number, { signers, held }: ContractState): Promise<PayoutJob | undefined> {
     const handover = this.#handovers.ready(signers);
     if (handover) return { handover };
     for (let trial = 0; trial < MAX_TRIALS; trial++) {

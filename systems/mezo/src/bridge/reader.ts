@@ -1,6 +1,6 @@
 /**
- * The sidecar's second gRPC service, `coracle.mezo.EthereumReader`, whose messages are JSON. It reports on deposits, and
- * passes on requests that only read Ethereum: validators don't have the provider's key and may not reach it, but an
+ * The sidecar's second gRPC service, `coracle.mezo.EthereumReader`, whose messages are JSON. It reports on deposits,
+ * and passes on requests that only read Ethereum: validators don't have the provider's key and may not reach it, but an
  * audit runs next to one.
  */
 import { type Client, type handleUnaryCall, type Server, type ServiceError, status } from "@grpc/grpc-js";
@@ -10,7 +10,7 @@ import { type Deposit, type DepositReport, type DepositSource, isHash } from "./
 import type { EthereumNode } from "./ethereum-node.ts";
 import { isIdentity } from "./identity.ts";
 
-export interface Reader {
+export interface EthereumReader {
   readonly deposits: DepositSource;
   readonly node: Pick<EthereumNode, "request">;
 }
@@ -35,7 +35,7 @@ const ANSWERS = {
     READS.has(String(method)) && Array.isArray(params)
       ? node.request(String(method), params, AbortSignal.timeout(READ_TIMEOUT_MS))
       : refuse(`The sidecar passes on only ${[...READS].join(", ")}.`),
-} satisfies Record<string, (reader: Reader, values: readonly unknown[]) => Promise<unknown>>;
+} satisfies Record<string, (reader: EthereumReader, values: readonly unknown[]) => Promise<unknown>>;
 type Name = keyof typeof ANSWERS;
 
 const pathOf = (name: string): string => `/coracle.mezo.EthereumReader/${name}`;
@@ -43,7 +43,7 @@ const pathOf = (name: string): string => `/coracle.mezo.EthereumReader/${name}`;
 const encode = (values: readonly unknown[]): Buffer => Buffer.from(JSON.stringify(values));
 const decode = (bytes: Buffer): readonly unknown[] => JSON.parse(bytes.toString());
 
-export function addReader(server: Server, reader: Reader): void {
+export function addReader(server: Server, reader: EthereumReader): void {
   for (const [name, work] of Object.entries(ANSWERS)) {
     const handle: handleUnaryCall<readonly unknown[], readonly unknown[]> = async ({ request }, answer) => {
       try {

@@ -6,12 +6,12 @@ import { toHex } from "@coracle/evm";
 import { type handleUnaryCall, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { hex } from "@scure/base";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
-import { accountName } from "../keys/names.ts";
+import { accountBech32 } from "../keys/bech32.ts";
 import type { LockedEvents } from "./events.ts";
 import { type RequestMessage, reportMessage, requestOf, type WithdrawalMessage, withdrawalOf } from "./payout-wire.ts";
 import type { Payouts } from "./payouts.ts";
 import { METHODS } from "./protocol.ts";
-import { addReader, type Reader } from "./reader.ts";
+import { addReader, type EthereumReader } from "./reader.ts";
 
 /**
  * The maximum number of events in an answer. They take about 1 MB, while gRPC clients accept 4 MB. To get more, clients
@@ -31,7 +31,7 @@ export interface ServiceOptions {
   /** Returns why locks from this number on can't be served yet, or undefined if they can. */
   readonly notReady: (first: bigint | undefined) => string | undefined;
   readonly payouts: Pick<Payouts, "terms" | "offer" | "exchange">;
-  readonly reader?: Reader;
+  readonly reader?: EthereumReader;
   readonly version: string;
   /** `host:port`. Port 0 chooses a free port. */
   readonly address: string;
@@ -64,7 +64,7 @@ export async function serveSidecar({
     return answer(null, {
       events: found.map(({ sequence, recipient, amount }) => ({
         sequence: String(sequence),
-        recipient: accountName(hex.decode(recipient)),
+        recipient: accountBech32(hex.decode(recipient)),
         amount: String(amount),
       })),
     });
@@ -94,7 +94,7 @@ export async function serveSidecar({
       else resolve(bound);
     });
   });
-  return { port, stop: () => stopped(server) };
+  return { port, stop: () => stopGracefully(server) };
 }
 
 /** Reports failures of requests to Ethereum to the validator, which tries again. */
@@ -111,7 +111,7 @@ const answering =
   };
 
 /** Stops the server, but gives pending answers up to a second to finish. */
-const stopped = (server: Server): Promise<void> =>
+const stopGracefully = (server: Server): Promise<void> =>
   new Promise((resolve) => {
     const force = setTimeout(() => server.forceShutdown(), 1000);
     server.tryShutdown(() => {

@@ -3,6 +3,7 @@
  * payout lowers the contract's coins a moment before the validator learns that it is no longer owed. So what is missing
  * even without the open withdrawals is reported at once, and what is missing only with them after it has lasted.
  */
+import { max, min } from "./fees.ts";
 
 /** All amounts are in 1e-18 BTC. */
 export interface Balance {
@@ -19,9 +20,6 @@ export interface Balance {
 /** Several times as long as the sidecar needs to see a payout. */
 const LASTING_MS = 60_000;
 
-const lower = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-const higher = (a: bigint, b: bigint): bigint => (a > b ? a : b);
-
 export class Shortfall {
   #amount: bigint | undefined;
   /** The lowest value with the open withdrawals, in the last whole period and in the current one. */
@@ -34,15 +32,15 @@ export class Shortfall {
   }
 
   note({ held, bridged, owed, isComplete }: Balance, nowMs: number): void {
-    const possible = higher(0n, bridged + owed - held);
+    const possible = max(0n, bridged + owed - held);
     this.#period ??= { since: nowMs, lowest: possible };
-    this.#period.lowest = lower(this.#period.lowest, possible);
-    this.#lasting = lower(this.#lasting, possible);
+    this.#period.lowest = min(this.#period.lowest, possible);
+    this.#lasting = min(this.#lasting, possible);
     if (nowMs - this.#period.since >= LASTING_MS) {
       this.#lasting = this.#period.lowest;
       this.#period = { since: nowMs, lowest: possible };
     }
-    const amount = higher(this.#lasting, bridged - held);
+    const amount = max(this.#lasting, bridged - held);
     this.#amount = isComplete || amount > 0n ? amount : undefined;
   }
 

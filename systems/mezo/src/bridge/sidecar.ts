@@ -7,7 +7,7 @@ import { Gauge } from "prom-client";
 import type { Account } from "../keys/account.ts";
 import { depositsOf } from "./deposits.ts";
 import { connectEthereum } from "./ethereum-node.ts";
-import { Follower } from "./follower.ts";
+import { LockFollower } from "./lock-follower.ts";
 import { NETWORKS, type Network } from "./networks.ts";
 import { Payouts } from "./payouts.ts";
 import { type SidecarService, serveSidecar } from "./service.ts";
@@ -34,7 +34,7 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
   const { ethereumNodeAddress, requestsPerMinute, bridgeAddress: bridge, network, batchSize } = options;
   const logger = createLogger({ fields: { part: "ethereum-sidecar" } });
   const node = await connectEthereum({ address: ethereumNodeAddress, requestsPerMinute });
-  const follower = new Follower({ node, bridge, network, batchSize, logger });
+  const follower = new LockFollower({ node, bridge, network, batchSize, logger });
   const health = await serveHealth();
   health.ready("ethereum", () => follower.notReady());
   gauge("mezo_sidecar_failing", "1 while Ethereum can't be read", () => Number(follower.failure !== undefined));

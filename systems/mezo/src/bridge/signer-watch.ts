@@ -3,7 +3,7 @@
  * contract knows its account, but only validators are sure to keep running. So enough of the signers must stay
  * validators, until the contract has others.
  */
-import type { Handover, Payer } from "./attestation.ts";
+import type { PayoutContract, SignerHandover } from "./attestation.ts";
 import { type PayoutsReport, type Signers, thresholdOf } from "./payout-report.ts";
 
 /** The validator pool after the newest block. Accounts are in lower-case hex and rising order. */
@@ -43,9 +43,12 @@ export class SignerWatch {
     return this.#latest;
   }
 
-  note(payer: Payer, { signers, finalSigners, active = [], silent = [] }: Partial<PayoutsReport>): void {
+  note(
+    payoutContract: PayoutContract,
+    { signers, finalSigners, active = [], silent = [] }: Partial<PayoutsReport>,
+  ): void {
     [this.#active, this.#silent] = [active, silent];
-    this.#canFollow = payer.mezoChainId !== undefined;
+    this.#canFollow = payoutContract.mezoChainId !== undefined;
     this.#latest = signers ?? this.#latest;
     this.#final = finalSigners ?? this.#final;
     for (const [name, { asOf }] of this.#proposed) if (asOf <= (this.#final?.asOf ?? 0n)) this.#proposed.delete(name);
@@ -57,7 +60,7 @@ export class SignerWatch {
   }
 
   /** Returns the handover to sign, if the contract's signers are not those with the privilege. */
-  propose({ privileged, time }: PoolView): Handover | undefined {
+  propose({ privileged, time }: PoolView): SignerHandover | undefined {
     const [latest, name, asOf] = [this.#latest, privileged.join(), time - (time % PERIOD)];
     if (!this.#canFollow || !latest || name === "" || name === latest.accounts.join() || asOf <= latest.asOf)
       return undefined;

@@ -7,7 +7,7 @@ import type { BftLogger } from "@coracle/bft";
 import type { Transfer } from "@coracle/bridge";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
-import { ecdsa, handoverDigest, type Payer, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
+import { ecdsa, handoverDigest, type PayoutContract, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
 import type { SidecarClient } from "./client.ts";
 import { differenceOf, type EthereumIdentity } from "./identity.ts";
 import { type OpenWithdrawal, OpenWithdrawals, type Withdrawals } from "./open-withdrawals.ts";
@@ -16,7 +16,7 @@ import { settledName } from "./settled.ts";
 import { type PoolView, SignerWatch } from "./signer-watch.ts";
 
 export interface WithdrawalWatchOptions {
-  readonly sidecar: Pick<SidecarClient, "payer" | "attest"> & Partial<Pick<SidecarClient, "payouts">>;
+  readonly sidecar: Pick<SidecarClient, "payoutContract" | "attest"> & Partial<Pick<SidecarClient, "payouts">>;
   readonly withdrawals: () => Withdrawals;
   /** Default: the contract's signers are not compared with the pool. */
   readonly pool?: () => PoolView;
@@ -53,7 +53,7 @@ export class WithdrawalWatch {
   readonly #scheme: SignatureScheme;
   readonly #now: () => number;
   readonly #open: OpenWithdrawals;
-  #payer: Payer | undefined;
+  #payoutContract: PayoutContract | undefined;
   /** Why the sidecar's contract is not this chain's. It lasts until the sidecar shows one that is. */
   #mismatch: string | undefined;
   /** Whether an older sidecar has called a withdrawal paid, which it judges by the number alone. */
@@ -77,7 +77,7 @@ export class WithdrawalWatch {
 
   /** The address of the contract that pays, by the node's record or else its sidecar's word. */
   get contract(): string | undefined {
-    return this.#options.ethereum?.()?.bridge ?? (this.#payer?.bridge && toHex(this.#payer.bridge));
+    return this.#options.ethereum?.()?.bridge ?? (this.#payoutContract?.bridge && toHex(this.#payoutContract.bridge));
   }
 
   /** Why this node would never sign a withdrawal, as far as it knows. */
@@ -165,7 +165,7 @@ export class WithdrawalWatch {
   /** Resolves with the failures. */
   async #exchange(): Promise<readonly string[]> {
     const { sidecar, accounts = [] } = this.#options;
-    const payer = this.#accept(await sidecar.payer());
+    const payoutContract = this.#accept(await sidecar.payoutContract());
     const pool = this.#options.pool?.();
     const isCurrent = pool !== undefined && this.#now() - Number(pool.time) * 1000 < MAX_BLOCK_AGE_MS;
     const proposed = isCurrent ? this.signers.propose(pool) : undefined;
@@ -173,7 +173,7 @@ export class WithdrawalWatch {
     const validators = [...new Set([...(pool?.validators ?? []), ...accounts])];
     const senders = this.#keys(pool).map((key) => {
       const handover = key &&
-        proposed && { ...proposed, signature: this.#scheme.sign(handoverDigest(proposed, payer), key) };
+        proposed && { ...proposed, signature: this.#scheme.sign(handoverDigest(proposed, payoutContract), key) };
       return { key, common: { signer: key && this.#scheme.accountOf(key), validators, handover } };
     });
     const due = this.#open.due();
@@ -186,13 +186,13 @@ export class WithdrawalWatch {
           ...common,
           withdrawals: page.map((entry) => ({
             ...entry.withdrawal,
-            signature: key && toSign.has(entry) ? this.#sign(entry, payer, key) : undefined,
+            signature: key && toSign.has(entry) ? this.#sign(entry, payoutContract, key) : undefined,
           })),
         })),
       );
-      if (!report) return this.#attestEach(due, payer, senders[0]?.key);
+      if (!report) return this.#attestEach(due, payoutContract, senders[0]?.key);
       for (const [index, entry] of page.entries()) this.#open.note(entry, report.statuses[index] ?? entry.status);
-      this.signers.note(payer, report);
+      this.signers.note(payoutContract, report);
       [problems, this.#reportedAt] = [report.problems, this.#now()];
     }
     // This sidecar also compares recipients.
@@ -232,33 +232,40 @@ export class WithdrawalWatch {
   }
 
   /** Throws MezoError `config` if the contract belongs to another chain. */
-  #accept(payer: Payer): Payer {
+  #accept(payoutContract: PayoutContract): PayoutContract {
     const chainId = this.#options.pool?.().chainId;
-    const otherToken = this.#tokenMismatch(toHex(payer.token));
+    const otherToken = this.#tokenMismatch(toHex(payoutContract.token));
     if (otherToken) throw new MezoError("config", otherToken);
-    if (payer.mezoChainId !== undefined && chainId !== undefined && payer.mezoChainId !== chainId)
+    if (payoutContract.mezoChainId !== undefined && chainId !== undefined && payoutContract.mezoChainId !== chainId)
       throw new MezoError(
         "config",
-        `The sidecar's contract is for chain ${payer.mezoChainId}, and this is ${chainId}.`,
+        `The sidecar's contract is for chain ${payoutContract.mezoChainId}, and this is ${chainId}.`,
       );
     const own = this.#options.ethereum?.();
-    const named = { chainId: Number(payer.chainId), ...(payer.bridge && { bridge: toHex(payer.bridge) }) };
+    const named = {
+      chainId: Number(payoutContract.chainId),
+      ...(payoutContract.bridge && { bridge: toHex(payoutContract.bridge) }),
+    };
     const difference = own && differenceOf(own, { ...own, ...named });
     if (difference) throw new MezoError("config", `The sidecar that pays has another Ethereum: ${difference}.`);
-    const known = this.#payer;
-    const isOtherContract = known?.bridge && payer.bridge && !areEqual(known.bridge, payer.bridge);
+    const known = this.#payoutContract;
+    const isOtherContract = known?.bridge && payoutContract.bridge && !areEqual(known.bridge, payoutContract.bridge);
     // What one contract has paid says nothing about another.
-    if (isOtherContract || (known && known.chainId !== payer.chainId)) this.#open.forget();
-    [this.#payer, this.#mismatch] = [payer, undefined];
-    return payer;
+    if (isOtherContract || (known && known.chainId !== payoutContract.chainId)) this.#open.forget();
+    [this.#payoutContract, this.#mismatch] = [payoutContract, undefined];
+    return payoutContract;
   }
 
-  #sign({ withdrawal }: OpenWithdrawal, payer: Payer, key: Bytes): Bytes {
-    return this.#scheme.sign(withdrawalDigest(withdrawal, payer), key);
+  #sign({ withdrawal }: OpenWithdrawal, payoutContract: PayoutContract, key: Bytes): Bytes {
+    return this.#scheme.sign(withdrawalDigest(withdrawal, payoutContract), key);
   }
 
   /** Older sidecars take one withdrawal at a time, and only with a signature. All take turns, so none blocks others. */
-  async #attestEach(due: readonly OpenWithdrawal[], payer: Payer, key: Bytes | undefined): Promise<readonly string[]> {
+  async #attestEach(
+    due: readonly OpenWithdrawal[],
+    payoutContract: PayoutContract,
+    key: Bytes | undefined,
+  ): Promise<readonly string[]> {
     if (!key) return [];
     const start = Math.max(
       0,
@@ -266,7 +273,7 @@ export class WithdrawalWatch {
     );
     for (const entry of [...due.slice(start), ...due.slice(0, start)].slice(0, MAX_SIGNATURES)) {
       this.#resumeAt = entry.index + 1n;
-      const isPaid = await this.#options.sidecar.attest(entry.withdrawal, this.#sign(entry, payer, key));
+      const isPaid = await this.#options.sidecar.attest(entry.withdrawal, this.#sign(entry, payoutContract, key));
       this.#hasTrustedNumbers ||= isPaid;
       this.#open.note(entry, isPaid ? PAID : SIGNED);
     }

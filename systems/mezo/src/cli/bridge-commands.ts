@@ -3,7 +3,7 @@ import { type AuditReport, auditText, type Transfer, transferText } from "@corac
 import { type Command, Option } from "commander";
 import { connectEthereum, type EthereumNode } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const DEPLOY_TIMEOUT_MS = 1_800_000;
 const OWN_REQUESTS_PER_MINUTE = 1_000_000;
@@ -35,7 +35,7 @@ interface AuditFlags {
   readonly json?: boolean;
 }
 
-export function addAuditCommand(program: Command, globals: Globals): void {
+export function addAuditCommand(program: Command, globals: CommandContext): void {
   program
     .command("audit")
     .summary("compare the bridge's transfers and coins on both chains")
@@ -59,7 +59,7 @@ export function addAuditCommand(program: Command, globals: Globals): void {
     });
 }
 
-async function auditWith(flags: AuditFlags, { home }: Globals): Promise<AuditReport> {
+async function auditWith(flags: AuditFlags, { home }: CommandContext): Promise<AuditReport> {
   const { node, ethereumNodeAddress: address, bridgeAddress: bridge } = flags;
   const maxBlocks = countOf("--blocks", flags.blocks);
   const requestsPerMinute = countOf("--requests-per-minute", flags.requestsPerMinute);
@@ -85,7 +85,7 @@ async function throughSidecar(home: string): Promise<EthereumNode> {
   return { request: (method, params) => sidecar.read(method, params), close: () => sidecar.close() };
 }
 
-export function addTransferCommand(program: Command, { print }: Globals): void {
+export function addTransferCommand(program: Command, { print }: CommandContext): void {
   program
     .command("transfer <id>")
     .description(
@@ -117,7 +117,7 @@ interface DeployFlags {
   readonly ethereumNodeAddress: string;
 }
 
-export function addDeployCommand(program: Command, { print, note }: Globals): void {
+export function addDeployCommand(program: Command, { print, note }: CommandContext): void {
   program
     .command("deploy-bridge")
     .description("deploy the BitcoinBridge contract for a genesis that names a real token, and print its address")

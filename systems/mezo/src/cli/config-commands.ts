@@ -9,10 +9,10 @@ import { withValue } from "../toml/edit.ts";
 import { FILE_NAMES, type FileName } from "../toml/keys.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { fileText, tomlOf } from "../toml/write.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 import { assignment, valueAt } from "./toml-values.ts";
 
-export function addConfigCommands(program: Command, { print, home }: Globals): void {
+export function addConfigCommands(program: Command, { print, home }: CommandContext): void {
   const config = program.command("config").description("read and change the node's own files: app, client and config");
   config
     .command("get <file> <section.key>")

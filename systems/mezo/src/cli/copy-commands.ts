@@ -1,6 +1,6 @@
 /** `mezod backup` and `mezod restore`. */
 import type { Command } from "commander";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const ABOUT_BACKUP = `Writes the chain to standard output: all blocks, receipts and the newest state. The node may run meanwhile.
 
@@ -14,7 +14,7 @@ What is here stays until the whole copy is checked. Keys and the sign state are 
 
   mezod restore < chain`;
 
-export function addBackupCommand(program: Command, { home, note }: Globals): void {
+export function addBackupCommand(program: Command, { home, note }: CommandContext): void {
   program
     .command("backup")
     .summary("write a copy of the chain to standard output")
@@ -25,7 +25,7 @@ export function addBackupCommand(program: Command, { home, note }: Globals): voi
     });
 }
 
-export function addRestoreCommand(program: Command, { home, print }: Globals): void {
+export function addRestoreCommand(program: Command, { home, print }: CommandContext): void {
   program
     .command("restore")
     .summary("replace the chain with a copy from standard input")

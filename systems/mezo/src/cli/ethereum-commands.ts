@@ -4,12 +4,12 @@ import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { TEST_BRIDGE } from "../bridge/test-addresses.ts";
 import type { Contracts } from "../ethereum/coins.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const LIMIT_MS = 60_000;
 const LIMIT_PER_MINUTE = 6000;
 
-interface Where {
+interface EthereumTarget {
   readonly ethereumNodeAddress: string;
   readonly bridgeAddress: string;
 }
@@ -25,12 +25,12 @@ const GENESIS = "of the validators' chain: those who run its bridge pay out what
 /** Returns the accounts of the validators in a genesis file that run the bridge, and the chain's EVM chain id. */
 async function signersIn(file: string | undefined): Promise<{ validators: readonly string[]; mezoChainId?: bigint }> {
   if (file === undefined) return { validators: [] };
-  const [{ readGenesis }, { foundersOf }] = await Promise.all([
+  const [{ readGenesis }, { initialSignersOf }] = await Promise.all([
     import("../genesis/node.ts"),
-    import("../genesis/founders.ts"),
+    import("../genesis/initial-signers.ts"),
   ]);
   const genesis = await readGenesis(file);
-  return { validators: foundersOf(genesis), mezoChainId: evmChainId(genesis.chain_id) };
+  return { validators: initialSignersOf(genesis), mezoChainId: evmChainId(genesis.chain_id) };
 }
 
 type Work<T> = (node: EthereumNode, signal: AbortSignal) => Promise<T>;
@@ -47,7 +47,7 @@ async function withNode<T>(address: string, work: Work<T>): Promise<T> {
 
 /** Like `withNode`, but also gives `work` the bridge that the flags name and its token. */
 const withContracts = <T>(
-  { ethereumNodeAddress, bridgeAddress }: Where,
+  { ethereumNodeAddress, bridgeAddress }: EthereumTarget,
   work: (node: EthereumNode, contracts: Contracts, signal: AbortSignal) => Promise<T>,
 ): Promise<T> =>
   withNode(ethereumNodeAddress, async (node, signal) => {
@@ -55,7 +55,7 @@ const withContracts = <T>(
     return work(node, await contractsAt(node, bridgeAddress, signal), signal);
   });
 
-export function addEthereumCommands(testnet: Command, { print }: Globals): void {
+export function addEthereumCommands(testnet: Command, { print }: CommandContext): void {
   testnet
     .command("ethereum")
     .summary("run an Ethereum chain for tests, with the bridge's contracts")
@@ -75,7 +75,7 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
       "lock test tBTC in the bridge's contract, for which an address gets as much BTC on the validators' chain",
     )
     .requiredOption("--to <address>", "address on the validators' chain that receives the BTC: 0x... or mezo1...")
-    .action(async (text: string, { to, ...where }: Where & { readonly to: string }) => {
+    .action(async (text: string, { to, ...where }: EthereumTarget & { readonly to: string }) => {
       const [{ amountOf, lock }, recipient] = await Promise.all([import("../ethereum/coins.ts"), checksummed(to)]);
       const amount = amountOf(text);
       const number = await withContracts(where, (node, contracts, signal) =>
@@ -87,11 +87,14 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
   withLocationOptions(testnet.command("faucet <address>"))
     .description("give an address ether and test tBTC on the test Ethereum")
     .option("--amount <number>", "amount of each", "1")
-    .action(async (address: string, { amount: text, ...where }: Where & { readonly amount: string }) => {
-      const [{ amountOf, give }, recipient] = await Promise.all([import("../ethereum/coins.ts"), checksummed(address)]);
+    .action(async (address: string, { amount: text, ...where }: EthereumTarget & { readonly amount: string }) => {
+      const [{ amountOf, fundAddress }, recipient] = await Promise.all([
+        import("../ethereum/coins.ts"),
+        checksummed(address),
+      ]);
       const amount = amountOf(text);
       const { bridge, token } = await withContracts(where, async (node, contracts, signal) => {
-        await give(node, contracts, amount, recipient, signal);
+        await fundAddress(node, contracts, amount, recipient, signal);
         return contracts;
       });
       print(
@@ -125,7 +128,7 @@ const withLocationOptions = (command: Command): Command =>
 /** Returns the address in hex with the checksum of EIP-55. */
 async function checksummed(address: string): Promise<string> {
   const [{ addressOf }, { toChecksumAddress }] = await Promise.all([
-    import("../keys/names.ts"),
+    import("../keys/bech32.ts"),
     import("@coracle/evm"),
   ]);
   return toChecksumAddress(addressOf(address));

@@ -7,10 +7,10 @@ import { jsonText, replaceFile } from "../files.ts";
 import { exportGenesis } from "../genesis/export.ts";
 import { readGenesis } from "../genesis/node.ts";
 import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
-import { operatorOrAccount } from "../keys/names.ts";
+import { operatorOrAccount } from "../keys/bech32.ts";
 import { chainOptions } from "../node/evm-genesis.ts";
 import { readSettings } from "../toml/read.ts";
-import { collected, type Globals } from "./shared.ts";
+import { type CommandContext, collectRepeated } from "./shared.ts";
 
 const ABOUT = `Writes the state of this node as the genesis of a new chain. Stop the node first.
 
@@ -24,7 +24,7 @@ interface Options {
   readonly removeValidator?: readonly string[];
 }
 
-export function addExportCommand(program: Command, { home, print }: Globals): void {
+export function addExportCommand(program: Command, { home, print }: CommandContext): void {
   program
     .command("export")
     .summary("write the state as the genesis of a new chain")
@@ -33,7 +33,7 @@ export function addExportCommand(program: Command, { home, print }: Globals): vo
     .option(
       "--remove-validator <operator>",
       "leave out a validator whose key is lost, so that the others can go on; may be repeated",
-      collected,
+      collectRepeated,
     )
     .addOption(new Option("--hardfork <name>", "later rules of the EVM for the new chain").choices(HARDFORKS))
     .action(async ({ outputDocument, hardfork, removeValidator = [] }: Options) => {

@@ -5,11 +5,11 @@ import { jsonText, replaceFile } from "../files.ts";
 import { coinOf, withAccount } from "../genesis/change.ts";
 import { collectGenvals, genvalOf, readGenesis, writeGenesis } from "../genesis/node.ts";
 import { validate } from "../genesis/validate.ts";
-import { accountName, addressOf } from "../keys/names.ts";
+import { accountBech32, addressOf } from "../keys/bech32.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { readSettings } from "../toml/read.ts";
 import { unlocked } from "./keys-commands.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 interface GenvalOptions {
   readonly ip: string;
@@ -22,7 +22,7 @@ interface GenvalOptions {
   readonly outputDocument?: string;
 }
 
-export function addGenesisCommands(program: Command, { home, print, withPrompter }: Globals): void {
+export function addGenesisCommands(program: Command, { home, print, withPrompter }: CommandContext): void {
   const genesis = program.command("genesis").description("create and check the chain's genesis");
   const addressFor = async (nameOrAddress: string): Promise<Uint8Array> =>
     /^(mezo1|0x)/.test(nameOrAddress)
@@ -37,7 +37,7 @@ export function addGenesisCommands(program: Command, { home, print, withPrompter
       const before = await readGenesis(home().genesis);
       const address = await addressFor(who);
       await writeGenesis(home().genesis, withAccount(before, address, coin));
-      print(`${accountName(address)} begins with ${coins}`);
+      print(`${accountBech32(address)} begins with ${coins}`);
     });
 
   genesis

@@ -9,7 +9,7 @@ import { addNode, createTestnet } from "../genesis/testnet.ts";
 import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
 import { checkedMnemonic } from "../keys/account.ts";
 import { addEthereumCommands } from "./ethereum-commands.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const CHAIN_ID = "mezo_31611-1";
 const MAX_VALIDATORS = 100;
@@ -43,7 +43,7 @@ function sourceOf({ token, ethereumChainId: chainId }: Pick<TestnetFlags, "token
   throw new MezoError("usage", "Give both --token, as 0x and 40 digits, and --ethereum-chain-id, as a number");
 }
 
-export function addInitCommand(program: Command, { home, print, withPrompter }: Globals): void {
+export function addInitCommand(program: Command, { home, print, withPrompter }: CommandContext): void {
   program
     .command("init <moniker>")
     .description("create a node's folder with settings, keys and an empty genesis; never replaces existing keys")
@@ -61,7 +61,7 @@ export function addInitCommand(program: Command, { home, print, withPrompter }: 
     });
 }
 
-export function addTestnetCommands(program: Command, globals: Globals): void {
+export function addTestnetCommands(program: Command, globals: CommandContext): void {
   const { print } = globals;
   const testnet = program.command("testnet").description("create new chains");
   testnet

@@ -2,10 +2,10 @@
 import type { Command } from "commander";
 import { MezoError } from "../errors.ts";
 import { accountFromMnemonic, checkedMnemonic, newMnemonic } from "../keys/account.ts";
+import { accountBech32, operatorBech32 } from "../keys/bech32.ts";
 import { hasPassword, type Keyring, openKeyring } from "../keys/keyring.ts";
-import { accountName, operatorName } from "../keys/names.ts";
 import { readSettings } from "../toml/read.ts";
-import type { Globals, Prompter } from "./shared.ts";
+import type { CommandContext, Prompter } from "./shared.ts";
 
 interface Options {
   readonly keyringBackend: string;
@@ -32,7 +32,7 @@ async function unlockedOrNew(dir: string, prompter: Prompter): Promise<Keyring> 
   throw new MezoError("usage", "The passwords differ. Nothing was stored.");
 }
 
-export function addKeysCommands(program: Command, { home, print, note, withPrompter }: Globals): void {
+export function addKeysCommands(program: Command, { home, print, note, withPrompter }: CommandContext): void {
   const keys = program.command("keys").description("manage the accounts in this node's encrypted keyring");
   const command = (usage: string, about: string): Command =>
     keys
@@ -45,7 +45,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
     return { ...options, output: options.output ?? settings.output };
   };
   const show = (name: string, address: Uint8Array, { output }: Options, mnemonic?: string): void => {
-    const entry = { name, type: "local", address: accountName(address), ...(mnemonic !== undefined && { mnemonic }) };
+    const entry = { name, type: "local", address: accountBech32(address), ...(mnemonic !== undefined && { mnemonic }) };
     print(
       output === "json"
         ? JSON.stringify(entry)
@@ -82,8 +82,8 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
         const { address } = await withPrompter(async (prompter) =>
           (await unlocked(home().keyring, prompter)).get(name),
         );
-        if (options.bech === "val") print(operatorName(address));
-        else if (options.address) print(accountName(address));
+        if (options.bech === "val") print(operatorBech32(address));
+        else if (options.address) print(accountBech32(address));
         else show(name, address, options);
       },
     );

@@ -8,12 +8,12 @@ import { PrecompileClient } from "../bridge/contract-client.ts";
 import { connectEthereum } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
-import { accountName, consensusKeyName, operatorOrAccount } from "../keys/names.ts";
+import { accountBech32, consensusKeyBech32, operatorOrAccount } from "../keys/bech32.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { validatorPool as pool } from "../precompiles/validator-pool/pool.ts";
 import { readSettings } from "../toml/read.ts";
 import { unlocked } from "./keys-commands.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 interface Options {
   readonly node: string;
@@ -29,8 +29,8 @@ interface ApplicationOptions extends Options {
 }
 
 /** The hash of the transaction, if one was needed. */
-type Sent = Promise<string | undefined>;
-type Send = (client: PrecompileClient, account: Account, operators: readonly Address[]) => Sent;
+type SentTransaction = Promise<string | undefined>;
+type Send = (client: PrecompileClient, account: Account, operators: readonly Address[]) => SentTransaction;
 
 const BRIDGE = 1n;
 /** The commands for operators and the owner. `<...>` is an account, `mezo1...` or `0x...`. */
@@ -83,13 +83,13 @@ async function approve(client: PrecompileClient, account: Account, operator: Add
 }
 
 /** Leaves out those who have the privilege, which the pool would refuse: `approve` may have given it. */
-async function addBridge(client: PrecompileClient, account: Account, operators: readonly Address[]): Sent {
+async function addBridge(client: PrecompileClient, account: Account, operators: readonly Address[]): SentTransaction {
   const [privileged] = await client.view(pool, "validatorsByPrivilege", BRIDGE);
   const lacking = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
   return lacking.length === 0 ? undefined : client.send(account, pool, "addPrivilege", lacking, BRIDGE);
 }
 
-export function addPoaCommands(program: Command, { home, print, withPrompter }: Globals): void {
+export function addPoaCommands(program: Command, { home, print, withPrompter }: CommandContext): void {
   const poa = program
     .command("poa")
     .description("manage the validators, applications, privileges and owner of the chain");
@@ -108,7 +108,7 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       connection.close();
     }
   };
-  const send = async (options: Options, work: (client: PrecompileClient, account: Account) => Sent) => {
+  const send = async (options: Options, work: (client: PrecompileClient, account: Account) => SentTransaction) => {
     const account = await withPrompter(async (prompter) => {
       const keyring = await unlocked(home().keyring, prompter);
       return keyring.get(options.from ?? onlyOf(await keyring.names()));
@@ -126,7 +126,11 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
         for (const operator of operators) {
           const [publicKey, description] = await client.view(pool, entry, operator);
           const privileges = privileged.has(toHex(operator)) ? ["bridge"] : [];
-          const names = { operator: toHex(operator), account: accountName(operator), key: consensusKeyName(publicKey) };
+          const names = {
+            operator: toHex(operator),
+            account: accountBech32(operator),
+            key: consensusKeyBech32(publicKey),
+          };
           print(JSON.stringify({ ...names, ...description, privileges }));
         }
       }),
@@ -137,8 +141,8 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
   command("owner", "who decides on that").action((options: Options) =>
     withClient(options, async (client) => {
       const [[owner], [next]] = [await client.view(pool, "owner"), await client.view(pool, "candidateOwner")];
-      print(`${accountName(owner)} (${toHex(owner)})`);
-      if (next.some((byte) => byte !== 0)) print(`${accountName(next)} (${toHex(next)}) may accept the ownership`);
+      print(`${accountBech32(owner)} (${toHex(owner)})`);
+      if (next.some((byte) => byte !== 0)) print(`${accountBech32(next)} (${toHex(next)}) may accept the ownership`);
     }),
   );
   change("submit-application", "ask to become a validator, with this node's key")

@@ -3,7 +3,7 @@ import { Command, CommanderError } from "commander";
 import { defaultHome, homeAt } from "../home.ts";
 import { versionOf } from "../version.ts";
 import { withPrompter } from "./prompt.ts";
-import type { Globals, Terminal } from "./shared.ts";
+import type { CommandContext, Terminal } from "./shared.ts";
 
 const USAGE_ERROR = 2;
 const EXAMPLES = `
@@ -14,7 +14,7 @@ Examples:
 
 Exit codes: 0 done, 1 refused or not found, 2 wrong usage or settings, 3 nobody answered.`;
 
-type AddCommands = (program: Command, globals: Globals) => void;
+type AddCommands = (program: Command, globals: CommandContext) => void;
 
 /**
  * The commands by their first word. Each is loaded only when it is used, because the modules for signing and encryption

@@ -6,7 +6,7 @@ import { Writable } from "node:stream";
 import { MezoError } from "../errors.ts";
 import type { Prompter } from "./shared.ts";
 
-const unseen = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
+const nullOutput = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
 
 /**
  * Calls `work` with an asker. Closes stdin afterwards even if there is more input, for example from `yes PASSWORD |
@@ -14,7 +14,7 @@ const unseen = (): Writable => new Writable({ write: (_chunk, _encoding, done) =
  */
 export async function withPrompter<T>(work: (asker: Prompter) => Promise<T>): Promise<T> {
   const terminal = process.stdin.isTTY === true;
-  const reader = createInterface({ input: process.stdin, output: unseen(), terminal });
+  const reader = createInterface({ input: process.stdin, output: nullOutput(), terminal });
   const lines = reader[Symbol.asyncIterator]();
   reader.on("SIGINT", () => process.exit(130));
   const prompt = async (question: string): Promise<string> => {

@@ -18,9 +18,9 @@ export interface Terminal {
 /**
  * What every command gets. `home` is a function, because the flag may come after the command and is not known earlier.
  */
-export interface Globals extends Terminal {
+export interface CommandContext extends Terminal {
   readonly home: () => Home;
 }
 
 /** Collects the values of an option that may be given more than once. */
-export const collected = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
+export const collectRepeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];

@@ -1,12 +1,12 @@
 /** `mezod start`: runs a node. */
 import type { Command } from "commander";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const ABOUT = `Runs the node whose files are in the home folder, until SIGTERM.
 
 It votes when the genesis names its validator key, and follows the chain otherwise. Health and metrics are on HEALTH_PORT (8080).`;
 
-export function addStartCommand(program: Command, { home }: Globals): void {
+export function addStartCommand(program: Command, { home }: CommandContext): void {
   program
     .command("start")
     .summary("run the node")

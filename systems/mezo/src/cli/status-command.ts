@@ -3,11 +3,11 @@ import type { Command } from "commander";
 import { MezoError, messageOf } from "../errors.ts";
 import { readSettings } from "../toml/read.ts";
 import { versionOf } from "../version.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const REQUEST_TIMEOUT_MS = 10_000;
 
-export function addStatusCommand(program: Command, { home, print }: Globals): void {
+export function addStatusCommand(program: Command, { home, print }: CommandContext): void {
   program
     .command("status")
     .description("print a running node's /status")
@@ -34,7 +34,7 @@ async function call(address: string): Promise<unknown> {
   throw new MezoError("invalid", `${address} answered with HTTP status ${response.status}, but not as a node does`);
 }
 
-export function addVersionCommand(program: Command, { print }: Globals): void {
+export function addVersionCommand(program: Command, { print }: CommandContext): void {
   program
     .command("version")
     .description("print this program's version")

@@ -7,7 +7,7 @@ import { resetNode } from "../node/reset.ts";
 import { filesOf } from "../node/settings.ts";
 import { givePermit } from "../node/signing-permit.ts";
 import { readSettings } from "../toml/read.ts";
-import type { Globals } from "./shared.ts";
+import type { CommandContext } from "./shared.ts";
 
 const RESET = `Removes the chain's data, so that the node fetches it anew.
 
@@ -17,7 +17,7 @@ const ALLOW = `Lets a validator sign that watches because its sign state may be 
 
 Do this only when you are sure that no other process has its key. The log of the node says when it is needed: as a rule, it signs again by itself.`;
 
-export function addTendermintCommands(program: Command, { home, print }: Globals): void {
+export function addTendermintCommands(program: Command, { home, print }: CommandContext): void {
   const tendermint = program
     .command("tendermint")
     .aliases(["comet", "cometbft"])

@@ -9,7 +9,7 @@ import { FILE_NAMES } from "../toml/keys.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { readSettings } from "../toml/read.ts";
 import { tomlOf } from "../toml/write.ts";
-import { collected, type Globals } from "./shared.ts";
+import { type CommandContext, collectRepeated } from "./shared.ts";
 import { assignment, valueAt } from "./toml-values.ts";
 
 interface GetOptions {
@@ -23,12 +23,12 @@ interface SetOptions {
   readonly stdout?: boolean;
 }
 
-export function addTomlCommands(program: Command, { print, home }: Globals): void {
+export function addTomlCommands(program: Command, { print, home }: CommandContext): void {
   const toml = program.command("toml").description("read and change app.toml, client.toml and config.toml");
   toml
     .command("get <file>")
     .description("print values of a file")
-    .option("-v, --value <section.key>", "the key; may be repeated", collected)
+    .option("-v, --value <section.key>", "the key; may be repeated", collectRepeated)
     .option("-a, --all", "all values")
     .option("-p, --print-key", "print the key before each value")
     .action(async (file: string, { value: keys = [], all = false, printKey = false }: GetOptions) => {
@@ -40,7 +40,7 @@ export function addTomlCommands(program: Command, { print, home }: Globals): voi
   toml
     .command("set <file>")
     .description("change values of a file, and keep its comments and order")
-    .option("-v, --value <section.key=value>", "the new value; may be repeated", collected)
+    .option("-v, --value <section.key=value>", "the new value; may be repeated", collectRepeated)
     .option("--stdout", "print the changed file instead of writing it")
     .action(async (file: string, { value: pairs = [], stdout = false }: SetOptions) => {
       let text = await readText(file);

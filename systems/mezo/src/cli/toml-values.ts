@@ -1,7 +1,7 @@
 /** Reads and sets values by key for `mezod toml` and `mezod config`. */
 import { MezoError } from "../errors.ts";
 import { FILE_NAMES, FILES } from "../toml/keys.ts";
-import { knownRow } from "../toml/read.ts";
+import { knownSpec } from "../toml/read.ts";
 import { refusal, type TomlValue } from "../toml/rows.ts";
 import { tomlOf } from "../toml/write.ts";
 
@@ -9,7 +9,7 @@ import { tomlOf } from "../toml/write.ts";
 export function valueAt(found: ReadonlyMap<string, TomlValue>, key: string, file: string): TomlValue {
   const value = found.get(key);
   if (value !== undefined) return value;
-  const row = knownRow(key);
+  const row = knownSpec(key);
   throw new MezoError("missing", `${key} is not in ${file}; its default is ${tomlOf(row.default)}`);
 }
 
@@ -18,7 +18,7 @@ export function valueAt(found: ReadonlyMap<string, TomlValue>, key: string, file
  * `file`.
  */
 export function assignment(key: string, text: string, file: string): TomlValue {
-  const row = knownRow(key);
+  const row = knownSpec(key);
   const home = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
   // Other file names are allowed, because people edit copies.
   if (home !== file && FILE_NAMES.some((name) => name === file))

@@ -1,8 +1,8 @@
 /** Returns blocks by height, from consensus and from the EVM's stores. Both are final. */
 import type { ChainReader } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
-import type { Executed } from "./format/transaction.ts";
-import type { Consensus, Decided, NodeStatus } from "./source.ts";
+import type { ExecutedBlock } from "./format/transaction.ts";
+import type { Consensus, DecidedSummary, NodeStatus } from "./source.ts";
 
 const KEPT = 500;
 /**
@@ -16,7 +16,7 @@ const STATUS_MS = 100;
 export class Blocks {
   readonly #consensus: Consensus;
   readonly #chain: ChainReader;
-  readonly #decided = new Map<number, Decided>();
+  readonly #decided = new Map<number, DecidedSummary>();
   #status: { readonly answer: Promise<NodeStatus>; readonly until: number } | undefined;
   #asking = 0;
   readonly #waiting: (() => void)[] = [];
@@ -46,7 +46,7 @@ export class Blocks {
     }
   }
 
-  async decided(height: number): Promise<Decided | undefined> {
+  async decided(height: number): Promise<DecidedSummary | undefined> {
     const known = this.#decided.get(height);
     if (known) return known;
     const block = await this.ask((consensus) => consensus.block(height));
@@ -63,7 +63,7 @@ export class Blocks {
   }
 
   /** Throws MezoError `missing` if this node does not have the block. */
-  executed(height: number): Executed {
+  executed(height: number): ExecutedBlock {
     const hash = this.#chain.hashAt(BigInt(height));
     const [block, receipts] = hash ? [this.#chain.block(hash), this.#chain.receipts(hash)] : [];
     if (hash && block && receipts) return { hash, block, receipts };

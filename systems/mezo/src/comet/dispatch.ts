@@ -1,9 +1,9 @@
 /** Converts requests to answers, for JSON-RPC and URLs, with CometBFT's error codes. */
 import { setImmediate as turn } from "node:timers/promises";
-import { Workload } from "@coracle/evm";
+import { RequestMemory } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
 import { JsonText } from "./answers/json-text.ts";
-import type { Caller, Environment } from "./environment.ts";
+import type { Environment, EventClient } from "./environment.ts";
 import { type Kinds, type Values, valuesFromJson, valuesFromUrl } from "./parameters.ts";
 import { ROUTES, type Route } from "./routes.ts";
 
@@ -46,12 +46,12 @@ export const resultText = (id: Id, result: string): string =>
  * Returns the caller for a request with this id. Events of a subscription are sent as further answers to the request
  * that started it.
  */
-export type CallerFor = (id: Id) => Caller;
+export type CallerFor = (id: Id) => EventClient;
 
 export class Dispatch {
   readonly #environment: Environment;
   readonly #maxBatchSize: number;
-  readonly #workload = new Workload(ALL_BATCHES_BYTES);
+  readonly #workload = new RequestMemory(ALL_BATCHES_BYTES);
 
   /** `maxBatchSize` is the maximum number of requests in a batch. 0 means no limit. */
   constructor(environment: Environment, maxBatchSize: number) {
@@ -116,7 +116,7 @@ export class Dispatch {
     return this.#answer(id, route, () => valuesFromJson(route.takes, params), callerFor?.(id));
   }
 
-  async #answer(id: Id, route: Route, read: () => Values<Kinds>, caller?: Caller) {
+  async #answer(id: Id, route: Route, read: () => Values<Kinds>, caller?: EventClient) {
     const refusal = (code: number, message: string, error: unknown) => ({
       text: errorText({ code, message, data: messageOf(error) }, id),
       isRefused: true,

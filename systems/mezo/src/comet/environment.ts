@@ -3,7 +3,7 @@ import type { ChainReader, PoolAccess } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { BlockIndex } from "./block-index.ts";
 import type { Blocks } from "./blocks.ts";
-import type { Feed } from "./feed.ts";
+import type { BlockFeed } from "./feed.ts";
 import type { GenesisDocument } from "./genesis-document.ts";
 import type { Searches } from "./searches.ts";
 import type { Subscriber, Subscriptions } from "./subscriptions.ts";
@@ -12,7 +12,7 @@ import type { Subscriber, Subscriptions } from "./subscriptions.ts";
 export const RPC_VERSION = "0.38.21";
 
 /** Facts that never change while the node runs. */
-export interface NodeFacts {
+export interface NodeInfo {
   readonly chainId: string;
   readonly nodeId: string;
   readonly moniker: string;
@@ -32,19 +32,19 @@ export interface NodeFacts {
 }
 
 export interface Environment {
-  readonly facts: NodeFacts;
+  readonly facts: NodeInfo;
   readonly blocks: Blocks;
   readonly chain: ChainReader;
   readonly pool: PoolAccess;
   readonly index: BlockIndex;
-  readonly feed: Feed;
+  readonly feed: BlockFeed;
   readonly genesis: GenesisDocument;
   readonly searches: Searches;
   readonly subscriptions: Subscriptions;
 }
 
 /** A client that can receive events, which only WebSocket clients can. */
-export interface Caller extends Subscriber {
+export interface EventClient extends Subscriber {
   readonly client: object;
 }
 

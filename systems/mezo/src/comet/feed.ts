@@ -4,17 +4,17 @@ import type { BlockIndex } from "./block-index.ts";
 import type { Blocks } from "./blocks.ts";
 import { hashOf } from "./format/transaction.ts";
 
-export interface News {
+export interface BlockEvent {
   readonly height: number;
   /** The SHA-256 of each transaction. */
   readonly hashes: readonly string[];
 }
 
-export class Feed {
+export class BlockFeed {
   readonly #blocks: Blocks;
   readonly #index: BlockIndex;
   readonly #isIndexed: boolean;
-  readonly #listeners = new Set<(news: News) => Promise<void> | void>();
+  readonly #listeners = new Set<(blockEvent: BlockEvent) => Promise<void> | void>();
   #running: Promise<void> | undefined;
   #isBehind = false;
   #isStopped = false;
@@ -26,7 +26,7 @@ export class Feed {
     this.#isIndexed = isIndexed;
   }
 
-  subscribe(listener: (news: News) => Promise<void> | void): () => void {
+  subscribe(listener: (blockEvent: BlockEvent) => Promise<void> | void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -50,11 +50,11 @@ export class Feed {
       this.#isBehind = false;
       const { height, firstHeight } = await this.#blocks.ask(({ status }) => status());
       for (let next = Math.max(this.#index.last + 1, firstHeight); next <= height && !this.#isStopped; next++)
-        await this.#take(next, firstHeight);
+        await this.#indexBlock(next, firstHeight);
     }
   }
 
-  async #take(height: number, firstHeight: number): Promise<void> {
+  async #indexBlock(height: number, firstHeight: number): Promise<void> {
     const decided = await this.#blocks.decided(height);
     // The block has already been deleted, as old blocks are.
     if (!decided || !this.#blocks.isKept(height)) return;

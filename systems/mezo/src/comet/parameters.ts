@@ -15,15 +15,15 @@ const unquoted = (text: string): string => /^"(.*)"$/s.exec(text)?.[1] ?? text;
 const hexBytes = (text: string): Buffer | undefined =>
   /^([0-9a-f]{2})*$/i.test(text) ? Buffer.from(text, "hex") : undefined;
 const prefixed = (text: string): Buffer | undefined => (/^0x/i.test(text) ? hexBytes(text.slice(2)) : undefined);
-const whole = (value: unknown): number | undefined => {
+const safeInteger = (value: unknown): number | undefined => {
   const number = typeof value === "string" && /^-?\d{1,16}$/.test(value) ? Number(value) : value;
   return Number.isSafeInteger(number) ? (number as number) : undefined;
 };
 
 export const integer: Kind<number> = {
   expected: "a whole number",
-  fromJson: whole,
-  fromUrl: (text) => whole(unquoted(text)),
+  fromJson: safeInteger,
+  fromUrl: (text) => safeInteger(unquoted(text)),
 };
 
 export const flag: Kind<boolean> = {

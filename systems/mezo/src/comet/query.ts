@@ -44,7 +44,7 @@ export function parseQuery(text: string): Query {
 
 /** Whether each condition is true for at least one value. */
 export const isMatch = (query: Query, tags: Tags): boolean =>
-  query.every((condition) => tags.get(condition.tag)?.some((value) => holds(condition, value)) ?? false);
+  query.every((condition) => tags.get(condition.tag)?.some((value) => matchesCondition(condition, value)) ?? false);
 
 const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
   "=": (order) => order === 0,
@@ -54,7 +54,7 @@ const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
   ">=": (order) => order >= 0,
 };
 
-function holds({ operator, operand, isNumber }: Condition, value: string): boolean {
+function matchesCondition({ operator, operand, isNumber }: Condition, value: string): boolean {
   if (operator === "EXISTS") return true;
   if (operator === "CONTAINS") return value.includes(operand);
   if (!isNumber) return value === operand;

@@ -5,13 +5,13 @@ import { consensusState, dumpConsensusState } from "./answers/consensus.ts";
 import * as node from "./answers/node.ts";
 import { searchBlocks, searchTransactions } from "./answers/search.ts";
 import * as transactions from "./answers/transactions.ts";
-import type { Caller, Environment } from "./environment.ts";
+import type { Environment, EventClient } from "./environment.ts";
 import { bytes, flag, hexadecimal, integer, type Kinds, text, type Values } from "./parameters.ts";
 
 export interface Route {
   readonly takes: Kinds;
   /** `caller` is set only for WebSocket clients. */
-  readonly answer: (environment: Environment, values: Values<Kinds>, caller?: Caller) => unknown;
+  readonly answer: (environment: Environment, values: Values<Kinds>, caller?: EventClient) => unknown;
   /** Whether the route needs a connection over which events can be sent. */
   readonly isForSockets?: boolean;
   /** Whether the answer to these values never changes, so that proxies may cache it. */
@@ -20,7 +20,7 @@ export interface Route {
 
 const route = <K extends Kinds>(
   takes: K,
-  answer: (environment: Environment, values: Values<K>, caller?: Caller) => unknown,
+  answer: (environment: Environment, values: Values<K>, caller?: EventClient) => unknown,
   more: Pick<Route, "isForSockets" | "isFinal"> = {},
 ): Route => ({ takes, answer: answer as Route["answer"], ...more });
 
@@ -93,7 +93,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   ),
 };
 
-function required(caller: Caller | undefined): Caller {
+function required(caller: EventClient | undefined): EventClient {
   if (caller) return caller;
   throw new MezoError("usage", "events are only sent over WebSocket");
 }

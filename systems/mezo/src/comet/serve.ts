@@ -3,18 +3,18 @@ import type { Backend } from "@coracle/evm";
 import { BlockIndex } from "./block-index.ts";
 import { Blocks } from "./blocks.ts";
 import { Dispatch } from "./dispatch.ts";
-import type { Environment, NodeFacts } from "./environment.ts";
-import { Feed } from "./feed.ts";
+import type { Environment, NodeInfo } from "./environment.ts";
+import { BlockFeed } from "./feed.ts";
 import { GenesisDocument } from "./genesis-document.ts";
 import { Searches } from "./searches.ts";
 import { type CometServer, listen, type ServerOptions } from "./server.ts";
-import { consensusBehind } from "./source.ts";
+import { consensusClient } from "./source.ts";
 import { type SubscriptionLimits, Subscriptions } from "./subscriptions.ts";
 
 export interface CometOptions {
   /** The folder of the index. */
   readonly dir: string;
-  readonly facts: NodeFacts;
+  readonly facts: NodeInfo;
   readonly server: ServerOptions;
   readonly subscriptions: SubscriptionLimits;
   /** The maximum number of requests in a batch. 0 means no limit. */
@@ -28,11 +28,11 @@ export async function serveOnThisThread(
   failed: (error: unknown) => void,
 ): Promise<CometServer> {
   const { chain, pool, extension } = backend;
-  const blocks = new Blocks(consensusBehind(extension as NonNullable<typeof extension>), chain);
+  const blocks = new Blocks(consensusClient(extension as NonNullable<typeof extension>), chain);
   const index = new BlockIndex(dir);
-  const feed = new Feed(blocks, index, facts.hasIndex);
+  const feed = new BlockFeed(blocks, index, facts.hasIndex);
   const subscriptions = new Subscriptions(blocks, facts.chainId, limits);
-  feed.subscribe((news) => subscriptions.publish(news));
+  feed.subscribe((blockEvent) => subscriptions.publish(blockEvent));
   const genesis = new GenesisDocument(facts.genesisFile);
   const environment: Environment = {
     facts,

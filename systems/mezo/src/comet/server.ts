@@ -48,7 +48,7 @@ export async function listen(
   const guard = requestGuard({ hosts: options.hosts, origins: options.corsOrigins });
   const http = { maxHeaderSize: maxHeaderBytes, requestTimeout: timeoutMs, headersTimeout: timeoutMs };
   const backlog = new Backlog(BACKLOG_BYTES);
-  const answerer = new Answerer(dispatch, options, guard, backlog);
+  const answerer = new RequestHandler(dispatch, options, guard, backlog);
   const listener = (request: IncomingMessage, response: ServerResponse): void =>
     // The client has disconnected, so nobody can receive an error.
     void answerer.answer(request, response).catch(() => response.destroy());
@@ -98,7 +98,7 @@ const urlOf = ({ url = "/" }: IncomingMessage): URL | undefined => {
 };
 const pathOf = (request: IncomingMessage): string | undefined => urlOf(request)?.pathname;
 
-class Answerer {
+class RequestHandler {
   readonly #dispatch: Dispatch;
   readonly #options: ServerOptions;
   readonly #guard: RequestGuard;

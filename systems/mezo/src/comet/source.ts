@@ -8,7 +8,7 @@ import type { Backend } from "@coracle/evm";
 type Extension = NonNullable<Backend["extension"]>;
 
 /** A decided block without its payload, and the validators that voted on it. */
-export interface Decided {
+export interface DecidedSummary {
   readonly header: Header;
   readonly lastCommit: Commit | undefined;
   readonly evidence: readonly Evidence[];
@@ -29,7 +29,7 @@ export interface NodeStatus {
   readonly peers: readonly { readonly id: string; readonly height: number }[];
 }
 
-export interface Waiting {
+export interface UnconfirmedTransactions {
   readonly total: number;
   readonly bytes: number;
   /** At most as many as requested, encoded as in a block. */
@@ -38,10 +38,10 @@ export interface Waiting {
 
 export interface Consensus {
   status(): Promise<NodeStatus>;
-  block(height: number): Promise<Decided | undefined>;
+  block(height: number): Promise<DecidedSummary | undefined>;
   /** Returns the state of the current height. */
   state(): Promise<HeightState & Pick<ChainState, "time" | "validators">>;
-  waiting(limit: number): Promise<Waiting>;
+  waiting(limit: number): Promise<UnconfirmedTransactions>;
 }
 
 const QUESTIONS = ["status", "block", "state", "waiting"] as const satisfies readonly (keyof Consensus)[];
@@ -52,7 +52,7 @@ export const extensionOf = (consensus: Consensus): Extension => {
   return { methods: [], call: async (question, values) => answers[question]?.(...values) };
 };
 
-export const consensusBehind = ({ call }: Extension): Consensus =>
+export const consensusClient = ({ call }: Extension): Consensus =>
   Object.fromEntries(
     QUESTIONS.map((question) => [question, (...values: readonly unknown[]) => call(question, values)]),
   ) as unknown as Consensus;

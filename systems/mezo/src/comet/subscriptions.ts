@@ -1,7 +1,7 @@
 /** The event subscriptions of WebSocket clients. */
 import { MezoError } from "../errors.ts";
 import type { Blocks } from "./blocks.ts";
-import type { News } from "./feed.ts";
+import type { BlockEvent } from "./feed.ts";
 import { blockIdJson, blockJson, headerJson } from "./format/block.ts";
 import { base64 } from "./format/encodings.ts";
 import { blockEvents, eventsOf, hashOf, resultJson } from "./format/transaction.ts";
@@ -20,7 +20,7 @@ export interface SubscriptionLimits {
 /**
  * `data` is created only when a subscription matches, because a block can have thousands of events that nobody wants.
  */
-interface Published {
+interface PublishedEvent {
   readonly tags: Tags;
   readonly data: () => object;
 }
@@ -73,7 +73,7 @@ export class Subscriptions {
     this.#byClient.delete(client);
   }
 
-  async publish({ height }: Pick<News, "height">): Promise<void> {
+  async publish({ height }: Pick<BlockEvent, "height">): Promise<void> {
     if (this.#byClient.size === 0) return;
     let count = 0;
     for await (const event of this.#eventsOf(height)) {
@@ -82,7 +82,7 @@ export class Subscriptions {
     }
   }
 
-  #notify({ tags, data }: Published): void {
+  #notify({ tags, data }: PublishedEvent): void {
     let rest: string | undefined;
     for (const subscription of [...this.#byClient.values()].flatMap((own) => [...own.values()])) {
       if (!isMatch(subscription.query, tags)) continue;
@@ -91,13 +91,13 @@ export class Subscriptions {
     }
   }
 
-  async *#eventsOf(height: number): AsyncGenerator<Published> {
+  async *#eventsOf(height: number): AsyncGenerator<PublishedEvent> {
     const decided = await this.#blocks.decided(height);
     if (!decided || !this.#blocks.isKept(height)) return;
     const executed = this.#blocks.executed(height);
     const { transactions } = executed.block;
     const events = blockEvents(executed);
-    const event = (name: string, value: () => object, tags = tagsOf(events, { "tm.event": name })): Published => ({
+    const event = (name: string, value: () => object, tags = tagsOf(events, { "tm.event": name })): PublishedEvent => ({
       tags,
       data: () => ({ type: `tendermint/event/${name}`, value: value() }),
     });

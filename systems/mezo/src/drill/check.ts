@@ -8,26 +8,26 @@ import {
   withRetries,
 } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
-import type { Observation } from "./observation.ts";
+import type { DrillMonitor } from "./observation.ts";
 
 /** How many blocks must come after a fault until the chain counts as recovered. */
 const FURTHER = 2;
 
 /** Waits until every validator is ready, has a new block, and signs. Resolves with how long that took. */
-export function recovered(context: ScenarioContext, watch: Observation, size: number): Promise<number> {
+export function waitForRecovery(context: ScenarioContext, monitor: DrillMonitor, size: number): Promise<number> {
   const begun = performance.now();
-  const goal = watch.history.height + FURTHER;
+  const goal = monitor.history.height + FURTHER;
   return measureRecovery(context, "the validators to go on", async () => {
-    const { all } = watch.validators;
+    const { all } = monitor.validators;
     if (all.length < size) return `only ${all.length} of ${size} validators are there`;
     const unready = all.find(({ pod }) => !isPodReady(pod));
     return unready
       ? `${unready.name} is not ready`
-      : ((await findLaggingMember(all, goal)) ?? silentSince(watch, begun));
+      : ((await findLaggingMember(all, goal)) ?? silentSince(monitor, begun));
   });
 }
 
-function silentSince({ chain, witness }: Observation, since: number): string | undefined {
+function silentSince({ chain, witness }: DrillMonitor, since: number): string | undefined {
   const silent = chain.keys.filter((key) => (witness.heardAt.get(key) ?? 0) < since);
   // New blocks have come, so somebody has signed.
   if (silent.length === chain.keys.length) throw unreachable("any validator's port for peers");
@@ -35,9 +35,9 @@ function silentSince({ chain, witness }: Observation, since: number): string | u
 }
 
 /** Checks everything since the last verdict. */
-export async function judge(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
-  const { history, witness, validators } = watch;
-  const [first, last] = [watch.judged.height + 1, history.height];
+export async function checkGuarantees(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
+  const { history, witness, validators } = monitor;
+  const [first, last] = [monitor.judged.height + 1, history.height];
   const broken = [
     ...history.problems.splice(0),
     ...(await history.differences(
@@ -45,20 +45,20 @@ export async function judge(context: ScenarioContext, watch: Observation): Promi
       first,
       last,
     )),
-    ...(await forks(context, watch, first, last)),
-    ...witness.contradictions.slice(watch.judged.contradictions).map(({ validator, texts }) => {
+    ...(await forks(context, monitor, first, last)),
+    ...witness.contradictions.slice(monitor.judged.contradictions).map(({ validator, texts }) => {
       const [one, other] = texts.map((text) => JSON.stringify(text));
       return `validator ${validator} has signed twice: ${one} and ${other}`;
     }),
   ];
-  watch.judged = { height: last, contradictions: witness.contradictions.length };
+  monitor.judged = { height: last, contradictions: witness.contradictions.length };
   return { facts: { "the same everywhere": `blocks ${first} to ${last}` }, broken };
 }
 
 /** Compares the decided blocks of all validators. The monitor (`witness`) also checks the signatures in them. */
 async function forks(
   context: ScenarioContext,
-  { chain, witness }: Observation,
+  { chain, witness }: DrillMonitor,
   first: number,
   last: number,
 ): Promise<readonly string[]> {
@@ -84,16 +84,16 @@ async function forks(
 }
 
 /** Checks what only the end of a drill can show: the payments, and the bridge. */
-export async function judgeAll(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
-  const payments = await judgePayments(context, watch);
-  const bridge = await watch.crossings.judge();
+export async function checkFinalGuarantees(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
+  const payments = await judgePayments(context, monitor);
+  const bridge = await monitor.bridgeTraffic.judge();
   return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
 }
 
 /** Checks all payments after the last one was sent: each must be in the chain exactly once, on every validator. */
-async function judgePayments(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
-  const { payments, history, validators, witness } = watch;
-  watch.stopPaying();
+async function judgePayments(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
+  const { payments, history, validators, witness } = monitor;
+  monitor.stopPaying();
   await context.waitFor("the last payments to be final", () => payments.waiting === 0);
   const goal = history.height;
   await measureRecovery(context, "all validators to have them", () => findLaggingMember(validators.all, goal));

@@ -9,7 +9,7 @@ import { FUNDS } from "./observation.ts";
 import type { FaultStep } from "./scenario.ts";
 import { RPC_PORT } from "./validators.ts";
 
-export const heavy: FaultStep = async ({ context, watch: { chain, payments }, validators: [validator] }) => {
+export const heavy: FaultStep = async ({ context, monitor: { chain, payments }, validators: [validator] }) => {
   const address = validator.pod.status?.podIP;
   if (!address) throw new DrillError("not-settled", `${validator.name} has no address.`);
   const endpoint = context.reach({ name: validator.name, address }, RPC_PORT);

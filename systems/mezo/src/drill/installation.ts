@@ -12,7 +12,7 @@ import { evmChainId } from "../genesis/chain-id.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { type Account, accountFromMnemonic, checkedMnemonic } from "../keys/account.ts";
-import { consensusKey } from "../keys/names.ts";
+import { consensusKey } from "../keys/bech32.ts";
 import { settingsOf } from "../toml/read.ts";
 
 const configMaps = resource<ConfigMap>("v1", "configmaps");

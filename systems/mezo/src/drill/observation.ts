@@ -5,7 +5,7 @@
 import { type EquivocationMonitor, watchValidators } from "@coracle/bft";
 import type { ScenarioContext } from "@coracle/drill";
 import { ChainHistory, Payments } from "@coracle/evm/drill";
-import { type Crossings, startCrossings } from "./crossings.ts";
+import { type BridgeTraffic, startBridgeTraffic } from "./bridge-traffic.ts";
 import { type Chain, readChain, readFunder } from "./installation.ts";
 import { type Validator, Validators } from "./validators.ts";
 
@@ -13,13 +13,13 @@ const TURN_MS = 500;
 /** 10 BTC. */
 export const FUNDS = 10n ** 19n;
 
-export interface Observation {
+export interface DrillMonitor {
   readonly chain: Chain;
   readonly validators: Validators;
   readonly history: ChainHistory;
   readonly payments: Payments;
   readonly witness: EquivocationMonitor;
-  readonly crossings: Crossings;
+  readonly bridgeTraffic: BridgeTraffic;
   /** How much the previous verdicts have covered. */
   judged: { readonly height: number; readonly contradictions: number };
   /** Stops new payments. Those that were already sent still get into the chain. */
@@ -28,7 +28,7 @@ export interface Observation {
 }
 
 /** Starts to pay and to watch. Resolves once the first payments are final. */
-export async function observe(context: ScenarioContext): Promise<Observation> {
+export async function startMonitor(context: ScenarioContext): Promise<DrillMonitor> {
   const chain = await readChain(context);
   const funder = await readFunder(context);
   const validators = new Validators(context);
@@ -59,10 +59,10 @@ export async function observe(context: ScenarioContext): Promise<Observation> {
     }
     // If the drill is cancelled, the pause rejects.
   })().catch(() => undefined);
-  let crossings: Crossings | undefined;
+  let bridgeTraffic: BridgeTraffic | undefined;
   const stop = async (): Promise<void> => {
     isOver = true;
-    await crossings?.stop();
+    await bridgeTraffic?.stop();
     await running;
     await witness.stop();
   };
@@ -73,7 +73,7 @@ export async function observe(context: ScenarioContext): Promise<Observation> {
     await context.waitFor("the drill's accounts to have coins", () => funds.every((hash) => final.has(hash)));
     isPaying = true;
     await context.waitFor("payments", () => payments.final > 0);
-    crossings = await startCrossings(context, validators);
+    bridgeTraffic = await startBridgeTraffic(context, validators);
   } catch (error) {
     await stop();
     throw error;
@@ -82,5 +82,5 @@ export async function observe(context: ScenarioContext): Promise<Observation> {
     isPaying = false;
   };
   const judged = { height: history.firstHeight, contradictions: 0 };
-  return { chain, validators, history, payments, witness, crossings, judged, stopPaying, stop };
+  return { chain, validators, history, payments, witness, bridgeTraffic, judged, stopPaying, stop };
 }

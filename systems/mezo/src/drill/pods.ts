@@ -2,7 +2,7 @@
 import { type PodFault, replacePods } from "@coracle/drill";
 import type { FaultStep } from "./scenario.ts";
 
-export const ofOne =
+export const onOneValidator =
   (fault: (...call: Parameters<PodFault>) => Promise<unknown>): FaultStep =>
   async ({ context, validators: [{ pod, name }] }) => {
     await fault(context, pod);

@@ -11,11 +11,11 @@ import { setOf, type Validator } from "./validators.ts";
 const SETTLE_MS = 3000;
 
 /** Checks that no block is made during the hold time. */
-async function standStill({ context, watch }: StepInput): Promise<{ readonly broken: readonly string[] }> {
+async function standStill({ context, monitor }: StepInput): Promise<{ readonly broken: readonly string[] }> {
   await context.pause(SETTLE_MS);
-  const before = watch.history.height;
+  const before = monitor.history.height;
   await context.pause(context.holdMs);
-  const more = watch.history.height - before;
+  const more = monitor.history.height - before;
   return { broken: more === 0 ? [] : [`${more} blocks came without two thirds of the validators`] };
 }
 
@@ -34,14 +34,14 @@ async function cut({ context, validators }: StepInput, side: readonly Validator[
 }
 
 /** Cuts off less than a third of the validators. The others must continue. */
-export const minority: FaultStep = async (input) => {
-  const { context, watch, validators } = input;
+export const isolateMinority: FaultStep = async (input) => {
+  const { context, monitor, validators } = input;
   const side = validators.slice(0, Math.max(1, Math.ceil(validators.length / 3) - 1));
   const heal = await cut(input, side);
   try {
-    const before = watch.history.height;
+    const before = monitor.history.height;
     await context.pause(context.holdMs);
-    const blocks = watch.history.height - before;
+    const blocks = monitor.history.height - before;
     const broken = blocks === 0 ? ["the others stood still"] : [];
     return { facts: { "cut off": namesOf(side).join(", "), "blocks meanwhile": blocks }, broken };
   } finally {
@@ -50,7 +50,7 @@ export const minority: FaultStep = async (input) => {
 };
 
 /** Splits the validators so that neither side has two thirds. */
-export const halves: FaultStep = async (input) => {
+export const splitInHalves: FaultStep = async (input) => {
   const side = input.validators.slice(0, Math.floor(input.validators.length / 2));
   const heal = await cut(input, side);
   try {
@@ -64,21 +64,21 @@ const resize = ({ kube, namespace }: ScenarioContext, validator: Validator, repl
   kube.patch(resources.statefulSets, setOf(validator), { spec: { replicas } }, { namespace });
 
 /** Stops so many validators that the others have no two thirds. Once one is back, the chain must continue. */
-export const tooFew: FaultStep = async (input) => {
-  const { context, watch, validators } = input;
+export const stopQuorum: FaultStep = async (input) => {
+  const { context, monitor, validators } = input;
   const gone = validators.slice(0, Math.ceil(validators.length / 3));
   const [first] = gone as [Validator];
   try {
     for (const validator of gone) await resize(context, validator, 0);
     await context.waitFor("them to be gone", async () => {
-      const left = namesOf(await watch.validators.refresh());
+      const left = namesOf(await monitor.validators.refresh());
       return gone.every(({ name }) => !left.includes(name));
     });
     context.log(`${namesOf(gone).join(", ")} are gone`);
     const seen = await standStill(input);
-    const before = watch.history.height;
+    const before = monitor.history.height;
     await resize(context, first, 1);
-    await context.waitFor(`blocks with ${first.name}`, () => watch.history.height > before + 1);
+    await context.waitFor(`blocks with ${first.name}`, () => monitor.history.height > before + 1);
     context.log(`the chain goes on with ${first.name}`);
     return { facts: { gone: namesOf(gone).join(", "), "goes on with": first.name }, ...seen };
   } finally {

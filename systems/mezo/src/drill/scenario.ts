@@ -3,13 +3,13 @@
  * Afterwards everything must work again.
  */
 import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
-import { judge, recovered } from "./check.ts";
-import type { Observation } from "./observation.ts";
+import { checkGuarantees, waitForRecovery } from "./check.ts";
+import type { DrillMonitor } from "./observation.ts";
 import type { Validator } from "./validators.ts";
 
 export interface StepInput {
   readonly context: ScenarioContext;
-  readonly watch: Observation;
+  readonly monitor: DrillMonitor;
   /** The validators before the fault, in an order that the drill's seed determines. */
   readonly validators: readonly [Validator, ...Validator[]];
 }
@@ -17,17 +17,17 @@ export interface StepInput {
 /** The fault must be over and repaired when this resolves. */
 export type FaultStep = (input: StepInput) => Promise<Partial<ScenarioVerdict> | undefined>;
 
-export const scenario = (summary: string, step: FaultStep): Scenario<Observation> => ({
+export const scenario = (summary: string, step: FaultStep): Scenario<DrillMonitor> => ({
   summary,
-  async run(context, watch) {
-    const all = await watch.validators.refresh();
+  async run(context, monitor) {
+    const all = await monitor.validators.refresh();
     const order = all.map((validator) => ({ validator, at: context.random() })).sort((a, b) => a.at - b.at);
     const validators = order.map(({ validator }) => validator) as [Validator, ...Validator[]];
     const begun = performance.now();
-    const seen = await step({ context, watch, validators });
-    const recoveredMs = await recovered(context, watch, all.length);
-    const pause = watch.history.longestPause(begun, performance.now());
-    const verdict = await judge(context, watch);
+    const seen = await step({ context, monitor, validators });
+    const recoveredMs = await waitForRecovery(context, monitor, all.length);
+    const pause = monitor.history.longestPause(begun, performance.now());
+    const verdict = await checkGuarantees(context, monitor);
     context.log(`all signed again after ${seconds(recoveredMs)}`);
     return {
       facts: {

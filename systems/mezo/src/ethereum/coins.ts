@@ -46,7 +46,7 @@ const mint = (token: string, amount: bigint): readonly Transaction[] =>
   }));
 
 /** Gives an address ether and the same amount of test tBTC. */
-export async function give(
+export async function fundAddress(
   node: EthereumNode,
   { token }: Contracts,
   amount: bigint,

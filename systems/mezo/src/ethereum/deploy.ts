@@ -8,7 +8,7 @@ import { MezoError } from "../errors.ts";
 import { bridgeCreation } from "./creation.ts";
 import { openSender } from "./sender.ts";
 
-export interface Deployed {
+export interface DeployedContracts {
   readonly token: string;
   readonly bridge: string;
 }
@@ -22,7 +22,7 @@ export async function deployBridge(
   validators: readonly string[],
   signal: AbortSignal,
   mezoChainId?: bigint,
-): Promise<Deployed> {
+): Promise<DeployedContracts> {
   const { send } = await openSender(node, signal);
   const deploy = async (data: string): Promise<string> => {
     const [receipt] = await send([{ data }]);

@@ -6,7 +6,7 @@ import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { readChainId } from "../bridge/identity.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
-import { foundersOf } from "../genesis/founders.ts";
+import { initialSignersOf } from "../genesis/initial-signers.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Account } from "../keys/account.ts";
 import { btc } from "../precompiles/btc.ts";
@@ -30,7 +30,7 @@ export async function deployFor(options: DeploymentOptions): Promise<string> {
   const { node, genesis, account, onSent, signal } = options;
   const chainId = await readChainId(node, signal);
   const token = await checkedToken(node, genesis, chainId);
-  const validators = foundersOf(genesis);
+  const validators = initialSignersOf(genesis);
   if (validators.length === 0) refuse("No validator of the genesis has the bridge privilege, so nobody could pay out");
   const [from, data] = [toHex(account.address), bridgeCreation(token, validators, evmChainId(genesis.chain_id))];
   const call = async (method: string, ...params: readonly unknown[]) =>

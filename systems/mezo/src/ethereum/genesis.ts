@@ -1,5 +1,5 @@
 /** The genesis of a test Ethereum chain, which contains the test token and the bridge from the first block on. */
-import { type Beginning, developmentGenesis, fromHex, randomAccounts, withContracts } from "@coracle/evm";
+import { type DevelopmentSetup, developmentGenesis, fromHex, randomAccounts, withContracts } from "@coracle/evm";
 import { TestTBTC } from "../bridge/contracts.ts";
 import { TEST_TOKEN } from "../bridge/test-addresses.ts";
 import { bridgeCreation } from "./creation.ts";
@@ -14,7 +14,7 @@ const ETHER = 10n ** 18n;
  * Creates the genesis with a bridge for these validators. The account gets a new key each time. The chain's node signs
  * with it for anybody who asks.
  */
-export function testBeginning(validators: readonly string[], mezoChainId?: bigint): Beginning {
+export function testChainSetup(validators: readonly string[], mezoChainId?: bigint): DevelopmentSetup {
   const accounts = randomAccounts(1);
   const genesis = developmentGenesis({
     chainId: CHAIN_ID,

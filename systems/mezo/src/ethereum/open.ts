@@ -14,7 +14,7 @@ import {
 } from "@coracle/evm";
 import { privateFolder } from "@coracle/pod";
 import { listenerOf } from "../listener.ts";
-import { testBeginning } from "./genesis.ts";
+import { testChainSetup } from "./genesis.ts";
 
 const BLOCK_MS = 1000;
 const FINALITY_DISTANCE = 2n;
@@ -50,7 +50,7 @@ export async function openEthereum({
 }: EthereumOptions): Promise<TestEthereum> {
   const http = listenerOf(address);
   await privateFolder(dir);
-  const { genesis, accounts } = storedGenesis(dir, () => testBeginning(validators, mezoChainId));
+  const { genesis, accounts } = storedGenesis(dir, () => testChainSetup(validators, mezoChainId));
   const chain = await openChain({ dir, genesis, finalityDistance: FINALITY_DISTANCE });
   const node = new DevelopmentNode(new ChainNode(chain), { accounts, miningIntervalMs: blockMs });
   // Leave out the methods that change time, balances and the past.

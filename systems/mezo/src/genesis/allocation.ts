@@ -1,6 +1,6 @@
 /** Creates the accounts of the precompiles for a chain's first state. */
 import { type GenesisAllocation, toHex } from "@coracle/evm";
-import { addressOf, consensusKey, operatorAddress } from "../keys/names.ts";
+import { addressOf, consensusKey, operatorAddress } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";

@@ -1,7 +1,7 @@
 /** Functions that build a chain's genesis from an empty one. Each returns a changed copy. */
 import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
-import { accountName, addressOf, operatorAddress } from "../keys/names.ts";
+import { accountBech32, addressOf, operatorAddress } from "../keys/bech32.ts";
 import { DENOM } from "./default.ts";
 import type { AppState, Coin, Genesis, GenesisValidator } from "./types.ts";
 
@@ -21,7 +21,7 @@ export function coinOf(text: string): Coin {
 /** Adds an account that owns `coin`. Throws MezoError `exists` if the account already exists. */
 export function withAccount<G extends Genesis>(genesis: G, address: Uint8Array, coin: Coin): G {
   const { auth, bank } = genesis.app_state;
-  const name = accountName(address);
+  const name = accountBech32(address);
   const isThere = ({ base_account: { address: other } }: AppState["auth"]["accounts"][number]): boolean =>
     hex.encode(addressOf(other)) === hex.encode(address);
   if (auth.accounts.some(isThere)) throw new MezoError("exists", `${name} already has an account in this genesis.`);
@@ -48,7 +48,7 @@ export const sumOf = (balances: AppState["bank"]["balances"]): bigint =>
 export function withValidators<G extends Genesis>(genesis: G, validators: readonly GenesisValidator[]): G {
   const { poa } = genesis.app_state;
   const [first] = validators;
-  const owner = poa.owner || (first ? accountName(operatorAddress(first.operator_bech32)) : "");
+  const owner = poa.owner || (first ? accountBech32(operatorAddress(first.operator_bech32)) : "");
   const privileges = validators.map(({ operator_bech32 }) => ({ operator_bech32, privilege: "bridge" }));
   return withState(genesis, { poa: { ...poa, validators, owner, privilege_assignments: privileges } });
 }

@@ -1,6 +1,6 @@
 /** The genesis of a new chain: no validators, no user accounts, and the parameters of Mezo's public testnet. */
 import { commonContracts, fromHex, keccak256, toHex } from "@coracle/evm";
-import { accountName } from "../keys/names.ts";
+import { accountBech32 } from "../keys/bech32.ts";
 
 /** BTC in units of 1e-18. */
 export const DENOM = "abtc";
@@ -31,7 +31,7 @@ const deployerCode = commonContracts[DEPLOYER]?.code ?? "0x";
 const deployer = {
   account: {
     "@type": "/ethermint.types.v1.EthAccount",
-    base_account: { address: accountName(fromHex(DEPLOYER)), pub_key: null, account_number: "0", sequence: "1" },
+    base_account: { address: accountBech32(fromHex(DEPLOYER)), pub_key: null, account_number: "0", sequence: "1" },
     code_hash: toHex(keccak256(fromHex(deployerCode))),
   },
   contract: { address: DEPLOYER, code: deployerCode.slice(2), storage: [] },

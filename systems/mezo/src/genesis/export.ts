@@ -1,11 +1,11 @@
 /** Exports a chain's state as the genesis of a new chain. All balances, code, storage and validators are kept. */
 import { type Address, type Chain, fromHex, genesisChanges, type StateChanges, toHex } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
-import { accountName, consensusKeyName, operatorName } from "../keys/names.ts";
+import { accountBech32, consensusKeyBech32, operatorBech32 } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { NewSlots, slotsAfter } from "../precompiles/storage.ts";
 import { PoolState, privileges } from "../precompiles/validator-pool/state.ts";
-import { nextChainId } from "./beginning.ts";
+import { nextChainId } from "./consensus-start.ts";
 import { hardforkOf, protocolContracts, withHardfork } from "./hardfork.ts";
 import { type AppState, type Genesis, HARDFORKS, type Hardfork } from "./types.ts";
 
@@ -18,7 +18,7 @@ const address = fromHex(addresses.validatorPool);
  */
 export function exportGenesis(
   genesis: Genesis,
-  chain: Exported,
+  chain: ExportedChain,
   leaving: readonly Address[],
   hardfork = hardforkOf(genesis),
 ): Genesis {
@@ -53,16 +53,16 @@ export function exportGenesis(
   };
 }
 
-type Exported = Pick<Chain, "head" | "state" | "exportState">;
+type ExportedChain = Pick<Chain, "head" | "state" | "exportState">;
 
-function changesIn(slots: NewSlots, state: Exported["state"]): StateChanges["accounts"] {
+function changesIn(slots: NewSlots, state: ExportedChain["state"]): StateChanges["accounts"] {
   const storage = slots.written.map(([key, value]) => ({ key, value }));
   const account = state.account(address);
   return storage.length === 0 ? [] : [{ address, account, isStorageCleared: false, storage }];
 }
 
 /** Adds the contracts that later rules need. Coins that were sent to their addresses stay there. */
-function upgradeOf(from: Hardfork, to: Hardfork, state: Exported["state"]): StateChanges {
+function upgradeOf(from: Hardfork, to: Hardfork, state: ExportedChain["state"]): StateChanges {
   if (HARDFORKS.indexOf(to) < HARDFORKS.indexOf(from))
     throw new MezoError("usage", `This chain follows ${from}, and its contracts may not work under ${to}.`);
   const { accounts, codes } = genesisChanges(from === "cancun" ? protocolContracts(to) : {});
@@ -79,16 +79,16 @@ function poaOf(pool: PoolState): Pick<AppState["poa"], "owner" | "validators" | 
   const validators = pool.validators.all();
   const operators = validators.map(({ operator }) => operator);
   return {
-    owner: accountName(pool.owner.address),
+    owner: accountBech32(pool.owner.address),
     validators: validators.map(({ operator, publicKey, description: { securityContact, ...texts } }) => ({
-      operator_bech32: operatorName(operator),
-      cons_pub_key_bech32: consensusKeyName(publicKey),
+      operator_bech32: operatorBech32(operator),
+      cons_pub_key_bech32: consensusKeyBech32(publicKey),
       description: { ...texts, security_contact: securityContact },
     })),
     privilege_assignments: [...privileges].flatMap(([id, privilege]) =>
       operators
         .filter((operator) => pool.privileged(id).has(operator))
-        .map((operator) => ({ operator_bech32: operatorName(operator), privilege })),
+        .map((operator) => ({ operator_bech32: operatorBech32(operator), privilege })),
     ),
   };
 }

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { codeOf, MezoError } from "../errors.ts";
 import { createFile, jsonText, readJson, readText, replaceFile } from "../files.ts";
 import type { Home } from "../home.ts";
-import { consensusKey, consensusKeyName, operatorName } from "../keys/names.ts";
-import { type Ed25519Key, keptNodeKey, keptValidatorKey, keyFromMnemonic } from "../keys/node-keys.ts";
+import { consensusKey, consensusKeyBech32, operatorBech32 } from "../keys/bech32.ts";
+import { type Ed25519Key, keyFromMnemonic, loadOrCreateNodeKey, loadOrCreateValidatorKey } from "../keys/node-keys.ts";
 import { withValue } from "../toml/edit.ts";
 import { FILE_NAMES, type FileName } from "../toml/keys.ts";
 import type { TomlValue } from "../toml/rows.ts";
@@ -41,8 +41,11 @@ export async function initNode(home: Home, options: InitOptions): Promise<{ read
       `${home.genesis} is there already. Nothing was changed; --overwrite makes a new one.`,
     );
   }
-  const node = await keptNodeKey(home.nodeKey);
-  await keptValidatorKey(home.validatorKey, mnemonic === undefined ? undefined : () => keyFromMnemonic(mnemonic));
+  const node = await loadOrCreateNodeKey(home.nodeKey);
+  await loadOrCreateValidatorKey(
+    home.validatorKey,
+    mnemonic === undefined ? undefined : () => keyFromMnemonic(mnemonic),
+  );
   await unlessThere(createFile(home.signState, jsonText({ height: "0", round: 0, step: 0 })));
   const own = { "app.toml": {}, "client.toml": { "chain-id": chainId }, "config.toml": { moniker } };
   for (const file of FILE_NAMES) {
@@ -76,8 +79,8 @@ export const genvalOf = (
   address: string,
 ): Genval => ({
   validator: {
-    operator_bech32: operatorName(keys.operator),
-    cons_pub_key_bech32: consensusKeyName(keys.validator.publicKey),
+    operator_bech32: operatorBech32(keys.operator),
+    cons_pub_key_bech32: consensusKeyBech32(keys.validator.publicKey),
     description,
   },
   memo: `${keys.node.id}@${address}`,

@@ -29,7 +29,7 @@ export interface Voter {
 export interface AppState {
   readonly auth: { readonly accounts: readonly GenesisAccount[] };
   readonly bank: { readonly balances: readonly Balance[]; readonly supply: readonly Coin[] };
-  readonly bridge: BridgeBeginning;
+  readonly bridge: BridgeGenesis;
   readonly evm: {
     readonly params: { readonly evm_denom: string };
     /**
@@ -60,7 +60,7 @@ export interface EvmAccount {
 }
 
 /** The names are mezod's. Missing values are 0. */
-export interface BridgeBeginning {
+export interface BridgeGenesis {
   readonly params: object;
   /** Address of the tBTC contract on Ethereum. Without it, no BTC can be withdrawn to Ethereum. */
   readonly source_btc_token?: string;

@@ -1,6 +1,6 @@
 /** Finds all mistakes in a genesis file before a chain starts with it. */
 import { MezoError, messageOf } from "../errors.ts";
-import { addressOf, consensusKey, operatorAddress } from "../keys/names.ts";
+import { addressOf, consensusKey, operatorAddress } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { evmChainId } from "./chain-id.ts";
 import { sumOf } from "./change.ts";
@@ -94,16 +94,16 @@ export function validate(genesis: Genesis, path: string): void {
   const supply = bank.supply.reduce((sum, { amount }) => sum + BigInt(amount), 0n);
   refuse(
     [
-      ...thrown(() => evmChainId(genesis.chain_id)),
-      ...accounts.flatMap((name) => thrown(() => addressOf(name))),
-      ...operators.flatMap((name) => thrown(() => operatorAddress(name))),
-      ...keys.flatMap((name) => thrown(() => consensusKey(name))),
-      ...thrown(() => addressOf(poa.owner)).map(
+      ...problemsThrownBy(() => evmChainId(genesis.chain_id)),
+      ...accounts.flatMap((name) => problemsThrownBy(() => addressOf(name))),
+      ...operators.flatMap((name) => problemsThrownBy(() => operatorAddress(name))),
+      ...keys.flatMap((name) => problemsThrownBy(() => consensusKey(name))),
+      ...problemsThrownBy(() => addressOf(poa.owner)).map(
         () => "app_state.poa.owner must be an account: it lets validators join and leave",
       ),
-      ...twice(accounts, "account"),
-      ...twice(operators, "operator"),
-      ...twice(keys, "consensus key"),
+      ...duplicates(accounts, "account"),
+      ...duplicates(operators, "operator"),
+      ...duplicates(keys, "consensus key"),
       ...bank.balances
         .filter(({ address }) => !owners.has(address))
         .map(({ address }) => `${address} has coins and no account`),
@@ -148,7 +148,7 @@ function valuesAt(
   return valuesAt(next, rest, `${at}.${part}`);
 }
 
-function thrown(action: () => unknown): readonly string[] {
+function problemsThrownBy(action: () => unknown): readonly string[] {
   try {
     action();
     return [];
@@ -157,7 +157,7 @@ function thrown(action: () => unknown): readonly string[] {
   }
 }
 
-function twice(names: readonly string[], what: string): readonly string[] {
+function duplicates(names: readonly string[], what: string): readonly string[] {
   const seen = new Set<string>();
   return names.filter((name) => seen.has(name) || !seen.add(name)).map((name) => `The ${what} ${name} is there twice`);
 }

@@ -71,7 +71,7 @@ export async function openKeyring({ dir, password, rounds = ROUNDS }: KeyringOpt
     },
     async get(name) {
       const path = join(dir, `${checkedName(name)}.info`);
-      return decodeRecord(name, await opened(path, secret));
+      return decodeRecord(name, await decryptFile(path, secret));
     },
     names: async () => (await listed(dir)).flatMap((file) => /^(.+)\.info$/.exec(file)?.[1] ?? []).sort(),
   };
@@ -86,7 +86,7 @@ function checkedName(name: string): string {
   );
 }
 
-async function opened(path: string, secret: Uint8Array): Promise<Uint8Array> {
+async function decryptFile(path: string, secret: Uint8Array): Promise<Uint8Array> {
   const sealed = await readText(path, "mezod keys list shows what there is");
   try {
     const options = { keyManagementAlgorithms: [ALGORITHM], maxPBES2Count: MAX_ROUNDS };

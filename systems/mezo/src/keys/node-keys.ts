@@ -50,7 +50,11 @@ const validatorKeyText = (key: Ed25519Key): string =>
  * Returns the key in the file. If the file does not exist, creates it with the key from `make`. An existing key is
  * never replaced.
  */
-async function keptKey(path: string, make: () => Ed25519Key, textOf: (key: Ed25519Key) => string): Promise<Ed25519Key> {
+async function loadOrCreateKey(
+  path: string,
+  make: () => Ed25519Key,
+  textOf: (key: Ed25519Key) => string,
+): Promise<Ed25519Key> {
   try {
     return await readKey(path);
   } catch (error) {
@@ -61,9 +65,9 @@ async function keptKey(path: string, make: () => Ed25519Key, textOf: (key: Ed255
   }
 }
 
-export const keptNodeKey = (path: string): Promise<Ed25519Key> => keptKey(path, newKey, nodeKeyText);
-export const keptValidatorKey = (path: string, make: () => Ed25519Key = newKey): Promise<Ed25519Key> =>
-  keptKey(path, make, validatorKeyText);
+export const loadOrCreateNodeKey = (path: string): Promise<Ed25519Key> => loadOrCreateKey(path, newKey, nodeKeyText);
+export const loadOrCreateValidatorKey = (path: string, make: () => Ed25519Key = newKey): Promise<Ed25519Key> =>
+  loadOrCreateKey(path, make, validatorKeyText);
 
 /**
  * Reads a key from either file. Rejects with MezoError `missing` or `invalid`. The message never contains any part of

@@ -21,7 +21,7 @@ import {
 import type { Votes } from "../bridge/agreement.ts";
 import { decodeExtension } from "../bridge/extension.ts";
 import { MezoError } from "../errors.ts";
-import { isCalled, surplusOf, systemCallAfter } from "./minting.ts";
+import { beginsWithCall, surplusOf, systemCallAfter } from "./minting.ts";
 import { changesOf, operatorOf } from "./validators.ts";
 
 /**
@@ -46,7 +46,7 @@ export interface ApplicationOptions {
 }
 
 /** The header's fields that the proposer can't choose. */
-interface Frame {
+interface FixedHeaderFields {
   readonly timestamp: bigint;
   readonly coinbase: Uint8Array;
   readonly prevRandao: Uint8Array;
@@ -54,7 +54,7 @@ interface Frame {
 }
 
 /** A block that builds on the head and was executed by this node. */
-interface Executed {
+interface ExecutedCandidate {
   readonly candidate: Candidate;
   /** The coins that the block creates out of nothing; see `surplusOf`. */
   readonly surplus: bigint;
@@ -63,7 +63,7 @@ interface Executed {
 export class EvmApplication implements Application {
   readonly #options: ApplicationOptions;
   /** Executed blocks by the SHA-256 of their payload, in hex. */
-  readonly #executed = new Map<string, Executed>();
+  readonly #executed = new Map<string, ExecutedCandidate>();
   #surplus = 0n;
 
   constructor(options: ApplicationOptions) {
@@ -85,7 +85,7 @@ export class EvmApplication implements Application {
   async prepareProposal(context: ProposalContext & { readonly maxBytes: number }): Promise<Uint8Array> {
     const { node, publicKey } = this.#options;
     const systemCall = this.#systemCall(context);
-    const template = { ...this.#frame(context.time, publicKey), ...(systemCall && { systemCall }) };
+    const template = { ...this.#fixedHeaderFields(context.time, publicKey), ...(systemCall && { systemCall }) };
     const build = (maxBytes: number): Uint8Array | undefined => {
       const candidate = node.build({ ...template, maxBytes });
       const payload = encodeBlock(candidate.block);
@@ -105,8 +105,8 @@ export class EvmApplication implements Application {
     try {
       const { candidate, surplus } = this.#execute(payload);
       const reason =
-        strangeField(candidate.block, this.#frame(context.time, context.proposer)) ??
-        (isCalled(candidate.block.transactions, this.#systemCall(context))
+        strangeField(candidate.block, this.#fixedHeaderFields(context.time, context.proposer)) ??
+        (beginsWithCall(candidate.block.transactions, this.#systemCall(context))
           ? undefined
           : "it does not begin with the locks that two thirds of the validators have seen, or with the new revision") ??
         (surplus > 0n ? `it makes ${surplus} abtc out of nothing` : undefined);
@@ -172,11 +172,11 @@ export class EvmApplication implements Application {
     return systemCallAfter(this.#chain.state, votes, BigInt(this.#options.revision ?? 1));
   }
 
-  #execute(payload: Uint8Array): Executed {
+  #execute(payload: Uint8Array): ExecutedCandidate {
     return this.#executed.get(hashOf(payload)) ?? this.#remember(payload, this.#chain.check(decodeBlock(payload)));
   }
 
-  #remember(payload: Uint8Array, candidate: Candidate): Executed {
+  #remember(payload: Uint8Array, candidate: Candidate): ExecutedCandidate {
     const surplus = surplusOf(this.#chain.state, candidate);
     const executed = { candidate, surplus };
     this.#executed.set(hashOf(payload), executed);
@@ -188,7 +188,7 @@ export class EvmApplication implements Application {
     return executed;
   }
 
-  #frame(time: bigint, proposer: string): Frame {
+  #fixedHeaderFields(time: bigint, proposer: string): FixedHeaderFields {
     const { head, headHash, state } = this.#chain;
     const seconds = time / 1000n;
     return {
@@ -205,7 +205,7 @@ export class EvmApplication implements Application {
 const hashOf = (payload: Uint8Array): string => createHash("sha256").update(payload).digest("hex");
 
 /** Returns what is wrong with the fields that the proposer can't choose, or undefined. */
-function strangeField({ header, withdrawals = [] }: Block, frame: Frame): string | undefined {
+function strangeField({ header, withdrawals = [] }: Block, frame: FixedHeaderFields): string | undefined {
   if (header.timestamp !== frame.timestamp) return `its time is ${header.timestamp}, not ${frame.timestamp}`;
   if (header.gasLimit !== frame.gasLimit) return `its gas limit is ${header.gasLimit}, not ${frame.gasLimit}`;
   if (!areEqual(header.coinbase, frame.coinbase)) return "its fees go to somebody else than its proposer";

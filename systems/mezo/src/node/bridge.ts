@@ -3,25 +3,25 @@
 import type { BftLogger } from "@coracle/bft";
 import type { BridgeHealth } from "@coracle/bridge";
 import { type StateReader, toHex } from "@coracle/evm";
-import { Binding, type IdentityRecord } from "../bridge/binding.ts";
 import type { SidecarClient } from "../bridge/client.ts";
 import type { DepositSource } from "../bridge/deposits.ts";
 import { encodeExtension } from "../bridge/extension.ts";
+import { IdentityPin, type IdentityRecord } from "../bridge/identity-pin.ts";
 import { LockWatch } from "../bridge/lock-watch.ts";
-import { Overview } from "../bridge/overview.ts";
+import { BridgeOverview } from "../bridge/overview.ts";
 import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { isEmpty } from "../precompiles/storage.ts";
-import { bridgeAfter, factsAfter, supplyAfter } from "./minting.ts";
+import { bridgeAfter, bridgeChainStateAfter, supplyAfter } from "./minting.ts";
 import { Transfers } from "./transfers.ts";
 import { type WatchedChain, withdrawalSources } from "./withdrawals.ts";
 
 export interface BridgeOptions {
   readonly chain: WatchedChain;
   /** Default: no sidecar. This node's votes then contain no locks. */
-  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> & Partial<DepositSource>;
+  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payoutContract" | "attest"> & Partial<DepositSource>;
   /** Where to keep which Ethereum this node has met first. Default: in memory. */
   readonly record?: IdentityRecord;
   /** The id of Ethereum's chain, if the genesis names it. */
@@ -40,10 +40,14 @@ export interface BridgeOptions {
   readonly onLocks?: () => void;
 }
 
-const nobody = async (): Promise<never> => {
+const rejectWithoutSidecar = async (): Promise<never> => {
   throw new MezoError("unreachable", "This node has no Ethereum sidecar.");
 };
-const noSidecar = { locksFrom: nobody, payer: nobody, attest: nobody };
+const noSidecar = {
+  locksFrom: rejectWithoutSidecar,
+  payoutContract: rejectWithoutSidecar,
+  attest: rejectWithoutSidecar,
+};
 const silent: BftLogger = { info: () => {}, warn: () => {} };
 
 export class Bridge {
@@ -51,8 +55,8 @@ export class Bridge {
   readonly #chain: BridgeOptions["chain"];
   readonly #lockedStart: bigint;
   readonly #settled: readonly string[];
-  readonly #binding: Binding;
-  readonly #overview: Overview;
+  readonly #identityPin: IdentityPin;
+  readonly #overview: BridgeOverview;
   readonly #locks: LockWatch;
   readonly #withdrawals: WithdrawalWatch;
 
@@ -63,19 +67,23 @@ export class Bridge {
     const tip = () => bridgeAfter(chain.state).lockedTip.number;
     this.#lockedStart = options.lockedStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
-    this.#binding = bindingOf(options);
+    this.#identityPin = bindingOf(options);
     const onAsked = () => this.#overview.update();
-    this.#locks = new LockWatch({ sidecar, binding: this.#binding, tip, onLocks, onAsked, ...polling });
+    this.#locks = new LockWatch({ sidecar, identityPin: this.#identityPin, tip, onLocks, onAsked, ...polling });
     this.#withdrawals = new WithdrawalWatch({
-      sidecar: guarded(sidecar, () => this.#locks.requireOwnEthereum()),
+      sidecar: guardSidecar(sidecar, () => this.#locks.requireOwnEthereum()),
       ...withdrawalSources(chain, accounts),
-      ethereum: () => this.#binding.recorded,
+      ethereum: () => this.#identityPin.recorded,
       settled: options.settled,
       ...polling,
     });
     const watches = { locks: this.#locks, withdrawals: this.#withdrawals };
-    this.#overview = new Overview({ chain: () => factsAfter(chain.state), ...watches, isBehind: options.isBehind });
-    const { find = nobody } = guarded<Partial<DepositSource>>(options.sidecar ?? {}, () =>
+    this.#overview = new BridgeOverview({
+      chain: () => bridgeChainStateAfter(chain.state),
+      ...watches,
+      isBehind: options.isBehind,
+    });
+    const { find = rejectWithoutSidecar } = guardSidecar<Partial<DepositSource>>(options.sidecar ?? {}, () =>
       this.#locks.requireOwnEthereum(),
     );
     this.transfers = new Transfers({
@@ -114,7 +122,7 @@ export class Bridge {
     return {
       height: this.#chain.head.number,
       supply: supplyAfter(this.#chain.state),
-      ethereum: this.#binding.recorded,
+      ethereum: this.#identityPin.recorded,
       lockedStart: this.#lockedStart,
       unlockedStart: state.unlockedOffset.number,
       lockedTip: state.lockedTip.number,
@@ -142,8 +150,8 @@ export class Bridge {
 
 const MAX_WITHDRAWALS = 1000;
 
-const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): Binding =>
-  new Binding({
+const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): IdentityPin =>
+  new IdentityPin({
     record,
     named() {
       const { sourceToken } = bridgeAfter(chain.state);
@@ -156,7 +164,7 @@ const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): Binding =
   });
 
 /** Returns a sidecar whose calls reject if `check` does, so that no other Ethereum gets a signature or is believed. */
-function guarded<Sidecar extends object>(sidecar: Sidecar, check: () => Promise<void>): Sidecar {
+function guardSidecar<Sidecar extends object>(sidecar: Sidecar, check: () => Promise<void>): Sidecar {
   const calls = Object.entries(sidecar).map(([name, call]) => [
     name,
     (...values: readonly unknown[]) => check().then(() => call(...values)),

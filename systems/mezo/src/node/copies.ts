@@ -6,7 +6,7 @@ import type { Writable } from "node:stream";
 import { renameDurably } from "@coracle/base/files";
 import { type Chain, openChain, openCopy, toHex } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
-import type { LastBlock } from "../genesis/beginning.ts";
+import type { LastBlock } from "../genesis/consensus-start.ts";
 import { readGenesis } from "../genesis/node.ts";
 import type { Home } from "../home.ts";
 import { chainOptions } from "./evm-genesis.ts";

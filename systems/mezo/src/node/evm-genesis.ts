@@ -4,7 +4,7 @@ import { precompileAccounts } from "../genesis/allocation.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
 import { hardforkOf, protocolContracts } from "../genesis/hardfork.ts";
 import type { AppState, Genesis } from "../genesis/types.ts";
-import { addressOf } from "../keys/names.ts";
+import { addressOf } from "../keys/bech32.ts";
 import { machine } from "../precompiles/precompiles.ts";
 
 /** Geth's names of the forks by height. All of them are active from the first block on. */

@@ -1,6 +1,7 @@
 /** The file in which a node records the Ethereum chain and bridge contract that it saw first. */
-import type { IdentityRecord } from "../bridge/binding.ts";
+
 import { isIdentity } from "../bridge/identity.ts";
+import type { IdentityRecord } from "../bridge/identity-pin.ts";
 import { codeOf, MezoError } from "../errors.ts";
 import { jsonText, readJson, replaceFile } from "../files.ts";
 

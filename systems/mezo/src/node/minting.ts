@@ -12,7 +12,7 @@ import {
   toHex,
 } from "@coracle/evm";
 import { agreedLocks, type Votes } from "../bridge/agreement.ts";
-import type { ChainFacts } from "../bridge/overview.ts";
+import type { BridgeChainState } from "../bridge/overview.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { mintingInput, revisionInput } from "../precompiles/assets-bridge/assets-bridge.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
@@ -41,7 +41,7 @@ export function bridgeValidators(state: StateReader) {
 
 export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(state, fromHex(addresses.btc))).number;
 
-export function factsAfter(state: StateReader): ChainFacts {
+export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
   const { lockedTip, minted, burnt, inPaused } = bridgeAfter(state);
   const pool = new PoolState(slotsAfter(state, validatorPool));
   const privileged = pool.privileged(BRIDGE_PRIVILEGE).size;
@@ -72,7 +72,7 @@ export function systemCallAfter(state: StateReader, votes: Votes, revision: bigi
 }
 
 /** Whether the block begins with the required call, or with no system transaction if none is required. */
-export function isCalled([first]: readonly Transaction[], call: SystemCall | undefined): boolean {
+export function beginsWithCall([first]: readonly Transaction[], call: SystemCall | undefined): boolean {
   if (!first?.isSystem || !call) return !first?.isSystem && !call;
   return (
     areEqual(first.to ?? new Uint8Array(), call.to) &&

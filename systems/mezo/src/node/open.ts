@@ -12,7 +12,7 @@ import {
 import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, withLagEvents } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
-import { beginningOf } from "../genesis/beginning.ts";
+import { consensusStartOf } from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Ed25519Key } from "../keys/node-keys.ts";
 import { admission } from "./admission.ts";
@@ -22,9 +22,9 @@ import { bridgeMethods } from "./bridge-methods.ts";
 import { progressOf, syncStatusOf } from "./consensus.ts";
 import { chainOptions } from "./evm-genesis.ts";
 import { identityFile } from "./identity-file.ts";
-import { TransactionSharing } from "./sharing.ts";
 import { SnapshotFiles, type SnapshotSettings } from "./snapshots.ts";
 import { lagOf } from "./sync-status.ts";
+import { TransactionGossip } from "./transaction-gossip.ts";
 import { votersOf } from "./validators.ts";
 
 /** Options that are passed on to consensus unchanged. */
@@ -87,7 +87,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), history, keepFrom });
   const { limit, oldest } = chain.stateHistory;
   options.logger?.info({ oldest: Number(oldest), limit: Number.isFinite(limit) ? limit : "all" }, "states are kept");
-  const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = beginningOf(genesis);
+  const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = consensusStartOf(genesis);
   const files = new SnapshotFiles({ ...snapshots, dir: `${dir}/snapshots`, chainDir, chain, logger: options.logger });
   try {
     const node = new ChainNode(chain, { ...(limits && { limits }) });
@@ -108,10 +108,10 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       watch: bridge.watch,
       waiting: () => node.pool.content().pending,
     });
-    const sharing = new TransactionSharing(node, chain, broadcasts, admit);
+    const gossip = new TransactionGossip(node, chain, broadcasts, admit);
     const application = new EvmApplication({
       node,
-      submit: (raw) => sharing.addFromPeer(raw),
+      submit: (raw) => gossip.addFromPeer(raw),
       publicKey,
       revision,
       extensionAfter: (state) => bridge.extensionAfter(state),
@@ -149,8 +149,8 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     };
     const { service } = node;
     service.subscribe(({ type }) => type === "pending" && opened.wake());
-    sharing.begin(opened);
-    const pool = { ...service.pool, add: async (raw: Bytes, sender?: Bytes) => sharing.add(raw, sender) };
+    gossip.begin(opened);
+    const pool = { ...service.pool, add: async (raw: Bytes, sender?: Bytes) => gossip.add(raw, sender) };
     const subscribe = withLagEvents(service.subscribe, () => lagOf(syncStatusOf({ bft: opened }), Date.now()));
     const network = {
       peerCount: async () => opened.status().peers.length,

@@ -13,7 +13,7 @@ import {
 import { hex } from "@scure/base";
 import type { SidecarClient } from "../bridge/client.ts";
 import { settledOf } from "../bridge/settled.ts";
-import type { NodeFacts } from "../comet/environment.ts";
+import type { NodeInfo } from "../comet/environment.ts";
 import { type CometThread, serveComet } from "../comet/thread.ts";
 import { MezoError } from "../errors.ts";
 import { readGenesis } from "../genesis/node.ts";
@@ -29,6 +29,7 @@ import { readSettings } from "../toml/read.ts";
 import { versionOf } from "../version.ts";
 import { registerBridgeMetrics } from "./bridge-metrics.ts";
 import { consensusOf, syncStatusOf } from "./consensus.ts";
+import { consensusLogger, logMissedBlocks, namesIn } from "./consensus-log.ts";
 import { evmGenesis } from "./evm-genesis.ts";
 import { registerCalls, registerMetrics } from "./metrics.ts";
 import { type MetricsServer, serveMetrics } from "./metrics-server.ts";
@@ -47,7 +48,6 @@ import {
 import { takePermits } from "./signing-permit.ts";
 import { statusOf } from "./status.ts";
 import { lagOf } from "./sync-status.ts";
-import { consensusLogger, namesIn, watchAttendance } from "./watch.ts";
 
 /** The time limit for closing the stores. Pods have 120 s. */
 const GRACE_MS = 100_000;
@@ -152,7 +152,7 @@ class RunningNode {
     });
     registerBridgeMetrics(health.metrics, () => this.#mezo);
     health.tell("/status", () => this.#status);
-    const attend = watchAttendance(log);
+    const attend = logMissedBlocks(log);
     this.#mezo = await openNode({
       ...consensusOptions(settings),
       ...joiningOptions(settings),
@@ -215,7 +215,7 @@ class RunningNode {
     log.info({ host, port }, "CometBFT's RPC is served");
   }
 
-  get #facts(): NodeFacts {
+  get #facts(): NodeInfo {
     const { home, settings, genesis, keys } = this.#options;
     return {
       chainId: genesis.chain_id,

@@ -13,11 +13,11 @@ export interface TransferSources {
 }
 
 /** Anybody may ask, and the sidecar has other work. */
-const MAX_QUESTIONS = 16;
+const MAX_PENDING_LOOKUPS = 16;
 
 export class Transfers {
   readonly #sources: TransferSources;
-  #questions = 0;
+  #pendingLookups = 0;
 
   constructor(sources: TransferSources) {
     this.#sources = sources;
@@ -36,9 +36,9 @@ export class Transfers {
   }
 
   async #deposits(id: string): Promise<readonly Transfer[]> {
-    if (this.#questions >= MAX_QUESTIONS)
-      throw new MezoError("unreachable", `${MAX_QUESTIONS} deposits are being looked up. Try again.`);
-    this.#questions++;
+    if (this.#pendingLookups >= MAX_PENDING_LOOKUPS)
+      throw new MezoError("unreachable", `${MAX_PENDING_LOOKUPS} deposits are being looked up. Try again.`);
+    this.#pendingLookups++;
     try {
       return await this.#sources.deposits(id);
     } catch (cause) {
@@ -47,7 +47,7 @@ export class Transfers {
         cause,
       });
     } finally {
-      this.#questions--;
+      this.#pendingLookups--;
     }
   }
 

@@ -3,12 +3,12 @@
  * by its URL, because functions can't be sent to it.
  */
 import { compiledUrl } from "@coracle/base/threads";
-import { type Address, type HostPrecompile, type OwnParts, toHex } from "@coracle/evm";
-import { absent } from "./absent.ts";
+import { type Address, type HostPrecompile, type MachineExtensions, toHex } from "@coracle/evm";
 import { assetsBridge } from "./assets-bridge/assets-bridge.ts";
 import { btc } from "./btc.ts";
 import { maintenance } from "./maintenance.ts";
 import { selectorOf } from "./precompile.ts";
+import { unimplementedPrecompiles } from "./unimplemented.ts";
 import { validatorPool } from "./validator-pool/pool.ts";
 
 const precompiles: readonly { readonly address: Address; readonly run: HostPrecompile }[] = [
@@ -16,13 +16,13 @@ const precompiles: readonly { readonly address: Address; readonly run: HostPreco
   validatorPool,
   assetsBridge,
   maintenance,
-  ...absent,
+  ...unimplementedPrecompiles,
 ];
 
 export const precompileAddresses: readonly string[] = precompiles.map(({ address }) => toHex(address));
 
 /** The value for `ChainOptions.machine`. */
-export const machine: OwnParts = {
+export const machine: MachineExtensions = {
   hostPrecompiles: new Map(precompiles.map(({ address, run }) => [toHex(address).slice(2), run])),
   startCalls: [{ to: validatorPool.address, data: selectorOf("noteBlock", []) }],
 };

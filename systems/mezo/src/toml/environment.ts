@@ -3,15 +3,15 @@
  * upper case, with `_` for every other character.
  */
 
-import { allRows, suggestion } from "./keys.ts";
-import { type Row, refusal, type TomlValue } from "./rows.ts";
+import { allSpecs, suggestion } from "./keys.ts";
+import { refusal, type SettingSpec, type TomlValue } from "./rows.ts";
 
 const PREFIX = "MEZOD_";
 
 export const variableOf = (key: string): string => PREFIX + key.toUpperCase().replaceAll(/[.-]/g, "_");
 
-const byVariable: ReadonlyMap<string, readonly [string, Row<unknown>]> = new Map(
-  [...allRows()].map(([key, row]) => [variableOf(key), [key, row]]),
+const byVariable: ReadonlyMap<string, readonly [string, SettingSpec<unknown>]> = new Map(
+  [...allSpecs()].map(([key, row]) => [variableOf(key), [key, row]]),
 );
 
 /** Variables with the same prefix that do not set keys: flags of commands, and variables of container images. */

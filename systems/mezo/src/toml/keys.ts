@@ -6,7 +6,7 @@ import { editDistance } from "@coracle/base/cli";
 import { APP_KEYS } from "./app-keys.ts";
 import { CLIENT_KEYS } from "./client-keys.ts";
 import { CONFIG_KEYS } from "./config-keys.ts";
-import type { Row, Rows, ValuesOf } from "./rows.ts";
+import type { SettingSpec, SettingSpecs, ValuesOf } from "./rows.ts";
 
 export const FILES = { "app.toml": APP_KEYS, "client.toml": CLIENT_KEYS, "config.toml": CONFIG_KEYS } as const;
 export type FileName = keyof typeof FILES;
@@ -16,10 +16,10 @@ export const FILE_NAMES = Object.keys(FILES) as readonly FileName[];
 const ALL = { ...APP_KEYS, ...CLIENT_KEYS, ...CONFIG_KEYS } as const;
 export type Settings = ValuesOf<typeof ALL>;
 
-const rows: ReadonlyMap<string, Row<unknown>> = new Map(Object.entries(ALL satisfies Rows));
+const rows: ReadonlyMap<string, SettingSpec<unknown>> = new Map(Object.entries(ALL satisfies SettingSpecs));
 
-export const rowOf = (key: string): Row<unknown> | undefined => rows.get(key);
-export const allRows = (): Iterable<[string, Row<unknown>]> => rows;
+export const specOf = (key: string): SettingSpec<unknown> | undefined => rows.get(key);
+export const allSpecs = (): Iterable<[string, SettingSpec<unknown>]> => rows;
 
 /**
  * Returns " (did you mean X?)" with the known key that is most similar to `key`, or an empty string if none is similar.

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { readText } from "@coracle/base/text";
 import { codeOf, MezoError } from "../errors.ts";
 import { environmentValues } from "./environment.ts";
-import { allRows, FILE_NAMES, FILES, type FileName, rowOf, type Settings, suggestion } from "./keys.ts";
+import { allSpecs, FILE_NAMES, FILES, type FileName, type Settings, specOf, suggestion } from "./keys.ts";
 import { flatKeys } from "./parse.ts";
-import { type Row, refusal, type TomlValue } from "./rows.ts";
+import { refusal, type SettingSpec, type TomlValue } from "./rows.ts";
 
 export interface ReadSettings {
   readonly settings: Settings;
@@ -54,9 +54,9 @@ export function settingsOf(texts: ReadonlyMap<FileName, string>, env: Environmen
   return { settings, warnings: [...unusedKeys, ...fromEnvironment.warnings] };
 }
 
-function rowIn(file: FileName, key: string): Row<unknown> | string {
-  const rows: Readonly<Record<string, Row<unknown>>> = FILES[file];
-  if (Object.hasOwn(rows, key)) return rows[key] as Row<unknown>;
+function rowIn(file: FileName, key: string): SettingSpec<unknown> | string {
+  const rows: Readonly<Record<string, SettingSpec<unknown>>> = FILES[file];
+  if (Object.hasOwn(rows, key)) return rows[key] as SettingSpec<unknown>;
   const home = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
   if (home) return `${file}: ${key} belongs into ${home}`;
   return `${file}: unknown key ${key.slice(0, 100)}${suggestion(key, Object.keys(rows))}`;
@@ -64,7 +64,7 @@ function rowIn(file: FileName, key: string): Row<unknown> | string {
 
 function valuesOf(given: ReadonlyMap<string, TomlValue>, mistakes: string[]): Settings {
   const settings: Record<string, unknown> = {};
-  for (const [key, row] of allRows()) {
+  for (const [key, row] of allSpecs()) {
     const value = given.get(key) ?? row.default;
     settings[key] = row.read(value);
     if (settings[key] === undefined) mistakes.push(refusal(key, row, value).message);
@@ -76,7 +76,7 @@ function valuesOf(given: ReadonlyMap<string, TomlValue>, mistakes: string[]): Se
 }
 
 /** Don't warn about keys with their default value, because every file that mezod writes contains them. */
-const isDefault = (row: Row<unknown>, value: TomlValue): boolean =>
+const isDefault = (row: SettingSpec<unknown>, value: TomlValue): boolean =>
   JSON.stringify(row.read(value)) === JSON.stringify(row.read(row.default));
 
 async function contentOf(path: string): Promise<string> {
@@ -89,8 +89,8 @@ async function contentOf(path: string): Promise<string> {
 }
 
 /** Returns the row of a key that a person named. Throws MezoError `config` with the most similar known key. */
-export function knownRow(key: string): Row<unknown> {
-  const row = rowOf(key);
+export function knownSpec(key: string): SettingSpec<unknown> {
+  const row = specOf(key);
   if (row) return row;
   throw new MezoError("config", `mezod knows no key ${key.slice(0, 100)}${suggestion(key)}`);
 }

@@ -5,7 +5,7 @@ import { MezoError } from "../errors.ts";
 export type TomlValue = string | number | bigint | boolean | readonly TomlValue[];
 
 /** A key of a TOML file. `T` is the type that programs read. The file may write it in several ways. */
-export interface Row<T> {
+export interface SettingSpec<T> {
   readonly expected: string;
   /** The default, as it is written in the file. */
   readonly default: TomlValue;
@@ -18,10 +18,12 @@ export interface Row<T> {
   readonly fromText: (text: string) => TomlValue | undefined;
 }
 
-export type Rows = Readonly<Record<string, Row<unknown>>>;
+export type SettingSpecs = Readonly<Record<string, SettingSpec<unknown>>>;
 
 /** The values that programs read, by key. */
-export type ValuesOf<R extends Rows> = { readonly [K in keyof R]: R[K] extends Row<infer T> ? T : never };
+export type ValuesOf<R extends SettingSpecs> = {
+  readonly [K in keyof R]: R[K] extends SettingSpec<infer T> ? T : never;
+};
 
 interface Kind<T> {
   readonly expected: string;
@@ -31,7 +33,14 @@ interface Kind<T> {
 
 const kind =
   <T>({ expected, read, fromText }: Kind<T>) =>
-  (value: TomlValue, about: string): Row<T> => ({ expected, read, fromText, default: value, about, isUsed: true });
+  (value: TomlValue, about: string): SettingSpec<T> => ({
+    expected,
+    read,
+    fromText,
+    default: value,
+    about,
+    isUsed: true,
+  });
 
 const numberOf = (value: TomlValue): number | undefined => {
   // Mezod's own template writes some numbers as strings (`chunk_fetchers = "4"`).
@@ -39,7 +48,7 @@ const numberOf = (value: TomlValue): number | undefined => {
   return typeof value === "number" || typeof value === "bigint" ? Number(value) : undefined;
 };
 
-const whole = (value: TomlValue): number | undefined => {
+const safeInteger = (value: TomlValue): number | undefined => {
   const number = numberOf(value);
   return Number.isSafeInteger(number) ? number : undefined;
 };
@@ -64,10 +73,10 @@ export const choice = (words: readonly string[]) =>
 export const integer = kind<number>({
   expected: "a whole number",
   read: (value) => {
-    const number = whole(value);
+    const number = safeInteger(value);
     return number !== undefined && number >= -1 ? number : undefined;
   },
-  fromText: whole,
+  fromText: safeInteger,
 });
 
 export const decimal = kind<number>({
@@ -108,13 +117,13 @@ export const list = kind<readonly string[]>({
 });
 
 /** A list that is written as a single string with commas, as most lists are in mezod's templates. */
-export const commaList = (value: string, about: string): Row<readonly string[]> => ({
+export const commaList = (value: string, about: string): SettingSpec<readonly string[]> => ({
   ...list(value, about),
   fromText: (given) => itemsOf(given).join(","),
 });
 
 /** A key that is accepted but has no effect. Its description should say what replaces it here, or that nothing does. */
-export const unused = <T>(row: Row<T>): Row<T> => ({ ...row, isUsed: false });
+export const unused = <T>(row: SettingSpec<T>): SettingSpec<T> => ({ ...row, isUsed: false });
 
 const unitsMs: Readonly<Record<string, number>> = {
   ns: 1e-6,
@@ -135,7 +144,7 @@ function millisecondsOf(given: string): number | undefined {
 }
 
 /** The error for a value that its row refuses. */
-export const refusal = (where: string, { expected }: Row<unknown>, value: unknown): MezoError =>
+export const refusal = (where: string, { expected }: SettingSpec<unknown>, value: unknown): MezoError =>
   new MezoError("config", `${where} must be ${expected}, and is ${shown(value)}`);
 
 function shown(value: unknown): string {

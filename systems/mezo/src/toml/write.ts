@@ -1,7 +1,7 @@
 /** Writes app.toml, client.toml and config.toml with their defaults and a comment for every key. */
 
 import { FILES, type FileName } from "./keys.ts";
-import type { Row, TomlValue } from "./rows.ts";
+import type { SettingSpec, TomlValue } from "./rows.ts";
 
 /** Formats a value as TOML. Strings can be written as JSON, because TOML reads all JSON strings. */
 export function tomlOf(value: TomlValue): string {
@@ -16,7 +16,7 @@ export function fileText(file: FileName, changes: Readonly<Record<string, TomlVa
     `# ${file} of mezod. Every key is also a variable: MEZOD_, then the key in capitals with _ for . and -`,
   ];
   let section = "";
-  for (const [key, row] of Object.entries<Row<unknown>>(FILES[file])) {
+  for (const [key, row] of Object.entries<SettingSpec<unknown>>(FILES[file])) {
     const at = key.lastIndexOf(".");
     const home = key.slice(0, Math.max(at, 0));
     if (home !== section) {

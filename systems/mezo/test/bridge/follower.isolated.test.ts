@@ -2,7 +2,7 @@ import { silentLogger } from "@coracle/pod";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { depositsOf } from "../../src/bridge/deposits.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
-import { Follower } from "../../src/bridge/follower.ts";
+import { LockFollower } from "../../src/bridge/lock-follower.ts";
 import { MezoError } from "../../src/errors.ts";
 import { bridge, fakeEthereum } from "./fake-ethereum.ts";
 
@@ -11,7 +11,7 @@ let ethereum = await fakeEthereum();
 let node = { close() {} };
 const follow = async (options = {}, scheme = "http") => {
   node = await connectEthereum({ address: `${scheme}://${ethereum.host}/v3/secret`, requestsPerMinute: 1e6 });
-  return new Follower({ node, bridge, network: "developer", batchSize: 10, logger: silentLogger, ...options });
+  return new LockFollower({ node, bridge, network: "developer", batchSize: 10, logger: silentLogger, ...options });
 };
 const numbers = ({ events }) => events.range(undefined, undefined, 1000).map(({ sequence }) => Number(sequence));
 /** Steps may fail on the way. */

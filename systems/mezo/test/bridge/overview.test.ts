@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Overview } from "../../src/bridge/overview.ts";
+import { BridgeOverview } from "../../src/bridge/overview.ts";
 
 const deposit = (id: number, more = {}) => ({
   id: String(id),
@@ -17,7 +17,7 @@ function bridge() {
   const locks = { report, failure: undefined };
   const withdrawals = { waiting: 0, oldest: undefined, owed: 0n, isChecked: true, problems: [] };
   const node = { time: 0, isBehind: false };
-  const overview = new Overview({
+  const overview = new BridgeOverview({
     chain: () => chain,
     locks,
     withdrawals,

@@ -1,4 +1,6 @@
-/** Tests both versions of the compiled contract on a local Ethereum, with a sidecar's service and validators' watches. */
+/**
+ * Tests both versions of the compiled contract on a local Ethereum, with a sidecar's service and validators' watches.
+ */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +12,7 @@ import {
   ecdsa,
   entryOf,
   handoverDigest,
-  type Payer,
+  type PayoutContract,
   signWithdrawal,
 } from "../../src/bridge/attestation.ts";
 import { connectSidecar } from "../../src/bridge/client.ts";
@@ -74,15 +76,15 @@ async function deploy(version: number): Promise<string> {
 describe("the bridge contract", () => {
   const withdrawal = { sequence: 1n, recipient: someone(2), amount: COIN / 4n };
   let bridge: string;
-  let payer: Payer;
+  let payoutContract: PayoutContract;
   beforeAll(async () => {
     bridge = await deploy(2);
-    payer = { chainId: 31_337n, token, bridge: fromHex(bridge), mezoChainId: 31_611n };
+    payoutContract = { chainId: 31_337n, token, bridge: fromHex(bridge), mezoChainId: 31_611n };
   });
 
   it("pays for signatures of more than two thirds of the validators, and no others", async () => {
     const signed = (signers: readonly number[], other = {}) =>
-      signers.map((index) => signWithdrawal(withdrawal, { ...payer, ...other }, keys[index]!));
+      signers.map((index) => signWithdrawal(withdrawal, { ...payoutContract, ...other }, keys[index]!));
     const attest = (signatures: readonly Uint8Array[], change = {}) => {
       const values = [{ ...entryOf(withdrawal, token), ...change }, concat(...signatures)];
       return ask(bridge, inputOf(bitcoinBridge(bridge), "attestBridgeOutWithSignatures", values));
@@ -107,7 +109,7 @@ describe("the bridge contract", () => {
   it("changes signers only with a quorum of both the old and the new set, and a later timestamp", async () => {
     const input = (next: readonly number[], asOf: bigint, signers: readonly number[]) => {
       const handover = { accounts: next.map((index) => accounts[index]!), asOf };
-      const signatures = signers.map((index) => ecdsa.sign(handoverDigest(handover, payer), keys[index]!));
+      const signatures = signers.map((index) => ecdsa.sign(handoverDigest(handover, payoutContract), keys[index]!));
       const values = [handover.accounts.map((account) => fromHex(account)), asOf, concat(...signatures)];
       return inputOf(bitcoinBridge(bridge), "handOver", values);
     };

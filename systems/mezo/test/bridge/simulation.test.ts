@@ -96,7 +96,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
     ["counts on signers that it has not heard from", "signer-watch.ts", "= unheard.", "= this.#silent.", 485],
     ["keeps what an older sidecar has called paid", "withdrawal-watch.ts", "||= isPaid", "||= false", 26],
     ["gives up a search for old logs", "payout-search.ts", "this.#now() + search.pauseMs", "Infinity"],
-    ["mints deposits that are not final", "follower.ts", '"finalized", signal', '"latest", signal', 15],
+    ["mints deposits that are not final", "lock-follower.ts", '"finalized", signal', '"latest", signal', 15],
     ["believes another Ethereum", "identity.ts", "return key && ", "return undefined && "],
   ])("%s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);

@@ -64,7 +64,7 @@ it.each([
   const { world, steps, prune } = await worldOf({ made: [numbered(1)], paid: [payout] });
   if (isPruned) prune(false);
   await steps(3);
-  const signature = scheme.sign(withdrawalDigest(numbered(1), world.ethereum.payer), Uint8Array.of(0));
+  const signature = scheme.sign(withdrawalDigest(numbered(1), world.ethereum.payoutContract), Uint8Array.of(0));
   expect(await world.sidecar.payouts.offer(numbered(1), signature)).toBe(true);
 });
 

@@ -4,7 +4,7 @@ import { toHex } from "@coracle/evm";
 import { afterEach, expect, it } from "vitest";
 import { runProgram } from "../../src/cli/program.ts";
 import { validate } from "../../src/genesis/validate.ts";
-import { operatorName } from "../../src/keys/names.ts";
+import { operatorBech32 } from "../../src/keys/bech32.ts";
 import { poolAfter } from "../../src/node/validators.ts";
 import { btc } from "../../src/precompiles/btc.ts";
 import { genesisOf, members, Network, SOON, transactionOf } from "../node/network.ts";
@@ -49,7 +49,7 @@ it("mezod export creates a genesis with the same accounts, whose chain can run w
   await writeFile(join(config, "app.toml"), `halt-height = ${number}\n`);
 
   // With both validators, the remaining one could not decide alone and the chain would stand still.
-  after = new Network(await exported("--remove-validator", operatorName(lost.operator), "--hardfork", "osaka"));
+  after = new Network(await exported("--remove-validator", operatorBech32(lost.operator), "--hardfork", "osaka"));
   const { node } = await after.start(staying);
   await expect.poll(() => node.chain.head.number, SOON).toBeGreaterThan(number + 1n);
   const { state } = node.chain;

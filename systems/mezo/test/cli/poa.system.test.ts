@@ -5,8 +5,8 @@ import { toHex } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runProgram } from "../../src/cli/program.ts";
 import { accountOf } from "../../src/keys/account.ts";
+import { accountBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { openKeyring } from "../../src/keys/keyring.ts";
-import { accountName, operatorName } from "../../src/keys/names.ts";
 import { accounts, keys, TestChain } from "../precompiles/chain.ts";
 
 const password = "correct horse";
@@ -40,7 +40,7 @@ async function mezod(...args): Promise<readonly string[]> {
 const poa = (...args) => mezod("poa", ...args, "--node", chain.url);
 
 it("mezod poa shows who votes, and brings a new validator in", async () => {
-  expect(await poa("owner")).toEqual([`${accountName(accounts[0]!)} (${toHex(accounts[0]!)})`]);
+  expect(await poa("owner")).toEqual([`${accountBech32(accounts[0]!)} (${toHex(accounts[0]!)})`]);
   const [first, ...others] = (await poa("validators")).map((line) => JSON.parse(line));
   expect(first).toMatchObject({ operator: toHex(accounts[0]!), moniker: "v0", privileges: ["bridge"] });
   expect(others).toEqual([]);
@@ -49,14 +49,14 @@ it("mezod poa shows who votes, and brings a new validator in", async () => {
   expect(await poa("submit-application", "--from", "applicant", "--website", "https://example.org")).toHaveLength(1);
   const [applicant] = (await poa("applications")).map((line) => JSON.parse(line));
   expect(applicant).toMatchObject({ operator: toHex(accounts[1]!), moniker: "second", website: "https://example.org" });
-  await expect(poa("approve", operatorName(accounts[1]!), "--from", "applicant")).rejects.toThrow(
+  await expect(poa("approve", operatorBech32(accounts[1]!), "--from", "applicant")).rejects.toThrow(
     "Refused: only the pool's owner may do this",
   );
-  await poa("approve", operatorName(accounts[1]!), "--from", "owner");
+  await poa("approve", operatorBech32(accounts[1]!), "--from", "owner");
   const privileges = async () => (await poa("validators")).flatMap((line) => JSON.parse(line).privileges);
   // Without the privilege, it would be a group of its own, which every deposit needs.
   expect(await privileges()).toEqual(["bridge", "bridge"]);
-  const change = (command) => poa(command, accountName(accounts[1]!), "--from", "owner");
+  const change = (command) => poa(command, accountBech32(accounts[1]!), "--from", "owner");
   expect(await change("add-bridge")).toEqual(["Nothing had to be changed."]);
   await change("remove-bridge");
   expect(await privileges()).toEqual(["bridge"]);

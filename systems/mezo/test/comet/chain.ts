@@ -8,7 +8,7 @@ import { serveOnThisThread } from "../../src/comet/serve.ts";
 import { extensionOf } from "../../src/comet/source.ts";
 import { withAccount, withValidators } from "../../src/genesis/change.ts";
 import { defaultGenesis } from "../../src/genesis/default.ts";
-import { consensusKeyName, operatorName } from "../../src/keys/names.ts";
+import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
 import { consensusOf } from "../../src/node/consensus.ts";
 import { openNode } from "../../src/node/open.ts";
@@ -27,8 +27,8 @@ const funded = withAccount(defaultGenesis(CHAIN_ID, new Date(0)), payer, {
 });
 export const genesis = withValidators(funded, [
   {
-    operator_bech32: operatorName(payee),
-    cons_pub_key_bech32: consensusKeyName(validatorKey.publicKey),
+    operator_bech32: operatorBech32(payee),
+    cons_pub_key_bech32: consensusKeyBech32(validatorKey.publicKey),
     description: { moniker: "v0", identity: "", website: "", security_contact: "", details: "" },
   },
 ]);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
-import { Follower } from "../../src/bridge/follower.ts";
+import { LockFollower } from "../../src/bridge/lock-follower.ts";
 import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/test-addresses.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
@@ -48,7 +48,7 @@ it("the test Ethereum has the contracts at their fixed addresses, and deposits o
   expect(await mezod("lock", "0.5", "--to", ALICE)).toMatch(/^Lock 2: /);
   expect(await tokensOf(TEST_BRIDGE)).toBe(13n * COIN);
   const options = { bridge: TEST_BRIDGE, network: "developer", batchSize: 1000, logger: silentLogger };
-  const follower = new Follower({ node, ...options });
+  const follower = new LockFollower({ node, ...options });
   await expect
     .poll(async () => {
       await follower.step(new AbortController().signal);

@@ -6,7 +6,7 @@ import { decodeProtectedHeader } from "jose";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { accountFromMnemonic, checkedMnemonic, newMnemonic } from "../../src/keys/account.ts";
 import { openKeyring } from "../../src/keys/keyring.ts";
-import { keptNodeKey, keptValidatorKey, keyFromMnemonic, readKey } from "../../src/keys/node-keys.ts";
+import { keyFromMnemonic, loadOrCreateNodeKey, loadOrCreateValidatorKey, readKey } from "../../src/keys/node-keys.ts";
 
 const words = "test test test test test test test test test test test junk";
 const rounds = 1000;
@@ -56,8 +56,8 @@ describe("a keyring", () => {
 describe("a node's keys", () => {
   it("are kept once they exist, and can be recovered from their mnemonic", async () => {
     const path = join(dir, "priv_validator_key.json");
-    const key = await keptValidatorKey(path, () => keyFromMnemonic(words));
-    expect(await keptValidatorKey(path)).toEqual(key);
+    const key = await loadOrCreateValidatorKey(path, () => keyFromMnemonic(words));
+    expect(await loadOrCreateValidatorKey(path)).toEqual(key);
     expect(await readKey(path)).toEqual(keyFromMnemonic(words));
     expect(JSON.parse(await readFile(path, "utf8"))).toMatchObject({
       address: key.id.toUpperCase(),
@@ -68,16 +68,16 @@ describe("a node's keys", () => {
 
   it("are refused when damaged, never replaced, and never in the message", async () => {
     const path = join(dir, "node_key.json");
-    await keptNodeKey(path);
+    await loadOrCreateNodeKey(path);
     const text = await readFile(path, "utf8");
     const value = JSON.parse(text).priv_key.value;
     const damaged = text.replace(value, `AAAA${value.slice(4)}`);
     await writeFile(path, damaged);
-    const error = await keptNodeKey(path).catch((thrown) => thrown);
+    const error = await loadOrCreateNodeKey(path).catch((thrown) => thrown);
     expect(error).toMatchObject({ code: "invalid" });
     expect(error.message).not.toContain(value.slice(4, 20));
     await writeFile(path, damaged.slice(0, -10));
-    await expect(keptNodeKey(path)).rejects.toThrow(/: no valid JSON/);
+    await expect(loadOrCreateNodeKey(path)).rejects.toThrow(/: no valid JSON/);
     expect(await readFile(path, "utf8")).toBe(damaged.slice(0, -10));
   });
 });

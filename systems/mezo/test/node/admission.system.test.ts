@@ -52,12 +52,12 @@ it("a node refuses withdrawals that would be lost, are too small, or lack signer
   admitting({ signers: founders.slice(0, 3) })(out(ETHER)).toThrow("only 3 of its signers are validators");
 });
 
-/** Runs a node's bridge, whose sidecar answers with `payer` or is away. `recorded` is in its data folder. */
-function running(state: { payer?: object | undefined; recorded?: object }) {
+/** Runs a node's bridge, whose sidecar answers with `payoutContract` or is away. `recorded` is in its data folder. */
+function running(state: { payoutContract?: object | undefined; recorded?: object }) {
   const away = () => Promise.reject(new MezoError("unreachable", "no answer"));
   const node = new Bridge({
     chain: chain.node.chain,
-    sidecar: { locksFrom: away, attest: away, payer: async () => state.payer ?? away() },
+    sidecar: { locksFrom: away, attest: away, payoutContract: async () => state.payoutContract ?? away() },
     record: { read: async () => state.recorded, write: async () => {} },
   });
   const admit = admission({ chain: chain.node.chain, watch: node.watch, waiting: () => [] });
@@ -75,12 +75,12 @@ it.each([
   ["chain", { mezoChainId: 7n }, "is for chain 7"],
 ])("a node refuses withdrawals while the sidecar reports a different %s", async (_, other, message) => {
   const own = { chainId: 1n, token, bridge };
-  const state = { payer: { ...own, ...other } };
+  const state = { payoutContract: { ...own, ...other } };
   const admit = running(state);
   await expect(admit(out(ETHER))).rejects.toThrow(message);
-  state.payer = undefined;
+  state.payoutContract = undefined;
   await expect(admit(out(ETHER))).rejects.toThrow(message);
-  state.payer = own;
+  state.payoutContract = own;
   await admit(out(ETHER));
 });
 

@@ -3,7 +3,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { toHex } from "@coracle/evm";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { nextRevision } from "../../src/genesis/beginning.ts";
+import { nextRevision } from "../../src/genesis/consensus-start.ts";
 import { ETHER, genesisOf, members, Network, SOON, transactionOf } from "./network.ts";
 
 const payee = new Uint8Array(20).fill(9);

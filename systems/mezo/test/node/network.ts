@@ -10,7 +10,7 @@ import { hex } from "@scure/base";
 import { withAccount, withValidators } from "../../src/genesis/change.ts";
 import { defaultGenesis } from "../../src/genesis/default.ts";
 import { homeAt } from "../../src/home.ts";
-import { consensusKeyName, operatorName } from "../../src/keys/names.ts";
+import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
 import { restoreCopy, writeCopy } from "../../src/node/copies.ts";
 import { openNode } from "../../src/node/open.ts";
@@ -37,8 +37,8 @@ export function genesisOf(count) {
   return withValidators(
     funded,
     members.slice(0, count).map(({ index, operator, validatorKey }) => ({
-      operator_bech32: operatorName(operator),
-      cons_pub_key_bech32: consensusKeyName(validatorKey.publicKey),
+      operator_bech32: operatorBech32(operator),
+      cons_pub_key_bech32: consensusKeyBech32(validatorKey.publicKey),
       description: { moniker: `v${index}`, identity: "", website: "", security_contact: "", details: "" },
     })),
   );

@@ -10,14 +10,14 @@ import { silentLogger } from "@coracle/pod";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectSidecar, type SidecarClient } from "../../src/bridge/client.ts";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
-import { Follower } from "../../src/bridge/follower.ts";
+import { LockFollower } from "../../src/bridge/lock-follower.ts";
 import { Payouts } from "../../src/bridge/payouts.ts";
 import { type SidecarService, serveSidecar } from "../../src/bridge/service.ts";
 import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/test-addresses.ts";
 import { lock } from "../../src/ethereum/coins.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
-import { nextRevision } from "../../src/genesis/beginning.ts";
+import { nextRevision } from "../../src/genesis/consensus-start.ts";
 import { accountOf } from "../../src/keys/account.ts";
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { assetsBridge } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
@@ -51,7 +51,7 @@ beforeAll(async () => {
   ethereum = await openEthereum({ dir, address: "127.0.0.1:0", validators, blockMs: 50 });
   node = await connectEthereum({ address: `http://127.0.0.1:${ethereum.port}`, requestsPerMinute: 1e6 });
   const options = { node, bridge: TEST_BRIDGE, logger: silentLogger, signal };
-  const follower = new Follower({ ...options, network: "developer", batchSize: 1000 });
+  const follower = new LockFollower({ ...options, network: "developer", batchSize: 1000 });
   void follower.run(signal);
   const { events } = follower;
   const notReady = (first) => follower.notReady(first);
@@ -72,10 +72,10 @@ afterAll(async () => {
 let bridging: AbortController;
 async function start() {
   const attest: SidecarClient["attest"] = async (...claim) => isPaying && sidecar.attest(...claim);
-  const { locksFrom, payer } = sidecar;
+  const { locksFrom, payoutContract } = sidecar;
   const accounts = [accountOf(validator.secret)];
   const opened = await network.start(validator, {
-    bridge: { sidecar: { locksFrom, payer, attest }, accounts, pollMs: 50 },
+    bridge: { sidecar: { locksFrom, payoutContract, attest }, accounts, pollMs: 50 },
   });
   bridging = new AbortController();
   void opened.bridge.run(AbortSignal.any([signal, bridging.signal]));

@@ -1,6 +1,6 @@
 import { hex } from "@scure/base";
 import { expect, it } from "vitest";
-import { consensusLogger, namesIn, watchAttendance } from "../../src/node/watch.ts";
+import { consensusLogger, logMissedBlocks, namesIn } from "../../src/node/consensus-log.ts";
 import { genesis, validatorKey } from "../comet/chain.ts";
 
 const known = hex.encode(validatorKey.publicKey);
@@ -23,7 +23,7 @@ it("the log calls validators by their names, and those that joined later by thei
 
 it("the log names the validators that miss blocks", () => {
   const { lines, logger } = log();
-  const watch = watchAttendance(logger);
+  const watch = logMissedBlocks(logger);
   const members = [known, stranger].map((publicKey) => ({ publicKey, power: 1, priority: 0 }));
   const take = (height, validators) => {
     const signatures = validators.map((validator) => ({ validator, signature: "" }));

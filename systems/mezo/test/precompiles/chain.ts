@@ -16,7 +16,7 @@ import {
 import solc from "solc";
 import { withAccount, withValidators } from "../../src/genesis/change.ts";
 import { defaultGenesis } from "../../src/genesis/default.ts";
-import { consensusKeyName, operatorName } from "../../src/keys/names.ts";
+import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
 import { evmGenesis } from "../../src/node/evm-genesis.ts";
 import { type AbiTypes, decodeValues, encodeValues, string } from "../../src/precompiles/abi.ts";
@@ -37,8 +37,8 @@ export function genesisWith(count) {
   return withValidators(
     funded,
     accounts.slice(0, count).map((operator, index) => ({
-      operator_bech32: operatorName(operator),
-      cons_pub_key_bech32: consensusKeyName(publicKeyOf(index)),
+      operator_bech32: operatorBech32(operator),
+      cons_pub_key_bech32: consensusKeyBech32(publicKeyOf(index)),
       description: { moniker: `v${index}`, identity: "", website: "", security_contact: "", details: "" },
     })),
   );

@@ -1,7 +1,7 @@
 import { keccak256, toHex } from "@coracle/evm";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { mayJoin, mayLeave, timeoutBlocksOf } from "../../src/precompiles/validator-pool/liveness.ts";
 import { validatorPool as pool } from "../../src/precompiles/validator-pool/pool.ts";
-import { mayJoin, mayLeave, timeoutBlocksOf } from "../../src/precompiles/validator-pool/progress.ts";
 import { accounts, inputOf, publicKeyOf, TestChain } from "./chain.ts";
 
 const [owner, second, third, fourth, applicant, stranger] = [0, 1, 2, 3, 4, 5] as const;

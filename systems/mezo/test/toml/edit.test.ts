@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { withValue } from "../../src/toml/edit.ts";
-import { allRows, FILE_NAMES, FILES } from "../../src/toml/keys.ts";
+import { allSpecs, FILE_NAMES, FILES } from "../../src/toml/keys.ts";
 import { flatKeys } from "../../src/toml/parse.ts";
 import { fileText } from "../../src/toml/write.ts";
 
@@ -50,7 +50,7 @@ describe("setting a TOML value", () => {
 
   it("works for every key of every file, with any text", () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]).map((key) => [name, key] as const));
-    const strings = [...allRows()].filter(([, row]) => typeof row.default === "string").length;
+    const strings = [...allSpecs()].filter(([, row]) => typeof row.default === "string").length;
     expect(strings).toBeGreaterThan(50);
     fc.assert(
       fc.property(fc.constantFrom(...keys), awkward, ([name, key], value) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { keptStates } from "../../src/node/settings.ts";
 import { variableOf } from "../../src/toml/environment.ts";
-import { allRows, FILE_NAMES, FILES, type FileName } from "../../src/toml/keys.ts";
+import { allSpecs, FILE_NAMES, FILES, type FileName } from "../../src/toml/keys.ts";
 import { settingsOf } from "../../src/toml/read.ts";
 import { fileText } from "../../src/toml/write.ts";
 
@@ -12,14 +12,14 @@ describe("the table of settings", () => {
   it("has every key in one file only, and a variable of its own for each that is used", () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]));
     expect(new Set(keys).size).toBe(keys.length);
-    const used = [...allRows()].filter(([, row]) => row.isUsed).map(([key]) => variableOf(key));
-    const unused = [...allRows()].filter(([, row]) => !row.isUsed).map(([key]) => variableOf(key));
+    const used = [...allSpecs()].filter(([, row]) => row.isUsed).map(([key]) => variableOf(key));
+    const unused = [...allSpecs()].filter(([, row]) => !row.isUsed).map(([key]) => variableOf(key));
     expect(new Set(used).size).toBe(used.length);
     expect(used.filter((name) => unused.includes(name))).toEqual([]);
   });
 
   it("has defaults that its own rules accept", () => {
-    const wrong = [...allRows()].filter(([, row]) => row.read(row.default) === undefined).map(([key]) => key);
+    const wrong = [...allSpecs()].filter(([, row]) => row.read(row.default) === undefined).map(([key]) => key);
     expect(wrong).toEqual([]);
   });
 });

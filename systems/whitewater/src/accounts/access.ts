@@ -1,27 +1,27 @@
 /** Permission checks for the sender of one request. While authentication is off, everything is allowed. */
 import { Refused } from "../refused.ts";
 import type { Accounts } from "./accounts.ts";
-import { spanOf } from "./ranges.ts";
-import type { UserRights } from "./rights.ts";
+import { intervalOf } from "./ranges.ts";
+import type { UserPermissions } from "./user-permissions.ts";
 
 /** The sender of a request, as recorded in the log. */
-export interface Signer {
+export interface AuthInfo {
   readonly user: string;
   /** Revision of the users and roles when the sender signed in. */
   readonly revision: number;
 }
 
-export class Access {
+export class PermissionChecker {
   readonly #accounts: Accounts;
-  readonly #signer: Signer | undefined;
+  readonly #authInfo: AuthInfo | undefined;
 
-  constructor(accounts: Accounts, signer: Signer | undefined) {
+  constructor(accounts: Accounts, authInfo: AuthInfo | undefined) {
     this.#accounts = accounts;
-    this.#signer = signer;
+    this.#authInfo = authInfo;
   }
 
-  get #rights(): UserRights | undefined {
-    return this.#signer && this.#accounts.rights.of(this.#signer.user);
+  get #rights(): UserPermissions | undefined {
+    return this.#authInfo && this.#accounts.rights.of(this.#authInfo.user);
   }
 
   get isRoot(): boolean {
@@ -30,7 +30,7 @@ export class Access {
 
   /** Throws Refused unless the sender has signed in. All methods below throw Refused, too. */
   known(): void {
-    if (this.#accounts.isEnabled && this.#signer === undefined) throw new Refused("user-empty");
+    if (this.#accounts.isEnabled && this.#authInfo === undefined) throw new Refused("user-empty");
   }
 
   /**
@@ -46,16 +46,16 @@ export class Access {
   }
 
   read(key: string, rangeEnd = ""): void {
-    this.#keys("read", key, rangeEnd);
+    this.#requireRange("read", key, rangeEnd);
   }
 
   write(key: string, rangeEnd = ""): void {
-    this.#keys("write", key, rangeEnd);
+    this.#requireRange("write", key, rangeEnd);
   }
 
   /** Access to a user's own record, or to any with the role root. */
   user(name: string): void {
-    if ((this.#signer?.user ?? "") !== name) this.root();
+    if ((this.#authInfo?.user ?? "") !== name) this.root();
   }
 
   /** Access to a role that the sender has, or to any with the role root. */
@@ -63,15 +63,15 @@ export class Access {
     if (this.#rights?.roles.includes(name) !== true) this.root();
   }
 
-  #keys(kind: "read" | "write", key: string, rangeEnd: string): void {
+  #requireRange(kind: "read" | "write", key: string, rangeEnd: string): void {
     const accounts = this.#accounts;
-    const signer = this.#signer;
+    const authInfo = this.#authInfo;
     if (!accounts.isEnabled) return;
-    if (signer === undefined) throw new Refused("user-empty");
+    if (authInfo === undefined) throw new Refused("user-empty");
     // Rights may have changed since the sender signed in, so it must sign in again.
-    if (signer.revision < accounts.revision) throw new Refused("auth-old-revision");
+    if (authInfo.revision < accounts.revision) throw new Refused("auth-old-revision");
     const rights = this.#rights;
-    if (rights === undefined || !(rights.isRoot || rights[kind].covers(spanOf(key, rangeEnd))))
+    if (rights === undefined || !(rights.isRoot || rights[kind].covers(intervalOf(key, rangeEnd))))
       throw new Refused("permission-denied");
   }
 }

@@ -3,7 +3,7 @@
  * alone.
  */
 import type { Role, User } from "./records.ts";
-import { Rights } from "./rights.ts";
+import { PermissionCache } from "./user-permissions.ts";
 
 /** The same as in an etcd in which nothing was ever changed. */
 const FIRST_REVISION = 1;
@@ -22,14 +22,14 @@ export class Accounts {
   /** By name. Records are replaced as a whole, never modified. */
   readonly users = new Map<string, User>();
   readonly roles = new Map<string, Role>();
-  #known: Rights | undefined;
+  #known: PermissionCache | undefined;
 
   /**
    * The rights that follow from all of it. Each change makes a new object, so anyone who kept the old one can see that
    * it is outdated.
    */
-  get rights(): Rights {
-    this.#known ??= new Rights(this);
+  get rights(): PermissionCache {
+    this.#known ??= new PermissionCache(this);
     return this.#known;
   }
 

@@ -15,7 +15,7 @@ export interface AccountEvents {
   signedIn(user: string, token: string): void;
   /** The tokens of this user, or of all users, are no longer valid. */
   signedOut(user?: string): void;
-  rightsChanged(): void;
+  permissionsChanged(): void;
 }
 
 type Name = keyof typeof accountCommands;
@@ -34,7 +34,7 @@ type Change<N extends Name> = (
 const MAX_RECORDS = 100_000;
 const MAX_PERMISSIONS = 10_000;
 
-export const accountPerformers: { readonly [N in Name]: Change<N> } = {
+export const accountAppliers: { readonly [N in Name]: Change<N> } = {
   authEnable({ accounts }, _, events) {
     if (accounts.isEnabled) return;
     const first = accounts.users.get(ROOT);
@@ -42,7 +42,7 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
     if (!first.roles.includes(ROOT)) throw new Refused("root-role-not-exist");
     accounts.isEnabled = true;
     accounts.forgetRights();
-    events.rightsChanged();
+    events.permissionsChanged();
   },
   authDisable({ accounts }, _, events) {
     if (!accounts.isEnabled) return;
@@ -78,7 +78,7 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
     const user = userOf(accounts, name);
     if (role !== ROOT) roleOf(accounts, role);
     if (user.roles.includes(role)) return;
-    putUser(accounts, { ...user, roles: [...user.roles, role].sort(byBytes) });
+    putUser(accounts, { ...user, roles: [...user.roles, role].sort(compareBytewise) });
     changed(accounts, events);
   },
   userRevokeRole({ accounts }, { name, role }, events) {
@@ -107,7 +107,7 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
     const { keyPermission: had } = roleOf(accounts, name);
     const at = had.findIndex((each) => isSameRange(each, perm));
     if (at < 0 && had.length >= MAX_PERMISSIONS) throw new Refused("no-space");
-    const has = at < 0 ? [...had, perm].sort((a, b) => byBytes(a.key, b.key)) : had.with(at, perm);
+    const has = at < 0 ? [...had, perm].sort((a, b) => compareBytewise(a.key, b.key)) : had.with(at, perm);
     accounts.roles.set(name, { name, keyPermission: has });
     changed(accounts, events);
   },
@@ -123,7 +123,7 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
 function changed(accounts: Accounts, events: AccountEvents): void {
   accounts.revision++;
   accounts.forgetRights();
-  events.rightsChanged();
+  events.permissionsChanged();
 }
 
 function checkRoom({ users, roles }: Accounts): void {
@@ -160,4 +160,4 @@ const isSameRange = (a: Range, b: Range): boolean => a.key === b.key && a.rangeE
 /**
  * Compares text like Go, by bytes. Keys have one character per byte, so for them this is the same as comparing strings.
  */
-export const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
+export const compareBytewise = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));

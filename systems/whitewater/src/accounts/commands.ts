@@ -12,7 +12,7 @@ import {
 } from "../proto/auth.ts";
 import { bool, bytes, int, text } from "../proto/fields.ts";
 import { message } from "../proto/message.ts";
-import type { Signer } from "./access.ts";
+import type { AuthInfo } from "./access.ts";
 
 const signIn = message("whitewater.SignIn", { name: text(1), token: bytes(2), revision: int(3) });
 const userAdd = message("whitewater.UserAdd", { name: text(1), password: bytes(2), noPassword: bool(3) });
@@ -38,8 +38,8 @@ const SIGNED_NUMBER = 32;
 const signed = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
 
 /** Adds the sender to a command. Whether the sender may do it is decided when the command is applied. */
-export function signCommand(command: Uint8Array, signer: Signer): Buffer {
-  const body = signed.encode({ ...signer, command });
+export function withAuthInfo(command: Uint8Array, authInfo: AuthInfo): Buffer {
+  const body = signed.encode({ ...authInfo, command });
   const made = Buffer.allocUnsafe(body.length + 1);
   made[0] = SIGNED_NUMBER;
   made.set(body, 1);
@@ -47,5 +47,5 @@ export function signCommand(command: Uint8Array, signer: Signer): Buffer {
 }
 
 /** Throws WhitewaterError `malformed`. */
-export const openSigned = (command: Uint8Array): (Signer & { readonly command: Uint8Array }) | undefined =>
+export const splitAuthInfo = (command: Uint8Array): (AuthInfo & { readonly command: Uint8Array }) | undefined =>
   command[0] === SIGNED_NUMBER ? signed.decode(command.subarray(1)) : undefined;

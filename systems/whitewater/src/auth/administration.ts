@@ -1,26 +1,26 @@
 /** The administration of users and roles, limited to what one caller is authorized to see and change. */
 
-import { byBytes } from "../accounts/changes.ts";
+import { compareBytewise } from "../accounts/changes.ts";
 import type { accountCommands } from "../accounts/commands.ts";
 import type { Role, User } from "../accounts/records.ts";
 import type { Permission } from "../proto/auth.ts";
 import type { Draft } from "../proto/message.ts";
 import { refuse } from "../refusals.ts";
 import type { Request } from "../store/commands.ts";
-import { type Need, onlyRoot, ownRole, ownUser } from "../store/needs.ts";
-import type { Guard } from "./guard.ts";
-import type { Passwords } from "./passwords.ts";
+import { type PermissionCheck, requireOwnRole, requireOwnUser, requireRoot } from "../store/permission-checks.ts";
+import type { CallerGuard } from "./guard.ts";
+import type { PasswordHasher } from "./passwords.ts";
 
 export type AccountCommand = keyof typeof accountCommands;
 
 export interface AdministrationOptions {
-  readonly guard: Guard;
-  readonly passwords: Pick<Passwords, "hash">;
+  readonly guard: CallerGuard;
+  readonly passwords: Pick<PasswordHasher, "hash">;
   /** Sends a change through the log in the caller's name. */
   readonly change: <N extends AccountCommand>(
     name: N,
     request: Draft<Request<N>>,
-    guard: Guard,
+    guard: CallerGuard,
     signal?: AbortSignal,
   ) => Promise<void>;
   readonly barrier: (signal?: AbortSignal) => Promise<void>;
@@ -58,30 +58,30 @@ export class Administration {
   }
 
   async userRoles(name: string, signal?: AbortSignal): Promise<readonly string[]> {
-    await this.#mayRead(ownUser, name, signal);
+    await this.#mayRead(requireOwnUser, name, signal);
     return found<User>(this.#accounts.users, name, "user-not-found").roles;
   }
 
   async permissions(role: string, signal?: AbortSignal): Promise<readonly Permission[]> {
-    await this.#mayRead(ownRole, role, signal);
+    await this.#mayRead(requireOwnRole, role, signal);
     return found<Role>(this.#accounts.roles, role, "role-not-found").keyPermission;
   }
 
   async users(signal?: AbortSignal): Promise<readonly string[]> {
-    await this.#mayRead(onlyRoot, undefined, signal);
-    return [...this.#accounts.users.keys()].sort(byBytes);
+    await this.#mayRead(requireRoot, undefined, signal);
+    return [...this.#accounts.users.keys()].sort(compareBytewise);
   }
 
   async roles(signal?: AbortSignal): Promise<readonly string[]> {
-    await this.#mayRead(onlyRoot, undefined, signal);
-    return [...this.#accounts.roles.keys()].sort(byBytes);
+    await this.#mayRead(requireRoot, undefined, signal);
+    return [...this.#accounts.roles.keys()].sort(compareBytewise);
   }
 
   get #accounts() {
     return this.#options.guard.store.accounts;
   }
 
-  async #mayRead<T>(need: Need<T>, what: T, signal: AbortSignal | undefined): Promise<void> {
+  async #mayRead<T>(need: PermissionCheck<T>, what: T, signal: AbortSignal | undefined): Promise<void> {
     await this.#options.barrier(signal);
     await this.#options.guard.admit(need, what, signal);
   }

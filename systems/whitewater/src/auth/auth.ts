@@ -9,21 +9,21 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Raft } from "@coracle/raft";
 import { MAX_ACCOUNTS_BYTES } from "../accounts/accounts.ts";
-import { signCommand } from "../accounts/commands.ts";
-import { failureOf } from "../kv/failure.ts";
+import { withAuthInfo } from "../accounts/commands.ts";
+import { toClientError } from "../kv/failure.ts";
 import type { Kv } from "../kv/types.ts";
 import { refuse } from "../refusals.ts";
 import { Refused } from "../refused.ts";
 import { encodeCommand } from "../store/commands.ts";
-import { onlyRoot, somebody } from "../store/needs.ts";
+import { requireRoot, requireUser } from "../store/permission-checks.ts";
 import type { Store } from "../store/types.ts";
 import { Administration, type AdministrationOptions } from "./administration.ts";
 import type { Caller } from "./caller.ts";
 import { callerKv } from "./caller-kv.ts";
-import type { Rule } from "./calls.ts";
-import { Guard, type GuardOptions } from "./guard.ts";
+import { CallerGuard, type CallerGuardOptions } from "./guard.ts";
 import { LoginThrottle } from "./login-throttle.ts";
-import { Passwords } from "./passwords.ts";
+import { PasswordHasher } from "./passwords.ts";
+import type { RequiredAccess } from "./required-access.ts";
 import { SignIn } from "./sign-in.ts";
 import { createSimpleTokens } from "./simple-tokens.ts";
 import type { Identity, Tokens } from "./tokens.ts";
@@ -52,23 +52,23 @@ export interface AuthOptions {
 }
 
 /** What a caller may use. The object stays the same for as long as the caller does. */
-export interface Visit {
+export interface CallerServices {
   readonly kv: Kv;
   readonly administration: Administration;
 }
 
 export interface Auth {
   /** For callers that have not signed in, or need not. */
-  readonly nobody: Visit;
+  readonly nobody: CallerServices;
   /** Throws or rejects if the caller is refused. */
-  enter(rule: Rule, caller: Caller): Visit | Promise<Visit>;
+  enter(rule: RequiredAccess, caller: Caller): CallerServices | Promise<CallerServices>;
   /** Checks the password and resolves with a token. */
   authenticate(name: string, password: string, address: string, signal?: AbortSignal): Promise<string>;
   /** Idempotent. */
   stop(): Promise<void>;
 }
 
-const needs = { open: undefined, content: undefined, user: somebody, root: onlyRoot } as const;
+const needs = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
 const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
 const MAX_VISITS = 10_000;
 const DEFAULT_TTL_MS = 300_000;
@@ -82,21 +82,21 @@ export function createAuth(options: AuthOptions): Auth {
   const change: AdministrationOptions["change"] = async (name, request, guard, signal) => {
     if (store.accounts.isUntouched) await checkMembers(signal);
     if (ADDITIONS.has(name) && store.accounts.sizeBytes > MAX_ACCOUNTS_BYTES) throw refuse("accounts-too-large");
-    const { signer } = guard;
+    const { authInfo } = guard;
     const command = encodeCommand(name, request);
-    const result = await raft.propose(signer ? signCommand(command, signer) : command, signal).catch(fail);
+    const result = await raft.propose(authInfo ? withAuthInfo(command, authInfo) : command, signal).catch(fail);
     if (result instanceof Refused) throw result.toError();
   };
 
-  const passwords = new Passwords(options.bcryptCost ?? DEFAULT_COST);
+  const passwords = new PasswordHasher(options.bcryptCost ?? DEFAULT_COST);
   const watches = new GuardedWatches();
-  const guardOptions: GuardOptions = { store, barrier };
+  const guardOptions: CallerGuardOptions = { store, barrier };
   const nobody = visitOf(undefined);
   const tokens =
     options.tokens ??
     createSimpleTokens({
       store,
-      signIn: (request, signal) => change("signIn", request, new Guard(guardOptions, undefined), signal),
+      signIn: (request, signal) => change("signIn", request, new CallerGuard(guardOptions, undefined), signal),
       ttlMs,
       startIndex: raft.status().lastIndex,
       nowMs,
@@ -111,26 +111,26 @@ export function createAuth(options: AuthOptions): Auth {
     onWrongPassword: options.onWrongPassword ?? (() => undefined),
   });
 
-  const visits = new Map<string, Visit & { readonly guard: Guard }>();
+  const servicesByCaller = new Map<string, CallerServices & { readonly guard: CallerGuard }>();
   const unfollow = store.followAccounts({
     signedIn: () => undefined,
     signedOut: () => undefined,
-    rightsChanged: () => watches.check(),
+    permissionsChanged: () => watches.check(),
   });
 
-  function visitOf(identity: Identity | undefined): Visit & { readonly guard: Guard } {
-    const guard = new Guard(guardOptions, identity);
+  function visitOf(identity: Identity | undefined): CallerServices & { readonly guard: CallerGuard } {
+    const guard = new CallerGuard(guardOptions, identity);
     const administration = new Administration({ guard, passwords, change, barrier });
     return { guard, administration, kv: callerKv(kv, guard, watches) };
   }
 
-  function known(identity: Identity): Visit & { readonly guard: Guard } {
+  function known(identity: Identity): CallerServices & { readonly guard: CallerGuard } {
     const name = `${identity.revision ?? ""}/${identity.user}`;
-    const found = visits.get(name);
+    const found = servicesByCaller.get(name);
     if (found !== undefined) return found;
-    if (visits.size >= MAX_VISITS) visits.clear();
+    if (servicesByCaller.size >= MAX_VISITS) servicesByCaller.clear();
     const made = visitOf(identity);
-    visits.set(name, made);
+    servicesByCaller.set(name, made);
     return made;
   }
 
@@ -145,9 +145,12 @@ export function createAuth(options: AuthOptions): Auth {
     return foundLater;
   }
 
-  function check(rule: Rule, visit: Visit & { readonly guard: Guard }): Visit | Promise<Visit> {
+  function check(
+    rule: RequiredAccess,
+    services: CallerServices & { readonly guard: CallerGuard },
+  ): CallerServices | Promise<CallerServices> {
     const need = needs[rule];
-    return need === undefined ? visit : visit.guard.admit(need, undefined).then(() => visit);
+    return need === undefined ? services : services.guard.admit(need, undefined).then(() => services);
   }
 
   return {
@@ -169,5 +172,5 @@ export function createAuth(options: AuthOptions): Auth {
 }
 
 function fail(cause: unknown): never {
-  throw failureOf(cause);
+  throw toClientError(cause);
 }

@@ -1,21 +1,21 @@
 /** Wraps the key-value service with one caller's permission checks. */
 
-import type { Signer } from "../accounts/access.ts";
+import type { AuthInfo } from "../accounts/access.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, MAX_TXN_OPS } from "../kv/checks.ts";
 import type { Kv, WatchOptions } from "../kv/types.ts";
 import { deleteRangeRequest, putRequest, rangeRequest, type TxnRequest, txnRequest } from "../proto/kv.ts";
 import type { Draft, Message } from "../proto/message.ts";
 import {
-  deleteNeeds,
-  leaseNeeds,
-  type Need,
-  onlyRoot,
-  putNeeds,
-  rangeNeeds,
-  somebody,
-  txnNeeds,
-} from "../store/needs.ts";
-import { type Guard, rethrow } from "./guard.ts";
+  authorizeDelete,
+  authorizeLease,
+  authorizePut,
+  authorizeRange,
+  authorizeTxn,
+  type PermissionCheck,
+  requireRoot,
+  requireUser,
+} from "../store/permission-checks.ts";
+import { type CallerGuard, rethrow } from "./guard.ts";
 import type { GuardedWatches } from "./watches.ts";
 
 /** How often a write is tried again if rights change while it is on its way. */
@@ -25,27 +25,32 @@ const MAX_ATTEMPTS = 10;
  * Checks first whether the request is valid, then whether it is allowed. As in etcd, anyone is told what is wrong with
  * an invalid request.
  */
-const sound = <T>(check: (request: T) => void, need: Need<T>): Need<T> =>
+const checkRequest = <T>(check: (request: T) => void, need: PermissionCheck<T>): PermissionCheck<T> =>
   function* (access, leases, request) {
     check(request);
     yield* need(access, leases, request);
   };
-const ranges = sound(checkRange, rangeNeeds);
-const puts = sound(checkPut, putNeeds);
-const deletions = sound(checkDelete, deleteNeeds);
-const txns: Need<TxnRequest> = function* (access, leases, request) {
+const ranges = checkRequest(checkRange, authorizeRange);
+const puts = checkRequest(checkPut, authorizePut);
+const deletions = checkRequest(checkDelete, authorizeDelete);
+const txns: PermissionCheck<TxnRequest> = function* (access, leases, request) {
   yield* checkTxn(request, MAX_TXN_OPS);
-  yield* txnNeeds(access, leases, request);
+  yield* authorizeTxn(access, leases, request);
 };
 
-export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
+export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): Kv {
   const { store } = guard;
 
   /**
    * Checks before reading, so that nobody can make this member work for nothing, and again afterwards if rights have
    * changed meanwhile.
    */
-  async function read<Q, A>(need: Need<Q>, request: Q, run: () => Promise<A>, signal?: AbortSignal): Promise<A> {
+  async function read<Q, A>(
+    need: PermissionCheck<Q>,
+    request: Q,
+    run: () => Promise<A>,
+    signal?: AbortSignal,
+  ): Promise<A> {
     if (store.accounts.isEnabled) await guard.admit(need, request, signal);
     const { rights } = store.accounts;
     const answer = await run();
@@ -54,12 +59,17 @@ export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
   }
 
   /** The log decides whether a write is allowed. Checking here, too, keeps refused writes out of the log. */
-  async function write<Q, A>(need: Need<Q>, request: Q, run: (by?: Signer) => Promise<A>, signal?: AbortSignal) {
+  async function write<Q, A>(
+    need: PermissionCheck<Q>,
+    request: Q,
+    run: (by?: AuthInfo) => Promise<A>,
+    signal?: AbortSignal,
+  ) {
     if (!store.accounts.isEnabled) return run();
     for (let attempt = 1; ; attempt++) {
       await guard.admit(need, request, signal);
       try {
-        return await run(guard.signer);
+        return await run(guard.authInfo);
       } catch (error) {
         if (attempt === MAX_ATTEMPTS || !guard.mayRepeat(error)) throw error;
       }
@@ -77,33 +87,38 @@ export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
   return {
     ...kv,
     range(draft, signal, given) {
-      const { request, encoded } = whole(rangeRequest, draft, given);
+      const { request, encoded } = completeRequest(rangeRequest, draft, given);
       return read(ranges, request, () => kv.range(request, signal, encoded), signal);
     },
     rangePart: (request, signal) => read(ranges, request, () => kv.rangePart(request, signal), signal),
     put(draft, signal, given) {
-      const { request, encoded } = whole(putRequest, draft, given);
+      const { request, encoded } = completeRequest(putRequest, draft, given);
       return write(puts, request, (by) => kv.put(request, signal, encoded, by), signal);
     },
     deleteRange(draft, signal, given) {
-      const { request, encoded } = whole(deleteRangeRequest, draft, given);
+      const { request, encoded } = completeRequest(deleteRangeRequest, draft, given);
       return write(deletions, request, (by) => kv.deleteRange(request, signal, encoded, by), signal);
     },
     txn(draft, signal, given) {
-      const { request, encoded } = whole(txnRequest, draft, given);
+      const { request, encoded } = completeRequest(txnRequest, draft, given);
       if (isReadOnly(request)) return read(txns, request, () => kv.txn(request, signal, encoded), signal);
       return write(txns, request, (by) => kv.txn(request, signal, encoded, by), signal);
     },
-    leaseGrant: (request, signal) => write(somebody, request, (by) => kv.leaseGrant(request, signal, by), signal),
-    leaseRevoke: (id, signal) => write(leaseNeeds("write"), { id }, (by) => kv.leaseRevoke(id, signal, by), signal),
-    leaseKeepAlive: (id, signal) => read(leaseNeeds("write"), { id }, () => kv.leaseKeepAlive(id, signal), signal),
+    leaseGrant: (request, signal) => write(requireUser, request, (by) => kv.leaseGrant(request, signal, by), signal),
+    leaseRevoke: (id, signal) => write(authorizeLease("write"), { id }, (by) => kv.leaseRevoke(id, signal, by), signal),
+    leaseKeepAlive: (id, signal) => read(authorizeLease("write"), { id }, () => kv.leaseKeepAlive(id, signal), signal),
     leaseTimeToLive: (id, withKeys, signal) =>
-      read(withKeys ? leaseNeeds("read") : somebody, { id }, () => kv.leaseTimeToLive(id, withKeys, signal), signal),
+      read(
+        withKeys ? authorizeLease("read") : requireUser,
+        { id },
+        () => kv.leaseTimeToLive(id, withKeys, signal),
+        signal,
+      ),
     leases(signal) {
-      const all: Need<undefined> = function* (access, leases) {
+      const all: PermissionCheck<undefined> = function* (access, leases) {
         access.known();
         for (const { id } of store.leases()) {
-          yield* leaseNeeds("read")(access, leases, { id });
+          yield* authorizeLease("read")(access, leases, { id });
           yield 1;
         }
       };
@@ -115,14 +130,18 @@ export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
       return watches.add(options, sink, guard, kv.watch);
     },
     async setAlarm(alarm, isActive, signal) {
-      await guard.admit(onlyRoot, alarm, signal);
+      await guard.admit(requireRoot, alarm, signal);
       return kv.setAlarm(alarm, isActive, signal);
     },
   };
 }
 
 /** Returns the request with every field filled in, and its encoding, so that it is encoded only once. */
-function whole<T>(type: Message<T>, draft: Draft<NoInfer<T>>, given?: Uint8Array): { request: T; encoded: Uint8Array } {
+function completeRequest<T>(
+  type: Message<T>,
+  draft: Draft<NoInfer<T>>,
+  given?: Uint8Array,
+): { request: T; encoded: Uint8Array } {
   if (given !== undefined) return { request: draft as T, encoded: given };
   const encoded = type.encode(draft);
   return { request: type.decode(encoded), encoded };

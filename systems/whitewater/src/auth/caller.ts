@@ -9,7 +9,7 @@ export interface Caller {
 }
 
 /** What is known about a connection before any call. */
-export type Client = Omit<Caller, "token">;
+export type ClientConnection = Omit<Caller, "token">;
 
 /**
  * Reads the token the way etcd's clients send it: in `token`, or in `authorization` with or without the word Bearer.

@@ -1,55 +1,58 @@
 /** Checks one caller's permissions against this member's copy of the users and roles. */
 
-import { Access, type Signer } from "../accounts/access.ts";
+import { type AuthInfo, PermissionChecker } from "../accounts/access.ts";
 import { WhitewaterError } from "../errors.ts";
 import { Refused } from "../refused.ts";
-import type { Need } from "../store/needs.ts";
-import { inTurns } from "../store/steps.ts";
+import type { PermissionCheck } from "../store/permission-checks.ts";
+import { runInSlices } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import type { Identity } from "./tokens.ts";
 
-export interface GuardOptions {
+export interface CallerGuardOptions {
   readonly store: Pick<Store, "accounts" | "lease" | "leases">;
   /** Resolves once this member has caught up. */
   readonly barrier: (signal?: AbortSignal) => Promise<void>;
 }
 
-export class Guard {
-  readonly store: GuardOptions["store"];
-  readonly #barrier: GuardOptions["barrier"];
+export class CallerGuard {
+  readonly store: CallerGuardOptions["store"];
+  readonly #barrier: CallerGuardOptions["barrier"];
   readonly #identity: Identity | undefined;
 
-  constructor({ store, barrier }: GuardOptions, identity: Identity | undefined) {
+  constructor({ store, barrier }: CallerGuardOptions, identity: Identity | undefined) {
     this.store = store;
     this.#barrier = barrier;
     this.#identity = identity;
   }
 
   /** The sender to put into the log. Undefined while authentication is off, or if the caller has not signed in. */
-  get signer(): Signer | undefined {
+  get authInfo(): AuthInfo | undefined {
     const { isEnabled, revision } = this.store.accounts;
     if (this.#identity === undefined || !isEnabled) return undefined;
     return { user: this.#identity.user, revision: this.#identity.revision ?? revision };
   }
 
-  get access(): Access {
-    return new Access(this.store.accounts, this.signer);
+  get access(): PermissionChecker {
+    return new PermissionChecker(this.store.accounts, this.authInfo);
   }
 
   /**
    * Rights for something that was already allowed and continues, such as a watch. An outdated token only prevents new
    * requests.
    */
-  get lastingAccess(): Access {
+  get lastingAccess(): PermissionChecker {
     const { accounts } = this.store;
-    return new Access(accounts, this.#identity && { user: this.#identity.user, revision: accounts.revision });
+    return new PermissionChecker(
+      accounts,
+      this.#identity && { user: this.#identity.user, revision: accounts.revision },
+    );
   }
 
   /**
    * Resolves if the caller may do this. Before it refuses, this member catches up, because new rights may already be
    * known elsewhere.
    */
-  async admit<T>(need: Need<T>, request: T, signal?: AbortSignal): Promise<void> {
+  async admit<T>(need: PermissionCheck<T>, request: T, signal?: AbortSignal): Promise<void> {
     if (!this.store.accounts.isEnabled) return;
     try {
       await this.#check(need, request);
@@ -68,8 +71,8 @@ export class Guard {
     return isOld && this.#identity !== undefined && this.#identity.revision === undefined;
   }
 
-  async #check<T>(need: Need<T>, request: T): Promise<void> {
-    await inTurns(need(this.access, { get: (id) => this.store.lease(id) }, request));
+  async #check<T>(need: PermissionCheck<T>, request: T): Promise<void> {
+    await runInSlices(need(this.access, { get: (id) => this.store.lease(id) }, request));
   }
 }
 

@@ -17,7 +17,7 @@ interface Keys {
   readonly checking: Key;
 }
 
-interface Checked {
+interface VerifiedToken {
   readonly identity: Identity;
   readonly untilMs: number;
 }
@@ -30,7 +30,7 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
   const { signMethod: alg, ttlMs } = options;
   const { SignJWT, jwtVerify } = await import("jose");
   const { signing, checking } = readKeys(options);
-  const checked = new Map<string, Checked>();
+  const checked = new Map<string, VerifiedToken>();
 
   const sign = (key: Key, user: string, revision: number): Promise<string> =>
     new SignJWT({ username: user, revision })
@@ -53,7 +53,7 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
     return known.untilMs > nowMs() ? known.identity : undefined;
   };
 
-  if (signing !== undefined && (await find(await trial(sign(signing, "root", 0)))) === undefined)
+  if (signing !== undefined && (await find(await checkKeysWork(sign(signing, "root", 0)))) === undefined)
     throw unusable("pub-key does not belong to priv-key");
   checked.clear();
   return {
@@ -67,13 +67,13 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
 }
 
 /** Reads the same claims as etcd. A token without an expiry time is valid until its revision is outdated. */
-function claimsIn({ username, revision, exp }: JWTPayload): Checked | undefined {
+function claimsIn({ username, revision, exp }: JWTPayload): VerifiedToken | undefined {
   if (typeof username !== "string" || typeof revision !== "number") return undefined;
   return { identity: { user: username, revision }, untilMs: (exp ?? Number.POSITIVE_INFINITY) * 1000 };
 }
 
 /** Signs one token at the start, so that a problem with the keys is found then and not by the first client. */
-const trial = (signed: Promise<string>): Promise<string> =>
+const checkKeysWork = (signed: Promise<string>): Promise<string> =>
   signed.catch((cause: unknown) => {
     throw unusable(messageOf(cause), cause);
   });

@@ -10,7 +10,7 @@ export interface LoginThrottleOptions {
   readonly wait: (ms: number) => Promise<unknown>;
 }
 
-interface Wrong {
+interface FailedLogins {
   count: number;
   /** When the next attempt may be made. */
   nextMs: number;
@@ -25,7 +25,7 @@ const MAX_KEYS = 10_000;
 
 export class LoginThrottle {
   readonly #options: LoginThrottleOptions;
-  readonly #wrong = new Map<string, Wrong>();
+  readonly #wrong = new Map<string, FailedLogins>();
 
   constructor(options: LoginThrottleOptions) {
     this.#options = options;

@@ -14,18 +14,18 @@ export type Task = { readonly id: number; readonly password: string } & (
   | { readonly cost: number }
   | { readonly hash: string }
 );
-type Work = { readonly cost: number } | { readonly hash: string };
+type HashCost = { readonly cost: number } | { readonly hash: string };
 
-interface Waiting {
+interface PendingTask {
   readonly resolve: (result: never) => void;
   readonly reject: (error: unknown) => void;
 }
 
 const threadUrl = compiledUrl("./password-thread.js", import.meta.url);
 
-export class Passwords {
+export class PasswordHasher {
   readonly #cost: number;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, PendingTask>();
   #thread: Worker | undefined;
   #next = 0;
 
@@ -59,7 +59,7 @@ export class Passwords {
     await thread?.terminate();
   }
 
-  #ask<T>(password: string, work: Work): Promise<T> {
+  #ask<T>(password: string, work: HashCost): Promise<T> {
     if (this.#waiting.size >= MAX_WAITING) return Promise.reject(refuse("too-many-requests"));
     this.#thread ??= this.#start();
     const id = this.#next++;

@@ -5,14 +5,14 @@ import { systemCode } from "../errors.ts";
 import { refuse } from "../refusals.ts";
 import type { Store } from "../store/types.ts";
 import type { LoginThrottle } from "./login-throttle.ts";
-import type { Passwords } from "./passwords.ts";
+import type { PasswordHasher } from "./passwords.ts";
 import type { Tokens } from "./tokens.ts";
 
-export interface SignInParts {
+export interface SignInDependencies {
   readonly accounts: () => Store["accounts"];
   /** Resolves when this member has caught up. */
   readonly barrier: (signal?: AbortSignal) => Promise<void>;
-  readonly passwords: Pick<Passwords, "isRight">;
+  readonly passwords: Pick<PasswordHasher, "isRight">;
   readonly tokens: Pick<Tokens, "issue">;
   readonly guesses: LoginThrottle;
   readonly onWrongPassword: (user: string, address: string) => void;
@@ -22,15 +22,15 @@ export interface SignInParts {
 const MAX_ATTEMPTS = 10;
 
 export class SignIn {
-  readonly #parts: SignInParts;
+  readonly #deps: SignInDependencies;
 
-  constructor(parts: SignInParts) {
-    this.#parts = parts;
+  constructor(deps: SignInDependencies) {
+    this.#deps = deps;
   }
 
   /** Checks the password and resolves with a token. */
   async authenticate(name: string, password: string, address: string, signal?: AbortSignal): Promise<string> {
-    const { accounts, barrier, tokens } = this.#parts;
+    const { accounts, barrier, tokens } = this.#deps;
     await barrier(signal);
     let checked: User | undefined;
     for (let attempt = 1; ; attempt++) {
@@ -53,7 +53,7 @@ export class SignIn {
   }
 
   async #isRight(user: User | undefined, name: string, password: string, address: string): Promise<boolean> {
-    const { guesses, passwords, onWrongPassword } = this.#parts;
+    const { guesses, passwords, onWrongPassword } = this.#deps;
     const key = `${address} ${name}`;
     await guesses.turn(key);
     if (await passwords.isRight(password, user?.password ?? new Uint8Array())) {

@@ -21,7 +21,7 @@ export interface SimpleTokensOptions {
   readonly nowMs: () => number;
 }
 
-interface Known {
+interface IssuedToken {
   readonly user: string;
   readonly untilMs: number;
 }
@@ -31,7 +31,7 @@ const MAX_TOKENS = 100_000;
 export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
   const { store, signIn, ttlMs, startIndex, nowMs } = options;
   /** By hash, in the order in which they expire. */
-  const known = new Map<string, Known>();
+  const known = new Map<string, IssuedToken>();
 
   const forgetOldest = (): void => {
     const now = nowMs();
@@ -53,7 +53,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
     signedOut(name) {
       for (const [token, { user }] of known) if (name === undefined || user === name) known.delete(token);
     },
-    rightsChanged: () => undefined,
+    permissionsChanged: () => undefined,
   });
 
   return {

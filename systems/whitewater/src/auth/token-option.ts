@@ -16,18 +16,18 @@ const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h
 const known = ["sign-method", "priv-key", "pub-key", "ttl"];
 const DEFAULT_TTL = "5m";
 
-const wrong = (why: string): WhitewaterError => new WhitewaterError("config", `--auth-token: ${why}`);
+const invalidOption = (why: string): WhitewaterError => new WhitewaterError("config", `--auth-token: ${why}`);
 
 /** Returns undefined for simple tokens. Throws WhitewaterError `config`. */
 export function parseTokenOption(text: string): JwtOptions | undefined {
   const [type, ...rest] = text.split(",");
   if (type === "simple" && rest.length === 0) return undefined;
-  if (type !== "jwt") throw wrong(`expected simple or jwt,..., got "${text}"`);
+  if (type !== "jwt") throw invalidOption(`expected simple or jwt,..., got "${text}"`);
   const values = new Map<string, string>();
   for (const pair of rest) {
     const [name = "", value = "", ...more] = pair.split("=");
     if (!known.includes(name) || value === "" || more.length > 0 || values.has(name))
-      throw wrong(`"${pair}" is not understood; once each: ${known.map((each) => `${each}=...`).join(",")}`);
+      throw invalidOption(`"${pair}" is not understood; once each: ${known.map((each) => `${each}=...`).join(",")}`);
     values.set(name, value);
   }
   return {
@@ -43,6 +43,6 @@ function durationMs(text: string): number {
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
   const sum = parts.reduce((ms, [, digits, unit]) => ms + Number(digits) * (unitsMs[unit ?? ""] ?? 0), 0);
   if (parts.map(([part]) => part).join("") !== text || sum <= 0)
-    throw wrong(`ttl="${text}" is not a duration, as 10m is`);
+    throw invalidOption(`ttl="${text}" is not a duration, as 10m is`);
   return sum;
 }

@@ -3,18 +3,18 @@
  */
 import type { Kv, Watcher, WatchOptions, WatchSink } from "../kv/types.ts";
 import { Refused } from "../refused.ts";
-import type { Guard } from "./guard.ts";
+import type { CallerGuard } from "./guard.ts";
 
-interface Guarded {
-  readonly guard: Guard;
+interface GuardedWatch {
+  readonly guard: CallerGuard;
   readonly range: Pick<WatchOptions, "key" | "rangeEnd">;
   readonly end: (why: Refused) => void;
 }
 
 export class GuardedWatches {
-  readonly #all = new Set<Guarded>();
+  readonly #all = new Set<GuardedWatch>();
 
-  add(options: WatchOptions, sink: WatchSink, guard: Guard, watch: Kv["watch"]): Watcher {
+  add(options: WatchOptions, sink: WatchSink, guard: CallerGuard, watch: Kv["watch"]): Watcher {
     const watcher = watch(options, {
       events: (events, revision) => sink.events(events, revision),
       manyEvents: sink.manyEvents,
@@ -27,7 +27,7 @@ export class GuardedWatches {
       this.#all.delete(guarded);
       watcher.cancel();
     };
-    const guarded: Guarded = {
+    const guarded: GuardedWatch = {
       guard,
       range: options,
       end: (why) => {

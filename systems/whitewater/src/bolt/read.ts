@@ -79,7 +79,7 @@ class PagedBucket implements Bucket {
   *entries(): Generator<Entry, void, void> {
     /** Pages that still have to be read, the next one last. */
     const waiting = [this.#root];
-    const order = new Order();
+    const order = new KeyOrderCheck();
     for (let done = 0; waiting.length > 0; ) {
       const page = pageAt(this.#file, waiting.pop()!);
       done += page.pages;
@@ -106,11 +106,11 @@ class InlineBucket implements Bucket {
     if (this.#bytes.length < HEADER_BYTES) throw damaged("a bucket is cut off");
     const page = parse(this.#bytes);
     if (page.kind !== kinds.leaf) throw damaged("a small bucket is more than a leaf");
-    yield* leafEntries(this.#file, page, new Order(), this.#depth);
+    yield* leafEntries(this.#file, page, new KeyOrderCheck(), this.#depth);
   }
 }
 
-class Order {
+class KeyOrderCheck {
   #last: Buffer | undefined;
 
   check(key: Buffer): void {
@@ -151,7 +151,12 @@ function parse(bytes: Buffer): Page {
 
 const childOf = ({ bytes }: Page, at: number): number => readNumber(bytes, HEADER_BYTES + at * ELEMENT_BYTES + 8);
 
-function* leafEntries(file: File, { bytes, count }: Page, order: Order, depth: number): Generator<Entry, void, void> {
+function* leafEntries(
+  file: File,
+  { bytes, count }: Page,
+  order: KeyOrderCheck,
+  depth: number,
+): Generator<Entry, void, void> {
   for (let at = 0; at < count; at++) {
     const element = HEADER_BYTES + at * ELEMENT_BYTES;
     const start = element + bytes.readUInt32LE(element + 4);

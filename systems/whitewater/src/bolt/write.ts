@@ -16,22 +16,22 @@ import {
 } from "./format.ts";
 
 /** An entry of a bucket. Entries must be in order of the keys' bytes, each key once, and no key may be empty. */
-export type Item = Pair | Nested;
+export type BucketItem = KeyValueItem | NestedBucket;
 
-export interface Pair {
+export interface KeyValueItem {
   readonly key: Uint8Array;
   readonly valueBytes: number;
   /** Called once, when the page with this entry is written. */
   value(): Uint8Array;
 }
 
-export interface Nested {
+export interface NestedBucket {
   readonly key: Uint8Array;
   /** Must yield the same items each time. */
-  items(): Iterable<Item>;
+  items(): Iterable<BucketItem>;
 }
 
-export const pair = (key: Uint8Array, value: Uint8Array): Pair => ({
+export const pair = (key: Uint8Array, value: Uint8Array): KeyValueItem => ({
   key,
   valueBytes: value.length,
   value: () => value,
@@ -53,7 +53,7 @@ const MIN_CHILDREN = 2;
  * Yields the file's pages. While pages are only being measured, it yields empty buffers, so that the caller can let
  * other work run.
  */
-export function* boltFile(items: () => Iterable<Item>): Generator<Buffer, void, void> {
+export function* boltFile(items: () => Iterable<BucketItem>): Generator<Buffer, void, void> {
   let pages = FIRST_PAGE;
   let root = 0;
   for (const page of layOut(items())) {
@@ -71,7 +71,7 @@ export function* boltFile(items: () => Iterable<Item>): Generator<Buffer, void, 
 }
 
 /** An element of a leaf or, if it has `page`, of a branch. */
-interface Element extends Pair {
+interface Element extends KeyValueItem {
   readonly page?: number;
   readonly isBucket?: boolean;
 }
@@ -84,7 +84,7 @@ interface Page {
 }
 
 /** Yields all pages. The root bucket begins at the last one. */
-function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
+function* layOut(items: Iterable<BucketItem>): Generator<Page, void, void> {
   let next = FIRST_PAGE;
   const allocate = (elements: readonly Element[], level: number): Page => {
     const number = next;
@@ -93,8 +93,8 @@ function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
     return { number, pages, kind: level === 0 ? kinds.leaf : kinds.branch, elements };
   };
 
-  function* add(levels: Run[], level: number, element: Element): Generator<Page, void, void> {
-    levels[level] ??= new Run();
+  function* add(levels: PageFiller[], level: number, element: Element): Generator<Page, void, void> {
+    levels[level] ??= new PageFiller();
     const full = levels[level].add(element);
     if (full === undefined) return;
     const page = allocate(full, level);
@@ -102,14 +102,14 @@ function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
     yield* add(levels, level + 1, parentOf(page));
   }
 
-  function* fill(content: Iterable<Item>): Generator<Page, Run[], void> {
-    const levels = [new Run()];
+  function* fill(content: Iterable<BucketItem>): Generator<Page, PageFiller[], void> {
+    const levels = [new PageFiller()];
     for (const item of content) yield* add(levels, 0, "items" in item ? yield* nested(item) : item);
     return levels;
   }
 
   /** Yields the remaining pages of a bucket, and returns the page where the bucket begins. */
-  function* close(levels: Run[]): Generator<Page, number, void> {
+  function* close(levels: PageFiller[]): Generator<Page, number, void> {
     for (let level = 0; ; level++) {
       const rest = levels[level]!.rest();
       for (const elements of rest) {
@@ -121,7 +121,7 @@ function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
     }
   }
 
-  function* nested({ key, items: content }: Nested): Generator<Page, Element, void> {
+  function* nested({ key, items: content }: NestedBucket): Generator<Page, Element, void> {
     const levels = yield* fill(content());
     const [elements = [], ...others] = levels[0]!.rest();
     const isOnePage = levels.length === 1 && others.length === 0;
@@ -150,7 +150,7 @@ const sizeOf = (elements: readonly Element[]): number =>
   elements.reduce((sum, element) => sum + elementSize(element), HEADER_BYTES);
 
 /** Elements that wait to be put on a page. Keeps those of a full page until there are enough for the next one. */
-class Run {
+class PageFiller {
   #elements: Element[] = [];
   #bytes = HEADER_BYTES;
   /** How many of them fill a page; undefined as long as they don't. */

@@ -4,7 +4,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
-import { type HttpResponse, refusalOf } from "./answered.ts";
+import { type HttpResponse, responseError } from "./http-response.ts";
 import type { Session } from "./session.ts";
 
 export interface Target {
@@ -45,7 +45,7 @@ export async function sendRequest(target: Target, asked: HttpRequest): Promise<H
     try {
       const answered = await askOne(target, endpoint, asked);
       if (answered.status < 300) return answered;
-      const refusal = refusalOf(answered);
+      const refusal = responseError(answered);
       // A pod that is not a member yet refuses with this code. Another one may be a member.
       if (refusal.code !== "not-formed") throw refusal;
       failure = refusal;
@@ -64,10 +64,10 @@ export async function requestJson<T>(target: Target, asked: HttpRequest): Promis
 }
 
 const askOne = async (target: Target, endpoint: string, asked: HttpRequest): Promise<HttpResponse> =>
-  answeredBy(endpoint, await open(target, endpoint, asked));
+  readResponse(endpoint, await open(target, endpoint, asked));
 
 /** Reads the whole answer. */
-export async function answeredBy(endpoint: string, response: IncomingMessage): Promise<HttpResponse> {
+export async function readResponse(endpoint: string, response: IncomingMessage): Promise<HttpResponse> {
   const chunks: Buffer[] = [];
   try {
     for await (const chunk of response) chunks.push(chunk as Buffer);
@@ -83,7 +83,7 @@ export async function open(target: Target, endpoint: string, asked: HttpRequest)
   if (session === undefined) return send(target, endpoint, asked);
   const signIn = async (body: string): Promise<HttpResponse> => {
     try {
-      return await answeredBy(
+      return await readResponse(
         endpoint,
         await send(target, endpoint, { method: "POST", path: "/v1/authenticate", body }),
       );

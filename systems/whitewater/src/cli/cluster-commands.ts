@@ -1,10 +1,10 @@
 /** Defines the commands `whitewater status`, `members`, `move-leader` and `roles`. */
 import type { Command } from "commander";
 import { requestJson, type Target } from "./client.ts";
-import { type Globals, print } from "./shared.ts";
+import { type GlobalOptions, print } from "./shared.ts";
 import { type ClusterAnswer, clusterText, type MemberLine, membersText } from "./text.ts";
 
-interface Moved {
+interface LeaderMove {
   readonly from: string | null;
   readonly to: string | null;
   readonly pauseMs: number;
@@ -31,7 +31,7 @@ async function withActivity(target: Target, seen: readonly MemberLine[]): Promis
   return seen;
 }
 
-export function addClusterCommands(program: Command, globals: () => Globals): void {
+export function addClusterCommands(program: Command, globals: () => GlobalOptions): void {
   const show = (answer: unknown, text: () => string): void => print(globals().json ? JSON.stringify(answer) : text());
 
   program
@@ -108,7 +108,7 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .action(async (argument: string | undefined, options: { to?: string }) => {
       const to = argument ?? options.to;
       const body = JSON.stringify(to === undefined ? {} : { to });
-      const moved = await requestJson<Moved>(globals().target, { method: "POST", path: "/v1/leader", body });
+      const moved = await requestJson<LeaderMove>(globals().target, { method: "POST", path: "/v1/leader", body });
       show(moved, () => `${moved.to} leads in place of ${moved.from}; ${moved.pauseMs} ms`);
     });
 }

@@ -10,7 +10,7 @@ import {
 import { snapshotRequest, snapshotResponse } from "../proto/maintenance.ts";
 import type { Draft } from "../proto/message.ts";
 import { type event, watchRequest, watchResponse } from "../proto/watch.ts";
-import type { CopyPart } from "../store/copied.ts";
+import type { BackupPart } from "../store/backup-restore.ts";
 import type { LeaseRow, VersionRow } from "../store/records.ts";
 import { EtcdClient, type EtcdSource } from "./etcd-client.ts";
 
@@ -33,7 +33,7 @@ export async function* snapshotOf(source: EtcdSource): AsyncGenerator<Buffer, vo
   }
 }
 
-export interface Followed {
+export interface FollowOptions {
   readonly source: EtcdSource;
   /** The revision that the copy already has. */
   readonly revision: number;
@@ -51,11 +51,11 @@ const SILENCE_MS = 20_000;
  * everything before it must be sent at once. Rejects with `refused` if etcd has compacted changes that are still
  * needed.
  */
-export async function* changesAfter(followed: Followed): AsyncGenerator<Draft<CopyPart>, void, void> {
+export async function* changesAfter(followed: FollowOptions): AsyncGenerator<Draft<BackupPart>, void, void> {
   const client = new EtcdClient(followed.source);
   try {
     await client.signIn();
-    const revision = yield* watched(client, followed);
+    const revision = yield* watchChanges(client, followed);
     yield { leases: await leasesBeside(client, followed.leases), totals: { revision } };
   } finally {
     client.close();
@@ -63,12 +63,12 @@ export async function* changesAfter(followed: Followed): AsyncGenerator<Draft<Co
 }
 
 /** Yields the changes, and returns the last revision. */
-export async function* watched(
+export async function* watchChanges(
   client: Pick<EtcdClient, "answers" | "answer" | "signIn">,
-  { revision: from, isOver }: Pick<Followed, "revision" | "isOver">,
+  { revision: from, isOver }: Pick<FollowOptions, "revision" | "isOver">,
   silenceMs = SILENCE_MS,
-): AsyncGenerator<Draft<CopyPart>, number, void> {
-  const next = ahead(client, from + 1);
+): AsyncGenerator<Draft<BackupPart>, number, void> {
+  const next = nextMessage(client, from + 1);
   let last: RevisionPosition = { modRevision: from, sub: 0 };
   let sent = { revision: from, atMs: performance.now() };
   let goal = Number.POSITIVE_INFINITY;
@@ -95,7 +95,10 @@ export async function* watched(
 type WatchResponse = ReturnType<typeof watchResponse.decode>;
 
 /** Returns the next message of a watch; undefined if none comes for a moment. */
-function ahead(client: Pick<EtcdClient, "answers">, startRevision: number): () => Promise<WatchResponse | undefined> {
+function nextMessage(
+  client: Pick<EtcdClient, "answers">,
+  startRevision: number,
+): () => Promise<WatchResponse | undefined> {
   const createRequest = { key: "\0", rangeEnd: "\0", startRevision, fragment: true };
   const answers = client.answers(methods.watch, { createRequest });
   let waiting: Promise<IteratorResult<WatchResponse, void>> | undefined;
@@ -103,7 +106,7 @@ function ahead(client: Pick<EtcdClient, "answers">, startRevision: number): () =
     waiting ??= answers.next();
     // The last promise is never awaited, so its error must not go unhandled.
     waiting.catch(() => undefined);
-    const answer = await within(waiting, TICK_MS);
+    const answer = await withTimeout(waiting, TICK_MS);
     if (answer === undefined) return undefined;
     waiting = undefined;
     if (answer.done === true) throw new WhitewaterError("refused", "etcd has ended the watch.");
@@ -141,7 +144,7 @@ async function leasesBeside(client: EtcdClient, known: ReadonlySet<bigint>): Pro
 }
 
 /** Resolves with undefined if `promise` takes longer. It can still be awaited afterwards. */
-async function within<T>(promise: Promise<T>, ms: number): Promise<T | undefined> {
+async function withTimeout<T>(promise: Promise<T>, ms: number): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<undefined>((resolve) => {
     timer = setTimeout(() => resolve(undefined), ms);

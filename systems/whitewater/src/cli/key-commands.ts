@@ -1,8 +1,8 @@
 /** Defines the commands `whitewater get`, `put`, `del` and `watch`. */
 import type { Command } from "commander";
-import { refusalOf } from "./answered.ts";
-import { answeredBy, open, requestJson, sendRequest } from "./client.ts";
-import { type Globals, print, type Rows } from "./shared.ts";
+import { open, readResponse, requestJson, sendRequest } from "./client.ts";
+import { responseError } from "./http-response.ts";
+import { type Arguments, type GlobalOptions, print } from "./shared.ts";
 import type { KeyLine } from "./text.ts";
 
 interface KeyOptions {
@@ -23,7 +23,7 @@ function pathOf(base: string, key: string, query: Readonly<Record<string, string
   return `/v1/${base}/${encodeURIComponent(key)}${text && `?${text}`}`;
 }
 
-async function get(globals: Globals, [key = ""]: Rows, options: KeyOptions): Promise<number> {
+async function get(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOptions): Promise<number> {
   const { prefix, limit, revision, keysOnly: keys, stale, raw } = options;
   if (raw) {
     const { body } = await sendRequest(globals.target, { path: pathOf("kv", key, { revision, stale, raw }) });
@@ -38,7 +38,7 @@ async function get(globals: Globals, [key = ""]: Rows, options: KeyOptions): Pro
   return 0;
 }
 
-async function put(globals: Globals, [key = "", value]: Rows, options: KeyOptions): Promise<number> {
+async function put(globals: GlobalOptions, [key = "", value]: Arguments, options: KeyOptions): Promise<number> {
   const body = value ?? (await standardInput());
   const path = pathOf("kv", key, { "if-revision": options.ifRevision, lease: options.lease });
   const answer = await requestJson<{ readonly revision: number }>(globals.target, { method: "PUT", path, body });
@@ -52,7 +52,7 @@ async function standardInput(): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-async function del(globals: Globals, [key = ""]: Rows, { prefix, ifRevision }: KeyOptions): Promise<number> {
+async function del(globals: GlobalOptions, [key = ""]: Arguments, { prefix, ifRevision }: KeyOptions): Promise<number> {
   const path = pathOf("kv", key, { prefix, "if-revision": ifRevision });
   const answer = await requestJson<{ readonly deleted: number }>(globals.target, { method: "DELETE", path });
   print(globals.json ? JSON.stringify(answer) : String(answer.deleted));
@@ -73,7 +73,11 @@ const textOf = ({ type, key, value }: WatchLine): string =>
  * Prints changes until it is stopped. If the connection breaks, it continues at another endpoint, from the revision
  * after the last one printed.
  */
-async function watch({ target, json }: Globals, [key = ""]: Rows, { prefix, revision }: KeyOptions): Promise<number> {
+async function watch(
+  { target, json }: GlobalOptions,
+  [key = ""]: Arguments,
+  { prefix, revision }: KeyOptions,
+): Promise<number> {
   let next = revision;
   let failures = 0;
   for (let turn = 0; failures <= target.endpoints.length; turn++) {
@@ -81,7 +85,7 @@ async function watch({ target, json }: Globals, [key = ""]: Rows, { prefix, revi
     const path = pathOf("watch", key, { prefix, revision: next });
     try {
       const response = await open({ ...target, timeoutMs: 0 }, endpoint, { path });
-      if (response.statusCode !== 200) throw refusalOf(await answeredBy(endpoint, response));
+      if (response.statusCode !== 200) throw responseError(await readResponse(endpoint, response));
       failures = 0;
       let rest = "";
       for await (const chunk of response.setEncoding("utf8")) {
@@ -104,9 +108,9 @@ async function watch({ target, json }: Globals, [key = ""]: Rows, { prefix, revi
   return 0;
 }
 
-type Action = (globals: Globals, args: Rows, options: KeyOptions) => Promise<number>;
+type Action = (globals: GlobalOptions, args: Arguments, options: KeyOptions) => Promise<number>;
 
-interface Row {
+interface KeyCommand {
   readonly usage: string;
   readonly summary: string;
   readonly options: readonly (readonly [string, string])[];
@@ -120,7 +124,7 @@ const IF = [
   "only if the key's last change was at this revision; 0 means only if the key does not exist",
 ] as const;
 
-const rows: readonly Row[] = [
+const rows: readonly KeyCommand[] = [
   {
     usage: "get <key>",
     summary: "print a key's value",
@@ -162,7 +166,7 @@ const rows: readonly Row[] = [
   },
 ];
 
-export function addKeyCommands(program: Command, globals: () => Globals): void {
+export function addKeyCommands(program: Command, globals: () => GlobalOptions): void {
   for (const { usage, summary, options, examples, run } of rows) {
     const command = program.command(usage).description(summary);
     for (const [flags, description] of options) command.option(flags, description);

@@ -7,7 +7,7 @@ import { addClusterCommands } from "./cluster-commands.ts";
 import { addDiscoverCommand } from "./discover-command.ts";
 import { addKeyCommands } from "./key-commands.ts";
 import { operatorIn, passwordOf, Session } from "./session.ts";
-import type { Globals } from "./shared.ts";
+import type { GlobalOptions } from "./shared.ts";
 import { addSnapshotCommands } from "./snapshot-commands.ts";
 
 const USAGE_ERROR = 2;
@@ -62,7 +62,7 @@ function program(): Command {
     .option("--json", "print JSON")
     .addHelpText("after", EXAMPLES)
     .exitOverride();
-  const globals = (): Globals => {
+  const globals = (): GlobalOptions => {
     const { endpoint, timeout, cacert, json = false } = command.opts<Options>();
     const endpoints = endpoint.split(",").filter(Boolean);
     const ca = cacert === undefined && env.TLS_CA_FILE !== undefined ? readCa(env.TLS_CA_FILE) : undefined;

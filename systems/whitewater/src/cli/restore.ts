@@ -7,11 +7,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { messageOf, systemCode, WhitewaterError, type WhitewaterErrorCode } from "../errors.ts";
 import type { Draft } from "../proto/message.ts";
-import type { CopyPart } from "../store/copied.ts";
+import type { BackupPart } from "../store/backup-restore.ts";
+import { checkFile, contentOf, partsOf } from "./backup-file.ts";
 import { type HttpRequest, requestJson, sendRequest, type Target } from "./client.ts";
-import { checkFile, contentOf, partsOf } from "./copy-file.ts";
 
-export interface Restored {
+export interface RestoreResult {
   readonly keys: number;
   /** The revision at which the copy was made. */
   readonly revision: number;
@@ -38,7 +38,7 @@ const PASSING: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | u
 ]);
 
 /** Adds to the content of the file, for a store that is still being written to. */
-export type Following = (file: AsyncIterable<Draft<CopyPart>>) => AsyncIterable<Draft<CopyPart>>;
+export type ChangeFollower = (file: AsyncIterable<Draft<BackupPart>>) => AsyncIterable<Draft<BackupPart>>;
 
 /**
  * Rejects if nothing was changed, or with code `unknown` if that is not certain. `timeoutMs`: how long the members may
@@ -49,14 +49,14 @@ export async function restore(
   file: string,
   isReplacing: boolean,
   timeoutMs = 60_000,
-  following: Following = (content) => content,
-): Promise<Restored> {
+  following: ChangeFollower = (content) => content,
+): Promise<RestoreResult> {
   const client = new RetryingClient(target, timeoutMs);
   let id: string | undefined;
   try {
     await checkFile(file);
     if (!isReplacing) await checkEmpty(client);
-    const begun = await client.json<Begun>({ method: "POST", path: "/v1/restore?copy" });
+    const begun = await client.json<RestoreSession>({ method: "POST", path: "/v1/restore?copy" });
     id = begun.id;
     if (begun.isCopy !== true)
       throw new WhitewaterError(
@@ -75,7 +75,7 @@ export async function restore(
   }
 }
 
-interface Begun {
+interface RestoreSession {
   readonly id: string;
   readonly partBytes: number;
   /** Missing if a member of an earlier version answers, which can't restore revisions. */
@@ -87,7 +87,7 @@ async function checkEmpty(client: RetryingClient): Promise<void> {
   if (count > 0) throw new WhitewaterError("conflict", `There are ${count} keys already; --replace replaces them all.`);
 }
 
-interface Sent {
+interface SentParts {
   readonly parts: number;
   readonly sum: number;
 }
@@ -95,9 +95,9 @@ interface Sent {
 async function send(
   client: RetryingClient,
   id: string,
-  all: AsyncIterable<Draft<CopyPart>>,
+  all: AsyncIterable<Draft<BackupPart>>,
   maxBytes: number,
-): Promise<Sent & { readonly revision: number }> {
+): Promise<SentParts & { readonly revision: number }> {
   let parts = 0;
   let sum = 0;
   let revision = 0;
@@ -123,7 +123,7 @@ async function send(
 async function finish(
   client: RetryingClient,
   id: string,
-  what: Sent & { readonly isFirst: boolean },
+  what: SentParts & { readonly isFirst: boolean },
 ): Promise<{ readonly keys: number }> {
   try {
     return await client.json({ method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify(what) });

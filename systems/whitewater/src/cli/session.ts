@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { messageOf, WhitewaterError } from "../errors.ts";
-import { type HttpResponse, refusalOf } from "./answered.ts";
+import { type HttpResponse, responseError } from "./http-response.ts";
 
 /** Sends `body` to `/v1/authenticate`. */
 export type Authenticate = (body: string) => Promise<HttpResponse>;
@@ -49,7 +49,7 @@ export class Session {
     this.#typedPassword ??= this.#password();
     const answered = await authenticate(JSON.stringify({ user: this.#user, password: await this.#typedPassword }));
     if (answered.status === 200) return (JSON.parse(answered.body.toString()) as { token: string }).token;
-    const refusal = refusalOf(answered);
+    const refusal = responseError(answered);
     if (refusal.code === "auth-not-enabled") return undefined;
     throw refusal;
   }

@@ -1,12 +1,12 @@
 /** Parts that all commands share. */
 import type { Target } from "./client.ts";
 
-export interface Globals {
+export interface GlobalOptions {
   readonly target: Target;
   readonly json: boolean;
 }
 
 /** A command's arguments. */
-export type Rows = readonly (string | undefined)[];
+export type Arguments = readonly (string | undefined)[];
 
 export const print = (text: string): void => void process.stdout.write(`${text}\n`);

@@ -3,8 +3,8 @@ import { type Command, Option } from "commander";
 import { WhitewaterError } from "../errors.ts";
 import type { BackupFormat } from "../kv/backup.ts";
 import type { EtcdSource } from "./etcd-client.ts";
-import type { Restored } from "./restore.ts";
-import { type Globals, print } from "./shared.ts";
+import type { RestoreResult } from "./restore.ts";
+import { type GlobalOptions, print } from "./shared.ts";
 
 const FORMATS: readonly BackupFormat[] = ["etcd", "whitewater"];
 
@@ -35,7 +35,7 @@ interface RestoreOptions {
   readonly follow?: boolean;
 }
 
-export function addSnapshotCommands(program: Command, globals: () => Globals): void {
+export function addSnapshotCommands(program: Command, globals: () => GlobalOptions): void {
   const group = program.command("snapshot").description("copy the whole store to a file or from one");
   group
     .command("save <file>")
@@ -48,7 +48,7 @@ export function addSnapshotCommands(program: Command, globals: () => Globals): v
     .addHelpText("after", SAVE_HELP)
     .action(async (file: string, { format }: { format: BackupFormat }) => {
       if (file === "-") {
-        const { saveTo } = await import("./streamed.ts");
+        const { saveTo } = await import("./stdio-backup.ts");
         return saveTo(globals().target, process.stdout, format);
       }
       const { save } = await import("./snapshot.ts");
@@ -82,18 +82,22 @@ export function addSnapshotCommands(program: Command, globals: () => Globals): v
     });
 }
 
-async function restoring({ target }: Globals, file: string | undefined, options: RestoreOptions): Promise<Restored> {
+async function restoring(
+  { target }: GlobalOptions,
+  file: string | undefined,
+  options: RestoreOptions,
+): Promise<RestoreResult> {
   const { replace = false, size, from: url } = options;
   if ((file === undefined) === (url === undefined))
     throw new WhitewaterError("usage", "Name either a file or --from with an address.");
   if (file !== undefined && file !== "-") return (await import("./restore.ts")).restore(target, file, replace);
-  const { restoreFrom } = await import("./streamed.ts");
+  const { restoreFrom } = await import("./stdio-backup.ts");
   if (url === undefined)
     return restoreFrom(target, process.stdin, replace, size === undefined ? undefined : Number(size));
   const { snapshotOf } = await import("./etcd-source.ts");
   const { fromCacert: caFile, fromCert: certFile, fromKey: keyFile, follow = false } = options;
   const source = { url, timeoutMs: target.timeoutMs, caFile, certFile, keyFile, user: await userOf(options) };
-  const following = follow ? (await import("./follow.ts")).untilLine(source, process.stdin) : undefined;
+  const following = follow ? (await import("./live-migration.ts")).followUntilEnter(source, process.stdin) : undefined;
   return restoreFrom(target, snapshotOf(source), replace, undefined, following);
 }
 

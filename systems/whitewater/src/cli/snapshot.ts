@@ -4,13 +4,13 @@ import { rm, stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { renameDurably, syncPath } from "@coracle/base/files";
 import type { BackupFormat } from "../kv/backup.ts";
-import { refusalOf } from "./answered.ts";
-import { answeredBy, open as openAnswer, type Target } from "./client.ts";
-import { checkFile } from "./copy-file.ts";
+import { checkFile } from "./backup-file.ts";
+import { open as openAnswer, readResponse, type Target } from "./client.ts";
+import { responseError } from "./http-response.ts";
 
-export { type Restored, restore } from "./restore.ts";
+export { type RestoreResult, restore } from "./restore.ts";
 
-export interface Saved {
+export interface SavedSnapshot {
   readonly revision: number;
   readonly sizeBytes: number;
 }
@@ -18,13 +18,13 @@ export interface Saved {
 export const snapshotPath = (format: BackupFormat): string => `/v1/snapshot?format=${format}`;
 
 /** Replaces `file` only once the copy is complete. */
-export async function save(target: Target, file: string, format: BackupFormat = "etcd"): Promise<Saved> {
+export async function save(target: Target, file: string, format: BackupFormat = "etcd"): Promise<SavedSnapshot> {
   const part = `${file}.part`;
   let failure: unknown;
   for (const endpoint of target.endpoints) {
     try {
       const response = await openAnswer(target, endpoint, { path: snapshotPath(format) });
-      if (response.statusCode !== 200) throw refusalOf(await answeredBy(endpoint, response));
+      if (response.statusCode !== 200) throw responseError(await readResponse(endpoint, response));
       await pipeline(response, createWriteStream(part, { mode: 0o600 }));
       await checkFile(part);
       await syncPath(part);

@@ -8,7 +8,7 @@ import { messageOf, WhitewaterError } from "../errors.ts";
 import { keyValue } from "../proto/kv.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import type { Draft } from "../proto/message.ts";
-import type { CopyPart } from "../store/copied.ts";
+import type { BackupPart } from "../store/backup-restore.ts";
 import { buckets, decodeRevision, leaseValue, names } from "../store/etcd-schema.ts";
 import type { Totals, VersionRow } from "../store/records.ts";
 
@@ -16,7 +16,7 @@ const damaged = (why: string, cause?: unknown): WhitewaterError =>
   new WhitewaterError("corrupt", `this is not a database of etcd: ${why}`, { cause });
 
 /** Yields one lease or one revision at a time. The totals come last, because they depend on the last revision. */
-export function* etcdContent(root: Bucket): Generator<Draft<CopyPart>, void, void> {
+export function* etcdContent(root: Bucket): Generator<Draft<BackupPart>, void, void> {
   const found = new Map<string, Bucket>();
   for (const { key, bucket } of root.entries()) if (bucket !== undefined) found.set(key.toString("latin1"), bucket);
   const entriesOf: EntriesOf = (name) => found.get(name.toString("latin1"))?.entries() ?? [];
@@ -39,7 +39,7 @@ export function* etcdContent(root: Bucket): Generator<Draft<CopyPart>, void, voi
 
 type EntriesOf = (name: Buffer) => Iterable<Entry>;
 
-function* accountsOf(entriesOf: EntriesOf): Generator<Draft<CopyPart>, void, void> {
+function* accountsOf(entriesOf: EntriesOf): Generator<Draft<BackupPart>, void, void> {
   let isEnabled = false;
   let revision = 0;
   for (const { key, value } of entriesOf(buckets.auth)) {

@@ -2,13 +2,14 @@
  * Writes the store as an etcd database, which `etcdctl snapshot restore` and `etcdutl` of etcd 3.4 and later accept.
  */
 import { roleRecord, userRecord } from "../accounts/records.ts";
-import { boltFile, type Item, type Nested, pair } from "../bolt/write.ts";
+import { type BucketItem, boltFile, type NestedBucket, pair } from "../bolt/write.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import type { Draft, Message } from "../proto/message.ts";
+import { varintSize } from "../proto/rows.ts";
 import { buckets, encodeRevision, encodeRow, leaseValue, names } from "../store/etcd-schema.ts";
-import { aliveIn, type Captured } from "../store/snapshot.ts";
+import { type CapturedState, visibleVersions } from "../store/snapshot.ts";
 import { sorted } from "../store/sort.ts";
-import { inTurns } from "../store/steps.ts";
+import { runInSlices } from "../store/steps.ts";
 import type { KeyVersion } from "../store/version.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -16,10 +17,10 @@ const CHUNK_BYTES = 256 * 1024;
 const PAGES_PER_TURN = 64;
 
 /** Yields chunks of about 256 KiB. Only a single larger value makes a larger chunk. */
-export async function* etcdFile(captured: Captured): AsyncGenerator<Uint8Array, void, void> {
+export async function* etcdFile(captured: CapturedState): AsyncGenerator<Uint8Array, void, void> {
   let chunk: Buffer[] = [];
   let [size, pages] = [0, 0];
-  const ordered = { ...captured, leases: await inTurns(sorted([...captured.leases], byId)) };
+  const ordered = { ...captured, leases: await runInSlices(sorted([...captured.leases], byId)) };
   for (const page of boltFile(() => content(ordered))) {
     if (page.length > 0) chunk.push(page);
     size += page.length;
@@ -32,7 +33,7 @@ export async function* etcdFile(captured: Captured): AsyncGenerator<Uint8Array, 
 }
 
 /** The file contains no members or versions: the new cluster makes its own when it starts from the file. */
-function content(captured: Captured): readonly Item[] {
+function content(captured: CapturedState): readonly BucketItem[] {
   const filled = [
     bucket(buckets.key, () => revisions(captured)),
     bucket(buckets.lease, () => leases(captured.leases)),
@@ -46,13 +47,13 @@ function content(captured: Captured): readonly Item[] {
   return inOrder([...filled, ...empty.map((name) => bucket(name, () => []))]);
 }
 
-const bucket = (key: Buffer, items: () => Iterable<Item>): Nested => ({ key, items });
+const bucket = (key: Buffer, items: () => Iterable<BucketItem>): NestedBucket => ({ key, items });
 
 const inOrder = <T extends { readonly key: Uint8Array }>(items: readonly T[]): T[] =>
   items.toSorted((a, b) => Buffer.compare(a.key, b.key));
 
-function* revisions(captured: Captured): Generator<Item, void, void> {
-  for (const block of aliveIn(captured))
+function* revisions(captured: CapturedState): Generator<BucketItem, void, void> {
+  for (const block of visibleVersions(captured))
     for (const version of block) {
       const { modRevision: revision, sub, isTombstone } = version;
       const key = encodeRevision({ revision, sub, isTombstone });
@@ -68,25 +69,18 @@ function sizeOf(version: KeyVersion): number {
   return size + number(createRevision) + number(modRevision) + number(count) + sized(length) + identifier(lease);
 }
 
-const sized = (length: number): number => (length === 0 ? 0 : 1 + digits(length) + length);
-const number = (value: number): number => (value === 0 ? 0 : 1 + digits(value));
+const sized = (length: number): number => (length === 0 ? 0 : 1 + varintSize(length) + length);
+const number = (value: number): number => (value === 0 ? 0 : 1 + varintSize(value));
 
 function identifier(value: bigint): number {
   if (value === 0n) return 0;
   const bits = BigInt.asUintN(64, value);
   // Splits the number after five groups of seven bits, so that both halves are exact as numbers.
   const upper = Number(bits >> 35n);
-  return 1 + (upper === 0 ? digits(Number(bits)) : 5 + digits(upper));
+  return 1 + (upper === 0 ? varintSize(Number(bits)) : 5 + varintSize(upper));
 }
 
-/** How many groups of seven bits the number needs. */
-function digits(value: number): number {
-  let count = 1;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) count++;
-  return count;
-}
-
-function* leases(ordered: Captured["leases"]): Generator<Item, void, void> {
+function* leases(ordered: CapturedState["leases"]): Generator<BucketItem, void, void> {
   for (const { id, ttl } of ordered) {
     const key = Buffer.alloc(8);
     key.writeBigInt64BE(id);
@@ -99,24 +93,24 @@ const byId = ({ id: a }: { readonly id: bigint }, { id: b }: { readonly id: bigi
   (a < 0n === b < 0n ? a < b : b < 0n) ? -1 : 1;
 
 /** Each key is a whole alarm, and there are no values. */
-const alarms = ({ alarms: all }: Captured): Item[] =>
+const alarms = ({ alarms: all }: CapturedState): BucketItem[] =>
   inOrder(all.map((one) => pair(alarmMember.encode(one), Buffer.alloc(0))));
 
-function auth({ accounts: { accounts } }: Captured): Item[] {
+function auth({ accounts: { accounts } }: CapturedState): BucketItem[] {
   if (accounts === undefined) return [];
   const revision = Buffer.alloc(8);
   revision.writeBigUInt64BE(BigInt(accounts.revision));
   return [pair(names.authEnabled, Buffer.of(accounts.isEnabled ? 1 : 0)), pair(names.authRevision, revision)];
 }
 
-const named = <T extends { readonly name: string }>(all: readonly T[], record: Message<T>): Item[] =>
+const named = <T extends { readonly name: string }>(all: readonly T[], record: Message<T>): BucketItem[] =>
   inOrder(all.map((one) => pair(Buffer.from(one.name), record.encode(one as Draft<T>))));
 
 /**
  * A restore sets the position in the log for the new cluster. If the file contains no term, etcd 3.6 treats it as one
  * from etcd 3.4.
  */
-function meta({ compactRevision }: Captured): Item[] {
+function meta({ compactRevision }: CapturedState): BucketItem[] {
   const first = Buffer.from("0000000000000001", "hex");
   const items = [pair(names.consistentIndex, first), pair(names.term, first)];
   if (compactRevision >= 0) {

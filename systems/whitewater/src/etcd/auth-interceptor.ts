@@ -1,34 +1,34 @@
 /** Authenticates gRPC calls. Each caller gets methods that are bound to its own permissions. */
-import type { Auth, Visit } from "../auth/auth.ts";
+import type { Auth, CallerServices } from "../auth/auth.ts";
 import type { Caller } from "../auth/caller.ts";
-import { calls } from "../auth/calls.ts";
+import { requiredAccess } from "../auth/required-access.ts";
 import { systemCode } from "../errors.ts";
 import { authenticateRequest, authenticateResponse } from "../proto/auth.ts";
-import type { EtcdContext, OwnContext } from "./context.ts";
-import { type Admit, type Method, type Methods, unary } from "./grpc.ts";
+import type { EtcdContext, MemberContext } from "./context.ts";
+import { type Method, type MethodResolver, type Methods, unary } from "./grpc.ts";
 
 const AUTHENTICATE_PATH = "/etcdserverpb.Auth/Authenticate";
 const WATCH_PATH = "/etcdserverpb.Watch/Watch";
 
 export interface AuthInterceptor {
-  readonly admit: Admit;
+  readonly admit: MethodResolver;
   /** All existing methods, for looking them up only, not for calling them. */
   readonly methods: Methods;
 }
 
 export function createAuthInterceptor(
   auth: Auth,
-  context: OwnContext,
+  context: MemberContext,
   methodsOf: (context: EtcdContext) => Methods,
 ): AuthInterceptor {
-  const made = new WeakMap<Visit, Methods>();
+  const made = new WeakMap<CallerServices, Methods>();
 
-  const methodsFor = (visit: Visit): Methods => {
-    const known = made.get(visit);
+  const methodsFor = (services: CallerServices): Methods => {
+    const known = made.get(services);
     if (known !== undefined) return known;
-    const { kv, administration } = visit;
+    const { kv, administration } = services;
     const methods = methodsOf({ ...context, kv, administration });
-    made.set(visit, methods);
+    made.set(services, methods);
     return methods;
   };
 
@@ -51,13 +51,13 @@ export function createAuthInterceptor(
     return methodsOf({ ...context, administration, kv: { ...kv, checkWatch } }).get(WATCH_PATH);
   };
 
-  const admit: Admit = (path, caller) => {
-    const rule = Object.hasOwn(calls, path) ? calls[path] : undefined;
+  const admit: MethodResolver = (path, caller) => {
+    const rule = Object.hasOwn(requiredAccess, path) ? requiredAccess[path] : undefined;
     if (rule === undefined) return undefined;
     if (path === AUTHENTICATE_PATH) return authenticate(caller);
-    const visit = auth.enter(rule, caller);
-    if (!(visit instanceof Promise)) return methodsFor(visit).get(path);
-    const method = visit.then((entered) => methodsFor(entered).get(path));
+    const services = auth.enter(rule, caller);
+    if (!(services instanceof Promise)) return methodsFor(services).get(path);
+    const method = services.then((entered) => methodsFor(entered).get(path));
     return path === WATCH_PATH ? method.catch(refusingWatch) : method;
   };
   const named = [AUTHENTICATE_PATH, authenticate({ address: "", token: undefined, commonName: undefined })] as const;

@@ -24,7 +24,7 @@ export interface EtcdContext {
 }
 
 /** The context with the store as the member itself uses it, without a caller. */
-export type OwnContext = Omit<EtcdContext, "administration">;
+export type MemberContext = Omit<EtcdContext, "administration">;
 
 export type EtcdRaft = Pick<Raft, "status" | "subscribe" | "changeMembers" | "transferLeadership" | "readBarrier">;
 

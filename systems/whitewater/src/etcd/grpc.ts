@@ -1,33 +1,33 @@
 /** Handles gRPC calls: finds the method, decodes the request, and sends the answer or the error. */
-import { type Caller, type Client, tokenIn } from "../auth/caller.ts";
+import { type Caller, type ClientConnection, tokenIn } from "../auth/caller.ts";
 import { WhitewaterError } from "../errors.ts";
 import { MAX_NESTED_OPS } from "../kv/checks.ts";
 import type { Draft, Message } from "../proto/message.ts";
 import { grpc } from "../refusals.ts";
-import { Held } from "./held.ts";
+import { BufferedCall } from "./buffered-call.ts";
+import type { CallStats } from "./call-stats.ts";
 import type { CallHandler, ServerCall } from "./http2/call.ts";
-import { Long } from "./long.ts";
+import { LargeResponse } from "./large-response.ts";
 import { statusOf } from "./status.ts";
-import type { Tally } from "./tally.ts";
 
-interface Typed {
+interface MethodTypes {
   readonly request: Message<unknown>;
   readonly answer: Message<unknown>;
 }
 
 /** The client that waits for an answer. */
-export interface Asking {
+export interface CallContext {
   /** Aborts when the client no longer waits. */
   signal(): AbortSignal;
 }
 
 /** A method with one request and one answer. */
-export interface Unary extends Typed {
-  run(body: Buffer, asking: Asking): Promise<Buffer | Long>;
+export interface Unary extends MethodTypes {
+  run(body: Buffer, asking: CallContext): Promise<Buffer | LargeResponse>;
 }
 
 /** A method with a stream on at least one side. */
-export interface Streaming extends Typed {
+export interface Streaming extends MethodTypes {
   open(call: ServerCall): CallHandler;
 }
 
@@ -40,7 +40,7 @@ export type Methods = ReadonlyMap<string, Method>;
 export const unary = <Q, A>(
   request: Message<Q>,
   answer: Message<A>,
-  run: (request: Q, encoded: Buffer, asking: Asking) => Promise<Draft<A>>,
+  run: (request: Q, encoded: Buffer, asking: CallContext) => Promise<Draft<A>>,
 ): Unary => ({
   request: request as Message<unknown>,
   answer: answer as Message<unknown>,
@@ -48,10 +48,10 @@ export const unary = <Q, A>(
 });
 
 /** Like `unary`, for a method that encodes its answer itself, because that may be long. */
-export const unaryLong = <Q, A>(
+export const unaryLarge = <Q, A>(
   request: Message<Q>,
   answer: Message<A>,
-  run: (request: Q, encoded: Buffer) => Promise<Buffer | Long>,
+  run: (request: Q, encoded: Buffer) => Promise<Buffer | LargeResponse>,
 ): Unary => ({
   request: request as Message<unknown>,
   answer: answer as Message<unknown>,
@@ -75,7 +75,7 @@ const goNames: Readonly<Record<number, string>> = {
 };
 
 /** Formats an error as Go does. etcd's clients read this text to learn whether a watch needs a new token. */
-export function reasonOf(error: unknown): string {
+export function goErrorText(error: unknown): string {
   const { code, message } = statusOf(error);
   return `rpc error: code = ${goNames[code] ?? "Unknown"} desc = ${message}`;
 }
@@ -84,41 +84,46 @@ export function reasonOf(error: unknown): string {
  * Finds a method, for gRPC and the gateway alike. What the method may do depends on the caller. Returns undefined if
  * there is no such method. Throws or rejects if the caller is refused.
  */
-export type Admit = (path: string, caller: Caller) => Method | undefined | Promise<Method | undefined>;
+export type MethodResolver = (path: string, caller: Caller) => Method | undefined | Promise<Method | undefined>;
 
 /** `client` is what is known about the call's connection. */
-export function dispatch(admit: Admit, tally: Tally, onFault: (error: unknown) => void) {
-  return (call: ServerCall, client: Client): void => {
+export function dispatch(admit: MethodResolver, callStats: CallStats, onFault: (error: unknown) => void) {
+  return (call: ServerCall, client: ClientConnection): void => {
     const caller = { ...client, token: tokenIn((name) => call.headers.get(name)) };
     try {
       const method = admit(call.path, caller);
-      if (method instanceof Promise) hold(call, method, tally, onFault);
-      else call.handler = handlerOf(call, method, tally, onFault);
+      if (method instanceof Promise) bufferUntilResolved(call, method, callStats, onFault);
+      else call.handler = handlerOf(call, method, callStats, onFault);
     } catch (error) {
       refuseCall(call, error, onFault);
     }
   };
 }
 
-function handlerOf(call: ServerCall, method: Method | undefined, tally: Tally, onFault: (error: unknown) => void) {
+function handlerOf(
+  call: ServerCall,
+  method: Method | undefined,
+  callStats: CallStats,
+  onFault: (error: unknown) => void,
+) {
   if (method !== undefined)
-    return tally.count(call, "open" in method ? method.open(call) : new Answering(call, method, onFault));
+    return callStats.count(call, "open" in method ? method.open(call) : new UnaryCall(call, method, onFault));
   call.end(grpc.unimplemented, `unknown method ${call.path.slice(0, 200)}`);
   return undefined;
 }
 
-function hold(
+function bufferUntilResolved(
   call: ServerCall,
   admitted: Promise<Method | undefined>,
-  tally: Tally,
+  callStats: CallStats,
   onFault: (error: unknown) => void,
 ): void {
-  const held = new Held(call);
+  const held = new BufferedCall(call);
   call.handler = held;
   admitted.then(
     (method) => {
       call.worked();
-      const handler = call.isClosed ? undefined : handlerOf(call, method, tally, onFault);
+      const handler = call.isClosed ? undefined : handlerOf(call, method, callStats, onFault);
       if (handler !== undefined) held.release(handler);
     },
     (error: unknown) => {
@@ -132,7 +137,7 @@ function hold(
 const COUNTED_REQUEST_BYTES = 2048;
 
 /** One call of a unary method. */
-class Answering implements CallHandler, Asking {
+class UnaryCall implements CallHandler, CallContext {
   readonly #call: ServerCall;
   readonly #method: Unary;
   readonly #onFault: (error: unknown) => void;
@@ -185,13 +190,13 @@ class Answering implements CallHandler, Asking {
       return;
     }
     this.#method.run(body, this).then((answer) => {
-      if (answer instanceof Long && !call.isClosed) return this.#sendLong(answer, refuse);
+      if (answer instanceof LargeResponse && !call.isClosed) return this.#sendLong(answer, refuse);
       call.worked();
-      if (!(answer instanceof Long)) call.respond(answer);
+      if (!(answer instanceof LargeResponse)) call.respond(answer);
     }, refuse);
   }
 
-  #sendLong(answer: Long, refuse: (error: unknown) => void): void {
+  #sendLong(answer: LargeResponse, refuse: (error: unknown) => void): void {
     try {
       this.#call.reserve(answer.keptBytes);
     } catch (error) {

@@ -10,13 +10,13 @@ const START = "PR";
 
 export class ProtocolDetector implements LimitedConnection {
   readonly #socket: Duplex;
-  #guest: LimitedConnection | undefined;
+  #connection: LimitedConnection | undefined;
 
   /**
-   * `seat` gets the first bytes, and must process them before all others. A client that sends nothing for `greetingMs`
-   * is disconnected.
+   * `connect` gets the first bytes, and must process them before all others. A client that sends nothing for
+   * `greetingMs` is disconnected.
    */
-  constructor(socket: Duplex, greetingMs: number, seat: (isHttp2: boolean, first: Buffer) => LimitedConnection) {
+  constructor(socket: Duplex, greetingMs: number, connect: (isHttp2: boolean, first: Buffer) => LimitedConnection) {
     this.#socket = socket;
     const silence = setTimeout(() => socket.destroy(), greetingMs).unref();
     let first: Buffer = Buffer.alloc(0);
@@ -26,7 +26,7 @@ export class ProtocolDetector implements LimitedConnection {
       if (text.length < START.length && START.startsWith(text)) return;
       socket.off("data", onData);
       clearTimeout(silence);
-      this.#guest = seat(text === START, first);
+      this.#connection = connect(text === START, first);
     };
     socket.on("data", onData);
     socket.on("error", () => socket.destroy());
@@ -34,20 +34,20 @@ export class ProtocolDetector implements LimitedConnection {
   }
 
   get isIdle(): boolean {
-    return this.#guest?.isIdle ?? true;
+    return this.#connection?.isIdle ?? true;
   }
 
   get keptBytes(): number {
-    return this.#guest?.keptBytes ?? 0;
+    return this.#connection?.keptBytes ?? 0;
   }
 
   get movedBytes(): number {
-    return this.#guest?.movedBytes ?? 0;
+    return this.#connection?.movedBytes ?? 0;
   }
 
   drain(): void {
-    if (this.#guest === undefined) this.destroy();
-    else this.#guest.drain();
+    if (this.#connection === undefined) this.destroy();
+    else this.#connection.drain();
   }
 
   destroy(): void {

@@ -14,12 +14,13 @@ import { WhitewaterError } from "../errors.ts";
 import { commonNameOf } from "../http/allowed-names.ts";
 import type { Kv } from "../kv/types.ts";
 import { createAuthInterceptor } from "./auth-interceptor.ts";
+import { CallStats } from "./call-stats.ts";
 import { ConnectionGate } from "./connection-gate.ts";
-import { type EtcdContext, type EtcdRaft, idOf, type OwnContext } from "./context.ts";
+import { type EtcdContext, type EtcdRaft, idOf, type MemberContext } from "./context.ts";
 import { gateway } from "./gateway/gateway.ts";
-import { Http1 } from "./gateway/http1.ts";
+import { Http1Server } from "./gateway/http1.ts";
 import { dispatch, type Methods } from "./grpc.ts";
-import { Budget } from "./http2/budget.ts";
+import { MemoryBudget } from "./http2/budget.ts";
 import type { Call } from "./http2/call.ts";
 import { Connection } from "./http2/connection.ts";
 import { ConnectionLimiter, type LimitedConnection, makeRoom } from "./http2/connection-limiter.ts";
@@ -35,7 +36,6 @@ import { leaseMethods } from "./services/lease.ts";
 import { lockMethods } from "./services/lock.ts";
 import { maintenanceMethods } from "./services/maintenance.ts";
 import { watchMethods } from "./services/watch.ts";
-import { Tally } from "./tally.ts";
 
 export interface ServeEtcdOptions {
   readonly kv: Kv;
@@ -71,7 +71,7 @@ export interface ServeEtcdOptions {
    */
   readonly guard?: RequestGuard;
   /** Counts calls. */
-  readonly tally?: Tally;
+  readonly callStats?: CallStats;
   /** The metrics for Prometheus at `/metrics`. Default: the memory of this process. */
   readonly metrics?: () => Promise<string>;
   /** Connections wait until this resolves. It must not reject. Default: they don't wait. */
@@ -94,17 +94,17 @@ const OVERHEAD_BYTES = 512 * 1024;
 
 export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> {
   const { maxRequestBytes = 1.5 * 1024 * 1024, maxConnections = 10_000, onFault = () => {} } = options;
-  const { tally = new Tally() } = options;
+  const { callStats = new CallStats() } = options;
   const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + OVERHEAD_BYTES, ...options.limits };
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
   const { admit, methods } = createAuthInterceptor(options.auth, context, methodsOf);
-  const open = dispatch(admit, tally, onFault);
+  const open = dispatch(admit, callStats, onFault);
   const { maxMessageBytes, maxKeptBytes, greetingMs } = limits;
   const web = gateway({ context, methods, open, guard: options.guard ?? requestGuard(), maxMessageBytes });
   const connections = new Set<LimitedConnection>();
-  const budget = new Budget(maxKeptBytes);
+  const budget = new MemoryBudget(maxKeptBytes);
   const limiter = new ConnectionLimiter(connections, budget);
-  const http1 = new Http1(limits, budget);
+  const http1 = new Http1Server(limits, budget);
 
   const accept = (socket: Socket): void => {
     if (connections.size >= maxConnections && !makeRoom(connections)) return void socket.destroy();
@@ -112,16 +112,16 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     socket.setKeepAlive(true, 30_000);
     const commonName = options.namesClients === true ? certifiedName(socket) : undefined;
     const client = { address: socket.remoteAddress ?? "", commonName };
-    const openers = {
+    const handlers = {
       call: (call: Call) => open(call, client),
       web: (exchange: Exchange) => web(exchange, client),
-      tally,
+      callStats,
     };
     const connection = new ProtocolDetector(socket, greetingMs, (isHttp2, first) => {
-      if (!isHttp2) return http1.take(socket, first, openers.web);
-      const guest = new Connection(socket, limits, budget, openers);
+      if (!isHttp2) return http1.take(socket, first, handlers.web);
+      const connection = new Connection(socket, limits, budget, handlers);
       socket.emit("data", first);
-      return guest;
+      return connection;
     });
     connections.add(connection);
     socket.once("close", () => connections.delete(connection));
@@ -216,7 +216,7 @@ function contextOf(options: ServeEtcdOptions, maxRequestBytes: number, onFault: 
     revision,
     raftTerm,
   });
-  const context: OwnContext = {
+  const context: MemberContext = {
     kv,
     raft,
     header,

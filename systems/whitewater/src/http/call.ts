@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { WhitewaterError } from "../errors.ts";
 
-export interface Call {
+export interface RouteRequest {
   readonly method: string;
   /** Path and query, exactly as requested. */
   readonly path: string;
@@ -45,7 +45,7 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
  */
 export const JSON_BYTES = 16_384;
 
-export async function jsonBody(call: Call): Promise<Readonly<Record<string, unknown>>> {
+export async function jsonBody(call: RouteRequest): Promise<Readonly<Record<string, unknown>>> {
   const text = (await call.body(JSON_BYTES)).toString();
   if (text.trim() === "") return {};
   try {
@@ -79,7 +79,7 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
  * Refuses unknown parameters: a misspelt `?prefx` must not delete a single key, and `?if-revison` must not write
  * without a condition.
  */
-export function onlyKnown(query: URLSearchParams, known: readonly string[]): void {
+export function refuseUnknownParameters(query: URLSearchParams, known: readonly string[]): void {
   const unknown = [...query.keys()].find((name) => !known.includes(name));
   if (unknown !== undefined) throw badRequest(`There is no ?${unknown} here. Known: ${known.join(", ")}.`);
 }

@@ -2,11 +2,11 @@
 import type { Member, Raft } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
 import { newDiskId } from "../membership/record-file.ts";
-import { type Answer, json } from "./answer.ts";
-import { badRequest, type Call, jsonBody } from "./call.ts";
+import { badRequest, jsonBody, type RouteRequest } from "./call.ts";
 import type { RunningMember } from "./context.ts";
+import { json, type RouteResponse } from "./response.ts";
 
-export interface ShownMember {
+export interface MemberJson {
   readonly id: string;
   readonly name: string;
   readonly address: string;
@@ -16,7 +16,7 @@ export interface ShownMember {
   readonly isActive?: boolean;
 }
 
-function shownMembers(raft: Pick<Raft, "status">): ShownMember[] {
+function shownMembers(raft: Pick<Raft, "status">): MemberJson[] {
   const { id: self, members, leader, progress } = raft.status();
   return members.map(({ id, name, address, isLearner }) => {
     const own = progress.find((each) => each.id === id);
@@ -32,7 +32,7 @@ function shownMembers(raft: Pick<Raft, "status">): ShownMember[] {
 }
 
 /** Describes the cluster. Ask the leader if possible, because a follower does not know which members are active. */
-export function cluster({ raft, kv }: RunningMember): Answer {
+export function cluster({ raft, kv }: RunningMember): RouteResponse {
   const { clusterId, id, term, leader, role, commitIndex, appliedIndex, lastIndex } = raft.status();
   const members = shownMembers(raft);
   return json({
@@ -45,7 +45,7 @@ export function cluster({ raft, kv }: RunningMember): Answer {
   });
 }
 
-export const listMembers = ({ raft }: RunningMember): Answer =>
+export const listMembers = ({ raft }: RunningMember): RouteResponse =>
   json({ clusterId: raft.status().clusterId, members: shownMembers(raft) });
 
 /** Finds a member by id or by name. Throws `not-found`. */
@@ -57,7 +57,7 @@ function memberNamed(raft: Pick<Raft, "status">, word: string): Member {
   throw new WhitewaterError("not-found", `There is no member ${word}. Members: ${known}.`);
 }
 
-export async function addMember({ raft }: RunningMember, call: Call): Promise<Answer> {
+export async function addMember({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { name, address, id = newDiskId() } = await jsonBody(call);
   if (typeof name !== "string" || !/^[\w][\w.-]{0,252}$/.test(name)) throw badRequest("name: the pod's name.");
   if (typeof address !== "string" || !/^[^\s/]+:\d{1,5}$/.test(address)) throw badRequest("address: host:port.");
@@ -66,20 +66,20 @@ export async function addMember({ raft }: RunningMember, call: Call): Promise<An
   return json({ id, name, address, role: "learner" }, 201);
 }
 
-export async function removeMember({ raft }: RunningMember, call: Call): Promise<Answer> {
+export async function removeMember({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { id, name } = memberNamed(raft, decodeURIComponent(call.rest));
   await raft.changeMembers({ kind: "remove", id }, call.signal);
   return json({ removed: id, name });
 }
 
-export async function promoteMember({ raft }: RunningMember, call: Call): Promise<Answer> {
+export async function promoteMember({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { id, name } = memberNamed(raft, decodeURIComponent(call.rest));
   await raft.changeMembers({ kind: "promote", id }, call.signal);
   return json({ promoted: id, name });
 }
 
 /** Hands leadership over, and answers once another member leads. */
-export async function moveLeader({ raft }: RunningMember, call: Call): Promise<Answer> {
+export async function moveLeader({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { to } = await jsonBody(call);
   if (to !== undefined && typeof to !== "string") throw badRequest("to: a member's name or id.");
   const before = raft.status().leader;

@@ -3,10 +3,10 @@ import type { HealthServer } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/caller.ts";
-import type { Rule } from "../auth/calls.ts";
+import type { RequiredAccess } from "../auth/required-access.ts";
 import type { Kv } from "../kv/types.ts";
-import type { Question, Report } from "../membership/types.ts";
-import type { Seals } from "./seals.ts";
+import type { BootstrapRequest, PodReport } from "../membership/types.ts";
+import type { MessageMacs } from "./message-macs.ts";
 
 /** A member that takes part in its cluster. */
 export interface RunningMember {
@@ -20,9 +20,9 @@ export interface HttpContext {
   member(): RunningMember | undefined;
   /** Why this pod is not a member yet. */
   waitsFor(): string;
-  answer(question: Question): Promise<Report>;
+  answer(question: BootstrapRequest): Promise<PodReport>;
   /** How questions and answers between members prove that they come from a member; default: no proof is needed. */
-  readonly seals?: Seals | undefined;
+  readonly macs?: MessageMacs | undefined;
   /** The peers that discovery has found. */
   peers(): readonly { readonly name: string; readonly address: string }[];
   /** The leader's HTTP address, for redirects. */
@@ -33,7 +33,7 @@ export interface HttpContext {
 }
 
 /** Returns the context with the store as the caller may use it. Rejects if the caller is refused. */
-export async function admitted(context: HttpContext, by: Rule, caller: Caller): Promise<HttpContext> {
+export async function contextForCaller(context: HttpContext, by: RequiredAccess, caller: Caller): Promise<HttpContext> {
   const member = context.member();
   if (member === undefined) return context;
   const { kv } = await member.auth.enter(by, caller);

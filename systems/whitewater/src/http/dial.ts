@@ -4,11 +4,11 @@ import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
 import type { PeerCertificate } from "node:tls";
 import { messageOf, WhitewaterError } from "../errors.ts";
-import { parseReport } from "../membership/parse.ts";
-import type { Question, Report } from "../membership/types.ts";
+import { parsePodReport } from "../membership/parse.ts";
+import type { BootstrapRequest, PodReport } from "../membership/types.ts";
 import { isAllowed } from "./allowed-names.ts";
+import { type MessageMacs, macHeader, macIn, noMacs } from "./message-macs.ts";
 import { PEER_PATH, RAFT_PATH } from "./routes.ts";
-import { noSeals, type Seals, sealHeader, sealIn } from "./seals.ts";
 import { RAFT_PROTOCOL } from "./server.ts";
 import { readTls, type TlsFiles } from "./tls.ts";
 
@@ -45,23 +45,23 @@ const unreachable = (address: string, cause: unknown): WhitewaterError =>
   new WhitewaterError("unreachable", `${address}: ${messageOf(cause)}`, { cause });
 
 /**
- * Asks a member a question about membership. Rejects with `unreachable` or `malformed`. An answer without the seal of a
+ * Asks a member a question about membership. Rejects with `unreachable` or `malformed`. An answer without the MAC of a
  * member is ignored.
  */
 export async function askMembership(
   address: string,
-  question: Question,
+  question: BootstrapRequest,
   tls: TlsFiles | undefined,
   signal: AbortSignal,
-  seals: Seals = noSeals,
-): Promise<Report> {
+  macs: MessageMacs = noMacs,
+): Promise<PodReport> {
   const body = JSON.stringify(question);
   const text = await new Promise<string>((resolve, reject) => {
     const fail = (error: unknown): void => reject(unreachable(address, error));
     const headers = {
       "content-type": "application/json",
       "content-length": Buffer.byteLength(body),
-      ...sealHeader(seals.make("asker", body)),
+      ...macHeader(macs.make("asker", body)),
     };
     const request = open(address, tls, { method: "POST", path: PEER_PATH, headers, signal });
     request.once("close", limit(request, address, REQUEST_TIMEOUT_MS));
@@ -76,14 +76,14 @@ export async function askMembership(
       response.on("error", fail);
       response.on("end", () => {
         if (response.statusCode !== 200) fail(received.slice(0, 200));
-        else if (!seals.isGood(sealIn(response.headers), "answerer", body, received))
+        else if (!macs.isValid(macIn(response.headers), "answerer", body, received))
           fail("its answer is not a member's");
         else resolve(received);
       });
     });
     request.end(body);
   });
-  return parseReport(JSON.parse(text));
+  return parsePodReport(JSON.parse(text));
 }
 
 /** Opens a connection on which both sides use Raft's protocol. Rejects with `unreachable`. */

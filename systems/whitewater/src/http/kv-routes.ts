@@ -1,14 +1,14 @@
 /** The HTTP routes that get, put and delete keys. */
 import { WhitewaterError } from "../errors.ts";
-import { whileHeld } from "../kv/holds.ts";
 import { bytesOfKey, keyOf, prefixEnd } from "../kv/keys.ts";
+import { whilePinned } from "../kv/revision-pins.ts";
 import { rowsOf } from "../kv/rows.ts";
 import type { Compare, KeyValue, Kv } from "../kv/types.ts";
 import type { RangeResult } from "../store/results.ts";
 import { nextTurn } from "../store/steps.ts";
-import { type Answer, json } from "./answer.ts";
-import { badRequest, type Call, flag, keyInPath, onlyKnown, wholeNumber } from "./call.ts";
-import { grouped } from "./pieces.ts";
+import { badRequest, flag, keyInPath, type RouteRequest, refuseUnknownParameters, wholeNumber } from "./call.ts";
+import { json, type RouteResponse } from "./response.ts";
+import { grouped } from "./row-groups.ts";
 
 const RANGE = ["prefix", "end", "encoding"] as const;
 const GET = [...RANGE, "limit", "revision", "keys", "count", "stale", "raw", "redirect"] as const;
@@ -18,7 +18,7 @@ const DEFAULT_LIMIT = 1000;
 
 type Encoding = "text" | "base64";
 
-function encodingOf({ query }: Call): Encoding {
+function encodingOf({ query }: RouteRequest): Encoding {
   const text = query.get("encoding") ?? "text";
   if (text === "text" || text === "base64") return text;
   throw badRequest(`?encoding is text or base64, not "${text}".`);
@@ -30,7 +30,7 @@ interface Range {
 }
 
 /** The requested range: one key, or several with `?prefix` or `?end`. */
-function rangeOf(call: Call): Range & { readonly isMany: boolean } {
+function rangeOf(call: RouteRequest): Range & { readonly isMany: boolean } {
   const isBase64 = encodingOf(call) === "base64";
   const key = keyInPath(call.rest, isBase64);
   const end = call.query.get("end");
@@ -48,9 +48,9 @@ function rangeOf(call: Call): Range & { readonly isMany: boolean } {
   return { key: key === "" ? "\0" : key, rangeEnd, isMany: isPrefix || end !== null };
 }
 
-export async function getKey(kv: Kv, call: Call): Promise<Answer> {
+export async function getKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
   const { query, signal } = call;
-  onlyKnown(query, GET);
+  refuseUnknownParameters(query, GET);
   const { key, rangeEnd, isMany } = rangeOf(call);
   const limit = wholeNumber(query, "limit") ?? DEFAULT_LIMIT;
   const result = await kv.range(
@@ -70,16 +70,16 @@ export async function getKey(kv: Kv, call: Call): Promise<Answer> {
     return {
       status: 200,
       headers: { "content-type": "application/json" },
-      stream: whileHeld(kv.hold, listed(result, encodingOf(call))),
+      stream: whilePinned(kv.pinRevisions, listJson(result, encodingOf(call))),
     };
   const [found] = kvs;
   if (!found) throw new WhitewaterError("not-found", `There is no key ${printable(key)}.`);
   if (flag(query, "raw"))
     return { status: 200, headers: { "x-whitewater-revision": String(found.modRevision) }, body: found.value };
-  return json({ revision: header.revision, ...shown(found, encodingOf(call)) });
+  return json({ revision: header.revision, ...keyValueJson(found, encodingOf(call)) });
 }
 
-async function* listed(result: RangeResult, encoding: Encoding): AsyncGenerator<Uint8Array, void, void> {
+async function* listJson(result: RangeResult, encoding: Encoding): AsyncGenerator<Uint8Array, void, void> {
   const { header, count, more } = result;
   let text = JSON.stringify({ revision: header.revision, count, more, kvs: [] }).slice(0, -2);
   let comma = "";
@@ -89,14 +89,14 @@ async function* listed(result: RangeResult, encoding: Encoding): AsyncGenerator<
       text = "";
       await nextTurn();
     }
-    text += comma + JSON.stringify(group.map((row) => shown(row, encoding))).slice(1, -1);
+    text += comma + JSON.stringify(group.map((row) => keyValueJson(row, encoding))).slice(1, -1);
     comma = ",";
   }
   yield Buffer.from(`${text}]}\n`);
 }
 
-export async function putKey(kv: Kv, call: Call): Promise<Answer> {
-  onlyKnown(call.query, PUT);
+export async function putKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
+  refuseUnknownParameters(call.query, PUT);
   const isBase64 = encodingOf(call) === "base64";
   const key = keyInPath(call.rest, isBase64);
   if (key === "") throw badRequest("The path names no key.");
@@ -108,8 +108,8 @@ export async function putKey(kv: Kv, call: Call): Promise<Answer> {
   return conditional(kv, call, key, condition, { requestPut });
 }
 
-export async function deleteKey(kv: Kv, call: Call): Promise<Answer> {
-  onlyKnown(call.query, DELETE);
+export async function deleteKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
+  refuseUnknownParameters(call.query, DELETE);
   const { key, rangeEnd, isMany } = rangeOf(call);
   const condition = wholeNumber(call.query, "if-revision");
   if (condition !== undefined && isMany) throw badRequest("?if-revision takes one key, not a range.");
@@ -128,7 +128,7 @@ const unchangedSince = (key: string, modRevision: number): Partial<Compare> => (
   modRevision,
 });
 
-async function conditional(kv: Kv, call: Call, key: string, revision: number, op: Op): Promise<Answer> {
+async function conditional(kv: Kv, call: RouteRequest, key: string, revision: number, op: Op): Promise<RouteResponse> {
   const request = {
     compare: [unchangedSince(key, revision)],
     success: [op],
@@ -151,7 +151,7 @@ const printable = (key: string): string => JSON.stringify(bytesOfKey(key).toStri
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** Shows key and value as text if both are valid UTF-8, and otherwise in base64, marked as such. */
-export function shown({ key, value, lease, ...each }: KeyValue, encoding: Encoding): object {
+export function keyValueJson({ key, value, lease, ...each }: KeyValue, encoding: Encoding): object {
   // Copy field by field, because the store keeps further fields for itself.
   const { createRevision, modRevision, version } = each;
   const bytes = bytesOfKey(key);

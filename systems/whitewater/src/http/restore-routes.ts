@@ -1,14 +1,14 @@
 /** Restores a copy over HTTP: begin, send the parts, finish. Nothing is visible before the last step. */
 import type { Raft } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
-import { knowledge, membersWithout } from "../membership/versions.ts";
-import { type Answer, json } from "./answer.ts";
-import { badRequest, type Call, jsonBody } from "./call.ts";
+import { featureReplies, membersWithoutFeature } from "../membership/features.ts";
+import { badRequest, jsonBody, type RouteRequest } from "./call.ts";
 import type { RunningMember } from "./context.ts";
+import { json, type RouteResponse } from "./response.ts";
 
-export async function beginRestore({ raft, kv }: RunningMember, call: Call): Promise<Answer> {
+export async function beginRestore({ raft, kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const isCopy = call.query.has("copy");
-  await checkMembers(raft, (answer) => (isCopy ? answer === knowledge["knows-restore"] : answer !== ""));
+  await checkMembers(raft, (answer) => (isCopy ? answer === featureReplies["knows-restore"] : answer !== ""));
   const { partBytes } = kv.restores;
   return json({ id: await kv.restores.begin(call.signal, isCopy), partBytes, isCopy }, 201);
 }
@@ -18,21 +18,24 @@ export async function beginRestore({ raft, kv }: RunningMember, call: Call): Pro
  * must be upgraded before they come back.
  */
 async function checkMembers(raft: Pick<Raft, "status" | "request">, isNew: (answer: string) => boolean): Promise<void> {
-  const old = (await membersWithout(raft, "knows-restore", isNew)).filter(({ isSilent }) => !isSilent);
+  const old = (await membersWithoutFeature(raft, "knows-restore", isNew)).filter(({ isSilent }) => !isSilent);
   if (old.length === 0) return;
   const names = old.map(({ name }) => name).join(", ");
   throw new WhitewaterError("conflict", `${names}: an older version, which can't restore. Upgrade it first.`);
 }
 
-/** The path is `ID/NUMBER`. The body is `rows` as in store/replacement, or `copyPart` as in store/copied. */
-export async function addPart({ kv }: RunningMember, call: Call): Promise<Answer> {
+/**
+ * The path is `ID/NUMBER`. The body is `rows` as in store/staged-restore.ts, or `backupPart` as in
+ * store/backup-restore.ts.
+ */
+export async function addPart({ kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const [, id, number] = /^([0-9a-f]{16})\/(\d{1,9})$/.exec(call.rest) ?? [];
   if (id === undefined) throw badRequest("The path is /v1/restore/ID/NUMBER.");
   const body = await call.body(kv.restores.partBytes);
   return json({ parts: await kv.restores.add({ id, number: Number(number), body }, call.signal) });
 }
 
-export async function finishRestore({ kv }: RunningMember, call: Call): Promise<Answer> {
+export async function finishRestore({ kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { parts, sum, isFirst = false } = await jsonBody(call);
   if (!isCount(parts) || !isCount(sum) || typeof isFirst !== "boolean")
     throw badRequest("parts and sum: whole numbers; isFirst: true or false.");
@@ -42,12 +45,12 @@ export async function finishRestore({ kv }: RunningMember, call: Call): Promise<
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-export async function dropRestore({ kv }: RunningMember, call: Call): Promise<Answer> {
+export async function dropRestore({ kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   await kv.restores.drop(idOf(call), call.signal);
   return json({});
 }
 
-function idOf({ rest }: Call): string {
+function idOf({ rest }: RouteRequest): string {
   if (!/^[0-9a-f]{16}$/.test(rest)) throw badRequest("The path is /v1/restore/ID.");
   return rest;
 }

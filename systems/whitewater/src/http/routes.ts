@@ -1,14 +1,14 @@
 /** The table of all HTTP routes. */
-import type { Rule } from "../auth/calls.ts";
+import type { RequiredAccess } from "../auth/required-access.ts";
 import { WhitewaterError } from "../errors.ts";
-import { parseQuestion } from "../membership/parse.ts";
-import { type Answer, failure, json } from "./answer.ts";
-import { badRequest, type Call, JSON_BYTES, jsonBody } from "./call.ts";
+import { parseBootstrapRequest } from "../membership/parse.ts";
+import { badRequest, JSON_BYTES, jsonBody, type RouteRequest } from "./call.ts";
 import { addMember, cluster, listMembers, moveLeader, promoteMember, removeMember } from "./cluster-routes.ts";
 import type { HttpContext, RunningMember } from "./context.ts";
 import { deleteKey, getKey, putKey } from "./kv-routes.ts";
+import { macHeader, macIn, noMacs } from "./message-macs.ts";
+import { failure, json, type RouteResponse } from "./response.ts";
 import { addPart, beginRestore, dropRestore, finishRestore } from "./restore-routes.ts";
-import { noSeals, sealHeader, sealIn } from "./seals.ts";
 import { watchKey } from "./watch-route.ts";
 
 export const PEER_PATH = "/peer/membership";
@@ -19,19 +19,19 @@ export interface Route {
   /** A path. `*` matches any text. */
   readonly path: string;
   /** The permission that the caller needs once authentication is on. */
-  readonly by: Rule;
+  readonly by: RequiredAccess;
   /** With TLS, only for clients that have a certificate of the cluster's CA. */
   readonly isForPeers?: boolean;
   /** The answer continues for as long as the client listens, so there is no deadline. */
   readonly isEndless?: boolean;
-  readonly run: (context: HttpContext, call: Call) => Promise<Answer> | Answer;
+  readonly run: (context: HttpContext, call: RouteRequest) => Promise<RouteResponse> | RouteResponse;
 }
 
-type OfMember = (member: RunningMember, call: Call) => Promise<Answer> | Answer;
+type MemberHandler = (member: RunningMember, call: RouteRequest) => Promise<RouteResponse> | RouteResponse;
 
 /** For routes that need a member which takes part. */
 const withMember =
-  (run: OfMember): Route["run"] =>
+  (run: MemberHandler): Route["run"] =>
   (context, call) => {
     const member = context.member();
     if (!member) throw new WhitewaterError("not-formed", `This pod takes no part yet: ${context.waitsFor()}.`);
@@ -40,7 +40,7 @@ const withMember =
 
 /** With `?redirect`, a client of a follower is sent to the leader. Without it, any member handles the request. */
 const byLeader =
-  (run: OfMember): Route["run"] =>
+  (run: MemberHandler): Route["run"] =>
   (context, call) => {
     const wanted = call.query.get("redirect");
     const address = wanted === null || wanted === "false" ? undefined : context.leaderAddress();
@@ -48,39 +48,39 @@ const byLeader =
     return isElsewhere ? redirect(address, call) : withMember(run)(context, call);
   };
 
-const redirect = (address: string, { path, scheme }: Call): Answer =>
+const redirect = (address: string, { path, scheme }: RouteRequest): RouteResponse =>
   failure(307, "not-leader", `The leader is at ${address}.`, { location: `${scheme}://${address}${path}` });
 
 /** Clients of earlier versions don't name a format, and only understand whitewater's own. */
-const snapshot: OfMember = ({ kv }, { query }) => {
+const snapshot: MemberHandler = ({ kv }, { query }) => {
   const { revision, sizeBytes, chunks } = kv.snapshot(query.get("format") === "etcd" ? "etcd" : "whitewater");
   const headers = { "x-whitewater-revision": String(revision), "x-whitewater-size": String(sizeBytes) };
   return { status: 200, headers, stream: chunks };
 };
 
-const status = (context: HttpContext): Answer => {
+const status = (context: HttpContext): RouteResponse => {
   const member = context.member();
   const facts = { ...context.facts(), peers: context.peers(), waitsFor: member ? null : context.waitsFor() };
   return json(member ? { ...facts, raft: member.raft.status(), store: member.kv.status() } : facts);
 };
 
 /** Returns a token for a user and password. It is valid at every member and on both ports. */
-const authenticate: OfMember = async ({ auth }, call) => {
+const authenticate: MemberHandler = async ({ auth }, call) => {
   const { user, password } = await jsonBody(call);
   if (typeof user !== "string" || typeof password !== "string") throw badRequest("user and password: text.");
   return json({ token: await auth.authenticate(user, password, call.address, call.signal) });
 };
 
-const askMembership = async (context: HttpContext, call: Call): Promise<Answer> => {
-  const { seals = noSeals } = context;
+const askMembership = async (context: HttpContext, call: RouteRequest): Promise<RouteResponse> => {
+  const { macs = noMacs } = context;
   const bytes = await call.body(JSON_BYTES);
   const asked = bytes.toString();
-  if (!seals.isGood(sealIn(call.headers), "asker", asked))
+  if (!macs.isValid(macIn(call.headers), "asker", asked))
     return failure(403, "forbidden", "This path is for members: it takes proof of the secret that they share.");
   const answer = JSON.stringify(
-    await context.answer(parseQuestion(await jsonBody({ ...call, body: async () => bytes }))),
+    await context.answer(parseBootstrapRequest(await jsonBody({ ...call, body: async () => bytes }))),
   );
-  const headers = { "content-type": "application/json", ...sealHeader(seals.make("answerer", asked, answer)) };
+  const headers = { "content-type": "application/json", ...macHeader(macs.make("answerer", asked, answer)) };
   return { status: 200, headers, body: Buffer.from(answer) };
 };
 
@@ -111,13 +111,13 @@ export const routes: readonly Route[] = [
   { method: "POST", path: PEER_PATH, by: "open", isForPeers: true, run: askMembership },
 ];
 
-export interface Found {
+export interface RouteMatch {
   readonly route: Route;
   readonly rest: string;
 }
 
 /** Returns the route, or an answer that says why there is none. */
-export function findRoute(method: string, path: string): Found | Answer {
+export function findRoute(method: string, path: string): RouteMatch | RouteResponse {
   const matching = routes.flatMap((route) => {
     const rest = restOf(route.path, path);
     return rest === undefined ? [] : [{ route, rest }];

@@ -11,9 +11,9 @@ import type { Logger, RequestGuard } from "@coracle/pod";
 import { tokenIn } from "../auth/caller.ts";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { isAllowed } from "./allowed-names.ts";
-import { type Answer, answerOf, failure, write } from "./answer.ts";
-import { type Call, readBody } from "./call.ts";
-import { admitted, type HttpContext } from "./context.ts";
+import { type RouteRequest, readBody } from "./call.ts";
+import { contextForCaller, type HttpContext } from "./context.ts";
+import { errorResponse, failure, type RouteResponse, write } from "./response.ts";
 import { findRoute, PEER_PATH, RAFT_PATH, type Route } from "./routes.ts";
 import { followTls, readTls, type TlsFiles } from "./tls.ts";
 
@@ -159,7 +159,7 @@ class Listener implements HttpServer {
   ): Promise<void> {
     const { context, limits } = this.#options;
     const url = new URL(request.url ?? "/", "http://localhost");
-    const call: Call = {
+    const call: RouteRequest = {
       method: request.method ?? "",
       path: url.pathname + url.search,
       rest,
@@ -175,14 +175,14 @@ class Listener implements HttpServer {
       if (route.isForPeers && !call.isPeer) return notAPeer();
       const token = tokenIn((name) => [request.headers[name]].flat()[0]);
       const caller = { token, commonName: undefined, address: call.address };
-      return route.run(await admitted(context, route.by, caller), call);
+      return route.run(await contextForCaller(context, route.by, caller), call);
     };
-    await write(response, await run().catch(answerOf));
+    await write(response, await run().catch(errorResponse));
     // Discard a body that nobody has read, or it would be taken for the next request.
     if (!request.readableEnded) request.resume();
   }
 
-  #refusedPage(request: IncomingMessage, path: string): Answer | undefined {
+  #refusedPage(request: IncomingMessage, path: string): RouteResponse | undefined {
     // Members may use any host name that their discovery shows. Browsers send an origin with every POST and upgrade,
     // and members never do.
     if (path === PEER_PATH || path === RAFT_PATH)

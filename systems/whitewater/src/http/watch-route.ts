@@ -2,13 +2,13 @@
 
 import { keyOf, prefixEnd } from "../kv/keys.ts";
 import type { Kv, WatchEvent, Watcher } from "../kv/types.ts";
-import type { List } from "../proto/pieces.ts";
+import type { LazyList } from "../proto/chunked.ts";
 import { refusals } from "../refusals.ts";
 import { nextTurn } from "../store/steps.ts";
-import { type Answer, failure } from "./answer.ts";
-import { type Call, flag, keyInPath, onlyKnown, wholeNumber } from "./call.ts";
-import { shown } from "./kv-routes.ts";
-import { grouped } from "./pieces.ts";
+import { flag, keyInPath, type RouteRequest, refuseUnknownParameters, wholeNumber } from "./call.ts";
+import { keyValueJson } from "./kv-routes.ts";
+import { failure, type RouteResponse } from "./response.ts";
+import { grouped } from "./row-groups.ts";
 
 /**
  * How many batches may wait for a slow client. The store keeps later ones in its history until the client has caught
@@ -16,8 +16,8 @@ import { grouped } from "./pieces.ts";
  */
 const MAX_WAITING = 8;
 
-export function watchKey(kv: Kv, call: Call): Answer {
-  onlyKnown(call.query, ["prefix", "revision", "encoding"]);
+export function watchKey(kv: Kv, call: RouteRequest): RouteResponse {
+  refuseUnknownParameters(call.query, ["prefix", "revision", "encoding"]);
   const key = keyInPath(call.rest, call.query.get("encoding") === "base64");
   const isPrefix = flag(call.query, "prefix");
   if (key === "" && !isPrefix)
@@ -26,7 +26,7 @@ export function watchKey(kv: Kv, call: Call): Answer {
   const startRevision = wholeNumber(call.query, "revision") ?? 0;
   const range = { key: key === "" ? keyOf("\0") : key, ...(isPrefix && { rangeEnd: prefixEnd(key) }) };
   kv.checkWatch(range);
-  const line = ({ type, kv: each }: WatchEvent): object => ({ type, ...shown(each, encoding) });
+  const line = ({ type, kv: each }: WatchEvent): object => ({ type, ...keyValueJson(each, encoding) });
   return {
     status: 200,
     headers: { "content-type": "application/x-ndjson" },
@@ -55,8 +55,8 @@ async function* lines(
     waiting.length = 0;
     finish({ type: "refused", message: refusals["answer-dropped"][1] });
   };
-  const push = (events: List<WatchEvent>): boolean => {
-    release ??= kv.hold(drop);
+  const push = (events: LazyList<WatchEvent>): boolean => {
+    release ??= kv.pinRevisions(drop);
     waiting.push(objectsOf(events, line));
     wake();
     return waiting.length < MAX_WAITING;
@@ -94,6 +94,9 @@ async function* lines(
   }
 }
 
-function* objectsOf(events: List<WatchEvent>, line: (event: WatchEvent) => object): Generator<object[], void, void> {
+function* objectsOf(
+  events: LazyList<WatchEvent>,
+  line: (event: WatchEvent) => object,
+): Generator<object[], void, void> {
   for (const group of grouped(events, ({ kv }) => kv)) yield group.map(line);
 }

@@ -23,10 +23,10 @@ export type BackupFormat = "etcd" | "whitewater";
 
 export function backupOf(store: Store, format: BackupFormat): Backup {
   const { revision, sizeBytes } = store;
-  return { revision, sizeBytes, chunks: sealed(format === "etcd" ? etcdFile(store.capture()) : store.backup()) };
+  return { revision, sizeBytes, chunks: withChecksum(format === "etcd" ? etcdFile(store.capture()) : store.backup()) };
 }
 
-async function* sealed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
+async function* withChecksum(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
   const hash = createHash("sha256");
   let length = 0;
   for await (const chunk of chunks) {

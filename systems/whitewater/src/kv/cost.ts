@@ -13,7 +13,7 @@ import type { Store } from "../store/types.ts";
 export type KeyRange = Pick<DeleteRangeRequest, "key" | "rangeEnd">;
 
 /** The footprint is that of what the write adds, without its deletions. */
-export interface Cost extends Footprint {
+export interface WriteCost extends Footprint {
   /** Bytes that count towards the quota. */
   sizeBytes: number;
   heapBytes: number;
@@ -27,12 +27,19 @@ export interface Cost extends Footprint {
 
 type Lookup = Pick<Store, "valueBytesOf" | "lease">;
 
-const noCost = (): Cost => ({ sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, deletedRanges: [], ops: 0 });
+const noCost = (): WriteCost => ({
+  sizeBytes: 0,
+  heapBytes: 0,
+  bufferBytes: 0,
+  deletedKeys: 0,
+  deletedRanges: [],
+  ops: 0,
+});
 
-export const COST_OF_LEASE: Cost = { ...noCost(), sizeBytes: 64, heapBytes: LEASE_BYTES };
+export const COST_OF_LEASE: WriteCost = { ...noCost(), sizeBytes: 64, heapBytes: LEASE_BYTES };
 
 /** Counts the key as a new one. */
-export function costOfPut(store: Lookup, { key, value, lease, ignoreValue }: PutRequest, cost = noCost()): Cost {
+export function costOfPut(store: Lookup, { key, value, lease, ignoreValue }: PutRequest, cost = noCost()): WriteCost {
   const valueBytes = ignoreValue ? store.valueBytesOf(key) : value.length;
   cost.sizeBytes += key.length + valueBytes;
   cost.heapBytes += heapOfKey(key) + heapOfVersion(valueBytes, lease);
@@ -40,19 +47,19 @@ export function costOfPut(store: Lookup, { key, value, lease, ignoreValue }: Put
   return cost;
 }
 
-export function costOfDeletion(range: KeyRange, cost = noCost()): Cost {
+export function costOfDeletion(range: KeyRange, cost = noCost()): WriteCost {
   if (range.rangeEnd === "") cost.deletedKeys++;
   else cost.deletedRanges.push(range);
   return cost;
 }
 
-export const costOfRevocation = (store: Lookup, id: bigint): Cost => ({
+export const costOfRevocation = (store: Lookup, id: bigint): WriteCost => ({
   ...noCost(),
   deletedKeys: store.lease(id)?.keys.size ?? 0,
 });
 
 /** Counts both branches, because only the log decides between them. */
-export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost = noCost()): Cost {
+export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost = noCost()): WriteCost {
   for (const ops of [success, failure])
     for (const { requestPut, requestDeleteRange, requestTxn } of ops) {
       cost.ops++;

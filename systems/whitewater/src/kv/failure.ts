@@ -16,7 +16,7 @@ const meanings: Readonly<Partial<Record<RaftErrorCode, Refusal>>> = {
 };
 
 /** Returns the error to send to the client, whatever was thrown. */
-export function failureOf(cause: unknown): WhitewaterError {
+export function toClientError(cause: unknown): WhitewaterError {
   if (cause instanceof WhitewaterError) return cause;
   if (cause instanceof RaftError) return refuse(meanings[cause.code] ?? "unhealthy", { cause });
   if (cause instanceof Error && cause.name === "AbortError") return refuse("canceled", { cause });

@@ -12,17 +12,17 @@ import { encodeCommand, wrapCommand } from "../store/commands.ts";
 import { MAX_TTL } from "../store/leases.ts";
 import type { Header } from "../store/results.ts";
 import { byKey, sorted } from "../store/sort.ts";
-import { inTurns } from "../store/steps.ts";
+import { runInSlices } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, MAX_TXN_OPS } from "./checks.ts";
 import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn, scansTooMuch } from "./cost.ts";
-import { Holds, whileHeld } from "./holds.ts";
 import { Maintenance } from "./maintenance.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
 import { ALARMS, Proposer } from "./proposer.ts";
-import { Renewals } from "./renewals.ts";
-import { Space } from "./space.ts";
+import { Quota } from "./quota.ts";
+import { RenewalBatcher } from "./renewals.ts";
+import { RevisionPins, whilePinned } from "./revision-pins.ts";
 import { createStagedRestores } from "./staged-restores.ts";
 import type { Kv } from "./types.ts";
 import { WatchHub } from "./watch/hub.ts";
@@ -51,10 +51,10 @@ export interface KvOptions {
 /** Every write looks at all alarms, and clients may raise them for members that don't exist. */
 const MAX_ALARMS = 256;
 
-interface Parts {
+interface KvDependencies {
   readonly store: Store;
   readonly proposer: Proposer;
-  readonly space: Space;
+  readonly quota: Quota;
 }
 
 export function createKv(options: KvOptions): Kv {
@@ -64,11 +64,11 @@ export function createKv(options: KvOptions): Kv {
   const hub = new WatchHub(store);
   const proposer = new Proposer({ raft, maxRequestBytes });
   const { memory = memoryLimits(), onFull = () => {} } = options;
-  const space = new Space({ store, proposer, quotaBytes, memory, onFull });
-  const holds = new Holds(store, memory.peak);
-  const restores = createStagedRestores({ store, proposer, space, maxRequestBytes, quotaBytes, nowMs });
-  const maintenance = new Maintenance({ store, proposer, space, holds, hub, restores, keptHistoryMs, nowMs });
-  const parts = { store, proposer, space };
+  const quota = new Quota({ store, proposer, quotaBytes, memory, onFull });
+  const pins = new RevisionPins(store, memory.peak);
+  const restores = createStagedRestores({ store, proposer, quota, maxRequestBytes, quotaBytes, nowMs });
+  const maintenance = new Maintenance({ store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs });
+  const parts = { store, proposer, quota };
   return {
     ...rangesOf(parts, maxTxnOps),
     ...leasesOf(parts, maintenance, minLeaseTtl),
@@ -92,7 +92,7 @@ export function createKv(options: KvOptions): Kv {
     snapshot(format = "etcd") {
       if (store.isLoading) throw refuse("loading");
       const backup = backupOf(store, format);
-      return { ...backup, chunks: whileHeld(holds.add, backup.chunks) };
+      return { ...backup, chunks: whilePinned(pins.add, backup.chunks) };
     },
     restores,
     status: () => ({
@@ -104,9 +104,9 @@ export function createKv(options: KvOptions): Kv {
       watchedBytes: hub.keyBytes,
       sizeBytes: store.sizeBytes,
       quotaBytes,
-      memoryShare: space.memoryShare,
+      memoryShare: quota.memoryShare,
     }),
-    hold: holds.add,
+    pinRevisions: pins.add,
     settled: () => store.settled(),
     stop() {
       maintenance.stop();
@@ -117,7 +117,7 @@ export function createKv(options: KvOptions): Kv {
 
 /** Reads and writes of keys. */
 function rangesOf(
-  { store, proposer, space }: Parts,
+  { store, proposer, quota }: KvDependencies,
   maxTxnOps: number,
 ): Pick<Kv, "range" | "rangePart" | "put" | "deleteRange" | "txn"> {
   return {
@@ -135,17 +135,17 @@ function rangesOf(
     async put(draft, signal, encoded, by) {
       const request = complete(putRequest, draft, encoded);
       checkPut(request);
-      return space.admit(costOfPut(store, request), () => proposer.propose("put", request, { signal, by }, encoded));
+      return quota.admit(costOfPut(store, request), () => proposer.propose("put", request, { signal, by }, encoded));
     },
     async deleteRange(draft, signal, encoded, by) {
       const request = complete(deleteRangeRequest, draft, encoded);
       checkDelete(request);
       const cost = costOfDeletion(request);
-      return space.admit(cost, () => proposer.propose("deleteRange", request, { signal, by }, encoded));
+      return quota.admit(cost, () => proposer.propose("deleteRange", request, { signal, by }, encoded));
     },
     async txn(draft, signal, encoded, by) {
       const request = complete(txnRequest, draft, encoded);
-      const checking = inTurns(checkTxn(request, maxTxnOps));
+      const checking = runInSlices(checkTxn(request, maxTxnOps));
       if (checking instanceof Promise) await checking;
       if (scansTooMuch(store, request)) throw refuse("txn-too-wide");
       if (isReadOnly(request)) {
@@ -153,17 +153,17 @@ function rangesOf(
         return reading(() => store.readTxn(request));
       }
       const command = encoded === undefined ? encodeCommand("txn", request) : wrapCommand("txn", encoded);
-      return space.admit(costOfTxn(store, request), () => proposer.submit<"txn">(command, { signal, by }));
+      return quota.admit(costOfTxn(store, request), () => proposer.submit<"txn">(command, { signal, by }));
     },
   };
 }
 
 function leasesOf(
-  { store, proposer, space }: Parts,
+  { store, proposer, quota }: KvDependencies,
   { clock }: Maintenance,
   minLeaseTtl: number,
 ): Pick<Kv, "leaseGrant" | "leaseRevoke" | "leaseKeepAlive" | "leaseTimeToLive" | "leases"> {
-  const renewals = new Renewals((ids) => proposer.propose("leaseRenew", { leases: ids.map((id) => ({ id })) }));
+  const renewals = new RenewalBatcher((ids) => proposer.propose("leaseRenew", { leases: ids.map((id) => ({ id })) }));
   const header = (): Header => ({ revision: store.revision });
   return {
     async leaseGrant({ ttl, id = 0n }, signal, by) {
@@ -171,10 +171,10 @@ function leasesOf(
       // negative when read from the log.
       if (ttl > MAX_TTL) throw refuse("lease-ttl-too-large");
       const request = { id: id === 0n ? freshId() : id, ttl: Math.max(ttl, minLeaseTtl) };
-      return space.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, by }));
+      return quota.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, by }));
     },
     leaseRevoke: (id, signal, by) =>
-      space.admit(costOfRevocation(store, id), () => proposer.propose("leaseRevoke", { id }, { signal, by })),
+      quota.admit(costOfRevocation(store, id), () => proposer.propose("leaseRevoke", { id }, { signal, by })),
     async leaseKeepAlive(id) {
       if (store.lease(id) === undefined) await proposer.barrier();
       const ttl = await renewals.add(id);
@@ -185,7 +185,7 @@ function leasesOf(
       if (withKeys) await store.whole();
       const lease = store.lease(id);
       if (lease === undefined) return { header: header(), id, ttl: -1, grantedTtl: 0, keys: [] };
-      const keys = withKeys ? await inTurns(sorted([...lease.keys], byKey)) : [];
+      const keys = withKeys ? await runInSlices(sorted([...lease.keys], byKey)) : [];
       return { header: header(), id, ttl: clock.remaining(id), grantedTtl: lease.ttl, keys };
     },
     async leases(signal) {

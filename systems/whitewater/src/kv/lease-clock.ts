@@ -17,7 +17,7 @@ export interface LeaseClockOptions {
   readonly nowMs: () => number;
   readonly isLeader: () => boolean;
   /** Changes with each election; undefined while there is no leader. */
-  readonly reign: () => string | undefined;
+  readonly leaderTerm: () => string | undefined;
   readonly find: (id: bigint) => Lease | undefined;
   /** For how many deleted keys there is memory. A lease with more keys waits until there is. */
   readonly maxKeys: () => number;
@@ -43,13 +43,13 @@ export class LeaseClock {
   readonly #deadlines = new Map<bigint, Deadline>();
   readonly #options: LeaseClockOptions;
   #leaderSeenMs: number;
-  #reign: string | undefined;
+  #leaderTerm: string | undefined;
   #isExpiring = false;
 
   constructor(options: LeaseClockOptions) {
     this.#options = options;
     this.#leaderSeenMs = options.nowMs();
-    this.#reign = options.reign();
+    this.#leaderTerm = options.leaderTerm();
   }
 
   restart({ id, ttl }: Lease): void {
@@ -75,11 +75,11 @@ export class LeaseClock {
   /** Call this a few times a second. */
   tick(): void {
     const now = this.#options.nowMs();
-    const reign = this.#options.reign();
-    if (reign === undefined) return;
+    const leaderTerm = this.#options.leaderTerm();
+    if (leaderTerm === undefined) return;
     this.#addLeaderless(now);
-    if (reign !== this.#reign) this.#grantAnew(now);
-    this.#reign = reign;
+    if (leaderTerm !== this.#leaderTerm) this.#grantAnew(now);
+    this.#leaderTerm = leaderTerm;
     if (!this.#options.isLeader() || this.#isExpiring) return;
     const over = this.#overdue(now);
     if (over.length === 0) return;

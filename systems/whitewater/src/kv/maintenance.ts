@@ -1,20 +1,20 @@
 /** What a member does without being asked: it expires leases, compacts old history, and gives up abandoned restores. */
 import type { Store } from "../store/types.ts";
-import type { Holds } from "./holds.ts";
 import { LeaseClock } from "./lease-clock.ts";
 import type { Proposer } from "./proposer.ts";
+import type { Quota } from "./quota.ts";
 import { Retention } from "./retention.ts";
-import type { Space } from "./space.ts";
-import type { Replacements } from "./types.ts";
+import type { RevisionPins } from "./revision-pins.ts";
+import type { StagedRestores } from "./types.ts";
 import type { WatchHub } from "./watch/hub.ts";
 
 export interface MaintenanceOptions {
   readonly store: Store;
   readonly proposer: Proposer;
-  readonly space: Space;
-  readonly holds: Holds;
+  readonly quota: Quota;
+  readonly pins: RevisionPins;
   readonly hub: WatchHub;
-  readonly restores: Replacements & { tick(): void };
+  readonly restores: StagedRestores & { tick(): void };
   /** 0 keeps all history. */
   readonly keptHistoryMs: number;
   readonly nowMs: () => number;
@@ -30,25 +30,25 @@ export class Maintenance {
   readonly #unsubscribe: () => void;
 
   constructor(options: MaintenanceOptions) {
-    const { store, proposer, space, holds, hub, restores, keptHistoryMs, nowMs } = options;
+    const { store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs } = options;
     this.#options = options;
     this.clock = new LeaseClock({
       nowMs,
       isLeader: () => proposer.isLeader,
-      reign: () => proposer.reign,
+      leaderTerm: () => proposer.leaderTerm,
       find: (id) => store.lease(id),
-      maxKeys: () => space.deletableKeys,
+      maxKeys: () => quota.deletableKeys,
       expire: (leases) => proposer.propose("leaseExpire", { leases }),
     });
     this.clock.reset(store.leases());
     this.#retention = keptHistoryMs > 0 ? new Retention(keptHistoryMs) : undefined;
     this.#unsubscribe = store.subscribe({
       changed: (versions) => {
-        if (versions.at(-1)?.isTombstone === false) space.grew();
+        if (versions.at(-1)?.isTombstone === false) quota.grew();
         hub.changed(versions);
       },
       granted: (lease) => {
-        space.grew();
+        quota.grew();
         this.clock.restart(lease);
       },
       renewed: (lease) => this.clock.restart(lease),
@@ -60,8 +60,8 @@ export class Maintenance {
     });
     this.#timer = setInterval(() => {
       this.clock.tick();
-      space.tick();
-      holds.tick();
+      quota.tick();
+      pins.tick();
       restores.tick();
       this.#compactOutdated();
     }, TICK_MS).unref();

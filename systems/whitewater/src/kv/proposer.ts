@@ -1,13 +1,13 @@
 /** Proposes commands to Raft, and translates Raft's errors to etcd's. */
 import type { Raft } from "@coracle/raft";
-import type { Signer } from "../accounts/access.ts";
-import { signCommand } from "../accounts/commands.ts";
+import type { AuthInfo } from "../accounts/access.ts";
+import { withAuthInfo } from "../accounts/commands.ts";
 import type { Draft } from "../proto/message.ts";
 import { refuse } from "../refusals.ts";
 import { Refused } from "../refused.ts";
 import type { Results } from "../store/apply.ts";
 import { type CommandName, encodeCommand, type Request, wrapCommand } from "../store/commands.ts";
-import { failureOf } from "./failure.ts";
+import { toClientError } from "./failure.ts";
 
 export interface ProposerOptions {
   readonly raft: Pick<Raft, "propose" | "readBarrier" | "status">;
@@ -17,10 +17,10 @@ export interface ProposerOptions {
 /** The parts of an `alarm` command, with etcd's numbers. */
 export const ALARMS = { noSpace: 1, activate: 1, deactivate: 2 } as const;
 
-export interface Sending {
+export interface ProposeOptions {
   readonly signal?: AbortSignal | undefined;
   /** Whose rights the log checks. */
-  readonly by?: Signer | undefined;
+  readonly by?: AuthInfo | undefined;
   /** Default: the limit for clients' requests. */
   readonly maxBytes?: number | undefined;
 }
@@ -41,7 +41,7 @@ export class Proposer {
   }
 
   /** Names the leader and its term. Undefined while nobody leads. */
-  get reign(): string | undefined {
+  get leaderTerm(): string | undefined {
     const { leader, term } = this.#options.raft.status();
     return leader && `${leader} ${term}`;
   }
@@ -50,7 +50,7 @@ export class Proposer {
   propose<N extends CommandName>(
     name: N,
     request: Draft<Request<N>>,
-    sending?: Sending,
+    sending?: ProposeOptions,
     encoded?: Uint8Array,
   ): Promise<Results[N]> {
     return this.submit<N>(encoded === undefined ? encodeCommand(name, request) : wrapCommand(name, encoded), sending);
@@ -58,10 +58,10 @@ export class Proposer {
 
   async submit<N extends CommandName>(
     command: Buffer,
-    { signal, by, maxBytes = this.#options.maxRequestBytes }: Sending = {},
+    { signal, by, maxBytes = this.#options.maxRequestBytes }: ProposeOptions = {},
   ): Promise<Results[N]> {
     if (command.length - 1 > maxBytes) throw refuse("request-too-large");
-    const signed = by === undefined ? command : signCommand(command, by);
+    const signed = by === undefined ? command : withAuthInfo(command, by);
     const result = await this.#options.raft.propose(signed, signal).catch(rethrow);
     if (result instanceof Refused) throw result.toError();
     return result as Results[N];
@@ -74,5 +74,5 @@ export class Proposer {
 }
 
 function rethrow(cause: unknown): never {
-  throw failureOf(cause);
+  throw toClientError(cause);
 }

@@ -10,7 +10,7 @@ interface Batch {
   readonly start: () => void;
 }
 
-export class Renewals {
+export class RenewalBatcher {
   readonly #renew: Renew;
   /** Batches that have not started. Only the last one may have room. */
   readonly #waiting: Batch[] = [];

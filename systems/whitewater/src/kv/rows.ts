@@ -1,8 +1,8 @@
-import { type List, mapped } from "../proto/pieces.ts";
+import { type LazyList, mapLazily } from "../proto/chunked.ts";
 import { withoutValue } from "../store/range.ts";
 import type { RangeResult } from "../store/results.ts";
 import type { KeyValue } from "./types.ts";
 
 /** The key-value pairs of a range result, without their values if the client asked for keys only. */
-export const rowsOf = ({ kvs, hidesValues }: RangeResult): List<KeyValue> =>
-  hidesValues === true ? mapped(kvs, withoutValue) : kvs;
+export const rowsOf = ({ kvs, hidesValues }: RangeResult): LazyList<KeyValue> =>
+  hidesValues === true ? mapLazily(kvs, withoutValue) : kvs;

@@ -8,13 +8,13 @@ import { refuse } from "../refusals.ts";
 import { type Part, rows } from "../store/staged-restore.ts";
 import type { Store } from "../store/types.ts";
 import type { Proposer } from "./proposer.ts";
-import type { Space } from "./space.ts";
-import type { Replacements } from "./types.ts";
+import type { Quota } from "./quota.ts";
+import type { StagedRestores } from "./types.ts";
 
 export interface StagedRestoreOptions {
-  readonly store: Pick<Store, "replacement">;
+  readonly store: Pick<Store, "stagedRestore">;
   readonly proposer: Proposer;
-  readonly space: Pick<Space, "checkReplacement">;
+  readonly quota: Pick<Quota, "checkRestore">;
   readonly maxRequestBytes: number;
   /** 0 means no limit. */
   readonly quotaBytes: number;
@@ -26,8 +26,8 @@ const SILENCE_MS = 60_000;
 /** Additional bytes for a part, so that the largest value that could be written can also be restored. */
 const SPARE_BYTES = 1024;
 
-export function createStagedRestores(options: StagedRestoreOptions): Replacements & { tick(): void } {
-  const { store, proposer, space, maxRequestBytes, quotaBytes, nowMs } = options;
+export function createStagedRestores(options: StagedRestoreOptions): StagedRestores & { tick(): void } {
+  const { store, proposer, quota, maxRequestBytes, quotaBytes, nowMs } = options;
   const partBytes = maxRequestBytes + SPARE_BYTES;
   let seen = "";
   let seenMs = 0;
@@ -35,8 +35,8 @@ export function createStagedRestores(options: StagedRestoreOptions): Replacement
   function check({ body }: Part): void {
     if (body.length > partBytes) throw refuse("request-too-large");
     if (rows.decode(body).rows.some(({ key }) => key === "")) throw refuse("empty-key");
-    space.checkReplacement();
-    if (quotaBytes === 0 || (store.replacement?.keys.sizeBytes ?? 0) + body.length <= quotaBytes) return;
+    quota.checkRestore();
+    if (quotaBytes === 0 || (store.stagedRestore?.keys.sizeBytes ?? 0) + body.length <= quotaBytes) return;
     throw new WhitewaterError("no-space", `The copy is larger than the quota of ${quotaBytes} bytes (QUOTA_MIB).`);
   }
 
@@ -44,25 +44,25 @@ export function createStagedRestores(options: StagedRestoreOptions): Replacement
     partBytes,
     async begin(signal, isCopy = false) {
       const id = randomBytes(8).toString("hex");
-      await proposer.propose(isCopy ? "replaceCopy" : "replaceBegin", { id }, { signal });
+      await proposer.propose(isCopy ? "restoreBeginBackup" : "restoreBegin", { id }, { signal });
       return id;
     },
     async add(part, signal) {
       check(part);
       // The limit for clients does not include the frame around the part.
-      return proposer.propose("replacePart", part, { signal, maxBytes: partBytes + SPARE_BYTES });
+      return proposer.propose("restorePart", part, { signal, maxBytes: partBytes + SPARE_BYTES });
     },
-    finish: (finish, signal) => proposer.propose("replaceFinish", finish, { signal }),
+    finish: (finish, signal) => proposer.propose("restoreFinish", finish, { signal }),
     async drop(id, signal) {
-      await proposer.propose("replaceDrop", { id, parts: Number.MAX_SAFE_INTEGER }, { signal });
+      await proposer.propose("restoreDrop", { id, parts: Number.MAX_SAFE_INTEGER }, { signal });
     },
     tick() {
-      const { id = "", parts = 0 } = store.replacement ?? {};
+      const { id = "", parts = 0 } = store.stagedRestore ?? {};
       if (seen !== `${id}/${parts}`) [seen, seenMs] = [`${id}/${parts}`, nowMs()];
       if (id === "" || nowMs() - seenMs < SILENCE_MS || !proposer.isLeader) return;
       seenMs = nowMs();
       // Refused or undecided: try again after the same time.
-      proposer.propose("replaceDrop", { id, parts }).catch(() => undefined);
+      proposer.propose("restoreDrop", { id, parts }).catch(() => undefined);
     },
   };
 }

@@ -1,6 +1,7 @@
 /** The interface to the store that gRPC, HTTP and the command line share. */
-import type { Signer } from "../accounts/access.ts";
+import type { AuthInfo } from "../accounts/access.ts";
 import type { WhitewaterError } from "../errors.ts";
+import type { LazyList } from "../proto/chunked.ts";
 import type {
   Compare,
   DeleteRangeRequest,
@@ -11,9 +12,8 @@ import type {
   TxnRequest,
 } from "../proto/kv.ts";
 import type { Draft } from "../proto/message.ts";
-import type { List } from "../proto/pieces.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, RangeResult, TxnResult } from "../store/results.ts";
-import type { Finish, FinishedRestore, Part } from "../store/staged-restore.ts";
+import type { FinishedRestore, FinishRequest, Part } from "../store/staged-restore.ts";
 import type { Backup, BackupFormat } from "./backup.ts";
 
 export type { Compare, KeyValue, RequestOp };
@@ -55,7 +55,7 @@ export interface WatchSink {
    */
   events(events: readonly WatchEvent[], revision: number): boolean;
   /** Like `events`, for one revision with very many changes. Without this method, they are collected for `events`. */
-  readonly manyEvents?: ((events: List<WatchEvent>, revision: number) => boolean) | undefined;
+  readonly manyEvents?: ((events: LazyList<WatchEvent>, revision: number) => boolean) | undefined;
   /** The watch has ended, because the history before `compactRevision` is gone and events would be missing. */
   compacted(compactRevision: number): void;
   /** The watch has ended, because the caller lost the right to read the range. */
@@ -86,20 +86,20 @@ export interface KvStatus {
 
 /**
  * Replaces the whole content of the store. The new content is sent in parts, which stay invisible until they take
- * effect in one step, or not at all. There is only one replacement at a time: `begin` cancels an earlier one. Every
+ * effect in one step, or not at all. There is only one restore at a time: `begin` cancels an earlier one. Every
  * call except `begin` may be repeated at any member until its outcome is known.
  */
-export interface Replacements {
+export interface StagedRestores {
   /** Longest part that is accepted. */
   readonly partBytes: number;
   /**
-   * Resolves with the replacement's id. With `isCopy`, its parts are `copyPart`s, which keep revisions and leases;
+   * Resolves with the restore's id. With `isCopy`, its parts are `backupPart`s, which keep revisions and leases;
    * otherwise they are `rows`.
    */
   begin(signal?: AbortSignal, isCopy?: boolean): Promise<string>;
   /** Resolves with the number of parts received. */
   add(part: Part, signal?: AbortSignal): Promise<number>;
-  finish(finish: Finish, signal?: AbortSignal): Promise<FinishedRestore>;
+  finish(finish: FinishRequest, signal?: AbortSignal): Promise<FinishedRestore>;
   drop(id: string, signal?: AbortSignal): Promise<void>;
 }
 
@@ -121,22 +121,22 @@ export interface Kv {
    * `encoded` is the request as it arrived, so that it need not be encoded again for the log. Pass it only together
    * with the request decoded from it.
    */
-  put(request: Draft<PutRequest>, signal?: AbortSignal, encoded?: Uint8Array, by?: Signer): Promise<PutResult>;
+  put(request: Draft<PutRequest>, signal?: AbortSignal, encoded?: Uint8Array, by?: AuthInfo): Promise<PutResult>;
   deleteRange(
     request: Draft<DeleteRangeRequest>,
     signal?: AbortSignal,
     encoded?: Uint8Array,
-    by?: Signer,
+    by?: AuthInfo,
   ): Promise<DeleteRangeResult>;
-  txn(request: Draft<TxnRequest>, signal?: AbortSignal, encoded?: Uint8Array, by?: Signer): Promise<TxnResult>;
+  txn(request: Draft<TxnRequest>, signal?: AbortSignal, encoded?: Uint8Array, by?: AuthInfo): Promise<TxnResult>;
   compact(revision: number, signal?: AbortSignal): Promise<Header>;
   /** If `id` is 0n or undefined, an id is chosen here. The granted TTL is at least 2 s. */
   leaseGrant(
     request: { readonly ttl: number; readonly id?: bigint },
     signal?: AbortSignal,
-    by?: Signer,
+    by?: AuthInfo,
   ): Promise<LeaseResult>;
-  leaseRevoke(id: bigint, signal?: AbortSignal, by?: Signer): Promise<Header>;
+  leaseRevoke(id: bigint, signal?: AbortSignal, by?: AuthInfo): Promise<Header>;
   /** A `ttl` of 0 means that there is no such lease. */
   leaseKeepAlive(id: bigint, signal?: AbortSignal): Promise<LeaseResult>;
   /** A `ttl` of -1 means that there is no such lease. */
@@ -160,12 +160,12 @@ export interface Kv {
    * format.
    */
   snapshot(format?: BackupFormat): Backup;
-  readonly restores: Replacements & { /** Call `tick` a few times a second. */ tick(): void };
+  readonly restores: StagedRestores & { /** Call `tick` a few times a second. */ tick(): void };
   /**
-   * Call this while you keep a long answer for a client, and the returned function when you are done. If `drop` is called
-   * before, the store needs the memory of old revisions, and you must let go of the answer.
+   * Call this while you keep a long answer for a client, and the returned function when you are done. If `drop` is
+   * called before, the store needs the memory of old revisions, and you must let go of the answer.
    */
-  readonly hold: (drop: () => void) => () => void;
+  readonly pinRevisions: (drop: () => void) => () => void;
   /** Resolves once the memory of compacted revisions is free. */
   settled(): Promise<void>;
   status(): KvStatus;

@@ -2,17 +2,17 @@
  * The acceptor in the Paxos-like agreement on the first cluster (see `types.ts`): how a pod's stored record changes on
  * `prepare`, `accept` and `form`. The result must be on the disk before the answer is sent.
  */
-import { type Ask, type Ballot, compareBallots, type DiskRecord, type Roster } from "./types.ts";
+import { type Ballot, type BootstrapAction, compareBallots, type DiskRecord, type InitialCluster } from "./types.ts";
 
 /** Returns the same object if nothing changes. */
-export function answerAsk(record: DiskRecord, call: Ask): DiskRecord {
+export function applyAction(record: DiskRecord, call: BootstrapAction): DiskRecord {
   // Invariant 3: a disk that belongs to a cluster does not change, and its report names that cluster.
   if (record.cluster) return record;
   if (call.kind === "prepare" && compareBallots(call.ballot, record.promised) > 0)
     return { ...record, promised: call.ballot };
   if (call.kind === "accept" && compareBallots(call.vote.ballot, record.promised) >= 0)
     return { ...record, promised: call.vote.ballot, accepted: call.vote };
-  if (call.kind === "form" && isNewest(record, call.vote.ballot) && hasSeat(call.vote.roster, record.disk))
+  if (call.kind === "form" && isNewest(record, call.vote.ballot) && hasMember(call.vote.roster, record.disk))
     return { ...record, cluster: call.vote.roster };
   return record;
 }
@@ -24,4 +24,4 @@ export function answerAsk(record: DiskRecord, call: Ask): DiskRecord {
 const isNewest = ({ promised, accepted }: DiskRecord, ballot: Ballot): boolean =>
   accepted !== undefined && compareBallots(accepted.ballot, ballot) === 0 && compareBallots(promised, ballot) === 0;
 
-export const hasSeat = ({ seats }: Roster, disk: string): boolean => seats.some(({ id }) => id === disk);
+export const hasMember = ({ seats }: InitialCluster, disk: string): boolean => seats.some(({ id }) => id === disk);

@@ -1,56 +1,56 @@
 /**
  * Cluster bootstrap: decides whether a pod that is not a member yet forms a cluster, joins one or waits, from the
- * answers of all pods that can be reached. A `Seat` is a member's id, name and address.
+ * answers of all pods that can be reached.
  */
-import { hasSeat } from "./acceptor.ts";
+import { hasMember } from "./acceptor.ts";
 import {
-  type Ask,
+  type BootstrapAction,
   compareBallots,
   type DiskRecord,
+  type InitialCluster,
+  type MemberIdentity,
+  type MembershipStatus,
   NO_BALLOT,
-  type Report,
-  type Roster,
-  type Seat,
-  type Verdict,
+  type PodReport,
   type Vote,
 } from "./types.ts";
 
 export interface FormationView {
-  readonly self: Seat;
+  readonly self: MemberIdentity;
   readonly record: DiskRecord;
   /** What was asked in this round, and this disk's record at the start of the round. */
-  readonly asked: { readonly ask: Ask; readonly record: DiskRecord };
+  readonly asked: { readonly ask: BootstrapAction; readonly record: DiskRecord };
   readonly size: number;
   /** The pods that form the first cluster, lowest ordinal first. */
   readonly first: readonly string[];
   /** Other pods that discovery finds. */
   readonly others: readonly string[];
   /** Reports of this round by pod name, including this pod's own. */
-  readonly reports: ReadonlyMap<string, Report>;
+  readonly reports: ReadonlyMap<string, PodReport>;
   /** Returns the id of the cluster that these disks would form. */
-  readonly clusterIdOf: (seats: readonly Seat[]) => string;
+  readonly clusterIdOf: (seats: readonly MemberIdentity[]) => string;
 }
 
 export type Step =
   /** Record that this disk belongs to the cluster, then start. */
-  | { readonly kind: "sit"; readonly roster: Roster }
+  | { readonly kind: "sit"; readonly roster: InitialCluster }
   /**
    * The cluster admitted this disk, and removed it again before it started. The disk is empty, so it can take a new id
    * at once.
    */
   | { readonly kind: "renew" }
   /** Ask everyone this question next. */
-  | { readonly kind: "ask"; readonly ask: Ask }
+  | { readonly kind: "ask"; readonly ask: BootstrapAction }
   | { readonly kind: "wait"; readonly reason: string };
 
 export function nextStep(view: FormationView): Step {
   const reports = [...view.reports.values()];
-  const stranger = reports.find((report) => isOfAnotherSet(view.self, report.self))?.self.name;
+  const mismatched = reports.find((report) => isOfAnotherSet(view.self, report.self))?.self.name;
   const shown = reports.flatMap(({ self, cluster }) => (cluster && !isOfAnotherSet(view.self, self) ? [cluster] : []));
   const [cluster] = shown;
-  if (!cluster && stranger !== undefined)
+  if (!cluster && mismatched !== undefined)
     return wait(
-      `${stranger} is of another StatefulSet with the same labels; give this one labels and a Service of its own`,
+      `${mismatched} is of another StatefulSet with the same labels; give this one labels and a Service of its own`,
     );
   if (!cluster) return formFirst(view);
   const other = shown.find(({ clusterId }) => clusterId !== cluster.clusterId);
@@ -66,15 +66,15 @@ export function nextStep(view: FormationView): Step {
  * must not become one cluster, because scaling or deleting one set could take away the other's majority. And there must
  * not be two clusters behind one Service. Names without an ordinal belong to no set.
  */
-function isOfAnotherSet(self: Seat, other: Seat): boolean {
+function isOfAnotherSet(self: MemberIdentity, other: MemberIdentity): boolean {
   const [own, others] = [self, other].map(({ name }) => /^(.*)-\d+$/.exec(name)?.[1]);
   return own !== undefined && others !== undefined && own !== others;
 }
 
-function enter(view: FormationView, roster: Roster, verdicts: ReadonlySet<Verdict>): Step {
+function enter(view: FormationView, roster: InitialCluster, verdicts: ReadonlySet<MembershipStatus>): Step {
   const { record, asked, self } = view;
   const isRemoved = verdicts.has("removed");
-  const isSeated = verdicts.has("member") || hasSeat(roster, self.id);
+  const isSeated = verdicts.has("member") || hasMember(roster, self.id);
   if (!isSeated && !isRemoved) return { kind: "ask", ask: { kind: "join" } };
   // Invariant 4: an answer from before this disk's last promise may come from a disk that no longer exists.
   if (asked.record !== record) return wait("asks again after its own promise");
@@ -83,8 +83,10 @@ function enter(view: FormationView, roster: Roster, verdicts: ReadonlySet<Verdic
   return { kind: "sit", roster: { clusterId: roster.clusterId, seats: roster.seats } };
 }
 
-/** Whether the proposer could still form the roster that this disk accepted, although there is another cluster. */
-function mayStillForm({ record: { accepted }, reports }: FormationView, { clusterId }: Roster): boolean {
+/**
+ * Whether the proposer could still form the initial cluster that this disk accepted, although there is another cluster.
+ */
+function mayStillForm({ record: { accepted }, reports }: FormationView, { clusterId }: InitialCluster): boolean {
   if (!accepted || accepted.roster.clusterId === clusterId) return false;
   const proposer = [...reports.values()].find(({ self }) => self.id === accepted.ballot.disk);
   return proposer?.cluster?.clusterId !== clusterId;
@@ -94,16 +96,16 @@ function formFirst(view: FormationView): Step {
   const { first, others, reports, self, size } = view;
   const missing = [...first, ...others].filter((name) => !reports.has(name));
   if (missing.length > 0) return wait(`no cluster yet: waits for an answer of ${missing.join(", ")}`);
-  const founders = first.map((name) => reports.get(name) as Report);
-  const stranger = founders.find((report) => report.size !== size);
-  if (stranger)
-    return wait(`${stranger.self.name} forms the first cluster out of ${stranger.size} pods, this one of ${size}`);
+  const founders = first.map((name) => reports.get(name) as PodReport);
+  const mismatched = founders.find((report) => report.size !== size);
+  if (mismatched)
+    return wait(`${mismatched.self.name} forms the first cluster out of ${mismatched.size} pods, this one of ${size}`);
   if (first[0] !== self.name) return wait(`no cluster yet: waits for ${first[0]} to propose it`);
   return propose(view, founders);
 }
 
 /** Asks for promises, then for acceptance, then to form the cluster. Each step needs all answers to the one before. */
-function propose({ asked: { ask: call }, self, clusterIdOf }: FormationView, founders: readonly Report[]): Step {
+function propose({ asked: { ask: call }, self, clusterIdOf }: FormationView, founders: readonly PodReport[]): Step {
   if (call.kind === "accept" && founders.every(({ accepted }) => accepted && isSame(accepted, call.vote)))
     return { kind: "ask", ask: { kind: "form", vote: call.vote } };
   if (call.kind === "prepare" && founders.every(({ promised }) => compareBallots(promised, call.ballot) === 0))
@@ -122,11 +124,11 @@ function propose({ asked: { ask: call }, self, clusterIdOf }: FormationView, fou
 const isSame = (a: Vote, b: Vote): boolean => compareBallots(a.ballot, b.ballot) === 0;
 
 /**
- * Returns the newest roster that any of them accepted, because that cluster may have been formed already. If one of its
- * disks was lost, that disk stays a member until the cluster replaces it. But if a majority of its disks is gone, that
- * cluster could never work, and no remaining disk belongs to it. Then returns a new roster.
+ * Returns the newest initial cluster that any of them accepted, because that cluster may have been formed already. If
+ * one of its disks was lost, that disk stays a member until the cluster replaces it. But if a majority of its disks is
+ * gone, that cluster could never work, and no remaining disk belongs to it. Then returns a new initial cluster.
  */
-function rosterOf(founders: readonly Report[], clusterIdOf: FormationView["clusterIdOf"]): Roster {
+function rosterOf(founders: readonly PodReport[], clusterIdOf: FormationView["clusterIdOf"]): InitialCluster {
   const disks = new Set(founders.map(({ self }) => self.id));
   const canServe = ({ roster: { seats } }: Vote): boolean =>
     seats.filter(({ id }) => disks.has(id)).length * 2 > seats.length;

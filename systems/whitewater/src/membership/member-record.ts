@@ -3,26 +3,26 @@
  * Changes are made one after the other, and each is on the disk before anyone hears of it.
  */
 import { createSerialQueue } from "@coracle/base/async";
-import { answerAsk } from "./acceptor.ts";
+import { applyAction } from "./acceptor.ts";
 import type { PodLocations } from "./pod-locations.ts";
 import { newDiskId, readRecord, writeRecord } from "./record-file.ts";
 import {
-  type Ask,
+  type BootstrapAction,
+  type BootstrapRequest,
   type DiskRecord,
+  type InitialCluster,
+  type MemberIdentity,
+  type MembershipStatus,
   NO_BALLOT,
-  type Question,
-  type Report,
-  type Roster,
-  type Seat,
-  type Verdict,
+  type PodReport,
 } from "./types.ts";
 
 /** What a running member knows about its cluster. */
 export interface ClusterView {
   hasLeader(): boolean;
-  verdictOn(id: string): Promise<Verdict>;
+  membershipStatusOf(id: string): Promise<MembershipStatus>;
   /** A pod asks to join or for another address. Resolves soon; if possible, once the request is granted. */
-  requestSeat(seat: Seat): Promise<void>;
+  requestJoin(identity: MemberIdentity): Promise<void>;
 }
 
 export interface MemberRecordOptions {
@@ -52,29 +52,29 @@ export class MemberRecord {
     return this.#record;
   }
 
-  get seat(): Seat {
+  get identity(): MemberIdentity {
     const { name, address } = this.#options;
     return { id: this.#record.disk, name, address };
   }
 
   /** From now on, this member's reports include its cluster. */
-  takePart(cluster: ClusterView): void {
+  attachCluster(cluster: ClusterView): void {
     this.#cluster = cluster;
   }
 
-  async answer({ from, at, ask: call }: Question): Promise<Report> {
-    this.#options.locations.hear({ ...from, ...(at && { at }) });
+  async answer({ from, at, ask: call }: BootstrapRequest): Promise<PodReport> {
+    this.#options.locations.noteDirect({ ...from, ...(at && { at }) });
     await this.ask(call);
-    if (call.kind === "join") await this.#cluster?.requestSeat(from);
+    if (call.kind === "join") await this.#cluster?.requestJoin(from);
     return this.report(from.id);
   }
 
   /** Answers a question on behalf of this pod's own disk. It asks itself whatever it asks others. */
-  ask(call: Ask): Promise<void> {
-    return this.#change((record) => answerAsk(record, call));
+  ask(call: BootstrapAction): Promise<void> {
+    return this.#change((record) => applyAction(record, call));
   }
 
-  sit(cluster: Roster): Promise<void> {
+  recordCluster(cluster: InitialCluster): Promise<void> {
     return this.#change((record) => (record.cluster ? record : { ...record, cluster }));
   }
 
@@ -83,13 +83,13 @@ export class MemberRecord {
     return this.#change(() => ({ disk: newDiskId(), promised: NO_BALLOT }));
   }
 
-  async report(asker: string): Promise<Report> {
+  async report(asker: string): Promise<PodReport> {
     const { size, locations } = this.#options;
     const { promised, accepted, cluster } = this.#record;
     const hasLeader = this.#cluster?.hasLeader() ?? false;
-    const you = (await this.#cluster?.verdictOn(asker)) ?? "unknown";
+    const you = (await this.#cluster?.membershipStatusOf(asker)) ?? "unknown";
     return {
-      self: this.seat,
+      self: this.identity,
       ...(locations.self.at && { at: locations.self.at }),
       size,
       promised,

@@ -2,7 +2,18 @@
  * Parses the membership protocol's requests, replies and stored records. Every field is checked, and sizes are limited.
  */
 import { WhitewaterError } from "../errors.ts";
-import type { Ask, Ballot, DiskRecord, Question, Report, Roster, Seat, Verdict, Vote, Whereabouts } from "./types.ts";
+import type {
+  Ballot,
+  BootstrapAction,
+  BootstrapRequest,
+  DiskRecord,
+  InitialCluster,
+  MemberIdentity,
+  MembershipStatus,
+  PodLocation,
+  PodReport,
+  Vote,
+} from "./types.ts";
 
 const MAX_SEATS = 1000;
 const MAX_TEXT = 300;
@@ -32,18 +43,18 @@ function list<T>(value: unknown, what: string, parse: (item: unknown) => T): rea
 }
 
 /** Older versions leave this out. */
-const atOf = (at: unknown): Pick<Whereabouts, "at"> => (at === undefined ? {} : { at: address(at, "at") });
+const atOf = (at: unknown): Pick<PodLocation, "at"> => (at === undefined ? {} : { at: address(at, "at") });
 
 /** A host name, or an IPv6 address in brackets, with its port. */
 const address = (value: unknown, what: string): string =>
   /^(\w|\[)[\w.:[\]-]*$/.test(text(value, what)) ? (value as string) : bad(`${what} is not an address`);
 
-const whereabouts = (value: unknown): Whereabouts => {
+const location = (value: unknown): PodLocation => {
   const fields = fieldsOf(value, "whereabouts");
   return { name: name(fields.name, "name"), address: address(fields.address, "address"), ...atOf(fields.at) };
 };
 
-export const parseSeat = (value: unknown): Seat => {
+export const parseMemberIdentity = (value: unknown): MemberIdentity => {
   const fields = fieldsOf(value, "seat");
   return { id: name(fields.id, "id"), name: name(fields.name, "name"), address: address(fields.address, "address") };
 };
@@ -53,9 +64,9 @@ const ballot = (value: unknown): Ballot => {
   return { round: count(round, "round"), disk: text(disk, "disk") };
 };
 
-const roster = (value: unknown): Roster => {
+const roster = (value: unknown): InitialCluster => {
   const { clusterId, seats } = fieldsOf(value, "roster");
-  return { clusterId: name(clusterId, "clusterId"), seats: list(seats, "seats", parseSeat) };
+  return { clusterId: name(clusterId, "clusterId"), seats: list(seats, "seats", parseMemberIdentity) };
 };
 
 const vote = (value: unknown): Vote => {
@@ -63,7 +74,7 @@ const vote = (value: unknown): Vote => {
   return { ballot: ballot(fields.ballot), roster: roster(fields.roster) };
 };
 
-const asks: Readonly<Record<string, (fields: Fields) => Ask>> = {
+const asks: Readonly<Record<string, (fields: Fields) => BootstrapAction>> = {
   standing: () => ({ kind: "standing" }),
   join: () => ({ kind: "join" }),
   prepare: (fields) => ({ kind: "prepare", ballot: ballot(fields.ballot) }),
@@ -72,16 +83,16 @@ const asks: Readonly<Record<string, (fields: Fields) => Ask>> = {
 };
 
 /** Throws WhitewaterError `malformed`, like the other functions here. */
-export function parseQuestion(value: unknown): Question {
+export function parseBootstrapRequest(value: unknown): BootstrapRequest {
   const { from, at, ask: call } = fieldsOf(value, "question");
   const fields = fieldsOf(call, "ask");
   const parse = asks[text(fields.kind, "kind")];
-  return { from: parseSeat(from), ...atOf(at), ask: parse ? parse(fields) : bad("an unknown question") };
+  return { from: parseMemberIdentity(from), ...atOf(at), ask: parse ? parse(fields) : bad("an unknown question") };
 }
 
-const verdicts: readonly Verdict[] = ["member", "removed", "absent", "unknown"];
+const verdicts: readonly MembershipStatus[] = ["member", "removed", "absent", "unknown"];
 
-const clusterOf = (value: unknown): NonNullable<Report["cluster"]> => {
+const clusterOf = (value: unknown): NonNullable<PodReport["cluster"]> => {
   const { hasLeader, you } = fieldsOf(value, "cluster");
   return {
     ...roster(value),
@@ -90,14 +101,14 @@ const clusterOf = (value: unknown): NonNullable<Report["cluster"]> => {
   };
 };
 
-export function parseReport(value: unknown): Report {
+export function parsePodReport(value: unknown): PodReport {
   const { self, at, size, promised, accepted, cluster, known } = fieldsOf(value, "report");
   return {
-    self: parseSeat(self),
+    self: parseMemberIdentity(self),
     ...atOf(at),
     size: count(size, "size"),
     promised: ballot(promised),
-    known: list(known, "known", whereabouts),
+    known: list(known, "known", location),
     ...(accepted !== undefined && { accepted: vote(accepted) }),
     ...(cluster !== undefined && { cluster: clusterOf(cluster) }),
   };

@@ -5,41 +5,41 @@
  */
 import { isIP } from "node:net";
 import type { Peer } from "@coracle/pod";
-import type { Whereabouts } from "./types.ts";
+import type { PodLocation } from "./types.ts";
 
 /** Peers report these, so their number is limited. Those that were heard longest ago are dropped first. */
 const MAX_HEARD = 256;
 
 export class PodLocations {
-  readonly #self: Whereabouts;
+  readonly #self: PodLocation;
   readonly #peers: () => readonly Peer[];
   /** An address at which some member answers, no matter which. */
   readonly #rendezvous: string | undefined;
-  readonly #heard = new Map<string, Whereabouts>();
+  readonly #reported = new Map<string, PodLocation>();
 
-  constructor(self: Whereabouts, peers: () => readonly Peer[], rendezvous?: string) {
-    this.#self = whereaboutsOf(self);
+  constructor(self: PodLocation, peers: () => readonly Peer[], rendezvous?: string) {
+    this.#self = locationOf(self);
     this.#peers = peers;
     this.#rendezvous = rendezvous;
   }
 
-  get self(): Whereabouts {
+  get self(): PodLocation {
     return this.#self;
   }
 
   /** Notes what a pod said about itself. */
-  hear(whereabouts: Whereabouts): void {
-    const { name } = whereabouts;
+  noteDirect(location: PodLocation): void {
+    const { name } = location;
     if (name === this.#self.name) return;
-    this.#heard.delete(name);
-    this.#heard.set(name, whereaboutsOf(whereabouts));
-    const [oldest] = this.#heard.keys();
-    if (this.#heard.size > MAX_HEARD && oldest !== undefined) this.#heard.delete(oldest);
+    this.#reported.delete(name);
+    this.#reported.set(name, locationOf(location));
+    const [oldest] = this.#reported.keys();
+    if (this.#reported.size > MAX_HEARD && oldest !== undefined) this.#reported.delete(oldest);
   }
 
   /** Notes what a pod said about another one. What that one said itself takes precedence. */
-  hearsay(whereabouts: Whereabouts): void {
-    if (!this.#heard.has(whereabouts.name)) this.hear(whereabouts);
+  noteIndirect(location: PodLocation): void {
+    if (!this.#reported.has(location.name)) this.noteDirect(location);
   }
 
   /**
@@ -47,18 +47,18 @@ export class PodLocations {
    * itself reported, then names, which DNS may know by now.
    */
   addressesOf(name: string): readonly string[] {
-    const shown = this.#shown(name);
-    const { at, address } = this.#heard.get(name) ?? {};
+    const shown = this.#discoveredAddresses(name);
+    const { at, address } = this.#reported.get(name) ?? {};
     const ordered = [...shown.filter(isNumeric), at, ...shown, address];
     return [...new Set(ordered.filter((each) => each !== undefined))];
   }
 
   /** The address to give to a client that wants to reach the pod: a name if there is one. */
   publicAddressOf(name: string): string | undefined {
-    return this.#shown(name)[0] ?? this.#heard.get(name)?.address;
+    return this.#discoveredAddresses(name)[0] ?? this.#reported.get(name)?.address;
   }
 
-  #shown(name: string): readonly string[] {
+  #discoveredAddresses(name: string): readonly string[] {
     return this.#peers()
       .filter(({ id }) => id === name)
       .map(addressOf);
@@ -67,19 +67,19 @@ export class PodLocations {
   /** Every address at which someone may answer, except this pod's own. */
   contacts(): readonly string[] {
     const shown = this.#peers().filter(({ id, terminating }) => id !== this.#self.name && terminating !== true);
-    const heard = [...this.#heard.values()].flatMap(({ address, at }) => [address, at ?? address]);
+    const heard = [...this.#reported.values()].flatMap(({ address, at }) => [address, at ?? address]);
     const all = new Set([...shown.map(addressOf), ...heard, ...(this.#rendezvous ? [this.#rendezvous] : [])]);
     all.delete(this.#self.address);
     return [...all];
   }
 
   /** What this pod tells others. */
-  known(): readonly Whereabouts[] {
-    return [this.#self, ...this.#heard.values()];
+  known(): readonly PodLocation[] {
+    return [this.#self, ...this.#reported.values()];
   }
 }
 
-const whereaboutsOf = ({ name, address, at }: Whereabouts): Whereabouts => ({
+const locationOf = ({ name, address, at }: PodLocation): PodLocation => ({
   name,
   address,
   ...(at !== undefined && at !== address && { at }),

@@ -1,21 +1,21 @@
 /**
- * Reconciles Raft's membership with the StatefulSet while this member leads: makes the changes that `follow.ts`
+ * Reconciles Raft's membership with the StatefulSet while this member leads: makes the changes that `next-action.ts`
  * decides, one at a time.
  */
 
 import type { Discovery, Logger } from "@coracle/pod";
 import type { Member, MemberChange, Raft, RaftStatus } from "@coracle/raft";
 import { messageOf, systemCode } from "../errors.ts";
-import { type Action, type FollowView, isWhole, nextAction, trackAbsence } from "./follow.ts";
-import type { Seat } from "./types.ts";
-import type { Wanted } from "./wanted.ts";
+import type { DesiredReplicas } from "./desired-replicas.ts";
+import { type Action, isClusterComplete, nextAction, type ReconcileView, trackAbsence } from "./next-action.ts";
+import type { MemberIdentity } from "./types.ts";
 
 export type ReconcilerRaft = Pick<Raft, "status" | "changeMembers" | "transferLeadership">;
 
 export interface ReconcilerOptions {
   readonly raft: ReconcilerRaft;
   readonly discovery: Pick<Discovery, "peers" | "staleMs" | "source">;
-  readonly wanted: Wanted;
+  readonly wanted: DesiredReplicas;
   readonly graceMs: number;
   readonly maxVoters: number;
   readonly ordinalOf: (name: string) => number | undefined;
@@ -31,15 +31,15 @@ export interface ReconcilerOptions {
 
 const TICK_MS = 200;
 /** How long a join request counts. Pods repeat it as long as they need it. */
-const SEAT_REQUEST_MS = 5000;
-const MAX_SEAT_REQUESTS = 64;
+const JOIN_REQUEST_MS = 5000;
+const MAX_JOIN_REQUESTS = 64;
 /** Ignore absences once discovery has been silent this long. */
 const FRESH_MS = 60_000;
 const CHANGE_TIMEOUT_MS = 10_000;
 
 export class Reconciler {
   readonly #options: ReconcilerOptions;
-  readonly #seatRequests = new Map<string, { readonly seat: Seat; readonly at: number }>();
+  readonly #joinRequests = new Map<string, { readonly identity: MemberIdentity; readonly at: number }>();
   #absentSince: ReadonlyMap<string, number> = new Map();
   #timer: NodeJS.Timeout | undefined;
   #stepping: Promise<void> | undefined;
@@ -61,9 +61,10 @@ export class Reconciler {
   /**
    * Notes that a pod asks to join or for another address; only the leader does this. Resolves after the next step.
    */
-  requestSeat(seat: Seat): Promise<void> {
-    this.#seatRequests.delete(seat.id);
-    if (this.#seatRequests.size < MAX_SEAT_REQUESTS) this.#seatRequests.set(seat.id, { seat, at: this.#options.now() });
+  requestJoin(identity: MemberIdentity): Promise<void> {
+    this.#joinRequests.delete(identity.id);
+    if (this.#joinRequests.size < MAX_JOIN_REQUESTS)
+      this.#joinRequests.set(identity.id, { identity, at: this.#options.now() });
     return this.step();
   }
 
@@ -76,18 +77,18 @@ export class Reconciler {
   }
 
   /** For the leader: whether every pod that was replaced is back, and votes if it is to. */
-  isWhole(): boolean {
-    return isWhole(this.#view(this.#options.raft.status()));
+  isClusterComplete(): boolean {
+    return isClusterComplete(this.#view(this.#options.raft.status()));
   }
 
   async #step(): Promise<void> {
     const status = this.#options.raft.status();
     const view = this.#view(status);
     const action = status.role === "leader" ? nextAction(view) : undefined;
-    if (action) await this.#do(action);
+    if (action) await this.#perform(action);
   }
 
-  #view(status: RaftStatus): FollowView {
+  #view(status: RaftStatus): ReconcileView {
     const { discovery, wanted, now, ordinalOf, graceMs, maxVoters } = this.#options;
     this.#absentSince = this.#absence(status, discovery);
     this.#forget(status.members);
@@ -98,7 +99,7 @@ export class Reconciler {
       members: status.members,
       isActive: (id) => progress.get(id)?.isActive ?? false,
       isCaughtUp: (id) => (progress.get(id)?.matchIndex ?? -1) >= status.commitIndex - MAX_LAG_ENTRIES,
-      seatRequests: [...this.#seatRequests.values()].map(({ seat }) => seat),
+      joinRequests: [...this.#joinRequests.values()].map(({ identity }) => identity),
       wanted: wanted.replicas(),
       absentSince: this.#absentSince,
       ordinalOf,
@@ -113,11 +114,11 @@ export class Reconciler {
    * again, but would be tried first.
    */
   #forget(members: readonly Member[]): void {
-    const isGranted = ({ id, name, address }: Seat): boolean =>
+    const isGranted = ({ id, name, address }: MemberIdentity): boolean =>
       members.some((member) => member.id === id && member.name === name && member.address === address);
     const now = this.#options.now();
-    for (const [id, { seat, at }] of this.#seatRequests)
-      if (isGranted(seat) || now - at > SEAT_REQUEST_MS) this.#seatRequests.delete(id);
+    for (const [id, { identity, at }] of this.#joinRequests)
+      if (isGranted(identity) || now - at > JOIN_REQUEST_MS) this.#joinRequests.delete(id);
   }
 
   /**
@@ -141,13 +142,13 @@ export class Reconciler {
   /** Moves a refused request behind the others. */
   #putOff(action: Action): void {
     const id = action.kind === "change" && action.change.kind === "add-learner" ? action.change.member.id : "";
-    const request = this.#seatRequests.get(id);
+    const request = this.#joinRequests.get(id);
     if (!request) return;
-    this.#seatRequests.delete(id);
-    this.#seatRequests.set(id, request);
+    this.#joinRequests.delete(id);
+    this.#joinRequests.set(id, request);
   }
 
-  async #do(action: Action): Promise<void> {
+  async #perform(action: Action): Promise<void> {
     const { raft, logger } = this.#options;
     const signal = AbortSignal.timeout(CHANGE_TIMEOUT_MS);
     try {

@@ -1,24 +1,24 @@
 /**
- * How the pods of a StatefulSet become exactly one cluster, and how its membership follows the set from then on. A seat
- * is one member's id, name and address; a roster is a cluster's id and its first seats.
+ * How the pods of a StatefulSet become exactly one cluster, and how its membership follows the set from then on.
  *
  * Every disk gets an id when it is created, and a member's id is its disk's id. So a lost disk becomes a new member,
- * and a seat that was promised to one disk can never be taken by another. The first cluster is agreed on as in Paxos,
- * but by all of the first N disks instead of a majority. Each one promises, each one accepts the roster, and each
- * writes that down before it answers. A disk that comes later finds the record on some other disk, unless all N were
- * lost together. Once a cluster exists, nobody forms another one: a disk without a seat asks that cluster for one.
+ * and a membership that was promised to one disk can never be taken by another. The first cluster is agreed on as in
+ * Paxos, but by all of the first N disks instead of a majority. Each one promises, each one accepts the first members,
+ * and each writes that down before it answers. A disk that comes later finds the record on some other disk, unless all
+ * N were lost together. Once a cluster exists, nobody forms another one: a disk that is no member asks to join it.
  *
  * Invariants:
  * 1. A disk belongs to at most one cluster, forever.
- * 2. A cluster is formed only after every one of the first N disks has accepted its roster, and only by disks that have
+ * 2. A cluster is formed only after every one of the first N disks has accepted its members, and only by disks that
+ * have
  *    promised nothing newer since.
  * 3. A disk that belongs to a cluster makes no more promises, and accepts nothing more.
- * 4. A disk takes a seat only if a member of that cluster has reported the cluster in a round that began after the
+ * 4. A disk joins a cluster only if a member of that cluster has reported the cluster in a round that began after the
  *    disk's own last promise.
  */
 
 /** One member of a cluster. `id` is the id of its disk. */
-export interface Seat {
+export interface MemberIdentity {
   readonly id: string;
   readonly name: string;
   /** `host:port`. */
@@ -26,7 +26,7 @@ export interface Seat {
 }
 
 /** Where a pod can be reached, as it reports itself. */
-export interface Whereabouts {
+export interface PodLocation {
   readonly name: string;
   /** `host:port`, with a host name if the pod has one. */
   readonly address: string;
@@ -37,10 +37,10 @@ export interface Whereabouts {
   readonly at?: string;
 }
 
-export interface Roster {
+export interface InitialCluster {
   readonly clusterId: string;
-  /** The first members. */
-  readonly seats: readonly Seat[];
+  /** The first members. The field has this name on the wire and on disk. */
+  readonly seats: readonly MemberIdentity[];
 }
 
 /** Ordered by round, then by the proposer's disk. */
@@ -51,7 +51,8 @@ export interface Ballot {
 
 export interface Vote {
   readonly ballot: Ballot;
-  readonly roster: Roster;
+  /** The cluster that is proposed. */
+  readonly roster: InitialCluster;
 }
 
 /** Everything about forming a cluster that a disk remembers. */
@@ -59,53 +60,54 @@ export interface DiskRecord {
   readonly disk: string;
   readonly promised: Ballot;
   readonly accepted?: Vote;
-  /** The cluster that this disk belongs to, with its first roster. */
-  readonly cluster?: Roster;
+  /** The cluster that this disk belongs to, with its first members. */
+  readonly cluster?: InitialCluster;
 }
 
-export type Ask =
+export type BootstrapAction =
+  /** Asks only for the pod's state. */
   | { readonly kind: "standing" }
   | { readonly kind: "prepare"; readonly ballot: Ballot }
   | { readonly kind: "accept"; readonly vote: Vote }
   /** Form the cluster: all have accepted it. */
   | { readonly kind: "form"; readonly vote: Vote }
-  /** Asks for a seat in the cluster of the receiver, or for a new address for an existing seat. */
+  /** Asks to join the receiver's cluster, or to record a member's new address. */
   | { readonly kind: "join" };
 
-export interface Question {
-  readonly from: Seat;
-  /** See `Whereabouts`. */
+export interface BootstrapRequest {
+  readonly from: MemberIdentity;
+  /** See `PodLocation`. */
   readonly at?: string;
-  readonly ask: Ask;
+  readonly ask: BootstrapAction;
 }
 
 /**
  * Whether the pod that asks is a member. `removed` (it was one, and never will be again with this id) and `absent` are
  * used only if a majority has just confirmed them.
  */
-export type Verdict = "member" | "removed" | "absent" | "unknown";
+export type MembershipStatus = "member" | "removed" | "absent" | "unknown";
 
 /** A pod's state, after it has done what was asked. */
-export interface Report {
-  readonly self: Seat;
-  /** See `Whereabouts`. */
+export interface PodReport {
+  readonly self: MemberIdentity;
+  /** See `PodLocation`. */
   readonly at?: string;
   /** How many pods form the first cluster, according to this pod's settings. */
   readonly size: number;
   readonly promised: Ballot;
   readonly accepted?: Vote;
-  readonly cluster?: Roster & { readonly hasLeader: boolean; readonly you: Verdict };
+  readonly cluster?: InitialCluster & { readonly hasLeader: boolean; readonly you: MembershipStatus };
   /** The pods that it knows, for pods whose own list of peers is old. */
-  readonly known: readonly Whereabouts[];
+  readonly known: readonly PodLocation[];
 }
 
 export const NO_BALLOT: Ballot = { round: 0, disk: "" };
 
 /**
- * Returns the question for this pod. Promises are asked only of the pods that form the first cluster; the others are
+ * Returns the action for this pod. Promises are asked only of the pods that form the first cluster; the others are
  * only asked for their state.
  */
-export const askOf = (name: string, call: Ask, first: readonly string[]): Ask =>
+export const actionFor = (name: string, call: BootstrapAction, first: readonly string[]): BootstrapAction =>
   call.kind === "join" || first.includes(name) ? call : { kind: "standing" };
 
 export const compareBallots = (a: Ballot, b: Ballot): number =>

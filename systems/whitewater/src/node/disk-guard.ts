@@ -3,7 +3,7 @@ import { freeBytesOn } from "@coracle/base/disk";
 import type { Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import { messageOf, WhitewaterError } from "../errors.ts";
-import { makesRoom } from "../store/commands.ts";
+import { isAllowedWithoutSpace } from "../store/commands.ts";
 
 export interface DiskGuard {
   /** Free bytes at the last check; Infinity before the first. */
@@ -47,7 +47,7 @@ export function createDiskGuard(
     isFull,
     guarded: (raft) => ({
       propose: (command, signal) =>
-        free < (makesRoom(command) ? reserveBytes / 2 : reserveBytes)
+        free < (isAllowedWithoutSpace(command) ? reserveBytes / 2 : reserveBytes)
           ? Promise.reject(noSpace(dir, free))
           : raft.propose(command, signal),
       readBarrier: (signal) => raft.readBarrier(signal),

@@ -3,7 +3,7 @@
  * left out.
  */
 import { Counter, type Registry } from "prom-client";
-import type { Tally } from "../etcd/tally.ts";
+import type { CallStats } from "../etcd/call-stats.ts";
 import type { GaugeRow } from "./metrics.ts";
 
 export const etcdGauges: readonly GaugeRow[] = [
@@ -41,18 +41,18 @@ function labelsOf(path: string): Labels {
   return { grpc_type: streams[method] ?? "unary", grpc_service: service, grpc_method: method };
 }
 
-function* started({ calls }: Tally): Iterable<readonly [Labels, number]> {
+function* started({ calls }: CallStats): Iterable<readonly [Labels, number]> {
   for (const [path, { started }] of calls) yield [labelsOf(path), started];
 }
 
-function* handled({ calls }: Tally): Iterable<readonly [Labels, number]> {
+function* handled({ calls }: CallStats): Iterable<readonly [Labels, number]> {
   for (const [path, { ended }] of calls)
     for (const [code, count] of ended) yield [{ ...labelsOf(path), grpc_code: codes[code] ?? String(code) }, count];
 }
 
 const methodLabels = ["grpc_type", "grpc_service", "grpc_method"];
 
-export function registerCalls(registry: Registry, tally: Tally): void {
+export function registerCalls(registry: Registry, callStats: CallStats): void {
   const total = (
     name: string,
     help: string,
@@ -69,10 +69,10 @@ export function registerCalls(registry: Registry, tally: Tally): void {
         for (const [labels, value] of read()) this.inc(labels, value);
       },
     });
-  total("grpc_server_started_total", "Calls begun", methodLabels, () => started(tally));
+  total("grpc_server_started_total", "Calls begun", methodLabels, () => started(callStats));
   total("grpc_server_handled_total", "Calls ended, by their code", [...methodLabels, "grpc_code"], () =>
-    handled(tally),
+    handled(callStats),
   );
-  total("etcd_network_client_grpc_received_bytes_total", "From clients", [], () => [[{}, tally.receivedBytes]]);
-  total("etcd_network_client_grpc_sent_bytes_total", "To clients", [], () => [[{}, tally.sentBytes]]);
+  total("etcd_network_client_grpc_received_bytes_total", "From clients", [], () => [[{}, callStats.receivedBytes]]);
+  total("etcd_network_client_grpc_sent_bytes_total", "To clients", [], () => [[{}, callStats.sentBytes]]);
 }

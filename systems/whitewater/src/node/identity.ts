@@ -1,10 +1,10 @@
 /** This pod's name, the address at which others reach it, and the pods that form the first cluster. */
 import { createHash } from "node:crypto";
-import { type PodIdentity, podIdentity } from "@coracle/pod";
-import type { Seat } from "../membership/types.ts";
+import { podIdentity } from "@coracle/pod";
+import type { MemberIdentity } from "../membership/types.ts";
 import type { ServerSettings } from "./settings.ts";
 
-export interface Self {
+export interface OwnPod {
   readonly name: string;
   readonly ip: string;
   readonly namespace: string;
@@ -21,7 +21,7 @@ export interface Self {
   readonly inKubernetes: boolean;
 }
 
-type Facts = Pick<
+type IdentitySettings = Pick<
   ServerSettings,
   | "podName"
   | "podIp"
@@ -35,9 +35,12 @@ type Facts = Pick<
   | "firstOrdinal"
 >;
 
-export function selfOf(settings: Facts, env: Readonly<Record<string, string | undefined>> = process.env): Self {
+export function ownPodOf(
+  settings: IdentitySettings,
+  env: Readonly<Record<string, string | undefined>> = process.env,
+): OwnPod {
   const { podName, podIp = "127.0.0.1", initialClusterSize, firstOrdinal } = settings;
-  const { name, set, ordinal, namespace, inKubernetes }: PodIdentity = podIdentity({
+  const { name, set, ordinal, namespace, inKubernetes } = podIdentity({
     ...env,
     ...(podName !== undefined && { POD_NAME: podName }),
   });
@@ -61,7 +64,12 @@ export const podsFrom = (set: string, start: number, count: number): readonly st
   Array.from({ length: count }, (_, n) => `${set}-${start + n}`);
 
 /** Prefers a name, because it stays the same when the pod moves. */
-function addressOf({ serviceName, clusterDomain, port }: Facts, name: string, namespace: string, ip: string): string {
+function addressOf(
+  { serviceName, clusterDomain, port }: IdentitySettings,
+  name: string,
+  namespace: string,
+  ip: string,
+): string {
   if (serviceName !== undefined) return `${name}.${serviceName}.${namespace}.svc.${clusterDomain}:${port}`;
   return numeric(ip, port);
 }
@@ -78,7 +86,10 @@ function rendezvousIn(text: string | undefined): string | undefined {
 }
 
 /** The names by which clients and members know this pod, besides those that every server in a cluster answers to. */
-export function hostsOf({ address, set }: Self, settings: Pick<Facts, "serviceName" | "namespace" | "clusterDomain">) {
+export function hostsOf(
+  { address, set }: OwnPod,
+  settings: Pick<IdentitySettings, "serviceName" | "namespace" | "clusterDomain">,
+) {
   const parents = [settings.serviceName, settings.namespace, settings.clusterDomain, set && `${set}-headless`];
   return [address, ...parents.flatMap((parent) => (parent ? [`.${parent}`] : []))];
 }
@@ -92,7 +103,7 @@ export const ordinalIn =
   };
 
 /** The id is derived from the first disks, so the same disks can only ever form the same cluster. 16 hex digits. */
-export const clusterIdOf = (seats: readonly Seat[]): string =>
+export const clusterIdOf = (seats: readonly MemberIdentity[]): string =>
   createHash("sha256")
     .update(
       seats

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
-import type { Wanted } from "../membership/wanted.ts";
+import type { DesiredReplicas } from "../membership/desired-replicas.ts";
 
 /**
  * Longest wait for the removal. The leader usually removes the member within moments, and otherwise later, once it is
@@ -18,9 +18,9 @@ const POLL_MS = 50;
  */
 export async function leaveIfScaledDown(
   raft: Pick<Raft, "status">,
-  /** The pod's place in its set: see `FollowView.ordinalOf`. */
+  /** The pod's place in its set: see `ReconcileView.ordinalOf`. */
   ordinal: () => number | undefined,
-  wanted: Wanted,
+  wanted: DesiredReplicas,
   logger: Logger,
   hurry: AbortSignal,
 ): Promise<void> {
@@ -41,9 +41,9 @@ const OTHERS_MS = 18_000;
 /** Without a leader for this long, the others are stopping too. */
 const LEADERLESS_MS = 3000;
 
-export interface Waiting {
+export interface WaitOptions {
   /** Undefined if no leader answers. */
-  readonly isWhole: () => Promise<boolean | undefined>;
+  readonly isClusterComplete: () => Promise<boolean | undefined>;
   readonly nowMs: () => number;
   readonly pause: () => Promise<void>;
 }
@@ -54,7 +54,11 @@ export interface Waiting {
  * Without a readiness probe, a rolling restart stops the next pod as soon as the last one runs. If pods have no claims
  * either, all disks would be gone before any new pod has the data, and the new pods would form an empty cluster.
  */
-export async function waitForOthers({ isWhole, nowMs, pause }: Waiting, logger: Logger, hurry: AbortSignal) {
+export async function waitForOthers(
+  { isClusterComplete: isWhole, nowMs, pause }: WaitOptions,
+  logger: Logger,
+  hurry: AbortSignal,
+) {
   const startMs = nowMs();
   for (let ledMs = startMs; !hurry.aborted && nowMs() - startMs < OTHERS_MS; await pause()) {
     const answer = await isWhole();

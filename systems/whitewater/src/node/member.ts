@@ -12,31 +12,31 @@ import { followTls, readTls, type TlsFiles } from "../http/tls.ts";
 import { createKv } from "../kv/kv.ts";
 import { fitsBesideFullStore, memoryLimits, processMemory } from "../kv/memory.ts";
 import type { Kv } from "../kv/types.ts";
-import { hasSeat } from "../membership/acceptor.ts";
+import { hasMember } from "../membership/acceptor.ts";
+import type { DesiredReplicas } from "../membership/desired-replicas.ts";
+import { featureReplies, isFeatureProbe, membersWithoutFeature } from "../membership/features.ts";
 import type { ClusterView } from "../membership/member-record.ts";
-import { parseSeat } from "../membership/parse.ts";
+import { membershipStatusOf } from "../membership/membership-status.ts";
+import { parseMemberIdentity } from "../membership/parse.ts";
 import type { PodLocations } from "../membership/pod-locations.ts";
 import { Reconciler, type ReconcilerOptions } from "../membership/reconciler.ts";
-import type { Roster, Seat } from "../membership/types.ts";
-import { verdictOn } from "../membership/verdict.ts";
-import { isKnowledge, knowledge, membersWithout } from "../membership/versions.ts";
-import type { Wanted } from "../membership/wanted.ts";
+import type { InitialCluster, MemberIdentity } from "../membership/types.ts";
 import { refuse } from "../refusals.ts";
 import { createStore } from "../store/store.ts";
 import type { Store } from "../store/types.ts";
-import type { Admission } from "./admission.ts";
 import type { ClientTls } from "./client-tls.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { ETCD_PORT, EtcdPorts } from "./etcd-ports.ts";
-import type { Self } from "./identity.ts";
+import type { OwnPod } from "./identity.ts";
 import { logSink } from "./log-sink.ts";
+import type { PeerAuth } from "./peer-auth.ts";
 import { progressInterval } from "./progress-interval.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
 
 export interface MemberOptions {
-  readonly self: Self;
-  readonly seat: Seat;
-  readonly roster: Roster;
+  readonly self: OwnPod;
+  readonly identity: MemberIdentity;
+  readonly roster: InitialCluster;
   readonly settings: ServerSettings;
   readonly host: string | undefined;
   readonly tls: TlsFiles | undefined;
@@ -44,22 +44,22 @@ export interface MemberOptions {
   /** Undefined for simple tokens. */
   readonly tokens: Tokens | undefined;
   /** Undefined if the members share no secret. */
-  readonly admission: Admission | undefined;
+  readonly peerAuth: PeerAuth | undefined;
   readonly locations: PodLocations;
   readonly discovery: Pick<Discovery, "peers" | "staleMs" | "source">;
-  readonly wanted: Wanted;
+  readonly wanted: DesiredReplicas;
   readonly relativeOrdinalOf: ReconcilerOptions["ordinalOf"];
   readonly disk: DiskGuard;
   readonly metrics?: RaftMetrics;
   /** What etcd's port needs to serve HTTP. */
-  readonly web: Required<Pick<ServeEtcdOptions, "guard" | "metrics" | "tally">>;
+  readonly web: Required<Pick<ServeEtcdOptions, "guard" | "metrics" | "callStats">>;
   readonly logger: Logger;
 }
 
 export interface WhitewaterMember extends RunningMember, ClusterView {
   readonly etcdPort: number;
   /** Whether the leader sees all members in their places; undefined if no leader answers. */
-  isWhole(): Promise<boolean | undefined>;
+  isClusterComplete(): Promise<boolean | undefined>;
   /** If this member leads, hands leadership over; then closes everything. */
   stop(): Promise<void>;
 }
@@ -69,15 +69,15 @@ const NO_PROOF: RaftOptions["proof"] = { secrets: () => [], isRequired: () => fa
 
 const GRANT_MS = 400;
 /** Its name between members, which earlier versions use too. */
-const SEAT_REQUEST = "wish";
-const IS_WHOLE = "is-whole";
+const JOIN_REQUEST = "wish";
+const IS_CLUSTER_COMPLETE = "is-whole";
 /** How long etcd's clients use other members at most while this one catches up. */
 const CATCH_UP_MS = 60_000;
 
 export const raftDir = (dataDir: string): string => join(dataDir, "raft");
 
 export async function startMember(options: MemberOptions): Promise<WhitewaterMember> {
-  const { settings, clientTls, admission, discovery, wanted, disk, logger } = options;
+  const { settings, clientTls, peerAuth, discovery, wanted, disk, logger } = options;
   const memory = memoryLimits(processMemory(mibToBytes(settings.memoryLimitMib)));
   const store = createStore({ fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory) });
   let ownPort = settings.etcdPort;
@@ -146,18 +146,18 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   ownPort = etcd.port;
   disk.start(raft);
   reconciler.start();
-  admission?.follow(raft);
+  peerAuth?.follow(raft);
   return {
     raft,
     kv,
     auth,
     etcdPort: etcd.port,
     hasLeader: () => raft.status().leader !== undefined,
-    isWhole: () => askIfWhole(raft, reconciler),
-    verdictOn: (id) => verdictOn(raft, id),
-    requestSeat: (seat) => forwardSeatRequest(raft, reconciler, seat, logger),
+    isClusterComplete: () => askIfClusterComplete(raft, reconciler),
+    membershipStatusOf: (id) => membershipStatusOf(raft, id),
+    requestJoin: (identity) => forwardJoinRequest(raft, reconciler, identity, logger),
     stop: async () => {
-      admission?.stop();
+      peerAuth?.stop();
       reconciler.stop();
       disk.stop();
       ports.stop();
@@ -168,29 +168,34 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
 }
 
 /** The parts of the member that requests of other members reach. They exist by the time that a request comes. */
-interface Reached {
+interface PeerRequestTargets {
   readonly raft: () => Raft;
   readonly reconciler: () => Reconciler;
   readonly etcdPort: () => number;
 }
 
-const raftOptions = (options: MemberOptions, store: Store, { raft, reconciler, etcdPort }: Reached): RaftOptions => {
-  const { seat, roster, settings, tls, admission, locations, logger } = options;
+const raftOptions = (
+  options: MemberOptions,
+  store: Store,
+  { raft, reconciler, etcdPort }: PeerRequestTargets,
+): RaftOptions => {
+  const { identity, roster, settings, tls, peerAuth, locations, logger } = options;
   return {
-    id: seat.id,
+    id: identity.id,
     clusterId: roster.clusterId,
     dir: raftDir(settings.dataDir),
     stateMachine: store,
-    bootstrap: hasSeat(roster, seat.id) ? roster.seats : undefined,
+    bootstrap: hasMember(roster, identity.id) ? roster.seats : undefined,
     connect: (peer, signal) => dial(memberOf(raft(), peer.id), `${peer.host}:${peer.port}`, locations, tls, signal),
     onRequest: async (_from, method, payload) => {
-      if (isKnowledge(method)) return Buffer.from(knowledge[method]);
+      if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));
-      if (method === IS_WHOLE) return Buffer.from(reconciler().isWhole() ? "yes" : "no");
-      if (method === SEAT_REQUEST) await granted(reconciler(), parseSeat(JSON.parse(Buffer.from(payload).toString())));
+      if (method === IS_CLUSTER_COMPLETE) return Buffer.from(reconciler().isClusterComplete() ? "yes" : "no");
+      if (method === JOIN_REQUEST)
+        await requestJoinAndWait(reconciler(), parseMemberIdentity(JSON.parse(Buffer.from(payload).toString())));
       return new Uint8Array();
     },
-    proof: admission?.proof ?? NO_PROOF,
+    proof: peerAuth?.proof ?? NO_PROOF,
     tls: settings.membersTls ? undefined : false,
     timing: { electionMs: settings.electionMs, heartbeatMs: settings.heartbeatMs },
     logger: logSink(logger.child({ part: "raft" })),
@@ -205,7 +210,7 @@ const hostOf = (address: string): string => address.slice(0, address.lastIndexOf
  * log can't be taken back.
  */
 async function checkUsersKnown(raft: Raft): Promise<void> {
-  const unfit = await membersWithout(raft, "knows-users");
+  const unfit = await membersWithoutFeature(raft, "knows-users");
   if (unfit.length === 0) return;
   const reasons = unfit.map(({ name, isSilent }) => `${name} ${isSilent ? "does not answer" : "is older"}`).join(", ");
   throw refuse("users-not-known", {}, reasons);
@@ -222,32 +227,37 @@ async function stopServing(etcd: EtcdServer, auth: Auth, kv: Kv, raft: Raft): Pr
 }
 
 /** A leader of an earlier version answers with nothing, which counts as yes. */
-async function askIfWhole(raft: Raft, reconciler: Reconciler): Promise<boolean | undefined> {
+async function askIfClusterComplete(raft: Raft, reconciler: Reconciler): Promise<boolean | undefined> {
   const { role, leader } = raft.status();
-  if (role === "leader") return reconciler.isWhole();
+  if (role === "leader") return reconciler.isClusterComplete();
   if (leader === undefined) return undefined;
-  return raft.request(leader, IS_WHOLE, new Uint8Array(), AbortSignal.timeout(1000)).then(
+  return raft.request(leader, IS_CLUSTER_COMPLETE, new Uint8Array(), AbortSignal.timeout(1000)).then(
     (answer) => Buffer.from(answer).toString() !== "no",
     () => undefined,
   );
 }
 
 /** Passes a join request to the leader, which decides. If it gets lost, the pod repeats it. */
-async function forwardSeatRequest(raft: Raft, reconciler: Reconciler, seat: Seat, logger: Logger): Promise<void> {
+async function forwardJoinRequest(
+  raft: Raft,
+  reconciler: Reconciler,
+  identity: MemberIdentity,
+  logger: Logger,
+): Promise<void> {
   const { role, leader } = raft.status();
-  if (role === "leader") return granted(reconciler, seat);
+  if (role === "leader") return requestJoinAndWait(reconciler, identity);
   if (leader === undefined) return;
   const signal = AbortSignal.timeout(GRANT_MS);
-  await raft.request(leader, SEAT_REQUEST, Buffer.from(JSON.stringify(seat)), signal).catch((error: unknown) => {
-    logger.debug("a seat request could not be passed on", { seat, error });
+  await raft.request(leader, JOIN_REQUEST, Buffer.from(JSON.stringify(identity)), signal).catch((error: unknown) => {
+    logger.debug("a seat request could not be passed on", { seat: identity, error });
   });
 }
 
 /** Waits briefly for the step that may grant the request, so that the pod learns of it in the same answer. */
-async function granted(reconciler: Reconciler, seat: Seat): Promise<void> {
+async function requestJoinAndWait(reconciler: Reconciler, identity: MemberIdentity): Promise<void> {
   const over = new AbortController();
   const late = delay(GRANT_MS, undefined, { signal: over.signal, ref: false }).catch(() => undefined);
-  await Promise.race([reconciler.requestSeat(seat), late]);
+  await Promise.race([reconciler.requestJoin(identity), late]);
   over.abort();
 }
 

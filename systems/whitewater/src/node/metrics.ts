@@ -2,14 +2,14 @@
 import type { HealthServer } from "@coracle/pod";
 import type { RaftMetrics } from "@coracle/raft";
 import { Counter, Gauge, Histogram } from "prom-client";
-import { Tally } from "../etcd/tally.ts";
+import { CallStats } from "../etcd/call-stats.ts";
 import type { RunningMember } from "../http/context.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { etcdGauges, registerCalls } from "./etcd-metrics.ts";
 
 type Registry = HealthServer["metrics"];
 
-export interface Observed extends RunningMember {
+export interface MetricSources extends RunningMember {
   readonly disk: Pick<DiskGuard, "freeBytes">;
   readonly requests: () => number;
 }
@@ -17,15 +17,15 @@ export interface Observed extends RunningMember {
 export interface Metrics {
   readonly raft: RaftMetrics;
   /** Counts the calls of etcd's clients. */
-  readonly tally: Tally;
+  readonly callStats: CallStats;
   /** Call this for each DNS query of discovery. */
   asked(): void;
   /** Starts to report on this member. */
-  observe(member: Observed): void;
+  observe(member: MetricSources): void;
 }
 
 /** Name, help, value. */
-export type GaugeRow = readonly [string, string, (member: Observed) => number];
+export type GaugeRow = readonly [string, string, (member: MetricSources) => number];
 
 const GAUGES: readonly GaugeRow[] = [
   ["whitewater_is_leader", "1 on the leader", ({ raft }) => Number(raft.status().role === "leader")],
@@ -58,12 +58,12 @@ const GAUGES: readonly GaugeRow[] = [
   ["whitewater_disk_free_bytes", "Room on the data disk", ({ disk }) => disk.freeBytes()],
 ];
 
-function inactive({ raft }: Observed): number {
+function inactive({ raft }: MetricSources): number {
   const { progress } = raft.status();
   return progress.filter(({ isActive }) => !isActive).length;
 }
 
-function countLeaders(raft: Observed["raft"], another: () => void): void {
+function countLeaders(raft: MetricSources["raft"], another: () => void): void {
   let last: string | undefined;
   raft.subscribe(({ leader }) => {
     if (leader !== undefined && leader !== last) another();
@@ -80,8 +80,8 @@ export function registerMetrics(registry: Registry): Metrics {
   const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
   const commits = histogram("whitewater_commit_seconds", "From proposal to result, of the longest wait of each group");
   const reads = histogram("whitewater_read_barrier_seconds", "How long linearizable reads wait");
-  const tally = new Tally();
-  registerCalls(registry, tally);
+  const callStats = new CallStats();
+  registerCalls(registry, callStats);
   const leaderChanges = counter("etcd_server_leader_changes_seen_total", "Leaders seen one after the other");
   const etcdSyncs = histogram("etcd_disk_wal_fsync_duration_seconds", "As whitewater_append_seconds");
   const syncs = histogram("whitewater_append_seconds", "Writing a group of entries to the log, synced");
@@ -96,7 +96,7 @@ export function registerMetrics(registry: Registry): Metrics {
   });
   return {
     asked: () => questions.inc(),
-    tally,
+    callStats,
     raft: {
       proposed: (count, ms) => {
         proposed.inc(count);

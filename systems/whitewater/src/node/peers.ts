@@ -4,14 +4,14 @@ import { type Discovery, discover, type Logger, type Peer } from "@coracle/pod";
 import { addressOf } from "../membership/pod-locations.ts";
 import type { ServerSettings } from "./settings.ts";
 
-export type Surroundings = Pick<
+export type DiscoverySettings = Pick<
   ServerSettings,
   "peersFile" | "labelSelector" | "serviceName" | "servicePortName" | "namespace" | "clusterDomain" | "port"
 >;
 
 /** Returns undefined if no way of discovery is set: then this pod is alone. */
 export function startDiscovery(
-  settings: Surroundings,
+  settings: DiscoverySettings,
   kube: KubeClient | undefined,
   logger: Logger,
   onQuestion?: () => void,

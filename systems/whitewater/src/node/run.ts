@@ -21,20 +21,20 @@ import { messageOf } from "../errors.ts";
 import { askMembership } from "../http/dial.ts";
 import { type HttpServer, serveHttp } from "../http/server.ts";
 import { tlsFiles } from "../http/tls.ts";
+import { type BootstrapOptions, bootstrap, isRemoved } from "../membership/bootstrap.ts";
+import { type DesiredReplicas, unknownReplicas, watchDesiredReplicas } from "../membership/desired-replicas.ts";
 import { MemberRecord } from "../membership/member-record.ts";
 import { addressOf, PodLocations } from "../membership/pod-locations.ts";
-import { isRemoved, type SettleOptions, settle } from "../membership/settle.ts";
-import { followWanted, unknownWanted, type Wanted } from "../membership/wanted.ts";
-import { Admission } from "./admission.ts";
 import { announcePeers, announceRoles } from "./announce.ts";
 import { clientTls } from "./client-tls.ts";
 import { createDiskGuard } from "./disk-guard.ts";
 import { liveness, readiness } from "./health.ts";
-import { clusterIdOf, hostsOf, ordinalIn, podsFrom, type Self, selfOf } from "./identity.ts";
+import { clusterIdOf, hostsOf, type OwnPod, ordinalIn, ownPodOf, podsFrom } from "./identity.ts";
 import { leaveIfScaledDown, waitForOthers } from "./leaving.ts";
 import { type MemberOptions, raftDir, startMember, type WhitewaterMember } from "./member.ts";
 import { membersSecret } from "./members-secret.ts";
 import { registerMetrics } from "./metrics.ts";
+import { PeerAuth } from "./peer-auth.ts";
 import { startDiscovery } from "./peers.ts";
 import { mibToBytes, SETTINGS, type ServerSettings } from "./settings.ts";
 
@@ -48,14 +48,14 @@ const PROBED_MS = 120_000;
 
 export async function runServer(argv: readonly string[]): Promise<PodRuntime> {
   const settings = loadConfig(SETTINGS, { argv });
-  const self = selfOf(settings);
+  const self = ownPodOf(settings);
   const logger = createLogger({ fields: { pod: self.name } });
   process.stdout.write(`I am: ${self.name} (${self.ip})\n`);
   return new Server(settings, self, logger).run();
 }
 
 /** Everything that lasts as long as the process. A member may begin anew meanwhile. */
-interface Parts extends Pick<MemberOptions, "host" | "tls" | "admission" | "locations" | "disk"> {
+interface ProcessResources extends Pick<MemberOptions, "host" | "tls" | "peerAuth" | "locations" | "disk"> {
   readonly forClients: Pick<MemberOptions, "clientTls" | "tokens">;
   readonly health: HealthServer;
   readonly metrics: ReturnType<typeof registerMetrics>;
@@ -67,47 +67,47 @@ interface Parts extends Pick<MemberOptions, "host" | "tls" | "admission" | "loca
 
 class Server {
   readonly #settings: ServerSettings;
-  readonly #self: Self;
+  readonly #self: OwnPod;
   readonly #logger: Logger;
   #http: HttpServer | undefined;
   #member: WhitewaterMember | undefined;
   #waitsFor = "starts";
-  #wanted: Wanted = unknownWanted;
+  #wanted: DesiredReplicas = unknownReplicas;
   #probedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(settings: ServerSettings, self: Self, logger: Logger) {
+  constructor(settings: ServerSettings, self: OwnPod, logger: Logger) {
     this.#settings = settings;
     this.#self = self;
     this.#logger = logger;
   }
 
   async run(): Promise<PodRuntime> {
-    const parts = await this.#open();
+    const resources = await this.#open();
     return runPod({
       logger: this.#logger,
-      health: parts.health,
+      health: resources.health,
       phases: [
         {
           name: "http",
           start: async () => {
-            this.#http = await this.#serve(parts);
+            this.#http = await this.#serve(resources);
             this.#logger.info("listens", { port: this.#http.port });
           },
           stop: () => this.#http?.stop(),
         },
-        { name: "discovery", stop: () => parts.discovery?.stop() },
+        { name: "discovery", stop: () => resources.discovery?.stop() },
         { name: "wanted", stop: () => this.#wanted.stop() },
         {
           name: "member",
           start: (pod) =>
-            pod.supervise("member", (signal) => this.#takePart(parts, pod, signal).catch(ignoreAbort(signal))),
+            pod.supervise("member", (signal) => this.#attachCluster(resources, pod, signal).catch(ignoreAbort(signal))),
           stop: (hurry) => this.#leave(hurry),
         },
       ],
     });
   }
 
-  async #open(): Promise<Parts> {
+  async #open(): Promise<ProcessResources> {
     const { dataDir, readyLagEntries, initialClusterSize: size, diskReserveMib } = this.#settings;
     const logger = this.#logger;
     const self = this.#self;
@@ -120,7 +120,8 @@ class Server {
     const discovery = startDiscovery(this.#settings, watched, logger, () => metrics.asked());
     const source = discovery ?? NOBODY;
     if (discovery) void announcePeers(discovery);
-    if (watched && self.set !== undefined) this.#wanted = followWanted(watched, self.set, self.namespace, logger);
+    if (watched && self.set !== undefined)
+      this.#wanted = watchDesiredReplicas(watched, self.set, self.namespace, logger);
     const locations = new PodLocations(self, () => source.peers(), self.rendezvous);
     await privateFolder(dataDir);
     const memberRecord = await MemberRecord.open({
@@ -130,7 +131,7 @@ class Server {
       size,
       locations,
     });
-    const admission = await this.#admission(kube);
+    const peerAuth = await this.#peerAuth(kube);
     const disk = createDiskGuard(dataDir, mibToBytes(diskReserveMib), logger);
     health.ready(
       "member",
@@ -157,14 +158,23 @@ class Server {
       source,
       locations,
       memberRecord,
-      admission,
+      peerAuth,
       disk,
       host,
       guard,
     };
   }
 
-  #serve({ host, tls, guard, memberRecord, source, admission, locations, health }: Parts): Promise<HttpServer> {
+  #serve({
+    host,
+    tls,
+    guard,
+    memberRecord,
+    source,
+    peerAuth,
+    locations,
+    health,
+  }: ProcessResources): Promise<HttpServer> {
     const { port, maxConnections, maxRequests, maxRequestKib, requestTimeout: requestMs } = this.#settings;
     const { name, address } = this.#self;
     return serveHttp({
@@ -179,7 +189,7 @@ class Server {
         waitsFor: () => this.#waitsFor,
         answer: (question) => memberRecord.answer(question),
         peers: () => source.peers().map((peer) => ({ name: peer.id, address: addressOf(peer) })),
-        seals: admission?.seals,
+        macs: peerAuth?.macs,
         leaderAddress: () => this.#leaderAddress(locations),
         facts: () => ({ name, address, member: memberRecord.record.disk, pid: process.pid }),
         health,
@@ -188,35 +198,35 @@ class Server {
   }
 
   /** Forms or joins the cluster, and runs this member until the cluster removes it. */
-  async #takePart(parts: Parts, pod: PodRuntime, signal: AbortSignal): Promise<void> {
-    const { memberRecord, metrics, disk, health, guard } = parts;
-    const around = this.#around(parts);
-    const roster = await settle(around, signal);
-    const { seat } = memberRecord;
+  async #attachCluster(resources: ProcessResources, pod: PodRuntime, signal: AbortSignal): Promise<void> {
+    const { memberRecord, metrics, disk, health, guard } = resources;
+    const around = this.#bootstrapOptions(resources);
+    const roster = await bootstrap(around, signal);
+    const { identity } = memberRecord;
     const member = await startMember({
-      ...parts,
-      ...parts.forClients,
+      ...resources,
+      ...resources.forClients,
       self: this.#self,
-      seat,
+      identity,
       roster,
       settings: this.#settings,
       wanted: this.#wanted,
       relativeOrdinalOf: (name) => this.#relativeOrdinalOf(name),
-      web: { guard, metrics: () => health.metrics.metrics(), tally: metrics.tally },
+      web: { guard, metrics: () => health.metrics.metrics(), callStats: metrics.callStats },
       logger: this.#logger,
-      discovery: parts.source,
+      discovery: resources.source,
       metrics: metrics.raft,
     });
-    this.#logger.info("takes part", { cluster: roster.clusterId, member: seat.id, etcdPort: member.etcdPort });
+    this.#logger.info("takes part", { cluster: roster.clusterId, member: identity.id, etcdPort: member.etcdPort });
     this.#member = member;
-    memberRecord.takePart(member);
+    memberRecord.attachCluster(member);
     metrics.observe({ ...member, disk, requests: () => this.#http?.requests() ?? 0 });
     announceRoles(member.raft, this.#logger);
     await this.#untilRemoved(member, around, signal);
     if (!signal.aborted) await this.#startAnew(member, memberRecord, pod);
   }
 
-  #around({ memberRecord, locations, source, tls, admission }: Parts): SettleOptions {
+  #bootstrapOptions({ memberRecord, locations, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
     const first = (): readonly string[] => this.#first();
     return {
       memberRecord,
@@ -227,7 +237,7 @@ class Server {
         return first();
       },
       others: () => this.#others(source),
-      ask: (address, question, within) => askMembership(address, question, tls, within, admission?.seals),
+      ask: (address, question, within) => askMembership(address, question, tls, within, peerAuth?.macs),
       clusterIdOf,
       empty: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),
       logger: this.#logger,
@@ -237,12 +247,12 @@ class Server {
     };
   }
 
-  async #admission(kube: KubeClient | undefined): Promise<Admission | undefined> {
+  async #peerAuth(kube: KubeClient | undefined): Promise<PeerAuth | undefined> {
     const { membersSecretFile: file, membersSecret: name, membersProof, dataDir } = this.#settings;
     const logger = this.#logger;
     const secret = membersSecret({ file, name, kube, namespace: this.#self.namespace, logger });
     const isOptional = membersProof === "optional";
-    return secret && Admission.open({ secret, dataDir, raftDir: raftDir(dataDir), isOptional, logger });
+    return secret && PeerAuth.open({ secret, dataDir, raftDir: raftDir(dataDir), isOptional, logger });
   }
 
   /** Returns undefined for simple tokens, which a member makes itself. */
@@ -285,7 +295,7 @@ class Server {
    * Resolves when the cluster has removed this member. If that happened while the member was away, it has no leader,
    * and learns of it only by asking.
    */
-  async #untilRemoved(member: WhitewaterMember, around: SettleOptions, signal: AbortSignal): Promise<void> {
+  async #untilRemoved(member: WhitewaterMember, around: BootstrapOptions, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await delay(LEADERLESS_MS, undefined, { signal }).catch(() => undefined);
       const { role } = member.raft.status();
@@ -345,7 +355,11 @@ class Server {
     );
     const nowMs = (): number => performance.now();
     if (this.#self.inKubernetes && nowMs() - this.#probedAtMs > PROBED_MS && member.raft.status().role !== "removed")
-      await waitForOthers({ isWhole: member.isWhole, nowMs, pause: () => delay(100) }, this.#logger, hurry);
+      await waitForOthers(
+        { isClusterComplete: member.isClusterComplete, nowMs, pause: () => delay(100) },
+        this.#logger,
+        hurry,
+      );
     await member.stop();
   }
 }

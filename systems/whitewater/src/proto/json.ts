@@ -3,7 +3,7 @@
  * in base64, 64-bit integers and names of enumerations as strings, and no fields with their default value.
  */
 import { WhitewaterError } from "../errors.ts";
-import type { Message, Row } from "./message.ts";
+import type { FieldEntry, Message } from "./message.ts";
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -17,12 +17,12 @@ export function toJson(type: Message<unknown>, values: Values): Record<string, u
   return made;
 }
 
-const isDefault = (row: Row, value: unknown): boolean =>
+const isDefault = (row: FieldEntry, value: unknown): boolean =>
   value === row.absent || ((typeof value === "string" || Array.isArray(value) || isBytes(value)) && value.length === 0);
 
 const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
-function written(row: Row, value: unknown): unknown {
+function written(row: FieldEntry, value: unknown): unknown {
   if (row.of !== undefined) return toJson(row.of(), value as Values);
   if (row.kind === "key") return Buffer.from(value as string, "latin1").toString("base64");
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
@@ -30,13 +30,13 @@ function written(row: Row, value: unknown): unknown {
   return row.kind === "text" || row.kind === "bool" || row.isShort === true ? value : String(value);
 }
 
-const bad = ({ documented }: Row, expected: string): WhitewaterError =>
+const bad = ({ documented }: FieldEntry, expected: string): WhitewaterError =>
   new WhitewaterError("bad-json", `whitewater: "${documented}" must be ${expected}`);
 
 /** Fields by each of the two names that JSON may use: `range_end` and `rangeEnd`. */
-const known = new WeakMap<Message<unknown>, ReadonlyMap<string, Row>>();
+const known = new WeakMap<Message<unknown>, ReadonlyMap<string, FieldEntry>>();
 
-function namesOf(type: Message<unknown>): ReadonlyMap<string, Row> {
+function namesOf(type: Message<unknown>): ReadonlyMap<string, FieldEntry> {
   const before = known.get(type);
   if (before !== undefined) return before;
   const camel = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -65,7 +65,7 @@ export function fromJson(type: Message<unknown>, json: unknown): Record<string, 
   return made;
 }
 
-function read(row: Row, value: unknown): unknown {
+function read(row: FieldEntry, value: unknown): unknown {
   if (row.of !== undefined) return fromJson(row.of(), value);
   switch (row.kind) {
     case "bool":
@@ -84,14 +84,14 @@ function read(row: Row, value: unknown): unknown {
 }
 
 /** Accepts both base64 alphabets, with and without padding. */
-function readBytes(row: Row, value: unknown): Buffer {
+function readBytes(row: FieldEntry, value: unknown): Buffer {
   if (typeof value !== "string" || !/^[\w+/-]*={0,2}$/.test(value)) throw bad(row, "bytes in base64");
   return Buffer.from(value, "base64");
 }
 
 const [min, max] = [-(2n ** 63n), 2n ** 64n - 1n];
 
-function readInteger(row: Row, value: unknown): number | bigint {
+function readInteger(row: FieldEntry, value: unknown): number | bigint {
   const named = row.values?.indexOf(String(value)) ?? -1;
   if (named >= 0) return named;
   const isWhole = typeof value === "string" ? /^-?\d{1,20}$/.test(value) : Number.isSafeInteger(value);

@@ -23,12 +23,12 @@ export interface Message<T> {
   decode(input: Uint8Array, maxMessages?: number): T;
   encode(draft: Draft<T>): Buffer;
   /** Fields by their number, for the reader and the writer. */
-  readonly rows: readonly (Row | undefined)[];
-  readonly ordered: readonly Row[];
+  readonly rows: readonly (FieldEntry | undefined)[];
+  readonly ordered: readonly FieldEntry[];
   make(): Record<string, unknown>;
 }
 
-export interface Row extends Field<unknown> {
+export interface FieldEntry extends Field<unknown> {
   readonly name: string;
   readonly documented: string;
 }
@@ -39,12 +39,12 @@ const writer = new Writer();
 
 /** Declares a message. `name` is its full name in the documented API; a test compares the table with it. */
 export function message<T>(name: string, shape: Shape<T>): Message<T> {
-  const ordered: Row[] = Object.entries<Field<unknown>>(shape).map(([field, row]) => ({
+  const ordered: FieldEntry[] = Object.entries<Field<unknown>>(shape).map(([field, row]) => ({
     ...row,
     name: field,
     documented: row.documented ?? underscored(field),
   }));
-  const rows: (Row | undefined)[] = [];
+  const rows: (FieldEntry | undefined)[] = [];
   for (const row of ordered) rows[row.number] = row;
   const absent = Object.fromEntries(ordered.map((row) => [row.name, row.absent]));
   const lists = ordered.filter((row) => row.isRepeated).map((row) => row.name);

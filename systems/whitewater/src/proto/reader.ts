@@ -3,7 +3,7 @@
  */
 import { WhitewaterError } from "../errors.ts";
 import { refuse } from "../refusals.ts";
-import type { Message, Row } from "./message.ts";
+import type { FieldEntry, Message } from "./message.ts";
 
 /** How deep messages may be nested. etcd's own limit is Go's default of 10,000, which no request needs. */
 const MAX_DEPTH = 64;
@@ -41,18 +41,18 @@ export class Reader {
     return made;
   }
 
-  #field(made: Record<string, unknown>, row: Row, end: number, depth: number): void {
+  #field(made: Record<string, unknown>, row: FieldEntry, end: number, depth: number): void {
     const value = this.#value(row, end, depth);
     if (row.isRepeated) (made[row.name] as unknown[]).push(value);
     else made[row.name] = value;
   }
 
-  #packed(made: Record<string, unknown>, row: Row, end: number): void {
+  #packed(made: Record<string, unknown>, row: FieldEntry, end: number): void {
     const stop = this.#length(end);
     while (this.#at < stop) (made[row.name] as unknown[]).push(this.#value(row, stop, 0));
   }
 
-  #value(row: Row, end: number, depth: number): unknown {
+  #value(row: FieldEntry, end: number, depth: number): unknown {
     switch (row.kind) {
       case "int":
         return this.#varint(end);
@@ -67,7 +67,7 @@ export class Reader {
     }
   }
 
-  #sized(row: Row, stop: number, depth: number): unknown {
+  #sized(row: FieldEntry, stop: number, depth: number): unknown {
     const start = this.#at;
     if (row.of !== undefined) return this.message(row.of(), stop, depth + 1);
     this.#at = stop;

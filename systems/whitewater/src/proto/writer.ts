@@ -2,7 +2,7 @@
  * Encodes Protocol Buffers from back to front. When a message's length is needed, its content has already been written,
  * so one pass is enough and nothing is measured twice.
  */
-import type { Message, Row } from "./message.ts";
+import type { FieldEntry, Message } from "./message.ts";
 
 /**
  * Remembers encoded ids. Those of the cluster and the member are in every answer, and arithmetic on bigints would cost
@@ -39,13 +39,13 @@ export class Writer {
     }
   }
 
-  #list(row: Row, values: readonly unknown[]): void {
+  #list(row: FieldEntry, values: readonly unknown[]): void {
     if (values.length === 0) return;
     if (row.kind === "int") this.#packed(row, values as readonly number[]);
     else for (let index = values.length - 1; index >= 0; index--) this.#value(row, values[index]);
   }
 
-  #packed(row: Row, values: readonly number[]): void {
+  #packed(row: FieldEntry, values: readonly number[]): void {
     const stop = this.#fromEnd();
     for (let index = values.length - 1; index >= 0; index--) this.#int(values[index]!);
     this.#int(this.#fromEnd() - stop);
@@ -53,14 +53,14 @@ export class Writer {
   }
 
   /** Does not write a scalar that has its default value. */
-  #field(row: Row, value: unknown): void {
+  #field(row: FieldEntry, value: unknown): void {
     if (row.kind === "message") this.#value(row, value);
     else if (row.kind === "bytes" || row.kind === "key" || row.kind === "text") {
       if ((value as string | Uint8Array).length > 0) this.#value(row, value);
     } else if (value !== row.absent) this.#value(row, value);
   }
 
-  #value(row: Row, value: unknown): void {
+  #value(row: FieldEntry, value: unknown): void {
     const stop = this.#fromEnd();
     if (row.kind === "int") this.#int(value as number);
     else if (row.kind === "bool") this.#int(value === true ? 1 : 0);
@@ -74,7 +74,7 @@ export class Writer {
     this.#int(row.number * 8);
   }
 
-  #content(row: Row, value: unknown): void {
+  #content(row: FieldEntry, value: unknown): void {
     if (row.kind === "bytes") this.#bytes(value as Uint8Array);
     else if (row.kind === "message") this.message(row.of!(), value as Values);
     else this.#string(value as string, row.kind === "key" ? "latin1" : "utf8");

@@ -1,17 +1,17 @@
 /** Performs the commands of the log. The result depends only on the state and the command. */
 
-import { type AccountEvents, accountPerformers } from "../accounts/changes.ts";
-import { accountCommands, openSigned } from "../accounts/commands.ts";
+import { type AccountEvents, accountAppliers } from "../accounts/changes.ts";
+import { accountCommands, splitAuthInfo } from "../accounts/commands.ts";
 import { WhitewaterError } from "../errors.ts";
 import type { Message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
-import { admission } from "./admission.ts";
 import type { RowAllowance } from "./allowance.ts";
+import { authorizeCommand } from "./authorize.ts";
 import { type CommandName, commands, type Request } from "./commands.ts";
 import { type Lease, MAX_TTL } from "./leases.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "./results.ts";
 import { byKey, sorted } from "./sort.ts";
-import * as replacement from "./staged-restore.ts";
+import * as stagedRestore from "./staged-restore.ts";
 import { alarmKey, CORRUPT, hasAlarm, NO_SPACE, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import { checkPut, deleteRange, put, txn } from "./writes.ts";
@@ -39,14 +39,14 @@ export interface Results extends AccountResults {
   readonly leaseExpire: Header;
   readonly alarm: readonly Alarm[];
   /** Number of parts received. */
-  readonly replaceBegin: number;
-  readonly replacePart: number;
-  readonly replaceFinish: replacement.FinishedRestore;
-  readonly replaceDrop: number;
-  readonly replaceCopy: number;
+  readonly restoreBegin: number;
+  readonly restorePart: number;
+  readonly restoreFinish: stagedRestore.FinishedRestore;
+  readonly restoreDrop: number;
+  readonly restoreBeginBackup: number;
 }
 
-type Performers = {
+type Appliers = {
   readonly [N in CommandName]: (
     state: State,
     request: Request<N>,
@@ -58,7 +58,7 @@ type Performers = {
 const ACTIVATE = 1;
 const now = (state: State): Header => ({ revision: state.keys.revision });
 
-const performers: Performers = {
+const appliers: Appliers = {
   put(state, request) {
     if (hasAlarm(state, NO_SPACE)) throw new Refused("no-space");
     checkPut(state, request);
@@ -118,12 +118,12 @@ const performers: Performers = {
     for (const one of known) state.alarms.delete(alarmKey(one));
     return known;
   },
-  replaceBegin: replacement.begin,
-  replacePart: replacement.add,
-  replaceFinish: replacement.finish,
-  replaceDrop: replacement.drop,
-  replaceCopy: replacement.beginCopy,
-  ...accountPerformers,
+  restoreBegin: stagedRestore.begin,
+  restorePart: stagedRestore.add,
+  restoreFinish: stagedRestore.finish,
+  restoreDrop: stagedRestore.drop,
+  restoreBeginBackup: stagedRestore.beginCopy,
+  ...accountAppliers,
 };
 
 /**
@@ -163,20 +163,20 @@ for (const [name, [number, type]] of Object.entries(commands))
   byNumber[number] = [name as CommandName, type as Message<unknown>];
 
 /** Returns the result, or `Steps` that lead to it. Neither throws: a malformed command is refused like any other. */
-export function perform(state: State, command: Uint8Array, events: Events, allowance: RowAllowance): unknown {
+export function applyCommand(state: State, command: Uint8Array, events: Events, allowance: RowAllowance): unknown {
   try {
-    const signed = openSigned(command);
+    const signed = splitAuthInfo(command);
     const body = signed?.command ?? command;
     const known = byNumber[body[0] ?? 0];
     if (known === undefined) return new Refused("malformed");
     const [name, type] = known;
     if (hasAlarm(state, CORRUPT) && !harmless.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
-    const performer = performers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
-    const first = state.accounts.isEnabled ? admission(state, signed, name, request) : undefined;
+    const applier = appliers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
+    const first = state.accounts.isEnabled ? authorizeCommand(state, signed, name, request) : undefined;
     const outcome = first
-      ? after(first, () => performer(state, request, events, allowance))
-      : performer(state, request, events, allowance);
+      ? after(first, () => applier(state, request, events, allowance))
+      : applier(state, request, events, allowance);
     return isSteps(outcome) ? unlessRefused(outcome) : outcome;
   } catch (error) {
     return refusalOf(error);

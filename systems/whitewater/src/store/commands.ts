@@ -3,7 +3,7 @@
  * the client sent it if possible.
  */
 
-import { accountCommands, openSigned } from "../accounts/commands.ts";
+import { accountCommands, splitAuthInfo } from "../accounts/commands.ts";
 import { bool, bytes, id, int, many, text } from "../proto/fields.ts";
 import { compactionRequest, deleteRangeRequest, putRequest, txnRequest } from "../proto/kv.ts";
 import { leaseGrantRequest, leaseRevokeRequest } from "../proto/lease.ts";
@@ -14,15 +14,15 @@ import { type Draft, type Message, message } from "../proto/message.ts";
 const leaseMark = message("whitewater.LeaseMark", { id: id(1), renewals: int(2) });
 const leaseMarks = message("whitewater.LeaseMarks", { leases: many(1, () => leaseMark) });
 
-const replaceBegin = message("whitewater.ReplaceBegin", { id: text(1) });
-const replacePart = message("whitewater.ReplacePart", { id: text(1), number: int(2), body: bytes(3) });
-const replaceFinish = message("whitewater.ReplaceFinish", {
+const restoreBegin = message("whitewater.ReplaceBegin", { id: text(1) });
+const restorePart = message("whitewater.ReplacePart", { id: text(1), number: int(2), body: bytes(3) });
+const restoreFinish = message("whitewater.ReplaceFinish", {
   id: text(1),
   parts: int(2),
   sum: int(3),
   isFirst: bool(4),
 });
-const replaceDrop = message("whitewater.ReplaceDrop", { id: text(1), parts: int(2) });
+const restoreDrop = message("whitewater.ReplaceDrop", { id: text(1), parts: int(2) });
 
 /** Never reuse a number, because logs and snapshots contain them. */
 export const commands = {
@@ -35,17 +35,17 @@ export const commands = {
   leaseRenew: [7, leaseMarks],
   leaseExpire: [8, leaseMarks],
   alarm: [9, alarmRequest],
-  replaceBegin: [10, replaceBegin],
-  replacePart: [11, replacePart],
-  replaceFinish: [12, replaceFinish],
-  replaceDrop: [13, replaceDrop],
-  replaceCopy: [14, replaceBegin],
+  restoreBegin: [10, restoreBegin],
+  restorePart: [11, restorePart],
+  restoreFinish: [12, restoreFinish],
+  restoreDrop: [13, restoreDrop],
+  restoreBeginBackup: [14, restoreBegin],
   ...accountCommands,
 } as const satisfies Readonly<Record<string, readonly [number, Message<never> | Message<unknown>]>>;
 
 export type CommandName = keyof typeof commands;
 
-const roomMakers: ReadonlySet<number | undefined> = new Set(
+const allowedWithoutSpace: ReadonlySet<number | undefined> = new Set(
   (["deleteRange", "compact", "leaseRevoke", "leaseRenew", "leaseExpire", "alarm", "signIn"] as const).map(
     (name) => commands[name][0],
   ),
@@ -55,7 +55,8 @@ const roomMakers: ReadonlySet<number | undefined> = new Set(
  * Whether the command frees space or lets an operator continue. etcd accepts these commands even under its NOSPACE
  * alarm.
  */
-export const makesRoom = (command: Uint8Array): boolean => roomMakers.has((openSigned(command)?.command ?? command)[0]);
+export const isAllowedWithoutSpace = (command: Uint8Array): boolean =>
+  allowedWithoutSpace.has((splitAuthInfo(command)?.command ?? command)[0]);
 
 export type Request<N extends CommandName> = (typeof commands)[N][1] extends Message<infer T> ? T : never;
 

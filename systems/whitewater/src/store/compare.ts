@@ -27,7 +27,7 @@ const results: Readonly<Record<(typeof compareResults)[number], (order: number) 
  * Whether the condition holds. In a range, every key must satisfy it. An empty range counts as one key with only zeros,
  * but has no value to compare.
  */
-export function* holds(keys: Keyspace, asked: Compare, revision: number): Steps<boolean> {
+export function* comparisonHolds(keys: Keyspace, asked: Compare, revision: number): Steps<boolean> {
   if (asked.rangeEnd === "") return holdsFor(keys.get(asked.key, revision), asked);
   let isAny = false;
   for (const { found, scanned } of keys.pieces(asked.key, asked.rangeEnd, revision)) {

@@ -4,7 +4,7 @@
  * The last message contains the number of messages and a checksum.
  */
 import { crc32 } from "node:zlib";
-import { accountFields } from "../accounts/copied.ts";
+import { accountFields } from "../accounts/snapshot-rows.ts";
 import { WhitewaterError } from "../errors.ts";
 import { int, many, one, text } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
@@ -28,22 +28,22 @@ const copiedRow = message("whitewater.Copied", {
   alarms: many(3, () => alarmMember),
   ...accountFields,
 });
-const replacementRow = message("whitewater.Replacement", {
+const stagedRestoreRow = message("whitewater.Replacement", {
   id: text(1),
   parts: int(2),
   sum: int(3),
   rowCount: int(4),
   copied: one(5, () => copiedRow),
 });
-const replacedRow = message("whitewater.Replaced", { id: text(1), revision: int(2), keys: int(3) });
+const finishedRestoreRow = message("whitewater.Replaced", { id: text(1), revision: int(2), keys: int(3) });
 export const frame = message("whitewater.Frame", {
   totals: one(1, () => totals),
   leases: many(2, () => leaseRow),
   alarms: many(3, () => alarmMember),
   versions: many(4, () => versionRow),
   end: one(5, () => end),
-  replaced: one(6, () => replacedRow),
-  replacement: one(7, () => replacementRow),
+  finishedRestore: one(6, () => finishedRestoreRow),
+  stagedRestore: one(7, () => stagedRestoreRow),
   stagedRows: many(8, () => row),
   stagedVersions: many(16, () => versionRow),
   ...accountFields,

@@ -14,7 +14,7 @@ export const FIRST_REVISION = 1;
 export const NEVER_COMPACTED = -1;
 
 /** A part of a range: those of the next keys that exist, and how many keys were looked at. */
-export interface Piece {
+export interface RangeChunk {
   readonly found: readonly KeyVersion[];
   readonly scanned: number;
 }
@@ -48,10 +48,10 @@ export class Keyspace implements Footprint {
   }
 
   /**
-   * Yields the keys from `key` up to `rangeEnd` that exist at `revision`, in order. Between two pieces, keys may be added
-   * and removed, and history may be freed up to `revision`.
+   * Yields the keys from `key` up to `rangeEnd` that exist at `revision`, in order. Between two pieces, keys may be
+   * added and removed, and history may be freed up to `revision`.
    */
-  *pieces(key: string, rangeEnd: string, revision: number): Generator<Piece, void, void> {
+  *pieces(key: string, rangeEnd: string, revision: number): Generator<RangeChunk, void, void> {
     const end = rangeEnd === "\0" ? undefined : rangeEnd;
     for (let from: string | undefined = key; from !== undefined; ) {
       const found: KeyVersion[] = [];

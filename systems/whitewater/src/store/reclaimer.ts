@@ -1,6 +1,6 @@
 /** Frees memory in the background, a few blocks of history in each turn of the event loop. */
 import type { State } from "./state.ts";
-import { inTurns, type Steps } from "./steps.ts";
+import { runInSlices, type Steps } from "./steps.ts";
 
 export class Reclaimer {
   readonly #state: () => State;
@@ -20,7 +20,7 @@ export class Reclaimer {
     this.#isWanted = true;
     if (this.#isRunning) return;
     this.#isRunning = true;
-    this.#done = inTurns(this.#passes());
+    this.#done = runInSlices(this.#passes());
   }
 
   async settled(): Promise<void> {

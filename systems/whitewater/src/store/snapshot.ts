@@ -2,18 +2,18 @@
  * Writes and reads the state as a stream. Writes may continue during a copy: revisions never change, and newer ones are
  * left out.
  *
- * A snapshot also contains a staged restore that is under way (staged-restore.ts), so that a member which starts from the
- * snapshot can apply the remaining parts of that restore.
+ * A snapshot also contains a staged restore that is under way (staged-restore.ts), so that a member which starts from
+ * the snapshot can apply the remaining parts of that restore.
  */
 import { crc32 } from "node:zlib";
 import type { Accounts } from "../accounts/accounts.ts";
-import { type AccountRows, loadAccounts } from "../accounts/copied.ts";
-import { loadAll } from "./copied.ts";
+import { type AccountRows, loadAccounts } from "../accounts/snapshot-rows.ts";
+import { loadAll } from "./backup-restore.ts";
 import { type Frame, frame, framesOf, lengthOf, magic, magicWithAccounts } from "./frames.ts";
 import type { Block } from "./history.ts";
 import { Keyspace } from "./keyspace.ts";
 import { type FinishedRestore, fill, type StagedRestore } from "./staged-restore.ts";
-import { alarmKey, attached, emptyState, type State } from "./state.ts";
+import { alarmKey, attachToLease, emptyState, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
@@ -21,7 +21,7 @@ const CHUNK_BYTES = 256 * 1024;
 const KEYS_PER_FRAME = 64;
 
 /** Everything that a copy needs, captured at one moment. */
-export interface Captured {
+export interface CapturedState {
   readonly revision: number;
   readonly compactRevision: number;
   readonly leases: readonly { readonly id: bigint; readonly ttl: number; readonly renewals: number }[];
@@ -29,9 +29,9 @@ export interface Captured {
   readonly accounts: AccountRows;
   readonly blocks: readonly Block[];
   /** The last finished restore, for a client that asks for its outcome again. */
-  readonly replaced: FinishedRestore | undefined;
+  readonly finishedRestore: FinishedRestore | undefined;
   /** The restore that is under way. `copied` is set in it if it restores revisions, and not only keys and values. */
-  readonly replacement: StagedRestore | undefined;
+  readonly stagedRestore: StagedRestore | undefined;
   /** What that restore has received so far. */
   readonly stagedRows: readonly Block[];
 }
@@ -42,7 +42,7 @@ const captureAccounts = ({ isEnabled, revision, users, roles, isUntouched }: Acc
   roles: [...roles.values()],
 });
 
-export function capture({ keys, leases, alarms, accounts, replaced, replacement }: State): Captured {
+export function capture({ keys, leases, alarms, accounts, finishedRestore, stagedRestore }: State): CapturedState {
   return {
     revision: keys.revision,
     compactRevision: keys.compactRevision,
@@ -50,14 +50,14 @@ export function capture({ keys, leases, alarms, accounts, replaced, replacement 
     alarms: [...alarms.values()],
     accounts: captureAccounts(accounts),
     blocks: keys.history.capture(),
-    replaced,
-    replacement,
-    stagedRows: replacement?.keys.history.capture() ?? [],
+    finishedRestore,
+    stagedRestore,
+    stagedRows: stagedRestore?.keys.history.capture() ?? [],
   };
 }
 
 /** Yields chunks of about 256 KiB. Only a single larger value makes a larger chunk. */
-export async function* write(index: number, captured: Captured): AsyncGenerator<Uint8Array, void, void> {
+export async function* write(index: number, captured: CapturedState): AsyncGenerator<Uint8Array, void, void> {
   let parts: Buffer[] = [captured.accounts.accounts === undefined ? magic : magicWithAccounts];
   let size = magic.length;
   let frames = 0;
@@ -77,7 +77,7 @@ export async function* write(index: number, captured: Captured): AsyncGenerator<
   yield Buffer.concat([...parts, lengthOf(last), last]);
 }
 
-function* contents(index: number, captured: Captured): Generator<Buffer, void, void> {
+function* contents(index: number, captured: CapturedState): Generator<Buffer, void, void> {
   const { revision, compactRevision } = captured;
   const hasBeenCompacted = compactRevision >= 0;
   yield frame.encode({ totals: { revision, index, hasBeenCompacted, compactRevision: Math.max(0, compactRevision) } });
@@ -85,8 +85,9 @@ function* contents(index: number, captured: Captured): Generator<Buffer, void, v
     yield frame.encode({ leases: captured.leases.slice(at, at + KEYS_PER_FRAME) });
   if (captured.alarms.length > 0) yield frame.encode({ alarms: captured.alarms });
   yield* accountsOf(captured.accounts);
-  for (const alive of aliveIn(captured)) for (const versions of grouped(alive)) yield frame.encode({ versions });
-  if (captured.replaced !== undefined) yield frame.encode({ replaced: captured.replaced });
+  for (const alive of visibleVersions(captured))
+    for (const versions of grouped(alive)) yield frame.encode({ versions });
+  if (captured.finishedRestore !== undefined) yield frame.encode({ finishedRestore: captured.finishedRestore });
   yield* stagedRestoreFrames(captured);
 }
 
@@ -98,16 +99,16 @@ function* accountsOf({ accounts, users, roles }: AccountRows): Generator<Buffer,
 }
 
 /** Yields, block by block, the revisions that readers can see. Those made after the capture are left out. */
-export function* aliveIn({ blocks, revision, compactRevision }: Captured): Generator<Block, void, void> {
+export function* visibleVersions({ blocks, revision, compactRevision }: CapturedState): Generator<Block, void, void> {
   for (const block of blocks)
     yield block.filter((version) => version.modRevision <= revision && !version.isDeadAt(compactRevision));
 }
 
 /** The last block may by now contain rows that were added after the copied index. They are left out. */
-function* stagedRestoreFrames({ replacement, stagedRows }: Captured): Generator<Buffer, void, void> {
-  if (replacement === undefined) return;
-  const { id, parts, sum, rowCount, copied } = replacement;
-  yield frame.encode({ replacement: { id, parts, sum, rowCount, copied } });
+function* stagedRestoreFrames({ stagedRestore, stagedRows }: CapturedState): Generator<Buffer, void, void> {
+  if (stagedRestore === undefined) return;
+  const { id, parts, sum, rowCount, copied } = stagedRestore;
+  yield frame.encode({ stagedRestore: { id, parts, sum, rowCount, copied } });
   let left = rowCount;
   for (const block of stagedRows) {
     const own = block.slice(0, left);
@@ -156,14 +157,14 @@ function load({ keys, leases, alarms }: State, part: Frame): void {
   }
   for (const { id, ttl, renewals } of part.leases) leases.grant(id, ttl, renewals);
   for (const alarm of part.alarms) alarms.set(alarmKey(alarm), alarm);
-  for (const row of part.versions) attached({ leases }, keys.load(row));
+  for (const row of part.versions) attachToLease({ leases }, keys.load(row));
 }
 
 function* loadReplacement(state: State, part: Frame): Steps<void> {
-  const { replaced, replacement, stagedRows, stagedVersions } = part;
-  if (replaced !== undefined) state.replaced = replaced;
-  if (replacement !== undefined) state.replacement = { ...replacement, keys: new Keyspace() };
-  if (state.replacement === undefined) return;
-  yield* fill(state.replacement.keys, stagedRows);
-  yield* loadAll(state.replacement.keys, stagedVersions);
+  const { finishedRestore, stagedRestore, stagedRows, stagedVersions } = part;
+  if (finishedRestore !== undefined) state.finishedRestore = finishedRestore;
+  if (stagedRestore !== undefined) state.stagedRestore = { ...stagedRestore, keys: new Keyspace() };
+  if (state.stagedRestore === undefined) return;
+  yield* fill(state.stagedRestore.keys, stagedRows);
+  yield* loadAll(state.stagedRestore.keys, stagedVersions);
 }

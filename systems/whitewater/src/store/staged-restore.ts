@@ -3,16 +3,16 @@
  * effect in one step. Each part and each step goes through the log, so that all members have the same content even if
  * the leader or the client fails in between.
  *
- * A copy keeps its revisions and leases (`copied.ts`). Earlier clients send only keys and values. These get one new
- * revision, and the one after it is compacted, so that watches are told to read again.
+ * A copy keeps its revisions and leases (`backup-restore.ts`). Earlier clients send only keys and values. These get one
+ * new revision, and the one after it is compacted, so that watches are told to read again.
  */
 import { crc32 } from "node:zlib";
 import type { AccountEvents } from "../accounts/changes.ts";
-import { replaceAccounts } from "../accounts/copied.ts";
+import { replaceAccounts } from "../accounts/snapshot-rows.ts";
 import { bytes, key, many } from "../proto/fields.ts";
 import { type Message, message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
-import { addCopied, type Copied, nothingCopied, settle } from "./copied.ts";
+import { addBackupPart, type BackupMetadata, emptyMetadata, prepareRestoredKeys } from "./backup-restore.ts";
 import { Keyspace } from "./keyspace.ts";
 import { alarmKey, type State } from "./state.ts";
 import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
@@ -26,64 +26,64 @@ export const row: Message<Row> = message("whitewater.Row", { key: key(1), value:
 /** The content of one part, as the client encoded it. */
 export const rows: Message<{ rows: Row[] }> = message("whitewater.Rows", { rows: many(1, () => row) });
 
-/** Client and members must agree on this before the replacement takes effect. */
-export interface Extent {
+/** Client and members must agree on this before the restore takes effect. */
+export interface PartsChecksum {
   readonly parts: number;
   /** CRC-32 of all parts. */
   readonly sum: number;
 }
 
 /** Invariant: `keys` holds `rowCount` rows from complete parts, and perhaps some from a part that is being added. */
-export interface StagedRestore extends Extent {
+export interface StagedRestore extends PartsChecksum {
   readonly id: string;
   readonly rowCount: number;
   readonly keys: Keyspace;
   /** Undefined if there are only keys and values. */
-  readonly copied?: Copied | undefined;
+  readonly copied?: BackupMetadata | undefined;
 }
 
-/** The last replacement that took effect. A client that lost the answer asks again. */
+/** The last restore that took effect. A client that lost the answer asks again. */
 export interface FinishedRestore {
   readonly id: string;
   readonly revision: number;
   readonly keys: number;
 }
 
-/** Begins a replacement. It cancels an earlier one, whose client may be dead. */
+/** Begins a restore. It cancels an earlier one, whose client may be dead. */
 export function begin(state: State, { id }: { readonly id: string }): number {
-  state.replacement = { id, parts: 0, sum: 0, rowCount: 0, keys: new Keyspace() };
+  state.stagedRestore = { id, parts: 0, sum: 0, rowCount: 0, keys: new Keyspace() };
   return 0;
 }
 
-/** Begins a replacement whose parts are `copyPart`s. */
+/** Begins a restore whose parts are `backupPart`s. */
 export function beginCopy(state: State, request: { readonly id: string }): number {
   begin(state, request);
-  state.replacement = { ...current(state, request.id), copied: nothingCopied };
+  state.stagedRestore = { ...current(state, request.id), copied: emptyMetadata };
   return 0;
 }
 
-function current({ replacement }: State, id: string): StagedRestore {
-  if (replacement?.id !== id) throw new Refused("replacement-gone");
-  return replacement;
+function current({ stagedRestore }: State, id: string): StagedRestore {
+  if (stagedRestore?.id !== id) throw new Refused("replacement-gone");
+  return stagedRestore;
 }
 
 export interface Part {
   readonly id: string;
   /** Position of the part; from 0, in order. */
   readonly number: number;
-  /** An encoded `rows` or `copyPart`. */
+  /** An encoded `rows` or `backupPart`. */
   readonly body: Uint8Array;
 }
 
 /** Adds a part, and returns how many there are. If a part is sent again, nothing changes. */
 export function* add(state: State, { id, number, body }: Part): Steps<number> {
-  const replacement = current(state, id);
-  const { parts, sum, keys, copied } = replacement;
+  const stagedRestore = current(state, id);
+  const { parts, sum, keys, copied } = stagedRestore;
   if (number < parts) return parts;
   if (number > parts) throw new Refused("replacement-incomplete");
-  const added = copied === undefined ? yield* addRows(keys, body) : yield* addCopied(keys, copied, body);
-  const rowCount = replacement.rowCount + added.rowCount;
-  state.replacement = { ...replacement, ...added, parts: parts + 1, sum: crc32(body, sum), rowCount };
+  const added = copied === undefined ? yield* addRows(keys, body) : yield* addBackupPart(keys, copied, body);
+  const rowCount = stagedRestore.rowCount + added.rowCount;
+  state.stagedRestore = { ...stagedRestore, ...added, parts: parts + 1, sum: crc32(body, sum), rowCount };
   return parts + 1;
 }
 
@@ -104,41 +104,41 @@ export function* fill(keys: Keyspace, content: readonly Row[]): Steps<void> {
   }
 }
 
-export interface Finish extends Extent {
+export interface FinishRequest extends PartsChecksum {
   readonly id: string;
   /** Whether to refuse if there are already keys. */
   readonly isFirst: boolean;
 }
 
-/** Puts the replacement into effect. If that has already happened, returns the same result again. */
+/** Puts the restore into effect. If that has already happened, returns the same result again. */
 export function* finish(
   state: State,
-  { id, parts, sum, isFirst }: Finish,
+  { id, parts, sum, isFirst }: FinishRequest,
   events: AccountEvents,
 ): Steps<FinishedRestore> {
-  if (state.replaced?.id === id) return state.replaced;
-  const replacement = current(state, id);
-  if (replacement.parts !== parts || replacement.sum !== sum) throw new Refused("replacement-incomplete");
+  if (state.finishedRestore?.id === id) return state.finishedRestore;
+  const stagedRestore = current(state, id);
+  if (stagedRestore.parts !== parts || stagedRestore.sum !== sum) throw new Refused("replacement-incomplete");
   if (isFirst && state.keys.liveKeys > 0) throw new Refused("not-empty");
-  const { keys, copied } = replacement;
+  const { keys, copied } = stagedRestore;
   const { revision } = state.keys;
-  const held = copied === undefined ? new Map() : yield* settle(keys, copied, revision);
+  const held = copied === undefined ? new Map() : yield* prepareRestoredKeys(keys, copied, revision);
   if (copied === undefined) yield* keys.moveTo(revision + 1);
   state.leases.follow(copied?.leases ?? [], held);
   for (const alarm of copied?.alarms ?? []) state.alarms.set(alarmKey(alarm), alarm);
   if (copied !== undefined) replaceAccounts(state.accounts, copied, events);
   state.keys = keys;
-  state.replacement = undefined;
-  state.replaced = { id, revision: keys.revision, keys: keys.liveKeys };
-  return state.replaced;
+  state.stagedRestore = undefined;
+  state.finishedRestore = { id, revision: keys.revision, keys: keys.liveKeys };
+  return state.finishedRestore;
 }
 
 /**
- * Cancels the replacement, but only if it has at most `parts` parts. A member that believes the client is dead may be
+ * Cancels the restore, but only if it has at most `parts` parts. A member that believes the client is dead may be
  * wrong, if more parts have arrived.
  */
 export function drop(state: State, { id, parts }: { readonly id: string; readonly parts: number }): number {
-  const { replacement } = state;
-  if (replacement?.id === id && replacement.parts <= parts) state.replacement = undefined;
+  const { stagedRestore } = state;
+  if (stagedRestore?.id === id && stagedRestore.parts <= parts) state.stagedRestore = undefined;
   return 0;
 }

@@ -12,9 +12,9 @@ export interface State {
   readonly leases: Leases;
   readonly alarms: Map<string, Alarm>;
   readonly accounts: Accounts;
-  /** The replacement that is being collected. */
-  replacement?: StagedRestore | undefined;
-  replaced?: FinishedRestore | undefined;
+  /** The restore whose parts are being collected. */
+  stagedRestore?: StagedRestore | undefined;
+  finishedRestore?: FinishedRestore | undefined;
 }
 
 export const emptyState = (): State => ({
@@ -40,16 +40,16 @@ export function hasAlarm(state: State, kind: number): boolean {
 
 /** Puts a key within the open transaction. */
 export function putKey(state: State, key: string, value: Uint8Array, lease: bigint): KeyVersion {
-  return attached(state, state.keys.put(key, value, lease));
+  return attachToLease(state, state.keys.put(key, value, lease));
 }
 
 /** Moves the key of a new revision to that revision's lease. */
-export function attached({ leases }: Pick<State, "leases">, version: KeyVersion): KeyVersion {
+export function attachToLease({ leases }: Pick<State, "leases">, version: KeyVersion): KeyVersion {
   leases.move(version.key, version.previous?.lease ?? 0n, version.lease);
   return version;
 }
 
-/** The memory that keys and leases take, without a replacement that is being collected. */
+/** The memory that keys and leases take, without a staged restore. */
 export const footprintOf = ({ keys, leases }: State): Footprint => ({
   heapBytes: keys.heapBytes + leases.size * LEASE_BYTES,
   bufferBytes: keys.bufferBytes,

@@ -31,7 +31,7 @@ const READS_AT_ONCE = 8;
 let isScheduled = false;
 
 /** Returns the result, or a promise of it if it takes longer. Throws or rejects like the steps. */
-export function inTurns<T>(steps: Steps<T>, kind: keyof typeof queues = "other"): T | Promise<T> {
+export function runInSlices<T>(steps: Steps<T>, kind: keyof typeof queues = "other"): T | Promise<T> {
   const first = advance(steps, FIRST_KEYS);
   if (first.done === true) return first.value;
   return new Promise<T>((resolve, reject) => {
@@ -43,7 +43,7 @@ export function inTurns<T>(steps: Steps<T>, kind: keyof typeof queues = "other")
 
 /** Resolves in a later turn, shared with all other long work. For work that can't be written as `Steps`. */
 export async function nextTurn(): Promise<void> {
-  await inTurns(
+  await runInSlices(
     (function* () {
       yield FIRST_KEYS;
     })(),

@@ -4,7 +4,7 @@ import type { AccountEvents } from "../accounts/changes.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
 import { Refused } from "../refused.ts";
 import { RowAllowance } from "./allowance.ts";
-import { type Events, isSteps, perform } from "./apply.ts";
+import { applyCommand, type Events, isSteps } from "./apply.ts";
 import { type Footprint, NO_FOOTPRINT, plus } from "./footprint.ts";
 import { hashOf } from "./hash.ts";
 import { Keyspace } from "./keyspace.ts";
@@ -12,9 +12,9 @@ import type { Lease } from "./leases.ts";
 import { checkRevision, range, rangePart } from "./range.ts";
 import { Reclaimer } from "./reclaimer.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
-import { type Captured, capture, read, write } from "./snapshot.ts";
+import { type CapturedState, capture, read, write } from "./snapshot.ts";
 import { emptyState, footprintOf, type State } from "./state.ts";
-import { inTurns, STEP_KEYS, type Steps } from "./steps.ts";
+import { runInSlices, STEP_KEYS, type Steps } from "./steps.ts";
 import type { Store, StoreListener } from "./types.ts";
 import type { KeyVersion } from "./version.ts";
 import { txn } from "./writes.ts";
@@ -23,8 +23,8 @@ export interface StoreOptions {
   /** Called with the index once commands up to it have been applied or restored; for metrics. */
   readonly onApplied?: (index: number) => void;
   /**
-   * Whether memory is enough for this state and a snapshot that replaces it. If not, the keys are freed first, and reads
-   * wait for the snapshot. Default: it is.
+   * Whether memory is enough for this state and a snapshot that replaces it. If not, the keys are freed first, and
+   * reads wait for the snapshot. Default: it is.
    */
   readonly fitsTwice?: (footprint: Footprint) => boolean;
 }
@@ -41,7 +41,7 @@ class ReplicatedStore implements Store {
     removed: (id) => this.#notify((listener) => listener.removed(id)),
     signedIn: (user, token) => this.#notifyFollowers((follower) => follower.signedIn(user, token)),
     signedOut: (user) => this.#notifyFollowers((follower) => follower.signedOut(user)),
-    rightsChanged: () => this.#notifyFollowers((follower) => follower.rightsChanged()),
+    permissionsChanged: () => this.#notifyFollowers((follower) => follower.permissionsChanged()),
   };
   readonly #reclaimer = new Reclaimer(() => this.#state);
   #state: State = emptyState();
@@ -50,7 +50,7 @@ class ReplicatedStore implements Store {
   /** Set while a snapshot is loaded for which the keys had to make room. */
   #loading: Promise<unknown> | undefined;
   /** The memory of keyspaces that were replaced, with all that was freed in them. */
-  #replaced = NO_FOOTPRINT;
+  #finishedRestore = NO_FOOTPRINT;
 
   constructor(options: StoreOptions) {
     this.#options = options;
@@ -81,7 +81,7 @@ class ReplicatedStore implements Store {
   }
 
   get freed(): Footprint {
-    return plus(this.#replaced, this.#state.keys.freed);
+    return plus(this.#finishedRestore, this.#state.keys.freed);
   }
 
   get isReclaiming(): boolean {
@@ -105,8 +105,8 @@ class ReplicatedStore implements Store {
     return this.#state.leases.size;
   }
 
-  get replacement(): State["replacement"] {
-    return this.#state.replacement;
+  get stagedRestore(): State["stagedRestore"] {
+    return this.#state.stagedRestore;
   }
 
   get accounts(): State["accounts"] {
@@ -118,7 +118,7 @@ class ReplicatedStore implements Store {
   }
 
   apply(entries: readonly Entry[]): readonly unknown[] | Promise<readonly unknown[]> {
-    const results = inTurns(this.#performAll(entries), "log");
+    const results = runInSlices(this.#performAll(entries), "log");
     this.#applying = results instanceof Promise ? results : undefined;
     return results;
   }
@@ -138,7 +138,7 @@ class ReplicatedStore implements Store {
     this.#notify((listener) => listener.restored());
     // Snapshots don't contain tokens, so clients must sign in again, as when a member of etcd restarts.
     this.#events.signedOut();
-    this.#events.rightsChanged();
+    this.#events.permissionsChanged();
     this.#options.onApplied?.(index);
   }
 
@@ -146,8 +146,8 @@ class ReplicatedStore implements Store {
     return write(this.#applied, this.capture());
   }
 
-  capture(): Captured {
-    return capture({ ...this.#loaded, replacement: undefined });
+  capture(): CapturedState {
+    return capture({ ...this.#loaded, stagedRestore: undefined });
   }
 
   range(request: RangeRequest): RangeResult | Promise<RangeResult> {
@@ -185,7 +185,7 @@ class ReplicatedStore implements Store {
     const { keys } = this.#loaded;
     checkRevision(keys, revision, keys.revision);
     if (revision < 0) throw new Refused("compacted");
-    return inTurns(hashOf(keys, revision === 0 ? keys.revision : revision));
+    return runInSlices(hashOf(keys, revision === 0 ? keys.revision : revision));
   }
 
   async whole(): Promise<void> {
@@ -218,12 +218,12 @@ class ReplicatedStore implements Store {
     const { keys } = this.#state;
     const empty = Object.assign(new Keyspace(), { revision: keys.revision, compactRevision: keys.compactRevision });
     this.#retire(keys);
-    this.#state = { ...this.#state, keys: empty, replacement: undefined };
+    this.#state = { ...this.#state, keys: empty, stagedRestore: undefined };
     this.#loading = loading;
   }
 
   #retire(keys: Keyspace): void {
-    this.#replaced = plus(this.#replaced, plus(keys, keys.freed));
+    this.#finishedRestore = plus(this.#finishedRestore, plus(keys, keys.freed));
   }
 
   #notify(emit: (listener: StoreListener) => void): void {
@@ -246,7 +246,7 @@ class ReplicatedStore implements Store {
     const before = keys.compactRevision;
     const allowance = new RowAllowance(keys.liveKeys);
     for (const { index, command } of entries) {
-      const outcome = command.length === 0 ? undefined : perform(this.#state, command, this.#events, allowance);
+      const outcome = command.length === 0 ? undefined : applyCommand(this.#state, command, this.#events, allowance);
       // Tell listeners of every visible revision before other work gets a turn.
       if (isSteps(outcome)) notifyChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
@@ -270,7 +270,7 @@ class ReplicatedStore implements Store {
 
   #read<T>(read: (keys: Keyspace) => Steps<T>): T | Promise<T> {
     if (this.#loading !== undefined) return this.#loading.then(() => this.#read(read));
-    return inTurns(this.#reading(read), "read");
+    return runInSlices(this.#reading(read), "read");
   }
 
   /**

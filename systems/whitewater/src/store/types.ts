@@ -8,7 +8,7 @@ import type { Footprint } from "./footprint.ts";
 import type { Changes } from "./history.ts";
 import type { Lease } from "./leases.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
-import type { Captured } from "./snapshot.ts";
+import type { CapturedState } from "./snapshot.ts";
 import type { StagedRestore } from "./staged-restore.ts";
 import type { KeyVersion } from "./version.ts";
 
@@ -31,7 +31,7 @@ export interface Store extends StateMachine {
   /** Number of deletions in the history. */
   readonly tombstones: number;
   readonly sizeBytes: number;
-  /** The memory that keys and leases take, without `replacement`. */
+  /** The memory that keys and leases take, without `stagedRestore`. */
   readonly footprint: Footprint;
   /** All memory that was ever given up. Whoever still refers to old revisions may keep some of it in use. */
   readonly freed: Footprint;
@@ -43,12 +43,12 @@ export interface Store extends StateMachine {
   span(key: string, rangeEnd: string): number;
   /** Length of the key's present value; 0 if there is no such key. */
   valueBytesOf(key: string): number;
-  /** The replacement for all keys that is being collected. */
-  readonly replacement: StagedRestore | undefined;
+  /** The restore whose parts are being collected. */
+  readonly stagedRestore: StagedRestore | undefined;
   /** A snapshot of only what readers can see. */
   backup(): AsyncIterable<Uint8Array>;
   /** The same content, to be written in another format. */
-  capture(): Captured;
+  capture(): CapturedState;
   range(request: RangeRequest): RangeResult | Promise<RangeResult>;
   /** See `Kv.rangePart`. */
   rangePart(request: RangeRequest): RangeResult | Promise<RangeResult>;

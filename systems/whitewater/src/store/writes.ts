@@ -6,7 +6,7 @@
 import type { DeleteRangeRequest, KeyValue, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import { Refused } from "../refused.ts";
 import type { RowAllowance } from "./allowance.ts";
-import { holds } from "./compare.ts";
+import { comparisonHolds } from "./compare.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkRevision, range } from "./range.ts";
 import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from "./results.ts";
@@ -80,7 +80,7 @@ const branch = (request: TxnRequest, path: Path): readonly RequestOp[] =>
 
 function* decide(keys: Keyspace, request: TxnRequest, at: number, path: Map<TxnRequest, boolean>): Steps<void> {
   let isTrue = true;
-  for (const compare of request.compare) isTrue &&= yield* holds(keys, compare, at);
+  for (const compare of request.compare) isTrue &&= yield* comparisonHolds(keys, compare, at);
   path.set(request, isTrue);
   if (request.compare.length > 1) yield request.compare.length;
   for (const { requestTxn } of branch(request, path))
@@ -88,10 +88,10 @@ function* decide(keys: Keyspace, request: TxnRequest, at: number, path: Map<TxnR
 }
 
 /** The operations that will be performed, with those of nested transactions in their place. */
-function* taken(request: TxnRequest, path: Path): Generator<RequestOp> {
+function* selectedOps(request: TxnRequest, path: Path): Generator<RequestOp> {
   for (const op of branch(request, path)) {
     if (op.requestTxn === undefined) yield op;
-    else yield* taken(op.requestTxn, path);
+    else yield* selectedOps(op.requestTxn, path);
   }
 }
 
@@ -101,7 +101,7 @@ function* taken(request: TxnRequest, path: Path): Generator<RequestOp> {
  */
 function check(state: State, request: TxnRequest, path: Path): void {
   let deletedFrom: string | undefined;
-  for (const { requestPut, requestDeleteRange: deletion } of taken(request, path)) {
+  for (const { requestPut, requestDeleteRange: deletion } of selectedOps(request, path)) {
     if (deletion?.rangeEnd === "\0" && (deletedFrom === undefined || deletion.key < deletedFrom))
       deletedFrom = deletion.key;
     if (requestPut === undefined) continue;
@@ -109,7 +109,7 @@ function check(state: State, request: TxnRequest, path: Path): void {
     checkLease(state, requestPut);
     checkLeft(requestPut, deletedFrom);
   }
-  for (const { requestRange } of taken(request, path))
+  for (const { requestRange } of selectedOps(request, path))
     if (requestRange !== undefined) checkRevision(state.keys, requestRange.revision, state.keys.revision);
 }
 

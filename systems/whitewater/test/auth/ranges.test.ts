@@ -4,7 +4,7 @@
  */
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Access } from "../../src/accounts/access.ts";
+import { PermissionChecker } from "../../src/accounts/access.ts";
 import { Accounts } from "../../src/accounts/accounts.ts";
 
 const letters = ["\0", "a", "b"];
@@ -41,7 +41,7 @@ it("a range is allowed exactly if every key in it is covered by some permission"
       for (const [at, keyPermission] of roles.entries()) accounts.roles.set(`${at}`, { name: `${at}`, keyPermission });
       const names = [...accounts.roles.keys()];
       accounts.users.set("u", { name: "u", password: new Uint8Array(), roles: names, options: undefined });
-      const access = new Access(accounts, { user: "u", revision: accounts.revision });
+      const access = new PermissionChecker(accounts, { user: "u", revision: accounts.revision });
       const wanted = keys.filter((key) => has(asked, key));
       // For a range that contains none of these keys, etcd checks the first key that it could contain.
       if (wanted.length === 0) wanted.push(asked.key);

@@ -1,11 +1,11 @@
 /** Buckets as plain maps, so that tests can compare what was written with what is read. */
 import { type Bucket, openBolt } from "../../src/bolt/read.ts";
-import { boltFile, type Item, pair } from "../../src/bolt/write.ts";
+import { type BucketItem, boltFile, pair } from "../../src/bolt/write.ts";
 
 /** The content by key, in order. Each character of a text stands for one byte. */
 export type Tree = ReadonlyMap<string, string | Tree>;
 
-export function itemsOf(tree: Tree): Item[] {
+export function itemsOf(tree: Tree): BucketItem[] {
   return [...tree].map(([name, value]) => {
     const key = Buffer.from(name, "latin1");
     return typeof value === "string" ? pair(key, Buffer.from(value, "latin1")) : { key, items: () => itemsOf(value) };

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { checkFile, summaryOf } from "../../src/cli/copy-file.ts";
-import { snapshotOf, watched } from "../../src/cli/etcd-source.ts";
+import { checkFile, summaryOf } from "../../src/cli/backup-file.ts";
+import { snapshotOf, watchChanges } from "../../src/cli/etcd-source.ts";
 import { startServer } from "../etcd/testing.ts";
 
 const openssl = program("openssl");
@@ -105,7 +105,7 @@ it("followed changes are flushed even if etcd's watch stream never pauses", asyn
   };
   let pieces = 0;
   const kinds = [];
-  for await (const { versions } of watched(client, { revision: 1, isOver: () => ++pieces > 2 }, 0))
+  for await (const { versions } of watchChanges(client, { revision: 1, isOver: () => ++pieces > 2 }, 0))
     kinds.push(versions === undefined ? "send" : versions[0].modRevision);
   expect(kinds).toEqual([2, "send", 3, "send", 4, "send", 5, "send"]);
 });

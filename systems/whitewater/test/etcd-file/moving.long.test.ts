@@ -7,9 +7,9 @@ import { promisify } from "node:util";
 import { Random } from "@coracle/sim";
 import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { checkFile, contentOf, summaryOf } from "../../src/cli/copy-file.ts";
+import { checkFile, contentOf, summaryOf } from "../../src/cli/backup-file.ts";
 import { snapshotOf } from "../../src/cli/etcd-source.ts";
-import { following } from "../../src/cli/follow.ts";
+import { followChanges } from "../../src/cli/live-migration.ts";
 import { startEtcd } from "../etcd/real-etcd.ts";
 import { RawClient, type RunningServer, startServer } from "../etcd/testing.ts";
 import { restoreInto } from "./copying.ts";
@@ -119,7 +119,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
     const write = (name) => client.answer("KV/Put", { key: Buffer.from(name), lease: "11" });
     await write("before");
     let isOver = false;
-    const follow = following(
+    const follow = followChanges(
       from,
       () => isOver,
       () =>

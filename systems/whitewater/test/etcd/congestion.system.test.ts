@@ -4,7 +4,7 @@
  */
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
-import { Budget } from "../../src/etcd/http2/budget.ts";
+import { MemoryBudget } from "../../src/etcd/http2/budget.ts";
 import type { Call } from "../../src/etcd/http2/call.ts";
 import { Connection } from "../../src/etcd/http2/connection.ts";
 import { defaultLimits } from "../../src/etcd/http2/limits.ts";
@@ -28,8 +28,8 @@ function connected(count: number, isRead = true) {
     },
   });
   const calls: Call[] = [];
-  const openers = { call: (call: Call) => calls.push(call), web() {}, tally: { receivedBytes: 0, sentBytes: 0 } };
-  new Connection(socket, defaultLimits, new Budget(defaultLimits.maxKeptBytes), openers);
+  const handlers = { call: (call: Call) => calls.push(call), web() {}, callStats: { receivedBytes: 0, sentBytes: 0 } };
+  new Connection(socket, defaultLimits, new MemoryBudget(defaultLimits.maxKeptBytes), handlers);
   const opened = Array.from({ length: count }, (_, at) => frame(1, 4, at * 2 + 1, callHeaders));
   socket.emit("data", Buffer.concat([preface, wideWindows, ...opened]));
   return { calls, socket, sentBytes: () => dataBytes(Buffer.concat(sent)) };

@@ -4,10 +4,10 @@
  */
 import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { Allowance } from "../../src/etcd/http2/allowance.ts";
-import { Account, Budget } from "../../src/etcd/http2/budget.ts";
+import { ConnectionBudget, MemoryBudget } from "../../src/etcd/http2/budget.ts";
 import { ConnectionLimiter, makeRoom } from "../../src/etcd/http2/connection-limiter.ts";
-import { Gathered } from "../../src/etcd/http2/gathered.ts";
+import { ControlFrameLimiter } from "../../src/etcd/http2/control-frame-limiter.ts";
+import { GrowingBuffer } from "../../src/etcd/http2/growing-buffer.ts";
 import { call, frame, goaway, preface, sendTo, settings } from "./frames.ts";
 import { RawClient, type RunningServer, startServer } from "./testing.ts";
 
@@ -57,7 +57,7 @@ describe("a flood of empty HTTP/2 frames", () => {
 
   it("is tolerated at the slow rate of a long-lived client", () => {
     let now = 0;
-    const allowance = new Allowance(() => now);
+    const allowance = new ControlFrameLimiter(() => now);
     for (; now < 100_000; now += 2) allowance.spend();
     const flood = () => {
       for (let count = 0; count < 20_000; count++) allowance.spend();
@@ -67,7 +67,7 @@ describe("a flood of empty HTTP/2 frames", () => {
 });
 
 it("a message that arrives byte by byte takes at most twice its size in memory", () => {
-  const gathered = new Gathered();
+  const gathered = new GrowingBuffer();
   let max = 0;
   for (let at = 0; at < 100_000; at++) {
     gathered.add(Buffer.of(at & 255), 100_000);
@@ -102,18 +102,18 @@ describe("unread responses", () => {
   });
 
   it("share a budget: one client gets half, the next half of the rest, and a small one still fits", () => {
-    const budget = new Budget(1000);
+    const budget = new MemoryBudget(1000);
     const fill = () => {
-      const account = new Account(budget);
+      const account = new ConnectionBudget(budget);
       while (account.hasRoomFor(10)) account.keep(10);
       return account.usedBytes;
     };
     expect([fill(), fill(), fill()]).toEqual([500, 250, 120]);
-    expect(new Account(budget).hasRoomFor(50)).toBe(true);
+    expect(new ConnectionBudget(budget).hasRoomFor(50)).toBe(true);
   });
 
   it("close the connections of clients that read nothing, once memory is short", () => {
-    const budget = new Budget(1_000_000);
+    const budget = new MemoryBudget(1_000_000);
     const cut: string[] = [];
     const connection = (name: string, keptBytes: number) => ({
       name,

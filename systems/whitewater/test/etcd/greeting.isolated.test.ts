@@ -1,20 +1,20 @@
 import { PassThrough } from "node:stream";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { Budget } from "../../src/etcd/http2/budget.ts";
+import { CallStats } from "../../src/etcd/call-stats.ts";
+import { MemoryBudget } from "../../src/etcd/http2/budget.ts";
 import { Connection } from "../../src/etcd/http2/connection.ts";
 import { defaultLimits } from "../../src/etcd/http2/limits.ts";
 import { ProtocolDetector } from "../../src/etcd/protocol-detector.ts";
-import { Tally } from "../../src/etcd/tally.ts";
 
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
 afterEach(() => void vi.useRealTimers());
 
-const nobody = { call: () => undefined, web: () => undefined, tally: new Tally() };
+const nobody = { call: () => undefined, web: () => undefined, callStats: new CallStats() };
 const open = (socket: PassThrough) =>
   new ProtocolDetector(socket, defaultLimits.greetingMs, (_, first) => {
-    const connection = new Connection(socket, defaultLimits, new Budget(1), nobody);
+    const connection = new Connection(socket, defaultLimits, new MemoryBudget(1), nobody);
     socket.emit("data", first);
     return connection;
   });

@@ -96,7 +96,7 @@ it("a stalled response or backup is aborted once the store needs the memory that
   const backup = server.kv.snapshot().chunks[Symbol.asyncIterator]();
   await backup.next();
   let isNeeded = false;
-  server.kv.hold(() => {
+  server.kv.pinRevisions(() => {
     isNeeded = true;
   });
   await fill();

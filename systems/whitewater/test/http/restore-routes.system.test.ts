@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { beginRestore } from "../../src/http/restore-routes.ts";
-import { knowledge } from "../../src/membership/versions.ts";
+import { featureReplies } from "../../src/membership/features.ts";
 
 /** A group whose other members give these answers when they are asked whether they support restores. */
 function group(answers) {
@@ -14,7 +14,7 @@ function group(answers) {
   return { begun, begin: (query = "") => beginRestore({ raft, kv }, { query: new URLSearchParams(query) }) };
 }
 const yes = () => Buffer.from("yes");
-const copies = () => Buffer.from(knowledge["knows-restore"]);
+const copies = () => Buffer.from(featureReplies["knows-restore"]);
 const old = () => new Uint8Array();
 const away = () => Promise.reject(new TypeError("away"));
 

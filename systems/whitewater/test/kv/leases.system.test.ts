@@ -1,20 +1,20 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { createKv } from "../../src/kv/kv.ts";
 import { LeaseClock } from "../../src/kv/lease-clock.ts";
-import { Renewals } from "../../src/kv/renewals.ts";
+import { RenewalBatcher } from "../../src/kv/renewals.ts";
 import type { Kv } from "../../src/kv/types.ts";
 import { Leases } from "../../src/store/leases.ts";
 import { localRaft } from "./local-raft.ts";
 
 function clocked() {
   const leases = new Leases();
-  const world = { nowMs: 0, isLeader: true, reign: "a 1" as string | undefined };
+  const world = { nowMs: 0, isLeader: true, leaderTerm: "a 1" as string | undefined };
   const expired: { id: bigint; renewals: number }[][] = [];
   const clock = new LeaseClock({
     maxKeys: () => 1000,
     nowMs: () => world.nowMs,
     isLeader: () => world.isLeader,
-    reign: () => world.reign,
+    leaderTerm: () => world.leaderTerm,
     find: (id) => leases.get(id),
     expire: async (over) => expired.push([...over]),
   });
@@ -45,7 +45,7 @@ describe("the lease expiry timer", () => {
     grant(1n, 6);
     // The lease was last renewed when the leader froze. Another leader is elected within a second.
     advance(750);
-    Object.assign(world, { isLeader: true, reign: "b 2" });
+    Object.assign(world, { isLeader: true, leaderTerm: "b 2" });
     advance(8000);
     expect(expired).toEqual([]);
     advance(2000);
@@ -56,7 +56,7 @@ describe("the lease expiry timer", () => {
     const { clock, world, grant, advance } = clocked();
     grant(1n, 3600);
     advance(3_590_000);
-    world.reign = "b 2";
+    world.leaderTerm = "b 2";
     advance(250);
     expect(clock.remaining(1n)).toBe(63);
     advance(10_000);
@@ -67,9 +67,9 @@ describe("the lease expiry timer", () => {
     const { expired, world, grant, advance } = clocked();
     grant(1n, 5);
     advance(2000);
-    world.reign = undefined;
+    world.leaderTerm = undefined;
     advance(60_000);
-    world.reign = "a 1";
+    world.leaderTerm = "a 1";
     advance(2500);
     expect(expired).toEqual([]);
     advance(1000);
@@ -141,7 +141,7 @@ describe("lease renewals", () => {
   it("requested while a proposal is in flight are batched into the next", async () => {
     const batches: bigint[][] = [];
     let release = (): void => {};
-    const renewals = new Renewals(async (ids) => {
+    const renewals = new RenewalBatcher(async (ids) => {
       batches.push([...ids]);
       await new Promise<void>((resolve) => {
         release = resolve;
@@ -161,14 +161,14 @@ describe("lease renewals", () => {
   });
 
   it("that exceed one proposal are all answered", async () => {
-    const renewals = new Renewals(async (ids) => new Map(ids.map((id) => [id, 5])));
+    const renewals = new RenewalBatcher(async (ids) => new Map(ids.map((id) => [id, 5])));
     const ttls = await Promise.all(Array.from({ length: 9000 }, (_, at) => renewals.add(BigInt(at))));
     expect(new Set(ttls)).toEqual(new Set([5]));
   });
 
   it("that fail reject those that asked, and the next continue", async () => {
     let fails = true;
-    const renewals = new Renewals(async (ids) => {
+    const renewals = new RenewalBatcher(async (ids) => {
       if (fails) throw new TypeError("no leader");
       return new Map(ids.map((id) => [id, 9]));
     });

@@ -1,14 +1,14 @@
 /** The leader's next step, case by case. */
 import { describe, expect, it } from "vitest";
-import { type FollowView, nextAction, trackAbsence } from "../../src/membership/follow.ts";
+import { nextAction, type ReconcileView, trackAbsence } from "../../src/membership/next-action.ts";
 import { ordinalIn } from "../../src/node/identity.ts";
 
 const seat = (n: number, disk = `d${n}`) => ({ id: disk, name: `w-${n}`, address: `w-${n}:8090` });
 const member = (n: number, isLearner = false, disk?: string) => ({ ...seat(n, disk), isLearner });
 const voters = (...ordinals: readonly number[]) => ordinals.map((n) => member(n));
 
-/** `w-0` leads, all members are there and caught up, and nobody asks for a seat. */
-function view(change: Partial<FollowView> & { readonly away?: readonly string[] } = {}): FollowView {
+/** `w-0` leads, all members are there and caught up, and nobody asks to join. */
+function view(change: Partial<ReconcileView> & { readonly away?: readonly string[] } = {}): ReconcileView {
   const { away = [], ...rest } = change;
   return {
     now: 100_000,
@@ -16,7 +16,7 @@ function view(change: Partial<FollowView> & { readonly away?: readonly string[] 
     members: voters(0, 1, 2),
     isActive: (id) => !away.includes(id),
     isCaughtUp: () => true,
-    seatRequests: [],
+    joinRequests: [],
     wanted: undefined,
     absentSince: new Map(),
     ordinalOf: (name) => Number(name.slice(2)),
@@ -26,7 +26,7 @@ function view(change: Partial<FollowView> & { readonly away?: readonly string[] 
   };
 }
 
-const change = (of: FollowView) => {
+const change = (of: ReconcileView) => {
   const action = nextAction(of);
   return action?.kind === "change" ? action.change : action;
 };
@@ -37,7 +37,7 @@ it("the membership reconciler does nothing while all members are healthy", () =>
 
 describe("growing", () => {
   it("admits a joining pod as a learner, and promotes it once it has caught up", () => {
-    expect(change(view({ seatRequests: [seat(3)] }))).toEqual({ kind: "add-learner", member: seat(3) });
+    expect(change(view({ joinRequests: [seat(3)] }))).toEqual({ kind: "add-learner", member: seat(3) });
     const members = [...voters(0, 1, 2), member(3, true)];
     expect(change(view({ members, isCaughtUp: () => false }))).toBeUndefined();
     expect(change(view({ members, away: ["d3"] }))).toBeUndefined();
@@ -54,18 +54,18 @@ describe("growing", () => {
   });
 
   it("rejects a pod that is scaled down", () => {
-    expect(nextAction(view({ seatRequests: [seat(3)], wanted: 3 }))).toBeUndefined();
+    expect(nextAction(view({ joinRequests: [seat(3)], wanted: 3 }))).toBeUndefined();
   });
 
   it("rejects a pod of another StatefulSet with the same labels, and nobody where there are no sets", () => {
-    const seatRequests = [{ id: "x", name: "blue-0", address: "blue-0:8090" }];
-    expect(nextAction(view({ seatRequests, ordinalOf: ordinalIn("w") }))).toBeUndefined();
-    expect(change(view({ seatRequests, ordinalOf: ordinalIn(undefined) }))).toMatchObject({ kind: "add-learner" });
+    const joinRequests = [{ id: "x", name: "blue-0", address: "blue-0:8090" }];
+    expect(nextAction(view({ joinRequests, ordinalOf: ordinalIn("w") }))).toBeUndefined();
+    expect(change(view({ joinRequests, ordinalOf: ordinalIn(undefined) }))).toMatchObject({ kind: "add-learner" });
   });
 
   it("updates the address of a member that has moved", () => {
     const moved = { ...seat(1), address: "elsewhere:8090" };
-    expect(change(view({ seatRequests: [moved] }))).toEqual({ kind: "update", ...moved });
+    expect(change(view({ joinRequests: [moved] }))).toEqual({ kind: "update", ...moved });
   });
 });
 
@@ -81,7 +81,7 @@ describe("a StatefulSet whose ordinals start at 5", () => {
     });
     expect(change(view({ ...own, members: voters(5, 6, 7, 8) }))).toEqual({ kind: "remove", id: "d8" });
     expect(change(view({ ...own, members: voters(4, 5, 6, 7) }))).toEqual({ kind: "remove", id: "d4" });
-    expect(nextAction(view({ ...own, members: voters(5, 6, 7), seatRequests: [seat(4)] }))).toBeUndefined();
+    expect(nextAction(view({ ...own, members: voters(5, 6, 7), joinRequests: [seat(4)] }))).toBeUndefined();
   });
 
   it("removes an absent pod below its range only after the grace period", () => {
@@ -94,18 +94,18 @@ describe("a StatefulSet whose ordinals start at 5", () => {
 
 describe("a member that lost its disk", () => {
   it("is removed before its pod joins as a new learner", () => {
-    expect(change(view({ seatRequests: [seat(2, "new")], away: ["d2"] }))).toEqual({ kind: "remove", id: "d2" });
-    expect(change(view({ members: voters(0, 1), seatRequests: [seat(2, "new")] }))).toMatchObject({
+    expect(change(view({ joinRequests: [seat(2, "new")], away: ["d2"] }))).toEqual({ kind: "remove", id: "d2" });
+    expect(change(view({ members: voters(0, 1), joinRequests: [seat(2, "new")] }))).toMatchObject({
       kind: "add-learner",
     });
   });
 
   it("is not replaced while the old member still responds", () => {
-    expect(nextAction(view({ seatRequests: [seat(2, "new")] }))).toBeUndefined();
+    expect(nextAction(view({ joinRequests: [seat(2, "new")] }))).toBeUndefined();
   });
 
   it("is not removed if no majority would remain", () => {
-    expect(nextAction(view({ seatRequests: [seat(2, "new")], away: ["d1", "d2"] }))).toBeUndefined();
+    expect(nextAction(view({ joinRequests: [seat(2, "new")], away: ["d1", "d2"] }))).toBeUndefined();
   });
 });
 

@@ -4,10 +4,10 @@
  */
 import { expect, it } from "vitest";
 import { nextStep } from "../../src/membership/formation.ts";
-import { NO_BALLOT, type Report } from "../../src/membership/types.ts";
+import { NO_BALLOT, type PodReport } from "../../src/membership/types.ts";
 
 const seat = (name: string) => ({ id: `disk of ${name}`, name, address: `${name}:8090` });
-const report = (name: string, clusterId?: string): Report => ({
+const report = (name: string, clusterId?: string): PodReport => ({
   self: seat(name),
   size: 1,
   promised: NO_BALLOT,
@@ -16,7 +16,7 @@ const report = (name: string, clusterId?: string): Report => ({
 });
 
 /** Returns the next step of `name`, which belongs to no cluster yet and hears these reports. */
-function stepOf(name: string, ...heard: readonly Report[]) {
+function stepOf(name: string, ...heard: readonly PodReport[]) {
   const record = { disk: seat(name).id, promised: NO_BALLOT };
   const reports = new Map([report(name), ...heard].map((each) => [each.self.name, each]));
   const asked = { ask: { kind: "standing" }, record } as const;
@@ -37,7 +37,7 @@ it("a pod joins the cluster of its own StatefulSet, even if discovery shows anot
 });
 
 it("a pod that was removed before it joined takes a new id, even if a lagging member still lists it", () => {
-  const says = (name: string, you: "removed" | "member"): Report => {
+  const says = (name: string, you: "removed" | "member"): PodReport => {
     const { cluster, ...rest } = report(name, "ours");
     return { ...rest, ...(cluster && { cluster: { ...cluster, you } }) };
   };

@@ -7,7 +7,7 @@ const peer = (n: number, host: string, terminating = false) => ({ id: `w-${n}`, 
 it("addresses from discovery come before self-reported ones, and terminating pods are not contacted", () => {
   let peers = [peer(0, "here"), peer(1, "new"), peer(2, "ending", true)];
   const locations = new PodLocations({ name: "w-0", address: "here:8090" }, () => peers);
-  locations.hear({ name: "w-1", address: "old:8090" });
+  locations.noteDirect({ name: "w-1", address: "old:8090" });
   expect(locations.addressesOf("w-1")).toEqual(["new:8090", "old:8090"]);
   expect([...locations.contacts()].sort()).toEqual(["new:8090", "old:8090"]);
   // Names that are missing from an answer stay known, because the answer may be truncated.
@@ -18,11 +18,11 @@ it("addresses from discovery come before self-reported ones, and terminating pod
 
 it("a pod's self-reported address wins over second-hand ones, and at most 256 are kept", () => {
   const locations = new PodLocations({ name: "w-0", address: "here:8090" }, () => []);
-  locations.hear({ name: "w-1", address: "own:8090" });
-  locations.hearsay({ name: "w-1", address: "rumour:8090" });
-  locations.hear({ name: "w-0", address: "elsewhere:8090" });
+  locations.noteDirect({ name: "w-1", address: "own:8090" });
+  locations.noteIndirect({ name: "w-1", address: "rumour:8090" });
+  locations.noteDirect({ name: "w-0", address: "elsewhere:8090" });
   expect(locations.contacts()).toEqual(["own:8090"]);
-  for (let n = 0; n < 1000; n++) locations.hear({ name: `x-${n}`, address: `x-${n}:8090` });
+  for (let n = 0; n < 1000; n++) locations.noteDirect({ name: `x-${n}`, address: `x-${n}:8090` });
   expect(locations.contacts()).toHaveLength(256);
   expect(locations.addressesOf("w-1")).toEqual([]);
 });
@@ -35,7 +35,7 @@ it("a self-reported IP is tried before a possibly stale DNS name, and the rendez
     "10.9.0.1:8090",
   );
   expect(locations.contacts()).toEqual(["w-1.ring:8090", "10.9.0.1:8090"]);
-  locations.hear({ name: "w-1", address: "w-1.ring:8090", at: "10.0.0.2:8090" });
+  locations.noteDirect({ name: "w-1", address: "w-1.ring:8090", at: "10.0.0.2:8090" });
   expect(locations.addressesOf("w-1")).toEqual(["10.0.0.2:8090", "w-1.ring:8090"]);
   expect(locations.publicAddressOf("w-1")).toBe("w-1.ring:8090");
   expect(locations.known()).toContainEqual({ name: "w-1", address: "w-1.ring:8090", at: "10.0.0.2:8090" });

@@ -1,9 +1,9 @@
-/** How the leader handles requests for seats: which ones it keeps, which ones it tries, and in what order. */
+/** How the leader handles requests to join: which ones it keeps, which ones it tries, and in what order. */
 import { createLogger } from "@coracle/pod";
 import { type Member, type MemberChange, RaftError, type RaftStatus } from "@coracle/raft";
 import { expect, it } from "vitest";
+import { unknownReplicas } from "../../src/membership/desired-replicas.ts";
 import { Reconciler, type ReconcilerOptions } from "../../src/membership/reconciler.ts";
-import { unknownWanted } from "../../src/membership/wanted.ts";
 import { waitForOthers } from "../../src/node/leaving.ts";
 
 const seat = (n: number, disk = `d${n}`) => ({ id: disk, name: `w-${n}`, address: `w-${n}:8090` });
@@ -61,31 +61,31 @@ function leader(options: Partial<ReconcilerOptions> = {}) {
 
 it("a join request adds the pod as a learner within the same call", async () => {
   const { reconciler, names } = leader();
-  await reconciler.requestSeat(seat(3));
+  await reconciler.requestJoin(seat(3));
   expect(names()).toEqual(["d0", "d1", "d2", "d3?"]);
 });
 
 it("a pod that was scaled down and up again joins at once with its new disk", async () => {
   const { reconciler, names, scale } = leader();
-  await reconciler.requestSeat(seat(3));
+  await reconciler.requestJoin(seat(3));
   await reconciler.step();
   expect(names()).toEqual(["d0", "d1", "d2", "d3"]);
   scale(3);
   await reconciler.step();
   expect(names()).toEqual(["d0", "d1", "d2"]);
   scale(4);
-  await reconciler.requestSeat(seat(3, "other"));
+  await reconciler.requestJoin(seat(3, "other"));
   expect(names()).toEqual(["d0", "d1", "d2", "other?"]);
 });
 
 it("a join request that was refused is retried after the others", async () => {
   const { reconciler, names, scale } = leader();
-  await reconciler.requestSeat(seat(3));
+  await reconciler.requestJoin(seat(3));
   scale(3);
   await reconciler.step();
   scale(5);
-  await reconciler.requestSeat(seat(3));
-  await reconciler.requestSeat(seat(4));
+  await reconciler.requestJoin(seat(3));
+  await reconciler.requestJoin(seat(4));
   await reconciler.step();
   expect(names()).toEqual(["d0", "d1", "d2", "d4?"]);
 });
@@ -95,11 +95,11 @@ it("removes a silent pod that only an old file lists, but none of the first memb
   const peers = [0, 1, 2, 3].map((n) => ({ id: `w-${n}` })) as never;
   const { reconciler, names, silent } = leader({
     discovery: { peers: () => peers, staleMs: () => 0, source: "file" },
-    wanted: unknownWanted,
+    wanted: unknownReplicas,
     trustsListing: (name) => name < "w-3",
     now: () => nowMs,
   });
-  await reconciler.requestSeat(seat(3));
+  await reconciler.requestJoin(seat(3));
   for (const id of ["d3", "d2"]) {
     silent.add(id);
     await reconciler.step();
@@ -112,8 +112,12 @@ it("removes a silent pod that only an old file lists, but none of the first memb
 it("in a rolling restart, a pod delays its shutdown until the previous pod is a voter again", async () => {
   const { reconciler, names, silent } = leader();
   silent.add("d2");
-  const steps = [() => reconciler.requestSeat(seat(2, "new")), () => reconciler.step(), () => reconciler.step()];
-  const waiting = { isWhole: async () => reconciler.isWhole(), nowMs: () => 0, pause: () => steps.shift()!() };
+  const steps = [() => reconciler.requestJoin(seat(2, "new")), () => reconciler.step(), () => reconciler.step()];
+  const waiting = {
+    isClusterComplete: async () => reconciler.isClusterComplete(),
+    nowMs: () => 0,
+    pause: () => steps.shift()!(),
+  };
   await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
   expect(names()).toEqual(["d0", "d1", "new"]);
 });
@@ -128,7 +132,7 @@ it.each([
     const pause = async (): Promise<void> => {
       nowMs += 100;
     };
-    const waiting = { isWhole: async () => answer, nowMs: () => nowMs, pause };
+    const waiting = { isClusterComplete: async () => answer, nowMs: () => nowMs, pause };
     await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
     expect(nowMs).toBe(limitMs);
   },

@@ -59,12 +59,17 @@ function run(options: WorldOptions): Outcome {
     pod.isCutOff = false;
     pod.start();
   }
-  for (let left = 50; left > 0 && !isWhole(world); left--) world.scheduler.runUntil(world.scheduler.now + CALM_MS / 50);
-  return { failure: isWhole(world) ? undefined : `stuck: ${describeWorld(world)}`, formed: world.logs.size, wiped };
+  for (let left = 50; left > 0 && !isClusterComplete(world); left--)
+    world.scheduler.runUntil(world.scheduler.now + CALM_MS / 50);
+  return {
+    failure: isClusterComplete(world) ? undefined : `stuck: ${describeWorld(world)}`,
+    formed: world.logs.size,
+    wiped,
+  };
 }
 
 /** Whether every pod takes part in the same cluster, and is a voter there if its ordinal allows it. */
-function isWhole(world: World): boolean {
+function isClusterComplete(world: World): boolean {
   const [living, ...more] = world.living();
   const log = world.logs.get(living ?? "");
   if (!log || more.length > 0) return false;

@@ -1,7 +1,7 @@
 /** When a pod is told that it was removed. It then empties its disk, so this must be certain. */
 import type { Member, RaftStatus } from "@coracle/raft";
 import { expect, it } from "vitest";
-import { verdictOn } from "../../src/membership/verdict.ts";
+import { membershipStatusOf } from "../../src/membership/membership-status.ts";
 
 const members = (...ids: readonly string[]): readonly Member[] =>
   ids.map((id) => ({ id, name: `pod of ${id}`, address: "a:1", isLearner: false }));
@@ -25,7 +25,7 @@ function verdict(id: string, before: Known, then?: Known) {
     if (!then) throw new DOMException("no majority", "TimeoutError");
     known = then;
   };
-  return verdictOn({ status, readBarrier }, id);
+  return membershipStatusOf({ status, readBarrier }, id);
 }
 
 const THREE = { inForce: ["a", "b", "c"], committed: ["a", "b", "c"] };

@@ -4,19 +4,19 @@
  */
 import type { Member } from "@coracle/raft";
 import { CellDisk, Network, Random, Scheduler } from "@coracle/sim";
-import { answerAsk } from "../../src/membership/acceptor.ts";
-import { type Action, nextAction } from "../../src/membership/follow.ts";
+import { applyAction } from "../../src/membership/acceptor.ts";
 import { type FormationView, nextStep, type Step } from "../../src/membership/formation.ts";
-import { judgeReturn } from "../../src/membership/returning.ts";
+import { type Action, nextAction } from "../../src/membership/next-action.ts";
+import { decideRejoin } from "../../src/membership/rejoin.ts";
 import {
-  type Ask,
-  askOf,
+  actionFor,
+  type BootstrapAction,
+  type BootstrapRequest,
   type DiskRecord,
+  type InitialCluster,
+  type MemberIdentity,
   NO_BALLOT,
-  type Question,
-  type Report,
-  type Roster,
-  type Seat,
+  type PodReport,
 } from "../../src/membership/types.ts";
 
 export interface WorldOptions {
@@ -29,7 +29,7 @@ export interface WorldOptions {
 }
 
 const ROUND_MS = 120;
-const SEAT_REQUEST_MS = 3000;
+const JOIN_REQUEST_MS = 3000;
 const LEADERLESS_MS = 1000;
 
 /** A cluster's log of memberships, as a majority of its disks keeps it. */
@@ -38,7 +38,7 @@ interface Log {
   members: Member[];
   /** Ids that Raft never admits again. */
   readonly removed: Set<string>;
-  readonly seatRequests: Map<string, { seat: Seat; at: number }>;
+  readonly joinRequests: Map<string, { identity: MemberIdentity; at: number }>;
 }
 
 export class World {
@@ -69,11 +69,11 @@ export class World {
     return this.pods.find((pod) => pod.name === name);
   }
 
-  logOf({ clusterId, seats }: Roster): Log {
+  logOf({ clusterId, seats }: InitialCluster): Log {
     const known = this.logs.get(clusterId);
     if (known) return known;
     const members = seats.map((seat) => ({ ...seat, isLearner: false }));
-    const log = { clusterId, members, removed: new Set<string>(), seatRequests: new Map() };
+    const log = { clusterId, members, removed: new Set<string>(), joinRequests: new Map() };
     this.logs.set(clusterId, log);
     return log;
   }
@@ -140,7 +140,7 @@ export class World {
 
   #followOne(log: Log): void {
     const now = this.scheduler.now;
-    for (const [id, { at }] of log.seatRequests) if (now - at > SEAT_REQUEST_MS) log.seatRequests.delete(id);
+    for (const [id, { at }] of log.joinRequests) if (now - at > JOIN_REQUEST_MS) log.joinRequests.delete(id);
     const leader = log.members.find(({ id, isLearner }) => !isLearner && this.#isActive(log, id)) as Member;
     const action = nextAction({
       now,
@@ -148,7 +148,7 @@ export class World {
       members: log.members,
       isActive: (id) => this.#isActive(log, id),
       isCaughtUp: () => true,
-      seatRequests: [...log.seatRequests.values()].map(({ seat }) => seat),
+      joinRequests: [...log.joinRequests.values()].map(({ identity: seat }) => seat),
       wanted: this.wanted,
       absentSince: new Map(),
       ordinalOf: (name) => Number(name.split("-")[1]),
@@ -193,7 +193,7 @@ export class Pod {
     return this.#disk.value;
   }
 
-  get seat(): Seat {
+  get identity(): MemberIdentity {
     return { id: this.record.disk, name: this.name, address: `${this.name}:8090` };
   }
 
@@ -234,23 +234,23 @@ export class Pod {
     });
   }
 
-  answer({ from, ask }: Question, reply: (report: Report) => void): void {
+  answer({ from, ask }: BootstrapRequest, reply: (report: PodReport) => void): void {
     if (!this.isUp || this.#isSaving) return;
-    this.#save(answerAsk(this.record, ask), () => {
-      if (ask.kind === "join" && this.record.cluster) this.#requestSeat(this.record.cluster, from);
+    this.#save(applyAction(this.record, ask), () => {
+      if (ask.kind === "join" && this.record.cluster) this.#requestJoin(this.record.cluster, from);
       reply(this.#report(from.id));
     });
   }
 
-  #requestSeat(cluster: Roster, seat: Seat): void {
+  #requestJoin(cluster: InitialCluster, seat: MemberIdentity): void {
     const log = this.#world.logOf(cluster);
-    if (this.#world.hasLeader(log)) log.seatRequests.set(seat.id, { seat, at: this.#world.scheduler.now });
+    if (this.#world.hasLeader(log)) log.joinRequests.set(seat.id, { identity: seat, at: this.#world.scheduler.now });
   }
 
-  #report(asker: string): Report {
+  #report(asker: string): PodReport {
     const { promised, accepted, cluster } = this.record;
     return {
-      self: this.seat,
+      self: this.identity,
       size: this.#world.options.size,
       promised,
       known: [],
@@ -259,7 +259,7 @@ export class Pod {
     };
   }
 
-  #verdict(cluster: Roster, asker: string) {
+  #verdict(cluster: InitialCluster, asker: string) {
     const log = this.#world.logOf(cluster);
     const hasLeader = this.#world.hasLeader(log) && !this.isCutOff;
     if (log.members.some(({ id }) => id === asker)) return { hasLeader, you: "member" as const };
@@ -268,16 +268,16 @@ export class Pod {
   }
 
   /** Asks all pods, waits for their answers, and then decides. */
-  #round(ask: Ask): void {
+  #round(ask: BootstrapAction): void {
     const life = this.#life;
     const { scheduler, network, random, pods, options } = this.#world;
     const first = pods.slice(0, options.size).map(({ name }) => name);
-    const reports = new Map<string, Report>();
+    const reports = new Map<string, PodReport>();
     const begin = (): void => {
       const record = this.record;
       reports.set(this.name, this.#report(this.record.disk));
       for (const pod of pods.filter(({ name }) => name !== this.name)) {
-        const question = { from: this.seat, ask: askOf(pod.name, ask, first) };
+        const question = { from: this.identity, ask: actionFor(pod.name, ask, first) };
         const deliver = (): void =>
           pod.answer(question, (report) =>
             network.send(pod.name, this.name, () => void (life === this.#life && reports.set(pod.name, report))),
@@ -290,15 +290,15 @@ export class Pod {
       });
     };
     if (this.#isSaving) return void scheduler.after(10, () => life === this.#life && this.#round(ask));
-    this.#save(answerAsk(this.record, askOf(this.name, ask, first)), begin);
+    this.#save(applyAction(this.record, actionFor(this.name, ask, first)), begin);
   }
 
-  #conclude(ask: Ask, record: DiskRecord, reports: ReadonlyMap<string, Report>): void {
+  #conclude(ask: BootstrapAction, record: DiskRecord, reports: ReadonlyMap<string, PodReport>): void {
     if (this.record.cluster) return void this.#return(this.record.cluster, reports);
     const { options, pods } = this.#world;
     const names = pods.map(({ name }) => name);
     const step = (options.decide ?? nextStep)({
-      self: this.seat,
+      self: this.identity,
       record: this.record,
       asked: { ask, record },
       size: options.size,
@@ -311,7 +311,7 @@ export class Pod {
     if (step.kind === "ask") return void this.#round(step.ask);
     if (step.kind === "renew") return void this.#startAnew();
     if (step.kind === "wait") return void this.#round({ kind: "standing" });
-    this.#save({ ...this.record, cluster: step.roster }, () => this.#takePart(step.roster));
+    this.#save({ ...this.record, cluster: step.roster }, () => this.#attachCluster(step.roster));
   }
 
   #startAnew(): void {
@@ -320,22 +320,22 @@ export class Pod {
   }
 
   /** A member without a leader asks whether it was removed. */
-  #takePart(cluster: Roster): void {
+  #attachCluster(cluster: InitialCluster): void {
     const life = this.#life;
     this.isTakingPart = true;
     this.#world.scheduler.after(LEADERLESS_MS, () => {
       if (life !== this.#life) return;
       const isMember = this.#world.logOf(cluster).members.some(({ id }) => id === this.record.disk);
-      if (isMember) this.#takePart(cluster);
+      if (isMember) this.#attachCluster(cluster);
       else this.#round({ kind: "standing" });
     });
   }
 
-  #return(cluster: Roster, reports: ReadonlyMap<string, Report>): void {
+  #return(cluster: InitialCluster, reports: ReadonlyMap<string, PodReport>): void {
     const others = [...reports.values()].filter(({ self }) => self.name !== this.name);
-    const judgement = judgeReturn(cluster, others);
+    const judgement = decideRejoin(cluster, others);
     this.waits = judgement.kind;
-    if (judgement.kind === "start") this.#takePart(cluster);
+    if (judgement.kind === "start") this.#attachCluster(cluster);
     else if (judgement.kind === "rejoin") this.#startAnew();
     else this.#round({ kind: "standing" });
   }

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { KeyIndex } from "../../src/store/key-index.ts";
 import { OrderedKeys } from "../../src/store/ordered.ts";
 import { sorted } from "../../src/store/sort.ts";
-import { inTurns } from "../../src/store/steps.ts";
+import { runInSlices } from "../../src/store/steps.ts";
 import type { KeyVersion } from "../../src/store/version.ts";
 
 it("the index finds what a Map finds, while keys come and go", () => {
@@ -58,5 +58,5 @@ it("the keys stay in order while whole runs of them come and go", () => {
 it.each([0, 256, 257, 5000])("sorting %i items in steps gives what sorting at once gives", async (length) => {
   const items = Array.from({ length }, (_, at) => ({ at, rank: (at * 7919) % 50 }));
   const order = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;
-  expect(await inTurns(sorted([...items], order))).toEqual(items.toSorted(order));
+  expect(await runInSlices(sorted([...items], order))).toEqual(items.toSorted(order));
 });

@@ -115,10 +115,10 @@ class Pair {
     const parts = await partsThroughFile(before);
     this.store = createStore();
     const id = "0123456789abcdef";
-    this.apply("replaceCopy", { id });
-    for (const [number, body] of parts.entries()) this.apply("replacePart", { id, number, body });
+    this.apply("restoreBeginBackup", { id });
+    for (const [number, body] of parts.entries()) this.apply("restorePart", { id, number, body });
     const finish = { id, parts: parts.length, sum: sumOf(parts), isFirst: true };
-    expect(this.apply("replaceFinish", finish)).toMatchObject({ revision: before.revision, keys: before.liveKeys });
+    expect(this.apply("restoreFinish", finish)).toMatchObject({ revision: before.revision, keys: before.liveKeys });
     expect([this.store.compactRevision, this.store.hash(0)]).toEqual([before.compactRevision, before.hash(0)]);
     expect(leasesOf(this.store)).toEqual(leasesOf(before));
   }

@@ -32,18 +32,18 @@ describe("a staged restore", () => {
     await apply("leaseGrant", { id: 7n, ttl: 100 });
     await apply("put", { key: "a", value: Buffer.from("old a"), lease: 7n });
     await apply("put", { key: "gone", value: Buffer.from("old") });
-    await apply("replaceBegin", { id });
+    await apply("restoreBegin", { id });
     const parts = [partOf("a", "b"), partOf("c")];
-    for (const [number, body] of parts.entries()) await apply("replacePart", { id, number, body });
+    for (const [number, body] of parts.entries()) await apply("restorePart", { id, number, body });
     // This part is sent a second time.
-    expect(await apply("replacePart", { id, number: 0, body: parts[0] })).toBe(2);
+    expect(await apply("restorePart", { id, number: 0, body: parts[0] })).toBe(2);
     expect(await shown(store)).toEqual([
       ["a", "old a", 2],
       ["gone", "old", 3],
     ]);
     const finish = { id, parts: 2, sum: sumOf(...parts) };
     const result = { id, revision: 5, keys: 3 };
-    expect(await apply("replaceFinish", finish)).toEqual(result);
+    expect(await apply("restoreFinish", finish)).toEqual(result);
     expect(await shown(store)).toEqual([
       ["a", "new a", 4],
       ["b", "new b", 4],
@@ -53,7 +53,7 @@ describe("a staged restore", () => {
     expect([...store.lease(7n).keys]).toEqual([]);
     // A client that lost the answer gets it again, although there are other keys by now.
     await apply("put", { key: "later" });
-    expect(await apply("replaceFinish", finish)).toEqual(result);
+    expect(await apply("restoreFinish", finish)).toEqual(result);
     expect(store.liveKeys).toBe(4);
   });
 
@@ -66,9 +66,9 @@ describe("a staged restore", () => {
     const store = createStore();
     const apply = applying(store);
     await apply("put", { key: "a", value: Buffer.from("old a") });
-    await apply("replaceBegin", { id });
-    await apply("replacePart", { id, number: 0, body: partOf("b") });
-    expect(await apply("replaceFinish", finish)).toMatchObject({ refusal });
+    await apply("restoreBegin", { id });
+    await apply("restorePart", { id, number: 0, body: partOf("b") });
+    expect(await apply("restoreFinish", finish)).toMatchObject({ refusal });
     expect(await shown(store)).toEqual([["a", "old a", 2]]);
   });
 
@@ -76,21 +76,21 @@ describe("a staged restore", () => {
     const store = createStore();
     const apply = applying(store);
     await apply("put", { key: "a" });
-    await apply("replaceBegin", { id });
+    await apply("restoreBegin", { id });
     const parts = Array.from({ length: 3 }, (_, part) =>
       partOf(...Array.from({ length: 1500 }, (_, at) => `k${part}-${at}`)),
     );
-    await apply("replacePart", { id, number: 0, body: parts[0] });
+    await apply("restorePart", { id, number: 0, body: parts[0] });
     // The next part is only half added when the snapshot is taken.
-    const adding = apply("replacePart", { id, number: 1, body: parts[1] });
+    const adding = apply("restorePart", { id, number: 1, body: parts[1] });
     const { index, chunks } = store.snapshot();
     const late = createStore();
     await Promise.all([adding, late.restore(index, chunks)]);
-    expect([late.applied(), late.replacement?.parts]).toEqual([3, 1]);
-    await applying(late)("replacePart", { id, number: 1, body: parts[1] });
+    expect([late.applied(), late.stagedRestore?.parts]).toEqual([3, 1]);
+    await applying(late)("restorePart", { id, number: 1, body: parts[1] });
     const both = applying(store, late);
-    await both("replacePart", { id, number: 2, body: parts[2] });
-    await both("replaceFinish", { id, parts: 3, sum: sumOf(...parts) });
+    await both("restorePart", { id, number: 2, body: parts[2] });
+    await both("restoreFinish", { id, parts: 3, sum: sumOf(...parts) });
     expect(late.liveKeys).toBe(4500);
     expect([await late.hash(0), late.revision, late.sizeBytes]).toEqual([
       await store.hash(0),
@@ -122,10 +122,10 @@ describe("a staged restore", () => {
     kv.restores.tick();
     now = 118_999;
     kv.restores.tick();
-    expect(store.replacement?.parts).toBe(1);
+    expect(store.stagedRestore?.parts).toBe(1);
     now = 119_000;
     kv.restores.tick();
-    expect(store.replacement).toBeUndefined();
+    expect(store.stagedRestore).toBeUndefined();
     kv.stop();
   });
 

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { rangeRequest } from "../../src/proto/kv.ts";
 import { type CommandName, encodeCommand } from "../../src/store/commands.ts";
-import { FIRST_KEYS, inTurns, TURN_KEYS } from "../../src/store/steps.ts";
+import { FIRST_KEYS, runInSlices, TURN_KEYS } from "../../src/store/steps.ts";
 import { createStore } from "../../src/store/store.ts";
 import type { Store } from "../../src/store/types.ts";
 import { atOnce } from "./at-once.ts";
@@ -159,7 +159,7 @@ it("concurrent long tasks share one limit on keys per event-loop turn", async ()
     }
     done++;
   }
-  const all = Array.from({ length: 20 }, () => inTurns(work()));
+  const all = Array.from({ length: 20 }, () => runInSlices(work()));
   keys = 0;
   await turnsOf(Promise.all(all), () => {
     max = Math.max(max, keys);

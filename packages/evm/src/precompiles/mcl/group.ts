@@ -18,7 +18,7 @@ export interface GroupShape {
 const functions = ["add", "clear", "isValid", "isValidOrder", "isZero", "mul", "mulVec", "normalize"] as const;
 
 /** The result of reading a point: it is not on the curve, it is infinity, or it is another point. */
-export type Read = "none" | "infinity" | "point";
+export type PointReadResult = "none" | "infinity" | "point";
 
 /** Converts points of a group between mcl's memory and Ethereum's format. */
 export class MclGroup {
@@ -57,7 +57,7 @@ export class MclGroup {
    * Reads a point. `from` is its address in memory, and `encoded` is a view of the same bytes. Does not check the
    * point's order.
    */
-  read(to: number, from: number, encoded: Bytes): Read {
+  read(to: number, from: number, encoded: Bytes): PointReadResult {
     const { parts, numberSize } = this.#shape;
     const coordinate = parts.length * FIELD_SIZE;
     let isInfinity = true;

@@ -1,4 +1,4 @@
-import { baseAt, estimateBase } from "../base.ts";
+import { blockStateAt, stateForEstimate } from "../block-state.ts";
 import { type CallArguments, dataOf, requireChain, zeroAddress } from "../call/arguments.ts";
 import { estimateGas } from "../call/estimate.ts";
 import { fieldsOf } from "../call/transaction.ts";
@@ -12,12 +12,12 @@ export async function complete(context: Context, given: CallArguments) {
   requireChain(given, chain.chainId);
   if (!given.to && dataOf(given).length === 0) throw failed("contract creation without any data provided");
   const tip = await suggestTip(chain, backend.pool);
-  const base = baseAt(context);
+  const base = blockStateAt(context);
   const baseFee = base.header.baseFeePerGas;
   const call = withFees(given, baseFee, tip);
   const sender = given.from ?? zeroAddress;
   const nonce = given.nonce ?? (await backend.pool.nonce(sender));
-  const gasLimit = given.gas ?? estimateGas(caller, await estimateBase(context), { ...call, nonce });
+  const gasLimit = given.gas ?? estimateGas(caller, await stateForEstimate(context), { ...call, nonce });
   return { ...fieldsOf(call, { nonce, gasLimit, chainId: chain.chainId, baseFee: baseFee ?? 0n }), sender };
 }
 

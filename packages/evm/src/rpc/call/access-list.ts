@@ -7,7 +7,7 @@ import type { Step, Tracer } from "../../execute/tracer.ts";
 import type { Address, Hash, TransactionResult } from "../../types.ts";
 import { failed } from "../errors.ts";
 import type { CallArguments } from "./arguments.ts";
-import type { Base, Caller, CallSettings } from "./caller.ts";
+import type { BlockState, CallExecutor, CallSettings } from "./caller.ts";
 
 export type AccessList = readonly { readonly address: Address; readonly storageKeys: readonly Hash[] }[];
 
@@ -33,8 +33,8 @@ const MAX_ROUNDS = 20;
  * see, and may therefore change what they do. So the call is repeated until the list stays the same.
  */
 export function createAccessList(
-  caller: Caller,
-  base: Base,
+  caller: CallExecutor,
+  base: BlockState,
   given: CallArguments,
   settings: CallSettings,
 ): { readonly list: AccessList; readonly result: TransactionResult } {
@@ -48,10 +48,10 @@ export function createAccessList(
     ...authorizationList.flatMap(({ authority }) => (authority ? [toHex(authority)] : [])),
   ]);
   const gas = caller.capGas(given.gas);
-  let touched = new Touched(warm, call.message.accessList ?? []);
+  let touched = new AccessRecorder(warm, call.message.accessList ?? []);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const list = touched.list();
-    const next = new Touched(warm, list);
+    const next = new AccessRecorder(warm, list);
     try {
       const result = call.run(gas, { accessList: list }, next);
       if (next.size === touched.size) return { list, result };
@@ -64,7 +64,7 @@ export function createAccessList(
 }
 
 /** Records accessed accounts and slots. The record only grows, so equal sizes mean equal lists. */
-class Touched implements Tracer {
+class AccessRecorder implements Tracer {
   readonly #warm: ReadonlySet<string>;
   readonly #accounts = new Map<string, { readonly address: Address; readonly keys: Map<string, Hash> }>();
   size = 0;

@@ -14,7 +14,7 @@ import { accountOverrides, type BlockOverrides, type StateOverrides } from "./ov
 import { type MovablePrecompiles, movablePrecompiles } from "./precompiles.ts";
 
 /** A block and the state after it, on which a call is based. */
-export interface Base {
+export interface BlockState {
   readonly header: Header;
   readonly state: StateReader;
 }
@@ -36,7 +36,7 @@ export interface PreparedCall {
 }
 
 /** Executes calls that nobody signed and that change nothing. Owns this thread's machine. */
-export class Caller {
+export class CallExecutor {
   readonly machine: Machine;
   readonly precompiles: MovablePrecompiles;
   readonly #chain: ChainReader;
@@ -55,7 +55,7 @@ export class Caller {
     return deadlineIn(this.#limits.evmTimeoutMs);
   }
 
-  prepare(base: Base, given: CallArguments, settings: CallSettings = {}): PreparedCall {
+  prepare(base: BlockState, given: CallArguments, settings: CallSettings = {}): PreparedCall {
     requireChain(given, this.#chain.chainId);
     const { state: overrides = [], deadline = this.deadline() } = settings;
     const { priced, free } = this.#environmentsOf(base.header, settings.block);
@@ -107,7 +107,7 @@ export class Caller {
   }
 
   /** Executes an `eth_call`, with the gas that the client wants, up to the limit. */
-  call(base: Base, given: CallArguments, settings?: CallSettings): TransactionResult {
+  call(base: BlockState, given: CallArguments, settings?: CallSettings): TransactionResult {
     const gas = this.capGas(given.gas);
     try {
       return this.prepare(base, given, settings).run(gas);

@@ -1,9 +1,9 @@
-import { codes, OverLimit } from "../errors.ts";
+import { codes, OverLimitError } from "../errors.ts";
 
 /** Ends executions that take too long, so that one client can't block this thread for all others. */
 export interface Deadline {
   readonly shouldAbort: () => boolean;
-  readonly error: () => OverLimit;
+  readonly error: () => OverLimitError;
 }
 
 /** A `timeoutMs` of 0 means no deadline. */
@@ -11,6 +11,6 @@ export function deadlineIn(timeoutMs: number, now: () => number = () => performa
   const end = timeoutMs === 0 ? Number.POSITIVE_INFINITY : now() + timeoutMs;
   return {
     shouldAbort: () => now() >= end,
-    error: () => new OverLimit(codes.failed, `execution aborted (timeout = ${timeoutMs / 1000}s)`),
+    error: () => new OverLimitError(codes.failed, `execution aborted (timeout = ${timeoutMs / 1000}s)`),
   };
 }

@@ -4,7 +4,7 @@ import type { TransactionResult } from "../../types.ts";
 import { failed } from "../errors.ts";
 import type { CallArguments } from "./arguments.ts";
 import { feesOf } from "./arguments.ts";
-import type { Base, Caller, CallSettings, PreparedCall } from "./caller.ts";
+import type { BlockState, CallExecutor, CallSettings, PreparedCall } from "./caller.ts";
 import { layerOverrides } from "./layer-overrides.ts";
 import { outputOf } from "./revert.ts";
 
@@ -20,7 +20,12 @@ const TOLERANCE = 0.015;
  * Returns the lowest gas limit with which the call succeeds, or up to 1.5 % more. If the call fails with any amount of
  * gas, throws its error.
  */
-export function estimateGas(caller: Caller, base: Base, given: CallArguments, settings: CallSettings = {}): bigint {
+export function estimateGas(
+  caller: CallExecutor,
+  base: BlockState,
+  given: CallArguments,
+  settings: CallSettings = {},
+): bigint {
   const call = caller.prepare(base, given, { deadline: caller.deadline(), ...settings });
   const highest = highestGas(caller, base, given, settings, call);
   if (isTransfer(base, call, settings) && highest >= TRANSFER_GAS && attempt(call, TRANSFER_GAS)) return TRANSFER_GAS;
@@ -63,7 +68,7 @@ function attemptOnce(call: PreparedCall, gas: bigint): TransactionResult | undef
 
 const tooFewGas: ReadonlySet<string> = new Set(["INTRINSIC_GAS", "FLOOR_GAS", "GAS_LIMIT_TOO_HIGH"]);
 
-function isTransfer(base: Base, { message }: PreparedCall, { state }: CallSettings): boolean {
+function isTransfer(base: BlockState, { message }: PreparedCall, { state }: CallSettings): boolean {
   if (!message.to || (message.data?.length ?? 0) > 0) return false;
   const reader = layerOverrides(base.state, state);
   const account = reader.account(message.to);
@@ -72,8 +77,8 @@ function isTransfer(base: Base, { message }: PreparedCall, { state }: CallSettin
 
 /** Returns the highest gas limit that the client, the block and the sender's balance allow. */
 function highestGas(
-  caller: Caller,
-  base: Base,
+  caller: CallExecutor,
+  base: BlockState,
   given: CallArguments,
   settings: CallSettings,
   call: PreparedCall,

@@ -3,14 +3,14 @@ import { withoutLeadingZeros } from "../../bytes/integers.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../../crypto/keccak.ts";
 import type { Account, AccountChange, Bytes, Hash, StateChanges, StateReader } from "../../types.ts";
 import { failed } from "../errors.ts";
-import { layer } from "./layer.ts";
+import { overlayState } from "./layer.ts";
 import type { StateOverrides } from "./overrides.ts";
 
 const nobody: Account = { nonce: 0n, balance: 0n, codeHash: EMPTY_CODE_HASH };
 
 /** Returns the state with a client's overrides. */
 export const layerOverrides = (below: StateReader, overrides: StateOverrides | undefined): StateReader =>
-  overrides === undefined || overrides.length === 0 ? below : layer(below, changesOf(below, overrides));
+  overrides === undefined || overrides.length === 0 ? below : overlayState(below, changesOf(below, overrides));
 
 /** Whether the override changes the account itself. One that only moves a precompile does not. */
 const hasChange = ({ movePrecompileToAddress: _, ...fields }: StateOverrides[number][1]): boolean =>

@@ -2,11 +2,11 @@
 import { randomBytes } from "node:crypto";
 import type { Backend, ChainEvent } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
-import { Budget } from "../budget.ts";
-import { busy, failed, invalidParameters, OverLimit } from "../errors.ts";
+import { ResponseBudget } from "../budget.ts";
+import { busy, failed, invalidParameters, OverLimitError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
+import { HashLog } from "./hash-log.ts";
 import { countValues, type LogQuery, type LogTest, logTest, MAX_WATCHED_VALUES } from "./log-filter.ts";
-import { News } from "./news.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** A filter is deleted if its owner has not polled it for this long, as in geth. */
@@ -43,14 +43,14 @@ export class Filters {
   readonly #options: FiltersOptions;
   readonly #now: () => number;
   readonly #filters = new Map<string, Filter>();
-  readonly #blocks = new News(NEWS_CAPACITY);
-  readonly #pending = new News(NEWS_CAPACITY);
+  readonly #blocks = new HashLog(NEWS_CAPACITY);
+  readonly #pending = new HashLog(NEWS_CAPACITY);
   readonly #unsubscribe: () => void;
 
   constructor(options: FiltersOptions) {
     this.#options = options;
     this.#now = options.now ?? (() => performance.now());
-    this.#unsubscribe = options.subscribe((event) => this.#take(event));
+    this.#unsubscribe = options.subscribe((event) => this.#onEvent(event));
   }
 
   add(kind: FilterKind): string {
@@ -76,18 +76,18 @@ export class Filters {
   changes(id: string): readonly unknown[] {
     const filter = this.#get(id);
     const { kind, test, position } = filter;
-    const news = this.#newsFor(kind);
-    const items = news.since(position);
+    const hashLog = this.#newsFor(kind);
+    const items = hashLog.since(position);
     if (!items) {
       this.#filters.delete(id);
       throw failed("filter not found");
     }
     if (!test) {
-      filter.position = news.end;
+      filter.position = hashLog.end;
       return items.filter(({ isRemoved }) => !isRemoved).map(({ hash }) => toHex(hash));
     }
     const { chain, limits } = this.#options;
-    const budget = new Budget(limits, "the filter has ended; make one that names addresses and topics");
+    const budget = new ResponseBudget(limits, "the filter has ended; make one that names addresses and topics");
     const end = this.#now() + POLL_MS;
     const logs: unknown[] = [];
     // What does not fit into this answer is returned by the next call.
@@ -95,7 +95,7 @@ export class Filters {
       try {
         for (const log of [...logsOfBlock(chain, hash, test, { isRemoved, budget })]) logs.push(log);
       } catch (error) {
-        if (error instanceof OverLimit && logs.length > 0) break;
+        if (error instanceof OverLimitError && logs.length > 0) break;
         this.#filters.delete(id);
         throw error;
       }
@@ -130,11 +130,11 @@ export class Filters {
     for (const [id, { usedAt }] of this.#filters) if (usedAt < oldest) this.#filters.delete(id);
   }
 
-  #newsFor({ type }: FilterKind): News {
+  #newsFor({ type }: FilterKind): HashLog {
     return type === "pending" ? this.#pending : this.#blocks;
   }
 
-  #take(event: ChainEvent): void {
+  #onEvent(event: ChainEvent): void {
     this.#dropUnused();
     if (event.type === "pending") this.#pending.add(event.transactions);
     else if (event.type === "head") {
@@ -142,7 +142,7 @@ export class Filters {
       this.#blocks.add(event.connected);
     }
     if (this.#filters.size > 0) return;
-    for (const news of [this.#pending, this.#blocks]) news.forgetBefore(news.end);
+    for (const hashLog of [this.#pending, this.#blocks]) hashLog.forgetBefore(hashLog.end);
   }
 }
 

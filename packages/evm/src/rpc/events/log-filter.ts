@@ -4,7 +4,7 @@ import { keccak256 } from "../../crypto/keccak.ts";
 import type { Address, Bytes, Hash, Log } from "../../types.ts";
 import { type BlockNumber, blockNumber } from "../block-id.ts";
 import { failed, invalidParameters } from "../errors.ts";
-import { address, hash, type Parameter, readObject, Unreadable } from "../parameters.ts";
+import { address, hash, type Parameter, ParameterTypeError, readObject } from "../parameters.ts";
 
 /** The logs that a client wants. */
 export interface LogFilter {
@@ -49,7 +49,7 @@ export const logQuery: Parameter<LogQuery> = {
   read: (value) => {
     const { blockHash, fromBlock, toBlock, address: addresses, topics } = readObject(value, "filters.input");
     if (blockHash && (fromBlock || toBlock))
-      throw new Unreadable("cannot specify both BlockHash and FromBlock/ToBlock, choose one or the other");
+      throw new ParameterTypeError("cannot specify both BlockHash and FromBlock/ToBlock, choose one or the other");
     return {
       blockHash: blockHash ? hash.read(blockHash) : undefined,
       fromBlock: fromBlock ? blockNumber.read(fromBlock) : undefined,
@@ -62,7 +62,7 @@ export const logQuery: Parameter<LogQuery> = {
 
 function readTopics(value: unknown): readonly (readonly Hash[])[] {
   if (value === undefined || value === null) return [];
-  if (!Array.isArray(value)) throw new Unreadable("invalid topic(s)");
+  if (!Array.isArray(value)) throw new ParameterTypeError("invalid topic(s)");
   if (value.length > 4) throw failed("exceed max topics");
   // If null is one of the alternatives, any topic matches.
   return value.map((entry) =>
@@ -74,7 +74,7 @@ function readTopics(value: unknown): readonly (readonly Hash[])[] {
 function alternatives(value: unknown, item: Parameter<Bytes>, problem: string): readonly Bytes[] {
   if (value === undefined || value === null) return [];
   if (typeof value === "string") return [item.read(value)];
-  if (!Array.isArray(value)) throw new Unreadable(problem);
+  if (!Array.isArray(value)) throw new ParameterTypeError(problem);
   if (value.length > MAX_ALTERNATIVES) throw invalidParameters("exceed max addresses or topics per search position");
   return value.map((entry) => item.read(entry));
 }

@@ -4,8 +4,8 @@ import type { ChainReader, Header } from "../../backend.ts";
 import { areEqual } from "../../bytes/bytes.ts";
 import type { Hash } from "../../types.ts";
 import { type BlockNumber, latest, oldestNumber, requireHeader } from "../block-id.ts";
-import { Budget, logBytes } from "../budget.ts";
-import { codes, failed, invalidParameters, OverLimit, pruned } from "../errors.ts";
+import { logBytes, ResponseBudget } from "../budget.ts";
+import { codes, failed, invalidParameters, OverLimitError, pruned } from "../errors.ts";
 import type { Json } from "../format/header.ts";
 import { formatLog } from "../format/receipt.ts";
 import type { RpcLimits } from "../limits.ts";
@@ -17,12 +17,15 @@ type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "ma
 const BLOCKS_IN_TURN = 500n;
 const TURN_MS = 20;
 
-/** Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. Throws if it was pruned. */
+/**
+ * Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. Throws if it
+ * was pruned.
+ */
 export function* logsOfBlock(
   chain: ChainReader,
   hash: Hash,
   test: LogTest,
-  { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: Budget } = {},
+  { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: ResponseBudget } = {},
 ): Generator<Json> {
   const header = chain.header(hash);
   if (header && !test.mayHave(header.logsBloom)) return;
@@ -60,7 +63,7 @@ async function searchOnce(
   end: number,
 ): Promise<readonly Json[] | undefined> {
   const test = logTest(query);
-  const budget = new Budget(limits, "search fewer blocks, or name addresses and topics");
+  const budget = new ResponseBudget(limits, "search fewer blocks, or name addresses and topics");
   if (query.blockHash) {
     if (!chain.header(query.blockHash)) throw failed("unknown block");
     return [...logsOfBlock(chain, query.blockHash, test, { budget })];
@@ -79,7 +82,7 @@ async function searchOnce(
     }
     const now = performance.now();
     if (number % BLOCKS_IN_TURN !== 0n && now < turnEnd) continue;
-    if (now > end) throw new OverLimit(codes.timeout, "request timed out: search fewer blocks at once");
+    if (now > end) throw new OverLimitError(codes.timeout, "request timed out: search fewer blocks at once");
     await turn();
     turnEnd = performance.now() + TURN_MS;
     const present = chain.hashAt(number);

@@ -6,7 +6,7 @@ import { countValues, type LogFilter, logTest } from "./log-filter.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** Converts events into the results that a subscription sends. */
-export interface Source {
+export interface SubscriptionSource {
   /** Sources with the same key produce the same results, which are therefore computed only once for all subscribers. */
   readonly key: string;
   /** How many addresses and topics it compares. */
@@ -14,7 +14,7 @@ export interface Source {
   readonly read: (event: ChainEvent) => Iterable<unknown> | Promise<Iterable<unknown>>;
 }
 
-function logsSource(chain: ChainReader, { addresses, topics }: LogFilter): Source {
+function logsSource(chain: ChainReader, { addresses, topics }: LogFilter): SubscriptionSource {
   const test = logTest({ addresses, topics });
   return {
     key: `logs ${JSON.stringify([addresses.map(toHex), topics.map((entry) => entry.map(toHex))])}`,
@@ -28,8 +28,8 @@ function logsSource(chain: ChainReader, { addresses, topics }: LogFilter): Sourc
 }
 
 /** The types of `eth_subscribe`. */
-export const sources = {
-  newHeads: (chain: ChainReader): Source => ({
+export const subscriptionSources = {
+  newHeads: (chain: ChainReader): SubscriptionSource => ({
     key: "newHeads",
     read: (event) =>
       event.type !== "head"
@@ -41,7 +41,7 @@ export const sources = {
   }),
   /** Logs of blocks that left the chain are sent again, marked as removed, before the logs of new blocks. */
   logs: logsSource,
-  newPendingTransactions: ({ pool }: Pick<Backend, "pool">, isFull: boolean): Source => ({
+  newPendingTransactions: ({ pool }: Pick<Backend, "pool">, isFull: boolean): SubscriptionSource => ({
     key: `newPendingTransactions ${isFull}`,
     read: async (event) => {
       if (event.type !== "pending") return [];

@@ -6,7 +6,7 @@ import type { RpcLimits } from "../limits.ts";
 import type { Client } from "../server/websocket.ts";
 import { newId } from "./filters.ts";
 import { MAX_WATCHED_VALUES } from "./log-filter.ts";
-import type { Source } from "./sources.ts";
+import type { SubscriptionSource } from "./sources.ts";
 
 /**
  * The maximum number of unprocessed events. If there are more, events come faster than they can be processed. Clients
@@ -15,9 +15,9 @@ import type { Source } from "./sources.ts";
 const MAX_WAITING_EVENTS = 1_000;
 
 /** Each source reads every block, so it counts like ten values even if it names none. */
-const weightOf = ({ values = 0 }: Source): number => Math.max(values, 10);
+const weightOf = ({ values = 0 }: SubscriptionSource): number => Math.max(values, 10);
 
-interface Member {
+interface Subscriber {
   readonly client: Client;
   /** The number of the first event after the subscription. */
   readonly from: number;
@@ -25,19 +25,19 @@ interface Member {
 
 /** A source with all its subscribers. */
 class Feed {
-  readonly members = new Map<string, Member>();
+  readonly members = new Map<string, Subscriber>();
   readonly weight: number;
-  readonly #source: Source;
+  readonly #source: SubscriptionSource;
   readonly #unsubscribe: () => void;
   /** Processes events one after the other, so that results stay in order even if some must be loaded. */
   #last: Promise<void> = Promise.resolve();
   #seen = 0;
   #done = 0;
 
-  constructor(source: Source, subscribe: Backend["subscribe"]) {
+  constructor(source: SubscriptionSource, subscribe: Backend["subscribe"]) {
     this.weight = weightOf(source);
     this.#source = source;
-    this.#unsubscribe = subscribe((event) => this.#take(event));
+    this.#unsubscribe = subscribe((event) => this.#onEvent(event));
   }
 
   add(id: string, client: Client): void {
@@ -49,18 +49,18 @@ class Feed {
     this.members.clear();
   }
 
-  #dismiss(reason: string): void {
+  #disconnectAll(reason: string): void {
     for (const { client } of [...this.members.values()]) client.dismiss(reason);
   }
 
-  #take(event: ChainEvent): void {
+  #onEvent(event: ChainEvent): void {
     if (event.type === "behind") {
-      this.#dismiss(`${event.reason}: connect again, to another node`);
+      this.#disconnectAll(`${event.reason}: connect again, to another node`);
       return;
     }
     const number = this.#seen++;
     if (this.#seen - this.#done > MAX_WAITING_EVENTS) {
-      this.#dismiss("news come faster than they can be sent: connect again");
+      this.#disconnectAll("news come faster than they can be sent: connect again");
       return;
     }
     this.#last = this.#last
@@ -77,7 +77,7 @@ class Feed {
         }
       })
       // Disconnect the subscribers, because they could not notice a missing event.
-      .catch(() => this.#dismiss("an event could not be read: connect again"))
+      .catch(() => this.#disconnectAll("an event could not be read: connect again"))
       .finally(() => {
         this.#done++;
       });
@@ -98,8 +98,8 @@ export class Subscriptions {
     this.#cap = limits.subscriptionCap;
   }
 
-  add(client: Client, source: Source): string {
-    const own = this.#of(client);
+  add(client: Client, source: SubscriptionSource): string {
+    const own = this.#subscriptionsOf(client);
     if (own.size >= this.#cap) throw failed(`too many subscriptions: at most ${this.#cap} on one connection`);
     const feed = this.#feeds.get(source.key) ?? this.#open(source);
     this.#feeds.set(source.key, feed);
@@ -128,7 +128,7 @@ export class Subscriptions {
     for (const client of [...this.#clients.keys()]) this.#drop(client);
   }
 
-  #of(client: Client): Map<string, string> {
+  #subscriptionsOf(client: Client): Map<string, string> {
     const known = this.#clients.get(client);
     if (known) return known;
     const own = new Map<string, string>();
@@ -137,7 +137,7 @@ export class Subscriptions {
     return own;
   }
 
-  #open(source: Source): Feed {
+  #open(source: SubscriptionSource): Feed {
     if (this.#values + weightOf(source) > MAX_WATCHED_VALUES)
       throw busy(`all subscriptions together may name ${MAX_WATCHED_VALUES} addresses and topics`);
     this.#values += weightOf(source);

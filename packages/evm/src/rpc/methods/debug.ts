@@ -5,16 +5,16 @@ import { encodeHeader } from "../../block/header.ts";
 import { encodeReceipt } from "../../block/receipt.ts";
 import { toHex } from "../../bytes/hex.ts";
 import type { Hash } from "../../types.ts";
-import { baseAt, baseOrPending } from "../base.ts";
 import { type BlockId, blockId, blockNumber, findWholeBlock, type Located } from "../block-id.ts";
-import { Budget } from "../budget.ts";
+import { blockStateAt, blockStateOrPending } from "../block-state.ts";
+import { ResponseBudget } from "../budget.ts";
 import { callArguments } from "../call/arguments.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { hash, optional, uint64OrNumber } from "../parameters.ts";
 import { RawJson } from "../raw-json.ts";
 import { type TraceConfig, traceConfig } from "../trace/config.ts";
-import { again, begin } from "../trace/replay.ts";
+import { beginReplay, replayTransaction } from "../trace/replay.ts";
 import { beginTracing, traceBlock } from "../trace/trace.ts";
 import { traceCall } from "../trace/trace-call.ts";
 import { type Methods, method } from "./method.ts";
@@ -28,7 +28,7 @@ function requireBlock({ chain }: Context, id: BlockId): Located<Block> {
 
 function parentState(context: Context, { value }: Located<Block>) {
   if (value.header.number === 0n) throw failed("genesis is not traceable");
-  return baseAt(context, { hash: value.header.parentHash, requireCanonical: false }).state;
+  return blockStateAt(context, { hash: value.header.parentHash, requireCanonical: false }).state;
 }
 
 function traceWholeBlock(context: Context, found: Located<Block>, config: TraceConfig = {}): RawJson {
@@ -44,9 +44,9 @@ function intermediateRoots(context: Context, wanted: Hash): readonly string[] {
   const found = requireBlock(context, { hash: wanted, requireCanonical: false });
   const { chain, caller } = context;
   const replayer = { chain, machine: caller.machine, deadline: caller.deadline() };
-  begin(replayer, parentState(context, found), found.value);
+  beginReplay(replayer, parentState(context, found), found.value);
   return found.value.transactions.map((transaction) => {
-    again(replayer, transaction);
+    replayTransaction(replayer, transaction);
     return toHex(chain.draft(found.value.header.parentHash, replayer.machine.changes()).root);
   });
 }
@@ -62,7 +62,7 @@ export const debugMethods: Methods = {
   debug_getBlockRlp: method([uint64OrNumber], (context, number) => rawBlock(context, { number })),
   debug_getHeaderRlp: method([uint64OrNumber], (context, number) => rawHeader(context, { number })),
   debug_getRawReceipts: method([blockId], (context, id) => {
-    const budget = new Budget(context.limits, "ask for the logs with eth_getLogs");
+    const budget = new ResponseBudget(context.limits, "ask for the logs with eth_getLogs");
     return (context.chain.receipts(requireBlock(context, id).hash) ?? []).map((receipt) => {
       const encoded = encodeReceipt(receipt);
       budget.spend(2 * encoded.length);
@@ -93,6 +93,6 @@ export const debugMethods: Methods = {
   debug_traceCall: method(
     [callArguments, optional(blockId), optional(traceConfig)],
     async (context, call, id, config) =>
-      new RawJson(traceCall(context, await baseOrPending(context, id), call, config ?? {})),
+      new RawJson(traceCall(context, await blockStateOrPending(context, id), call, config ?? {})),
   ),
 };

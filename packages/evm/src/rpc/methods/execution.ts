@@ -1,6 +1,6 @@
 import { toHex, toQuantity } from "../../bytes/hex.ts";
-import { baseOrPending, estimateBase, withBase } from "../base.ts";
 import { blockId } from "../block-id.ts";
+import { blockStateOrPending, stateForEstimate, withBlockState } from "../block-state.ts";
 import { createAccessList } from "../call/access-list.ts";
 import { callArguments } from "../call/arguments.ts";
 import { estimateGas } from "../call/estimate.ts";
@@ -18,17 +18,19 @@ export const executionMethods: Methods = {
   eth_call: method(
     [callArguments, optional(blockId), optional(stateOverrides), optional(blockOverrides)],
     (context, call, id, state, block) =>
-      withBase(context, id, (base) => toHex(outputOf(context.caller.call(base, call, { state, block })))),
+      withBlockState(context, id, (base) => toHex(outputOf(context.caller.call(base, call, { state, block })))),
   ),
   eth_estimateGas: method(
     [callArguments, optional(blockId), optional(stateOverrides), optional(blockOverrides)],
     async (context, call, id, state, block) =>
-      toQuantity(estimateGas(context.caller, await estimateBase(context, id), call, { state, block })),
+      toQuantity(estimateGas(context.caller, await stateForEstimate(context, id), call, { state, block })),
   ),
   eth_createAccessList: method(
     [callArguments, optional(blockId), optional(stateOverrides)],
     async (context, call, id, state) => {
-      const { list, result } = createAccessList(context.caller, await baseOrPending(context, id), call, { state });
+      const { list, result } = createAccessList(context.caller, await blockStateOrPending(context, id), call, {
+        state,
+      });
       return {
         accessList: formatAccessList(list),
         ...(result.error !== undefined && { error: result.error }),
@@ -38,6 +40,6 @@ export const executionMethods: Methods = {
   ),
   eth_simulateV1: method([simulation, optional(blockId)], async (context, wanted, id) => {
     if (!context.limits.hasSimulate) throw new RpcError(codes.methodNotFound, "eth_simulateV1 is switched off here");
-    return simulate(context, await baseOrPending(context, id), wanted);
+    return simulate(context, await blockStateOrPending(context, id), wanted);
   }),
 };

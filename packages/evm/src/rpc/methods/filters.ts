@@ -4,7 +4,7 @@ import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
 import { requireFuture } from "../events/filters.ts";
 import { formatQuery, type LogQuery, logQuery } from "../events/log-filter.ts";
 import { searchLogs } from "../events/search.ts";
-import { type Source, sources } from "../events/sources.ts";
+import { type SubscriptionSource, subscriptionSources } from "../events/sources.ts";
 import type { RpcLimits } from "../limits.ts";
 import { anything, boolean, optional, readParameters, text } from "../parameters.ts";
 import type { Client } from "../server/websocket.ts";
@@ -23,15 +23,15 @@ function withinCap(query: LogQuery, { logFilterAddressCap: cap }: RpcLimits): Lo
 }
 
 /** The types of subscriptions, with a function that reads the parameters and creates the source. */
-const subscribable: Readonly<Record<string, (context: Context, options: unknown) => Source>> = {
-  newHeads: ({ chain }) => sources.newHeads(chain),
+const subscribable: Readonly<Record<string, (context: Context, options: unknown) => SubscriptionSource>> = {
+  newHeads: ({ chain }) => subscriptionSources.newHeads(chain),
   logs: ({ chain, limits }, options) => {
     const [query] = readParameters([options], [optional(logQuery)]);
     if (query) requireFuture(withinCap(query, limits));
-    return sources.logs(chain, query ?? everything);
+    return subscriptionSources.logs(chain, query ?? everything);
   },
   newPendingTransactions: ({ backend }, options) =>
-    sources.newPendingTransactions(backend, readParameters([options], [optional(boolean)])[0] ?? false),
+    subscriptionSources.newPendingTransactions(backend, readParameters([options], [optional(boolean)])[0] ?? false),
 };
 
 /** Methods for logs and events: clients poll filters over HTTP, or subscribe over a WebSocket. */

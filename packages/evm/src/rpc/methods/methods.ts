@@ -46,7 +46,7 @@ export const isServed = (api: ReadonlySet<string> | undefined, name: string): bo
 
 /**
  * Methods that may be slow or large. They change nothing and know no client, so any thread can answer them, also a
- * second time. Each ends with `OverLimit` at the limits of its context.
+ * second time. Each ends with `OverLimitError` at the limits of its context.
  */
 export const queryMethods: ReadonlySet<string> = new Set([
   ...Object.keys({ ...executionMethods, ...debugMethods }),

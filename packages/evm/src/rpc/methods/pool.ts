@@ -3,7 +3,7 @@ import { toQuantity } from "../../bytes/hex.ts";
 import { toChecksumAddress } from "../../crypto/address.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address } from "../../types.ts";
-import { Budget } from "../budget.ts";
+import { ResponseBudget } from "../budget.ts";
 import type { Context } from "../context.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { address } from "../parameters.ts";
@@ -36,16 +36,18 @@ const SUMMARY_BYTES = 150;
 
 const fullBytes = ({ encoded }: Transaction): number => TRANSACTION_BYTES + 2 * encoded.length;
 
-/** Returns all waiting transactions, or those of one sender. Throws `OverLimit` if they don't fit into an answer. */
+/**
+ * Returns all waiting transactions, or those of one sender. Throws `OverLimitError` if they don't fit into an answer.
+ */
 export async function contentOf({ backend: { pool }, limits }: Context, sender?: Address, bytesOf = fullBytes) {
   const advice = "ask for one sender with txpool_contentFrom, or for summaries with txpool_inspect";
   if (!sender) {
     // Count first, so that the chain's thread does not copy a large pool for nothing.
     const { pending, queued } = await pool.status();
-    new Budget(limits, advice).spend((pending + queued) * TRANSACTION_BYTES);
+    new ResponseBudget(limits, advice).spend((pending + queued) * TRANSACTION_BYTES);
   }
   const content = await pool.content(sender);
-  const budget = new Budget(limits, advice);
+  const budget = new ResponseBudget(limits, advice);
   for (const transaction of [...content.pending, ...content.queued]) budget.spend(bytesOf(transaction));
   return content;
 }

@@ -3,9 +3,9 @@ import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { padStart, toInteger } from "../../bytes/integers.ts";
 import { EMPTY_CODE_HASH } from "../../crypto/keccak.ts";
 import type { Address, Hash, StateReader } from "../../types.ts";
-import { baseAt, baseOrPending, withBase } from "../base.ts";
 import { blockId, isPending, latest } from "../block-id.ts";
-import { Budget } from "../budget.ts";
+import { blockStateAt, blockStateOrPending, withBlockState } from "../block-state.ts";
+import { ResponseBudget } from "../budget.ts";
 import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
 import { address, dictionary, hash, list, optional, readStorageKey, text } from "../parameters.ts";
 import { type Methods, method } from "./method.ts";
@@ -21,23 +21,23 @@ const wordAt = (state: StateReader, account: Address, key: Hash): string =>
 /** Methods for the state of accounts after a block. */
 export const stateMethods: Methods = {
   eth_getBalance: method([address, optional(blockId)], (context, account, id) =>
-    withBase(context, id, ({ state }) => toQuantity(state.account(account)?.balance ?? 0n)),
+    withBlockState(context, id, ({ state }) => toQuantity(state.account(account)?.balance ?? 0n)),
   ),
   eth_getCode: method([address, optional(blockId)], (context, account, id) =>
-    withBase(context, id, ({ state }) => toHex(state.code(state.account(account)?.codeHash ?? EMPTY_CODE_HASH))),
+    withBlockState(context, id, ({ state }) => toHex(state.code(state.account(account)?.codeHash ?? EMPTY_CODE_HASH))),
   ),
   eth_getTransactionCount: method([address, optional(blockId)], async (context, account, id = latest) => {
     if (isPending(id)) return toQuantity(await context.backend.pool.nonce(account));
-    return toQuantity(baseAt(context, id).state.account(account)?.nonce ?? 0n);
+    return toQuantity(blockStateAt(context, id).state.account(account)?.nonce ?? 0n);
   }),
   eth_getStorageAt: method([address, text, optional(blockId)], (context, account, name, id) =>
-    withBase(context, id, ({ state }) => wordAt(state, account, readStorageKey(name).key)),
+    withBlockState(context, id, ({ state }) => wordAt(state, account, readStorageKey(name).key)),
   ),
   eth_getStorageValues: method([dictionary(address, list(hash)), optional(blockId)], async (context, wanted, id) => {
     const slots = wanted.reduce((sum, [, keys]) => sum + keys.length, 0);
     if (slots > MAX_STORAGE_SLOTS) throw new RpcError(codes.limitExceeded, `too many slots (max ${MAX_STORAGE_SLOTS})`);
     if (slots === 0) throw invalidParameters("empty request");
-    const { state } = await baseOrPending(context, id);
+    const { state } = await blockStateOrPending(context, id);
     return Object.fromEntries(
       wanted.map(([account, keys]) => [toHex(account), keys.map((key) => wordAt(state, account, key))]),
     );
@@ -46,9 +46,9 @@ export const stateMethods: Methods = {
     const { proofKeysCap } = context.limits;
     if (proofKeysCap > 0 && names.length > proofKeysCap)
       throw invalidParameters(`too many storage keys requested (max ${proofKeysCap}, got ${names.length})`);
-    new Budget(context.limits, "ask for fewer keys").spend(names.length * PROOF_BYTES);
+    new ResponseBudget(context.limits, "ask for fewer keys").spend(names.length * PROOF_BYTES);
     const keys = names.map(readStorageKey);
-    const { hash: block, state } = baseAt(context, id);
+    const { hash: block, state } = blockStateAt(context, id);
     const proof = context.chain.prove(
       block,
       account,

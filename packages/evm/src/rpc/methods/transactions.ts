@@ -18,7 +18,7 @@ import { type Methods, method } from "./method.ts";
 import { contentOf } from "./pool.ts";
 
 /** Returns a transaction of the canonical chain and its block. */
-function placed({ chain }: Context, transactionHash: Hash) {
+function findWithBlock({ chain }: Context, transactionHash: Hash) {
   const position = chain.position(transactionHash);
   const block = position && chain.block(position.block);
   const transaction = block?.transactions[position?.index ?? 0];
@@ -26,7 +26,7 @@ function placed({ chain }: Context, transactionHash: Hash) {
 }
 
 function receiptOf(context: Context, wanted: Hash) {
-  const found = placed(context, wanted);
+  const found = findWithBlock(context, wanted);
   if (!found) return null;
   const receipts = context.chain.receipts(found.block);
   if (!receipts) throw failed("receipts of this block are not available");
@@ -98,7 +98,7 @@ async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise
 /** Methods to find transactions by hash and to send new ones. */
 export const transactionMethods: Methods = {
   eth_getTransactionByHash: method([hash], async (context, wanted) => {
-    const found = placed(context, wanted);
+    const found = findWithBlock(context, wanted);
     if (found)
       return formatTransaction(found.transaction, {
         header: found.value.header,
@@ -109,7 +109,7 @@ export const transactionMethods: Methods = {
     return waiting ? formatTransaction(waiting) : null;
   }),
   eth_getRawTransactionByHash: method([hash], async (context, wanted) => {
-    const transaction = placed(context, wanted)?.transaction ?? (await context.backend.pool.transaction(wanted));
+    const transaction = findWithBlock(context, wanted)?.transaction ?? (await context.backend.pool.transaction(wanted));
     return transaction ? toHex(transaction.encoded) : "0x";
   }),
   eth_getTransactionReceipt: method([hash], receiptOf),

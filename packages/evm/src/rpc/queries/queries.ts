@@ -6,12 +6,12 @@
  */
 import type { MachineOptions } from "../../execute/machine.ts";
 import type { Precompile } from "../../types.ts";
-import { Caller } from "../call/caller.ts";
+import { CallExecutor } from "../call/caller.ts";
 import type { Context } from "../context.ts";
-import { codes, OverLimit } from "../errors.ts";
+import { codes, OverLimitError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import { callMethod } from "../methods/methods.ts";
-import { Turns } from "../turns.ts";
+import { SlowCallQueue } from "../slow-call-queue.ts";
 import { QueryThread } from "./thread.ts";
 
 const SHORT_MS = 50;
@@ -20,26 +20,26 @@ const SHORT_BYTES = 4 << 20;
 const SHORT_PRECOMPILE_GAS = 1_000_000n;
 
 export class Queries {
-  readonly #turns = new Turns();
+  readonly #slowCalls = new SlowCallQueue();
   readonly #context: Context;
   readonly #thread: QueryThread | undefined;
 
   constructor(context: Context) {
     const { backend, limits } = context;
     this.#thread = backend.source && new QueryThread(backend.source, limits);
-    this.#context = this.#thread ? shortened(context) : context;
+    this.#context = this.#thread ? withLowerLimits(context) : context;
   }
 
   /** Returns or throws what the method does, or a promise of it. `isGone` tells whether the client has disconnected. */
   answer(method: string, params: unknown, isGone: () => boolean = () => false): unknown {
     const handOver = async (error: unknown) => {
-      if (!this.#thread || !(error instanceof OverLimit)) throw error;
+      if (!this.#thread || !(error instanceof OverLimitError)) throw error;
       const answer = await this.#thread.ask(method, params, isGone);
       // The answer may tell of a block that this thread has not heard of yet.
       this.#context.backend.refresh?.();
       return answer;
     };
-    return this.#turns.take(() => {
+    return this.#slowCalls.take(() => {
       try {
         const result = callMethod(this.#context, undefined, method, params);
         return result instanceof Promise ? result.catch(handOver) : result;
@@ -54,7 +54,7 @@ export class Queries {
   }
 }
 
-function shortened(context: Context): Context {
+function withLowerLimits(context: Context): Context {
   const { chain, backend, limits: full } = context;
   const limits: RpcLimits = {
     ...full,
@@ -62,7 +62,11 @@ function shortened(context: Context): Context {
     traceTimeoutMs: Math.min(full.traceTimeoutMs || SHORT_MS, SHORT_MS),
     maxAnswerBytes: Math.min(full.maxAnswerBytes, SHORT_BYTES),
   };
-  return { ...context, limits, caller: new Caller({ chain, machine: withShortPrecompiles(backend.machine) }, limits) };
+  return {
+    ...context,
+    limits,
+    caller: new CallExecutor({ chain, machine: withShortPrecompiles(backend.machine) }, limits),
+  };
 }
 
 function withShortPrecompiles(options: MachineOptions): MachineOptions {
@@ -85,6 +89,6 @@ const shortPrecompile =
   (input, gas) => {
     if (gas <= SHORT_PRECOMPILE_GAS) return run(input, gas);
     const result = run(input, SHORT_PRECOMPILE_GAS);
-    if (result === undefined) throw new OverLimit(codes.timeout, "a precompile may need more time");
+    if (result === undefined) throw new OverLimitError(codes.timeout, "a precompile may need more time");
     return result;
   };

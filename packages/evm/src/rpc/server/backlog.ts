@@ -1,4 +1,4 @@
-interface Waiting {
+interface BacklogEntry {
   readonly bytes: number;
   readonly cutOff: () => void;
 }
@@ -11,7 +11,7 @@ interface Waiting {
 export class Backlog {
   readonly #maxBytes: number;
   /** In the order of arrival. */
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<BacklogEntry>();
   #bytes = 0;
 
   constructor(maxBytes: number) {
@@ -38,7 +38,7 @@ export class Backlog {
     return () => this.#forget(entry);
   }
 
-  #forget(entry: Waiting): void {
+  #forget(entry: BacklogEntry): void {
     if (this.#waiting.delete(entry)) this.#bytes -= entry.bytes;
   }
 }

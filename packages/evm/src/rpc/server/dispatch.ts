@@ -4,7 +4,7 @@ import { busy, codes, errorBody, RpcError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import { RawJson } from "../raw-json.ts";
 import { answerText, errorText, measureMessage, parseMessage, type RequestId, readRequest } from "./message.ts";
-import { type Share, Workload } from "./workload.ts";
+import { type MemoryReservation, RequestMemory } from "./request-memory.ts";
 
 /**
  * Answers a method. `client` is the owner of new subscriptions. It is undefined over HTTP. `isGone` tells whether the
@@ -27,14 +27,14 @@ export type Dispatch<C> = (
 
 export interface DispatchOptions {
   /** Shared by all ports of a server. */
-  readonly workload?: Workload;
+  readonly requestMemory?: RequestMemory;
   readonly now?: () => number;
 }
 
 export function createDispatch<C>(
   handle: Handler<C>,
   limits: DispatchLimits,
-  { workload = new Workload(128 << 20), now = () => performance.now() }: DispatchOptions = {},
+  { requestMemory = new RequestMemory(128 << 20), now = () => performance.now() }: DispatchOptions = {},
 ): Dispatch<C> {
   const answerOne = (value: unknown, client: C | undefined, isGone: () => boolean): ReturnType<Dispatch<C>> => {
     const request = readRequest(value);
@@ -42,7 +42,7 @@ export function createDispatch<C>(
     const { id, method, params } = request;
     const succeed = (result: unknown) => {
       const text = resultText(result);
-      workload.answered(text.length);
+      requestMemory.answered(text.length);
       return id === undefined ? undefined : answerText(id, text);
     };
     const fail = (error: unknown) => (id === undefined ? undefined : errorText(id, errorBody(error)));
@@ -54,7 +54,12 @@ export function createDispatch<C>(
     }
   };
 
-  const answerBatch = async (batch: readonly unknown[], share: Share, client: C | undefined, isGone: () => boolean) => {
+  const answerBatch = async (
+    batch: readonly unknown[],
+    share: MemoryReservation,
+    client: C | undefined,
+    isGone: () => boolean,
+  ) => {
     if (batch.length === 0) return errorText(null, errorBody(invalidRequest("empty batch")));
     if (batch.length > limits.batchRequestLimit) return refuseBatch(batch, invalidRequest("batch too large"));
     const end = now() + (limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
@@ -81,7 +86,7 @@ export function createDispatch<C>(
   };
 
   const refuse = (error: unknown) => errorText(null, errorBody(error));
-  const answerBody = (body: Uint8Array, share: Share, client: C | undefined, isGone: () => boolean) => {
+  const answerBody = (body: Uint8Array, share: MemoryReservation, client: C | undefined, isGone: () => boolean) => {
     try {
       const hasRoom = share.add(measureMessage(body));
       const value = parseMessage(body);
@@ -94,8 +99,8 @@ export function createDispatch<C>(
   };
 
   const dispatch: Dispatch<C> = (body, client, isGone = () => false) => {
-    if (workload.isCongested) return turn().then(() => (isGone() ? undefined : dispatch(body, client, isGone)));
-    const share = workload.open();
+    if (requestMemory.isCongested) return turn().then(() => (isGone() ? undefined : dispatch(body, client, isGone)));
+    const share = requestMemory.open();
     const answer = answerBody(body, share, client, isGone);
     if (answer instanceof Promise) return answer.finally(share.close);
     share.close();

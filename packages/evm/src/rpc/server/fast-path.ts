@@ -12,7 +12,7 @@ import type { Backlog } from "./backlog.ts";
 import type { Dispatch } from "./dispatch.ts";
 import { HEIGHT, refusalOf } from "./http.ts";
 
-export interface WholeOptions {
+export interface FastPathOptions {
   readonly access: Access;
   readonly backlog: Backlog;
   readonly height: (() => bigint) | undefined;
@@ -20,10 +20,10 @@ export interface WholeOptions {
 }
 
 /** Takes over new connections of the server. The returned function closes those that are still handled here. */
-export function serveWhole(server: Server, dispatch: Dispatch<never>, options: WholeOptions): () => void {
+export function serveFastPath(server: Server, dispatch: Dispatch<never>, options: FastPathOptions): () => void {
   const [leave] = server.listeners("connection") as [(this: Server, socket: Socket) => void];
   const sockets = new Set<Socket>();
-  const own = { ...options, requests: new WholeRequests(options.limits.maxBodyBytes) };
+  const own = { ...options, requests: new SimpleRequestParser(options.limits.maxBodyBytes) };
   server.off("connection", leave);
   server.on("connection", (socket: Socket) => {
     sockets.add(socket);
@@ -47,7 +47,7 @@ export function serveWhole(server: Server, dispatch: Dispatch<never>, options: W
 function serve(
   socket: Socket,
   dispatch: Dispatch<never>,
-  { access, backlog, height, limits, requests }: WholeOptions & { readonly requests: WholeRequests },
+  { access, backlog, height, limits, requests }: FastPathOptions & { readonly requests: SimpleRequestParser },
   leave: (read?: Buffer) => void,
 ): void {
   const { httpTimeoutMs, httpIdleTimeoutMs } = limits;
@@ -102,7 +102,7 @@ function serve(
   socket.on("data", take).on("end", end).on("timeout", destroy).on("error", destroy).on("close", closed);
 }
 
-interface WholeRequest {
+interface SimpleRequest {
   readonly method: "POST";
   readonly headers: IncomingHttpHeaders;
   readonly body: Uint8Array;
@@ -124,7 +124,7 @@ interface Head {
 }
 
 /** Parses requests. Most have exactly the same head as an earlier one, so parsed heads are cached. */
-class WholeRequests {
+class SimpleRequestParser {
   readonly #maxBodyBytes: number;
   readonly #heads = new Map<string, Head>();
 
@@ -133,7 +133,7 @@ class WholeRequests {
   }
 
   /** Returns undefined unless the chunk is exactly one complete request of the simplest form. */
-  read(chunk: Buffer): WholeRequest | undefined {
+  read(chunk: Buffer): SimpleRequest | undefined {
     const end = chunk.indexOf(HEAD_END);
     if (end < 0 || end > MAX_HEAD_BYTES) return undefined;
     const text = chunk.toString("latin1", 0, end);

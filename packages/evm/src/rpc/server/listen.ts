@@ -9,9 +9,9 @@ import type { Access } from "./access.ts";
 import type { Backlog } from "./backlog.ts";
 import { bearerGuard } from "./bearer.ts";
 import type { Dispatch } from "./dispatch.ts";
-import { serveWhole } from "./fast-path.ts";
+import { serveFastPath } from "./fast-path.ts";
 import { httpListener } from "./http.ts";
-import { type Client, dismiss, serveSocket } from "./websocket.ts";
+import { type Client, closeForReconnect, serveSocket } from "./websocket.ts";
 
 export interface ListenOptions {
   /** Default 127.0.0.1, which other machines can't reach. */
@@ -32,7 +32,7 @@ export interface Listener {
 }
 
 /** What all ports of a server share. */
-export interface Serving {
+export interface ServerContext {
   readonly dispatch: Dispatch<Client>;
   readonly access: Access;
   readonly backlog: Backlog;
@@ -44,9 +44,9 @@ export interface Serving {
 /** Opens a port for HTTP and WebSocket. Rejects with Node.js's error if the port is in use. */
 export async function listen(
   { host = "127.0.0.1", port, tls, jwtSecret }: ListenOptions,
-  { dispatch, backlog, limits, height, ...serving }: Serving,
+  { dispatch, backlog, limits, height, ...context }: ServerContext,
 ): Promise<Listener> {
-  const access = jwtSecret ? withToken(serving.access, jwtSecret) : serving.access;
+  const access = jwtSecret ? withToken(context.access, jwtSecret) : context.access;
   const http = {
     requestTimeout: limits.httpTimeoutMs,
     headersTimeout: limits.httpTimeoutMs,
@@ -59,7 +59,7 @@ export async function listen(
   // This also ends connections of clients that do not read their answers.
   server.timeout = limits.httpIdleTimeoutMs;
   // With TLS, the data does not arrive in the pieces that clients have sent.
-  const endWhole = tls ? () => undefined : serveWhole(server, dispatch, { access, backlog, height, limits });
+  const endWhole = tls ? () => undefined : serveFastPath(server, dispatch, { access, backlog, height, limits });
   if (limits.maxOpenConnections > 0) server.maxConnections = limits.maxOpenConnections;
   const sockets = new WebSocketServer({ noServer: true, maxPayload: limits.maxBodyBytes, perMessageDeflate: false });
   server.on("upgrade", (request, socket: Duplex, head) => {
@@ -70,7 +70,7 @@ export async function listen(
     sockets.handleUpgrade(request, socket, head, (opened) => serveSocket(opened, dispatch, backlog, limits));
   });
   const close = (): Promise<void> => {
-    for (const socket of sockets.clients) dismiss(socket, "this node is stopping: connect again");
+    for (const socket of sockets.clients) closeForReconnect(socket, "this node is stopping: connect again");
     return new Promise((resolve) => {
       server.close(() => resolve());
       server.closeAllConnections();

@@ -38,7 +38,7 @@ export function serveSocket(
       isAnswering = false;
       next.forget();
       if (socket.readyState !== socket.OPEN) break;
-      if (text !== undefined) await sent(socket, backlog, text);
+      if (text !== undefined) await sendAndFlush(socket, backlog, text);
     }
     isBusy = false;
   };
@@ -51,7 +51,7 @@ export function serveSocket(
   keepAlive(socket, limits.pingIntervalMs, () => isAnswering);
 }
 
-interface Waiting {
+interface QueuedRequest {
   readonly body: Buffer;
   /** To be called when the request is answered. */
   readonly forget: () => void;
@@ -64,7 +64,7 @@ interface Waiting {
 class RequestQueue {
   readonly #socket: WebSocket;
   readonly #backlog: Backlog;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: QueuedRequest[] = [];
   #bytes = 0;
 
   constructor(socket: WebSocket, backlog: Backlog) {
@@ -82,7 +82,7 @@ class RequestQueue {
     if (this.#isFull) this.#socket.pause();
   }
 
-  take(): Waiting | undefined {
+  take(): QueuedRequest | undefined {
     const next = this.#waiting.shift();
     if (!next) return undefined;
     this.#bytes -= next.body.length;
@@ -99,7 +99,7 @@ class RequestQueue {
  * Resolves when the text has been passed to the network. Waiting for this prevents that more answers are produced for a
  * client that does not read.
  */
-const sent = (socket: WebSocket, backlog: Backlog, text: string): Promise<void> =>
+const sendAndFlush = (socket: WebSocket, backlog: Backlog, text: string): Promise<void> =>
   new Promise((resolve) => {
     const forget = backlog.add(text.length, () => socket.terminate());
     const end = () => {
@@ -120,7 +120,7 @@ const COME_AGAIN = 1012;
 const CLOSE_TIMEOUT_MS = 500;
 
 /** Asks the client to connect again. Closes the connection soon afterwards, even if the client does not react. */
-export function dismiss(socket: WebSocket, reason: string): void {
+export function closeForReconnect(socket: WebSocket, reason: string): void {
   socket.close(COME_AGAIN, reason);
   const timer = setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS);
   socket.once("close", () => clearTimeout(timer));
@@ -141,7 +141,7 @@ function clientOf(socket: WebSocket, backlog: Backlog, maxUnreadBytes: number): 
       );
       return true;
     },
-    dismiss: (reason) => dismiss(socket, reason),
+    dismiss: (reason) => closeForReconnect(socket, reason),
     onClose: (listener) => {
       if (socket.readyState === socket.CLOSED) listener();
       else socket.once("close", listener);

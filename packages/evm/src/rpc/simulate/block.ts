@@ -9,9 +9,9 @@ import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
 import type { ChainRules } from "../../forks/rules.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address, BlockContext, Bytes, Hash, StateChanges, TransactionResult } from "../../types.ts";
-import { type Budget, logBytes } from "../budget.ts";
+import { logBytes, type ResponseBudget } from "../budget.ts";
 import { type CallArguments, zeroAddress } from "../call/arguments.ts";
-import type { Caller } from "../call/caller.ts";
+import type { CallExecutor } from "../call/caller.ts";
 import type { Deadline } from "../call/deadline.ts";
 import { fieldsOf, unsignedTransaction } from "../call/transaction.ts";
 import { codes, RpcError } from "../errors.ts";
@@ -23,13 +23,13 @@ const GAS_PER_BLOB = 131_072n;
 
 /** The settings that all blocks of one request share. */
 export interface Settings {
-  readonly caller: Caller;
+  readonly caller: CallExecutor;
   readonly chainId: bigint;
   readonly depositContract: Address | undefined;
   readonly isValidated: boolean;
   readonly withTransfers: boolean;
   readonly deadline: Deadline;
-  readonly budget: Budget;
+  readonly budget: ResponseBudget;
   /**
    * The gas that the request may still use. There is no value for "no limit", so callers without a limit set a very
    * high one.
@@ -44,7 +44,7 @@ export interface SimulatedCall {
   readonly isCapped: boolean;
 }
 
-export interface Executed {
+export interface SimulatedBlockResult {
   readonly block: Block;
   readonly calls: readonly SimulatedCall[];
 }
@@ -58,7 +58,7 @@ export function executeBlock(
   { calls: wanted = [], blockOverrides }: SimulatedBlock,
   { header, rules, context }: { readonly header: Header; readonly rules: ChainRules; readonly context: BlockContext },
   rootOf: (changes: StateChanges) => Hash,
-): Executed {
+): SimulatedBlockResult {
   const { machine } = settings.caller;
   startBlock(systemOf(settings), header, rules);
   const logs = new SimulatedLogs(settings.withTransfers);

@@ -1,8 +1,8 @@
 import type { Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
 import { fromHex, toHex, toQuantity } from "../../bytes/hex.ts";
-import type { KnownBase } from "../base.ts";
-import { Budget } from "../budget.ts";
+import type { StoredBlockState } from "../block-state.ts";
+import { ResponseBudget } from "../budget.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
 import { changesOf } from "../call/layer-overrides.ts";
 import { REVERTED, revertError } from "../call/revert.ts";
@@ -11,12 +11,12 @@ import { codes, errorBody } from "../errors.ts";
 import { formatBlock } from "../format/block.ts";
 import type { Json } from "../format/header.ts";
 import { formatLog } from "../format/receipt.ts";
-import { type Executed, executeBlock, type Settings, type SimulatedCall } from "./block.ts";
+import { executeBlock, type Settings, type SimulatedBlockResult, type SimulatedCall } from "./block.ts";
 import { draftHeader } from "./header.ts";
 import { planBlocks, type Simulation } from "./plan.ts";
 
 /** Answers `eth_simulateV1`: builds blocks on `base` from calls that nobody signed. Stores nothing. */
-export function simulate(context: Context, base: KnownBase, wanted: Simulation): readonly Json[] {
+export function simulate(context: Context, base: StoredBlockState, wanted: Simulation): readonly Json[] {
   const { chain, caller } = context;
   const settings: Settings = {
     caller,
@@ -25,7 +25,7 @@ export function simulate(context: Context, base: KnownBase, wanted: Simulation):
     isValidated: wanted.validation === true,
     withTransfers: wanted.traceTransfers === true,
     deadline: caller.deadline(),
-    budget: new Budget(context.limits, "simulate fewer calls at once"),
+    budget: new ResponseBudget(context.limits, "simulate fewer calls at once"),
     gasBudget: caller.capGas(undefined),
   };
   const simulated = new Map<string, Header>();
@@ -63,7 +63,7 @@ export function simulate(context: Context, base: KnownBase, wanted: Simulation):
 /** Copies the fields one by one, because methods of a class can't be spread. */
 const ancestryOf = ({ chainId, forks }: Context["chain"]) => ({ chainId, forks });
 
-function format({ block, calls }: Executed, isFull: boolean): Json {
+function format({ block, calls }: SimulatedBlockResult, isFull: boolean): Json {
   const hash = hashHeader(block.header);
   return {
     ...formatBlock(block, hash, isFull),

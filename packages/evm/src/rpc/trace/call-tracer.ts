@@ -3,10 +3,10 @@ import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step } from "../../execute/tracer.ts";
 import type { Log, TransactionResult } from "../../types.ts";
-import { type Budget, logBytes } from "../budget.ts";
+import { logBytes, type ResponseBudget } from "../budget.ts";
 import { REVERTED, revertReason } from "../call/revert.ts";
 import { opcodes } from "./opcodes.ts";
-import type { Recorder, Traced, TracerFactory } from "./tracers.ts";
+import type { TracedTransaction, TraceRecorder, TracerFactory } from "./tracers.ts";
 
 interface Frame {
   readonly start: FrameStart;
@@ -28,9 +28,9 @@ const LOG_GAS_PER_BYTE = 8;
 export const callTracer: TracerFactory = (transaction, config, budget) =>
   new CallTracer(transaction, budget, config.onlyTopCall === true, config.withLog === true);
 
-class CallTracer implements Recorder {
-  readonly #transaction: Traced;
-  readonly #budget: Budget;
+class CallTracer implements TraceRecorder {
+  readonly #transaction: TracedTransaction;
+  readonly #budget: ResponseBudget;
   readonly #isTopOnly: boolean;
   readonly #open: Frame[] = [];
   #root: Frame | undefined;
@@ -38,7 +38,7 @@ class CallTracer implements Recorder {
   /** Set only if logs are wanted, because observing every instruction is expensive. */
   readonly step?: (step: Step) => void;
 
-  constructor(transaction: Traced, budget: Budget, isTopOnly: boolean, withLog: boolean) {
+  constructor(transaction: TracedTransaction, budget: ResponseBudget, isTopOnly: boolean, withLog: boolean) {
     this.#transaction = transaction;
     this.#budget = budget;
     this.#isTopOnly = isTopOnly;

@@ -4,10 +4,10 @@ import { padStart, toWord } from "../../bytes/integers.ts";
 import { EMPTY_CODE_HASH } from "../../crypto/keccak.ts";
 import type { FrameStart, Step } from "../../execute/tracer.ts";
 import type { Address, Hash, StateReader } from "../../types.ts";
-import type { Budget } from "../budget.ts";
+import type { ResponseBudget } from "../budget.ts";
 import { failed } from "../errors.ts";
 import { opcodes } from "./opcodes.ts";
-import type { Recorder, Traced, TracerFactory } from "./tracers.ts";
+import type { TracedTransaction, TraceRecorder, TracerFactory } from "./tracers.ts";
 
 interface Options {
   readonly diffMode: boolean;
@@ -16,12 +16,12 @@ interface Options {
   readonly includeEmpty: boolean;
 }
 
-interface Touched {
+interface TouchedAccount {
   readonly address: Address;
   readonly slots: Map<string, Hash>;
 }
 
-interface Shown {
+interface AccountJson {
   balance?: string;
   nonce?: number;
   code?: string;
@@ -57,14 +57,14 @@ const lookedAt: ReadonlyMap<number, number> = new Map([
 const ACCOUNT_BYTES = 180;
 const SLOT_BYTES = 140;
 
-class PrestateTracer implements Recorder {
-  readonly #transaction: Traced;
+class PrestateTracer implements TraceRecorder {
+  readonly #transaction: TracedTransaction;
   readonly #options: Options;
-  readonly #budget: Budget;
+  readonly #budget: ResponseBudget;
   readonly #before: StateReader;
-  readonly #touched = new Map<string, Touched>();
+  readonly #touched = new Map<string, TouchedAccount>();
 
-  constructor(transaction: Traced, options: Options, budget: Budget) {
+  constructor(transaction: TracedTransaction, options: Options, budget: ResponseBudget) {
     this.#budget = budget;
     this.#transaction = transaction;
     this.#options = options;
@@ -96,7 +96,7 @@ class PrestateTracer implements Recorder {
     return JSON.stringify(Object.fromEntries(shown));
   }
 
-  #touch(address: Address): Touched {
+  #touch(address: Address): TouchedAccount {
     const name = toHex(address);
     const known = this.#touched.get(name);
     if (known) return known;
@@ -108,7 +108,7 @@ class PrestateTracer implements Recorder {
     return touched;
   }
 
-  #show(state: StateReader, { address, slots }: Touched): Shown {
+  #show(state: StateReader, { address, slots }: TouchedAccount): AccountJson {
     const { balance = 0n, nonce = 0n, codeHash = EMPTY_CODE_HASH } = state.account(address) ?? {};
     const hasCode = !areEqual(codeHash, EMPTY_CODE_HASH);
     const code = hasCode && !this.#options.disableCode ? state.code(codeHash) : undefined;
@@ -126,7 +126,7 @@ class PrestateTracer implements Recorder {
   /** In `pre`, each changed account is complete except for unchanged slots. `post` has only the changed fields. */
   #difference() {
     const after = this.#transaction.after();
-    const [pre, post]: [Record<string, Shown>, Record<string, Shown>] = [{}, {}];
+    const [pre, post]: [Record<string, AccountJson>, Record<string, AccountJson>] = [{}, {}];
     for (const [name, touched] of this.#touched) {
       const [old, now] = [this.#show(this.#before, touched), this.#show(after, touched)];
       const isGone = after.account(touched.address) === undefined;
@@ -141,7 +141,7 @@ class PrestateTracer implements Recorder {
 
 const zeroWord = `0x${"0".repeat(64)}`;
 
-function changedFields(old: Shown, now: Shown): Shown {
+function changedFields(old: AccountJson, now: AccountJson): AccountJson {
   const storage = changedSlots(now, old).filter(([, value]) => value !== zeroWord);
   const hasStorageChanged = changedSlots(old, now).length > 0;
   return {
@@ -154,16 +154,16 @@ function changedFields(old: Shown, now: Shown): Shown {
 }
 
 /** Returns the slots whose value differs in `other`. */
-const changedSlots = ({ storage = {} }: Shown, other: Shown) =>
+const changedSlots = ({ storage = {} }: AccountJson, other: AccountJson) =>
   Object.entries(storage).filter(([key, value]) => other.storage?.[key] !== value);
 
-function withChangedSlots(old: Shown, now: Shown): Shown {
+function withChangedSlots(old: AccountJson, now: AccountJson): AccountJson {
   const { storage: _, ...account } = old;
   const storage = changedSlots(old, now).filter(([, value]) => value !== zeroWord);
   return storage.length === 0 ? account : { ...account, storage: Object.fromEntries(storage) };
 }
 
-const isThere = ({ balance, nonce, codeHash, storage }: Shown): boolean =>
+const isThere = ({ balance, nonce, codeHash, storage }: AccountJson): boolean =>
   balance !== "0x0" || nonce !== undefined || codeHash !== undefined || storage !== undefined;
 
 const codeOf = (state: StateReader, address: Address) => {

@@ -10,7 +10,7 @@ import { environmentOf } from "../call/environment.ts";
 import { failed } from "../errors.ts";
 
 /** What is needed to execute transactions again. */
-export interface Replayer {
+export interface ReplayContext {
   readonly chain: ChainReader;
   readonly machine: Machine;
   /** For all transactions together. */
@@ -18,7 +18,11 @@ export interface Replayer {
 }
 
 /** Starts a block on its parent's state and makes the calls before the first transaction. */
-export function begin({ chain, machine }: Replayer, parent: StateReader, { header }: Pick<Block, "header">): void {
+export function beginReplay(
+  { chain, machine }: ReplayContext,
+  parent: StateReader,
+  { header }: Pick<Block, "header">,
+): void {
   const rules = chain.forks.rulesOf(header);
   machine.begin(environmentOf(chain, header), rules, parent);
   startBlock(machine, header, rules);
@@ -28,8 +32,8 @@ export function begin({ chain, machine }: Replayer, parent: StateReader, { heade
  * Executes a transaction of an existing block again. It was valid before, so a refusal means a defect in this program
  * or its store.
  */
-export function again(
-  { machine, deadline }: Replayer,
+export function replayTransaction(
+  { machine, deadline }: ReplayContext,
   transaction: Transaction,
   options: TransactOptions = {},
 ): TransactionResult {
@@ -44,7 +48,7 @@ export function again(
 }
 
 /** Executes all transactions of a block. The machine then contains their changes. */
-export function replay(replayer: Replayer, parent: StateReader, block: Block): void {
-  begin(replayer, parent, block);
-  for (const transaction of block.transactions) again(replayer, transaction);
+export function replayBlock(replayer: ReplayContext, parent: StateReader, block: Block): void {
+  beginReplay(replayer, parent, block);
+  for (const transaction of block.transactions) replayTransaction(replayer, transaction);
 }

@@ -2,9 +2,9 @@ import { toHex } from "../../bytes/hex.ts";
 import { toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, Step } from "../../execute/tracer.ts";
 import type { TransactionResult } from "../../types.ts";
-import type { Budget } from "../budget.ts";
+import type { ResponseBudget } from "../budget.ts";
 import { opcodeName, opcodes } from "./opcodes.ts";
-import type { Recorder, TracerFactory } from "./tracers.ts";
+import type { TraceRecorder, TracerFactory } from "./tracers.ts";
 
 interface Entry {
   readonly pc: number;
@@ -39,8 +39,8 @@ export const structTracer: TracerFactory = (_, config, budget) =>
     limit: typeof config.limit === "number" ? config.limit : 0,
   });
 
-class StructTracer implements Recorder {
-  readonly #budget: Budget;
+class StructTracer implements TraceRecorder {
+  readonly #budget: ResponseBudget;
   readonly #options: Options;
   readonly #entries: string[] = [];
   #size = 0;
@@ -51,7 +51,7 @@ class StructTracer implements Recorder {
   /** The slots that each contract was seen to read or write. */
   readonly #storage = new Map<string, Record<string, string>>();
 
-  constructor(budget: Budget, options: Options) {
+  constructor(budget: ResponseBudget, options: Options) {
     this.#budget = budget;
     this.#options = options;
   }

@@ -1,6 +1,6 @@
 import type { CallArguments } from "../call/arguments.ts";
 import { feesOf, requireChain, zeroAddress } from "../call/arguments.ts";
-import type { Base } from "../call/caller.ts";
+import type { BlockState } from "../call/caller.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
 import { layerOverrides } from "../call/layer-overrides.ts";
 import { fieldsOf, unsignedTransaction } from "../call/transaction.ts";
@@ -9,7 +9,7 @@ import type { TraceConfig } from "./config.ts";
 import { beginTracing, traceOne } from "./trace.ts";
 
 /** Answers `debug_traceCall`: traces a call and returns JSON text. */
-export function traceCall(context: Context, base: Base, given: CallArguments, config: TraceConfig): string {
+export function traceCall(context: Context, base: BlockState, given: CallArguments, config: TraceConfig): string {
   const { chain, caller } = context;
   requireChain(given, chain.chainId);
   const { stateOverrides: overrides = [] } = config;

@@ -5,25 +5,29 @@ import { ExecutionAborted } from "../../execute/errors.ts";
 import type { TransactOptions } from "../../execute/machine.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address, ForkRules, StateReader, TransactionResult } from "../../types.ts";
-import { Budget } from "../budget.ts";
+import { ResponseBudget } from "../budget.ts";
 import { deadlineIn } from "../call/deadline.ts";
-import { layer } from "../call/layer.ts";
+import { overlayState } from "../call/layer.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { type TraceConfig, timeoutOf, tracerConfigOf } from "./config.ts";
-import { again, begin, type Replayer } from "./replay.ts";
-import { type Traced, type TracerFactory, tracerFactory } from "./tracers.ts";
+import { beginReplay, type ReplayContext, replayTransaction } from "./replay.ts";
+import { type TracedTransaction, type TracerFactory, tracerFactory } from "./tracers.ts";
 
 /** What the traces of one request share. */
-export interface Tracing extends Replayer {
-  readonly budget: Budget;
+export interface TraceSession extends ReplayContext {
+  readonly budget: ResponseBudget;
 }
 
-export const beginTracing = ({ chain, caller, limits }: Pick<Context, "chain" | "caller" | "limits">): Tracing => ({
+export const beginTracing = ({
+  chain,
+  caller,
+  limits,
+}: Pick<Context, "chain" | "caller" | "limits">): TraceSession => ({
   chain,
   machine: caller.machine,
   deadline: deadlineIn(limits.traceTimeoutMs),
-  budget: new Budget(limits, "trace one transaction at a time, with onlyTopCall, disableStack or a limit"),
+  budget: new ResponseBudget(limits, "trace one transaction at a time, with onlyTopCall, disableStack or a limit"),
 });
 
 /** The context in which a transaction is traced. */
@@ -37,7 +41,7 @@ export interface TraceContext {
 
 /** Traces one transaction on the machine's current state. Returns the trace as JSON text. */
 export function traceOne(
-  replayer: Tracing,
+  replayer: TraceSession,
   transaction: Transaction,
   context: TraceContext,
   config: TraceConfig,
@@ -46,7 +50,11 @@ export function traceOne(
   const recorder = makeRecorder(replayer, transaction, context, config, tracerFactory(config.tracer));
   const { shouldAbort } = deadlineIn(timeoutOf(config));
   try {
-    const result = again(replayer, transaction, { tracer: recorder, shouldAbort, ...(unchecked && { unchecked }) });
+    const result = replayTransaction(replayer, transaction, {
+      tracer: recorder,
+      shouldAbort,
+      ...(unchecked && { unchecked }),
+    });
     return { text: recorder.result(result), result };
   } catch (error) {
     throw error instanceof ExecutionAborted ? failed("execution timeout") : error;
@@ -55,7 +63,7 @@ export function traceOne(
 
 /** Traces all transactions of a block, or only the one at `index`. */
 export function* traceBlock(
-  replayer: Tracing,
+  replayer: TraceSession,
   parent: StateReader,
   block: Block,
   config: TraceConfig,
@@ -63,11 +71,11 @@ export function* traceBlock(
 ): Generator<{ readonly transaction: Transaction; readonly text: string }> {
   const { header, transactions } = block;
   const rules = replayer.chain.forks.rulesOf(header);
-  begin(replayer, parent, block);
+  beginReplay(replayer, parent, block);
   let firstLogIndex = 0;
   for (const [i, transaction] of transactions.entries()) {
     if (index !== undefined && i < index) {
-      firstLogIndex += again(replayer, transaction).logs.length;
+      firstLogIndex += replayTransaction(replayer, transaction).logs.length;
       continue;
     }
     const context = { rules, coinbase: header.coinbase, state: parent, firstLogIndex };
@@ -79,15 +87,15 @@ export function* traceBlock(
 }
 
 function makeRecorder(
-  { machine, budget }: Tracing,
+  { machine, budget }: TraceSession,
   transaction: Transaction,
   { rules, coinbase, state, firstLogIndex }: TraceContext,
   config: TraceConfig,
   factory: TracerFactory,
 ) {
   const { sender, to, nonce, gasLimit, authorizationList = [] } = transaction;
-  const present = () => layer(state, machine.changes());
-  const traced: Traced = {
+  const present = () => overlayState(state, machine.changes());
+  const traced: TracedTransaction = {
     from: sender,
     to: to ?? createdAddress(sender, nonce),
     isCreation: to === undefined,

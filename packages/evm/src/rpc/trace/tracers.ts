@@ -1,7 +1,7 @@
 /** The tracers of `debug_trace*`, by name. */
 import type { Tracer } from "../../execute/tracer.ts";
 import type { Address, ForkRules, StateReader, TransactionResult } from "../../types.ts";
-import type { Budget } from "../budget.ts";
+import type { ResponseBudget } from "../budget.ts";
 import { failed } from "../errors.ts";
 import { callTracer } from "./call-tracer.ts";
 import { fourByteTracer } from "./four-byte-tracer.ts";
@@ -9,7 +9,7 @@ import { prestateTracer } from "./prestate-tracer.ts";
 import { structTracer } from "./struct-tracer.ts";
 
 /** What a tracer can know about a transaction before it runs. */
-export interface Traced {
+export interface TracedTransaction {
   readonly from: Address;
   /** The address of the new contract if the transaction creates one. */
   readonly to: Address;
@@ -27,17 +27,17 @@ export interface Traced {
 }
 
 /** Observes one transaction and then returns the result. */
-export interface Recorder extends Tracer {
+export interface TraceRecorder extends Tracer {
   /** Returns JSON text, because traces are too large to be built as objects first. */
   result(outcome: TransactionResult): string;
 }
 
 /** A recorder spends from `budget` whatever it keeps, before it keeps it. */
 export type TracerFactory = (
-  transaction: Traced,
+  transaction: TracedTransaction,
   config: Readonly<Record<string, unknown>>,
-  budget: Budget,
-) => Recorder;
+  budget: ResponseBudget,
+) => TraceRecorder;
 
 const factories: Readonly<Record<string, TracerFactory>> = {
   callTracer,

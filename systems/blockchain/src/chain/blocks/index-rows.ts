@@ -4,8 +4,8 @@ import { compactSizeLength } from "../../primitives/bytes.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { totalSize, txid } from "../../primitives/transaction.ts";
 import { isUnspendable } from "../../script/programs.ts";
-import type { Steps } from "../../turns.ts";
-import { type CoinChanges, isStepOver } from "../coins/changes.ts";
+import type { Steps } from "../../time-slices.ts";
+import { type CoinChanges, shouldYieldAfter } from "../coins/changes.ts";
 import type { Operation } from "../store/database.ts";
 import { historyKey, scriptCoinKey, scriptName, summaryKey, transactionKey } from "../store/keys.ts";
 import { decodeSummary, encodeSummary, encodeTxPosition } from "../store/records.ts";
@@ -72,7 +72,7 @@ export function* scriptDeltas(
       delta.balance -= value;
       delta.coinCount--;
     }
-    if (isStepOver(position, tx)) yield;
+    if (shouldYieldAfter(position, tx)) yield;
   }
   return deltas;
 }

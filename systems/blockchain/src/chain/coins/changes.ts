@@ -3,7 +3,7 @@ import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey, type Transaction, type TxOutput, txid } from "../../primitives/transaction.ts";
 import { isUnspendable } from "../../script/programs.ts";
-import { eachSteps, ITEMS_PER_STEP, type Steps } from "../../turns.ts";
+import { eachSteps, ITEMS_PER_STEP, type Steps } from "../../time-slices.ts";
 import type { Coin } from "../types.ts";
 
 /** One coin before and after the block; undefined where it does not exist. */
@@ -15,7 +15,7 @@ export interface CoinChange {
 export type CoinChanges = Map<string, CoinChange>;
 
 /** Work on a block takes a step for many small transactions, or for one large. */
-export const isStepOver = (position: number, { inputs, outputs }: Transaction): boolean =>
+export const shouldYieldAfter = (position: number, { inputs, outputs }: Transaction): boolean =>
   (position + 1) % ITEMS_PER_STEP === 0 || inputs.length + outputs.length > SMALL_TRANSACTION;
 const SMALL_TRANSACTION = 16;
 
@@ -46,7 +46,7 @@ const coinOf = ({ value, script }: TxOutput, height: number, isCoinbase: boolean
   isCoinbase,
 });
 
-export interface Connected {
+export interface ConnectResult {
   readonly changes: CoinChanges;
   /** For each transaction, what its inputs spend. */
   readonly spent: readonly (readonly Coin[])[];
@@ -60,7 +60,7 @@ export function* connectChanges(
   block: Block,
   height: number,
   known: ReadonlyMap<string, Coin>,
-): Steps<Connected | { readonly missing: OutPoint }> {
+): Steps<ConnectResult | { readonly missing: OutPoint }> {
   const changes: CoinChanges = new Map();
   const spent: Coin[][] = [];
   for (const [i, tx] of block.transactions.entries()) {
@@ -72,7 +72,7 @@ export function* connectChanges(
     }
     spent.push(coins);
     create(changes, tx, height, i === 0);
-    if (isStepOver(i, tx)) yield;
+    if (shouldYieldAfter(i, tx)) yield;
   }
   return { changes, spent };
 }
@@ -114,7 +114,7 @@ export function* disconnectChanges(
     for (const [j, coin] of (spent[i] ?? []).entries()) {
       changes.set(outPointKey(tx.inputs[j]!.prevout), { before: undefined, after: coin });
     }
-    if (isStepOver(i, tx)) yield;
+    if (shouldYieldAfter(i, tx)) yield;
   }
   return changes;
 }

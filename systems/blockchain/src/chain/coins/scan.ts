@@ -1,9 +1,9 @@
 /** Scans the whole UTXO set: to count its coins, to hash them, or to search them. */
 import { createHash } from "node:crypto";
 import { sha256 } from "../../primitives/hash.ts";
-import { Turns } from "../../turns.ts";
+import { TimeSlicer } from "../../time-slices.ts";
 import { muHashDigest, muHashElement, muHashProduct } from "../muhash.ts";
-import type { Serial } from "../serial.ts";
+import type { SerialQueue } from "../serial-queue.ts";
 import { decodeCoin } from "../store/coins.ts";
 import type { Database } from "../store/database.ts";
 import { endOf, outpointAtEnd, TABLES } from "../store/keys.ts";
@@ -18,7 +18,11 @@ export interface RowScan {
 /**
  * A scan reads a snapshot of its first moment. Only its start must wait its turn, so as not to fall between two tips.
  */
-export const startScan = (serial: Serial, database: Database, tree: { readonly tip: ChainEntry }): Promise<RowScan> =>
+export const startScan = (
+  serial: SerialQueue,
+  database: Database,
+  tree: { readonly tip: ChainEntry },
+): Promise<RowScan> =>
   serial.run(async () => ({
     entry: tree.tip,
     rows: database.scan({ gte: TABLES.coins, lt: endOf(TABLES.coins) }),
@@ -60,7 +64,7 @@ export async function countCoins(
   kind: CoinSetHash,
   signal: AbortSignal | undefined,
 ): Promise<CoinStats> {
-  const turns = new Turns(signal);
+  const slicer = new TimeSlicer(signal);
   const hash = setHashes[kind]();
   const total = { coinCount: 0, transactionCount: 0, totalAmount: 0, sizeBytes: 0, bogoSize: 0 };
   let last: Buffer | undefined;
@@ -68,21 +72,21 @@ export async function countCoins(
     for (const [key, value] of batch) {
       const outpoint = outpointAtEnd(key);
       const coin = decodeCoin(value);
-      hash.add(serialized(outpoint, coin));
+      hash.add(serializeCoin(outpoint, coin));
       total.coinCount++;
       total.totalAmount += coin.value;
       total.sizeBytes += key.length + value.length;
       total.bogoSize += BOGO_BYTES + coin.script.length;
       if (!last?.equals(outpoint.hash)) total.transactionCount++;
       last = outpoint.hash;
-      if (turns.isOver) await turns.next();
+      if (slicer.isOver) await slicer.next();
     }
   }
   return { entry, ...total, hash: hash.digest() };
 }
 
 /** A coin in the form that Bitcoin Core hashes. */
-export function serialized({ hash, index }: { readonly hash: Buffer; readonly index: number }, coin: Coin): Buffer {
+export function serializeCoin({ hash, index }: { readonly hash: Buffer; readonly index: number }, coin: Coin): Buffer {
   const { length } = coin.script;
   const prefix = length < 0xfd ? 1 : 3;
   const bytes = Buffer.allocUnsafe(48 + prefix + length);

@@ -15,7 +15,7 @@ import type { BlockHolder, Coin } from "../types.ts";
 import { BLOCKS_TO_KEEP, isPruned } from "./mode.ts";
 import { unindexRows } from "./rows.ts";
 
-export interface PrunerParts {
+export interface PrunerDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly indexes: IndexOptions;
@@ -29,13 +29,13 @@ const SHRINKING = [TABLES.blocks, TABLES.undo, TABLES.transactions, TABLES.histo
 const COMPACTED_PARTS = 16;
 
 export class Pruner {
-  readonly #parts: PrunerParts;
+  readonly #deps: PrunerDependencies;
   readonly #holders = new Set<BlockHolder>();
   #last = 0;
 
-  constructor(parts: PrunerParts) {
-    this.#parts = parts;
-    for (let at = parts.tree.at(1); at && isPruned(at); at = parts.tree.at(at.height + 1)) this.#last = at.height;
+  constructor(deps: PrunerDependencies) {
+    this.#deps = deps;
+    for (let at = deps.tree.at(1); at && isPruned(at); at = deps.tree.at(at.height + 1)) this.#last = at.height;
   }
 
   /** The height of the last pruned block. 0 if none is pruned: genesis always stays. */
@@ -53,7 +53,7 @@ export class Pruner {
    * block up to this height may be pruned now.
    */
   async next(upTo: number): Promise<number | undefined> {
-    const { tree, store, mark } = this.#parts;
+    const { tree, store, mark } = this.#deps;
     const height = this.#last + 1;
     const holders = [...this.#holders];
     const end = Math.min(upTo, tree.tip.height - BLOCKS_TO_KEEP, ...holders.map((each) => each.neededFrom() - 1));
@@ -68,7 +68,7 @@ export class Pruner {
       rows.push(...prunedRows(entry, block.header, sizeBytes));
       if (!tree.isActive(entry)) continue;
       const spent = (await store.spent(entry)) ?? [];
-      rows.push(...unindexRows({ block, height, spent }, this.#parts.indexes, retentionFilterOf(holders)));
+      rows.push(...unindexRows({ block, height, spent }, this.#deps.indexes, retentionFilterOf(holders)));
     }
     // Change memory first: who reads the block meanwhile then sees why it is missing.
     for (const entry of pruned) entry.hasBlock = false;

@@ -1,11 +1,11 @@
 /** The database operations that prune one block. */
 import type { Block } from "../../primitives/block.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
-import { atOnce } from "../../turns.ts";
+import { runToEnd } from "../../time-slices.ts";
 import { type IndexOptions, ScriptNames, scriptDeltas } from "../blocks/index-rows.ts";
 import type { Operation } from "../store/database.ts";
-import { historyKey, keptKey, transactionKey } from "../store/keys.ts";
-import { encodeKept } from "../store/records.ts";
+import { historyKey, keptTransactionKey, transactionKey } from "../store/keys.ts";
+import { encodeKeptTransaction } from "../store/records.ts";
 import type { Coin } from "../types.ts";
 
 export interface PrunedBlock {
@@ -28,11 +28,11 @@ export function* unindexRows(
     const coins = spent[position] ?? [];
     if (indexes.transactions && keeps(tx, coins)) {
       kept.add(position);
-      yield { type: "put", key: keptKey(txid(tx)), value: encodeKept(tx, coins) };
+      yield { type: "put", key: keptTransactionKey(txid(tx)), value: encodeKeptTransaction(tx, coins) };
     } else if (indexes.transactions) yield { type: "del", key: transactionKey(txid(tx)) };
   }
   if (!indexes.scripts) return;
-  for (const { name, positions } of atOnce(scriptDeltas(block, spent, new ScriptNames())).values())
+  for (const { name, positions } of runToEnd(scriptDeltas(block, spent, new ScriptNames())).values())
     for (const position of positions)
       if (!kept.has(position)) yield { type: "del", key: historyKey(name, height, position) };
 }

@@ -8,7 +8,7 @@ import { type FileHandle, open, rm } from "node:fs/promises";
 import { renameDurably } from "@coracle/base/files";
 import { BlockchainError } from "../../errors.ts";
 import { sha256 } from "../../primitives/hash.ts";
-import { serialized } from "../coins/scan.ts";
+import { serializeCoin } from "../coins/scan.ts";
 import type { Chain, ChainEntry, CoinItem } from "../types.ts";
 import { CompactReader, encodeCompactCoin } from "./compact-coin.ts";
 
@@ -36,7 +36,7 @@ function encodeItem({ outpoint, coin }: CoinItem): Buffer {
   return Buffer.concat([outpoint.hash, index, encodeCompactCoin(coin)]);
 }
 
-export interface Written {
+export interface WrittenSnapshot {
   /** The last block before the snapshot. */
   readonly entry: ChainEntry;
   readonly coinCount: number;
@@ -52,7 +52,7 @@ export async function writeSnapshot(
   path: string,
   chain: Pick<Chain, "scanCoins">,
   signal?: AbortSignal,
-): Promise<Written> {
+): Promise<WrittenSnapshot> {
   const partial = `${path}.incomplete`;
   await refuseExisting(path);
   const file = await open(partial, "w", 0o600);
@@ -65,7 +65,7 @@ export async function writeSnapshot(
     const { entry, batches } = await chain.scanCoins();
     for await (const batch of batches) {
       signal?.throwIfAborted();
-      for (const { outpoint, coin } of batch) hasher.update(serialized(outpoint, coin));
+      for (const { outpoint, coin } of batch) hasher.update(serializeCoin(outpoint, coin));
       await file.appendFile(Buffer.concat(batch.map(encodeItem)));
       coinCount += batch.length;
     }
@@ -88,7 +88,7 @@ export interface SnapshotFile {
   close(): Promise<void>;
 }
 
-const bad = (path: string, what: string, cause?: unknown): BlockchainError =>
+const badSnapshot = (path: string, what: string, cause?: unknown): BlockchainError =>
   new BlockchainError("bad-snapshot", `${path} is not a complete snapshot: ${what}. Nothing was changed.`, { cause });
 
 /** Rejects with `bad-snapshot`, or with the file system's error. */
@@ -96,7 +96,7 @@ export async function openSnapshot(path: string): Promise<SnapshotFile> {
   const file = await open(path, "r");
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
-    if (bytesRead < HEAD_BYTES) throw bad(path, "it is too short");
+    if (bytesRead < HEAD_BYTES) throw badSnapshot(path, "it is too short");
     const head = { block: buffer.subarray(0, 32), coinCount: Number(buffer.readBigUInt64LE(32)) };
     return { head, coins: () => readCoins(path, file, head.coinCount), close: () => file.close() };
   } catch (error) {
@@ -122,10 +122,10 @@ async function* readCoins(path: string, file: FileHandle, coinCount: number): As
         left--;
       }
     } catch (error) {
-      throw bad(path, `coin ${coinCount - left + 1} of ${coinCount} can't be read`, error);
+      throw badSnapshot(path, `coin ${coinCount - left + 1} of ${coinCount} can't be read`, error);
     }
     rest = bytes.subarray(reader.offset);
-    if (left === 0 && rest.length > 0) throw bad(path, `something follows the last of ${coinCount} coins`);
+    if (left === 0 && rest.length > 0) throw badSnapshot(path, `something follows the last of ${coinCount} coins`);
     if (items.length > 0) yield items;
   }
 }

@@ -4,7 +4,7 @@ import { BlockchainError } from "../../errors.ts";
 import { hashKey, hashText, sha256 } from "../../primitives/hash.ts";
 import { outPointKey } from "../../primitives/transaction.ts";
 import type { IndexOptions } from "../blocks/index-rows.ts";
-import { serialized } from "../coins/scan.ts";
+import { serializeCoin } from "../coins/scan.ts";
 import { encodeCoin } from "../store/coins.ts";
 import type { Database, Operation } from "../store/database.ts";
 import { assumedScriptKey, coinKey, scriptCoinKey, scriptName, summaryKey } from "../store/keys.ts";
@@ -18,7 +18,7 @@ const NOTHING = Buffer.alloc(0);
 export async function requireHash(file: SnapshotFile, trusted: Buffer): Promise<void> {
   const hasher = createHash("sha256");
   for await (const items of file.coins())
-    for (const { outpoint, coin } of items) hasher.update(serialized(outpoint, coin));
+    for (const { outpoint, coin } of items) hasher.update(serializeCoin(outpoint, coin));
   const found = sha256(hasher.digest());
   if (found.equals(trusted)) return;
   throw new BlockchainError(

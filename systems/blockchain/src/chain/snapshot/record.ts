@@ -3,7 +3,7 @@
  */
 import type { ChainStore } from "../store/chain-store.ts";
 import type { Database, Operation } from "../store/database.ts";
-import { endOf, FACTS, TABLES } from "../store/keys.ts";
+import { endOf, META_KEYS, TABLES } from "../store/keys.ts";
 
 /**
  * - `loading`: its coins are being written. After a crash, they are removed.
@@ -22,12 +22,12 @@ export interface SnapshotRecord {
 
 export const snapshotRow = (record: SnapshotRecord): Operation => ({
   type: "put",
-  key: FACTS.snapshot,
+  key: META_KEYS.snapshot,
   value: Buffer.from(JSON.stringify(record)),
 });
 
 export async function readSnapshotRecord({ database }: ChainStore): Promise<SnapshotRecord | undefined> {
-  const bytes = await database.get(FACTS.snapshot);
+  const bytes = await database.get(META_KEYS.snapshot);
   return bytes && (JSON.parse(bytes.toString()) as SnapshotRecord);
 }
 
@@ -50,5 +50,5 @@ const LOADED = [TABLES.coins, TABLES.scriptCoins, TABLES.summaries, TABLES.assum
 /** Undoes the beginning of a load, so that the node is new again. */
 export async function undoLoad(database: Database): Promise<void> {
   await clearTables(database, LOADED);
-  await database.write([{ type: "del", key: FACTS.snapshot }], { durable: true });
+  await database.write([{ type: "del", key: META_KEYS.snapshot }], { durable: true });
 }

@@ -4,26 +4,26 @@ import { BlockchainError } from "../../errors.ts";
 import { limits } from "../../limits/limits.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
 import { MAX_HEADERS } from "../accept-block.ts";
-import { ROOM_FOR_A_BLOCK } from "../activation.ts";
+import { BLOCK_DISK_BYTES } from "../activation.ts";
 import type { IndexOptions } from "../blocks/index-rows.ts";
-import { diskFull } from "../errors.ts";
+import { diskFullError } from "../errors.ts";
 import { Listeners } from "../listeners.ts";
 import type { Rules } from "../rules.ts";
 import { type ChainStore, tipRow } from "../store/chain-store.ts";
 import type { Operation } from "../store/database.ts";
-import { assumedScriptKey, FACTS, scriptName } from "../store/keys.ts";
+import { assumedScriptKey, META_KEYS, scriptName } from "../store/keys.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { HeaderTree } from "../tree/tree.ts";
 import type { ChainEntry, ChainSnapshot, LoadedSnapshot } from "../types.ts";
+import { BackgroundValidation } from "./background-validation.ts";
 import { openSnapshot, type SnapshotFile } from "./file.ts";
 import { loadCoins, requireHash } from "./load-coins.ts";
-import { OldBlocks } from "./old-blocks.ts";
 import { readSnapshotRecord, type SnapshotRecord, snapshotRow, undoLoad } from "./record.ts";
 
 /** About what a coin with a short script takes in all tables. */
 const STORED_COIN_BYTES = 256;
 
-export interface SnapshotParts {
+export interface SnapshotDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly rules: Rules;
@@ -46,32 +46,35 @@ export interface SnapshotParts {
   readonly fail: (error: unknown) => void;
 }
 
-export class SnapshotStart implements ChainSnapshot {
-  readonly #parts: SnapshotParts;
+export class SnapshotLoader implements ChainSnapshot {
+  readonly #deps: SnapshotDependencies;
   readonly #listeners: Listeners<readonly [ChainEntry]>;
   readonly #over = new AbortController();
-  #oldBlocks: OldBlocks | undefined;
+  #backgroundValidation: BackgroundValidation | undefined;
   #checking: Promise<void> | undefined;
   /** Something changed while the check was ending. */
   #mustCheckAgain = false;
 
-  constructor(parts: SnapshotParts) {
-    this.#parts = parts;
-    this.#listeners = new Listeners(parts.logger);
+  constructor(deps: SnapshotDependencies) {
+    this.#deps = deps;
+    this.#listeners = new Listeners(deps.logger);
   }
 
   get isAwaited(): boolean {
-    const { trusted, tree } = this.#parts;
+    const { trusted, tree } = this.#deps;
     return trusted !== undefined && tree.tip === tree.genesis;
   }
 
-  get oldBlocks(): OldBlocks | undefined {
-    return this.#oldBlocks;
+  get backgroundValidation(): BackgroundValidation | undefined {
+    return this.#backgroundValidation;
   }
 
   isAssumed(script: Buffer): boolean {
-    const { store } = this.#parts;
-    return this.#oldBlocks !== undefined && store.database.getSync(assumedScriptKey(scriptName(script))) !== undefined;
+    const { store } = this.#deps;
+    return (
+      this.#backgroundValidation !== undefined &&
+      store.database.getSync(assumedScriptKey(scriptName(script))) !== undefined
+    );
   }
 
   onChange(listener: (tip: ChainEntry) => void): () => void {
@@ -80,9 +83,9 @@ export class SnapshotStart implements ChainSnapshot {
 
   /** Call this once at the start. Continues where the node stopped. */
   async open(): Promise<void> {
-    const { tree, store } = this.#parts;
+    const { tree, store } = this.#deps;
     const record = await readSnapshotRecord(store);
-    const checked = await store.database.get(FACTS.checked);
+    const checked = await store.database.get(META_KEYS.checked);
     if (record && tree.assumed) this.#follow(record, tree.assumed, tree.get(hashKey(checked ?? tree.genesis.hash)));
     this.look();
   }
@@ -90,13 +93,13 @@ export class SnapshotStart implements ChainSnapshot {
   /** Checks the old blocks that are stored, in the background. */
   look(): void {
     this.#mustCheckAgain = this.#checking !== undefined;
-    if (!this.#oldBlocks || this.#checking || this.#over.signal.aborted) return;
-    this.#checking = this.#check(this.#oldBlocks)
+    if (!this.#backgroundValidation || this.#checking || this.#over.signal.aborted) return;
+    this.#checking = this.#check(this.#backgroundValidation)
       .catch((error: unknown) => {
         // While too much else waits for its turn, the check waits for the next block. While the database is opened
         // again after a full disk, it waits for room.
         const isBusy = error instanceof BlockchainError && error.code === "busy";
-        if (!this.#over.signal.aborted && !isBusy) this.#parts.fail(error);
+        if (!this.#over.signal.aborted && !isBusy) this.#deps.fail(error);
       })
       .finally(() => {
         this.#checking = undefined;
@@ -111,21 +114,21 @@ export class SnapshotStart implements ChainSnapshot {
   }
 
   async load(path: string): Promise<LoadedSnapshot> {
-    const loaded = await this.#parts.change(() => this.#load(path));
-    this.#parts.moved(loaded.base);
+    const loaded = await this.#deps.change(() => this.#load(path));
+    this.#deps.moved(loaded.base);
     this.#listeners.notify(loaded.base);
     this.look();
     return loaded;
   }
 
   async #load(path: string): Promise<LoadedSnapshot> {
-    const { trusted, hasRoom, store } = this.#parts;
+    const { trusted, hasRoom, store } = this.#deps;
     if (!trusted || !this.isAwaited) throw notAwaited(trusted !== undefined);
     const file = await openFile(path);
     try {
       const base = this.#baseOf(file);
       await requireHash(file, trusted);
-      if (!(await hasRoom(file.head.coinCount * STORED_COIN_BYTES))) throw diskFull(store.database.dir);
+      if (!(await hasRoom(file.head.coinCount * STORED_COIN_BYTES))) throw diskFullError(store.database.dir);
       await this.#write(file, base, trusted);
       return { base, coinCount: file.head.coinCount };
     } finally {
@@ -134,7 +137,7 @@ export class SnapshotStart implements ChainSnapshot {
   }
 
   #baseOf({ head }: SnapshotFile): Entry {
-    const { tree } = this.#parts;
+    const { tree } = this.#deps;
     const base = tree.get(hashKey(head.block));
     if (!base) {
       const hash = hashText(head.block);
@@ -157,7 +160,7 @@ export class SnapshotStart implements ChainSnapshot {
   }
 
   async #write(file: SnapshotFile, base: Entry, trusted: Buffer): Promise<void> {
-    const { tree, store, indexes, mark } = this.#parts;
+    const { tree, store, indexes, mark } = this.#deps;
     const { database } = store;
     // A full disk may have ended an earlier attempt. Its balances would be added to those of this one.
     if (await readSnapshotRecord(store)) await undoLoad(database);
@@ -177,24 +180,24 @@ export class SnapshotStart implements ChainSnapshot {
     this.#follow(checking, base, tree.genesis);
   }
 
-  #follow(record: SnapshotRecord, base: Entry, checked: Entry = this.#parts.tree.genesis): void {
-    this.#oldBlocks = new OldBlocks({ ...this.#parts, record, base, checked });
+  #follow(record: SnapshotRecord, base: Entry, checked: Entry = this.#deps.tree.genesis): void {
+    this.#backgroundValidation = new BackgroundValidation({ ...this.#deps, record, base, checked });
   }
 
   /** Gives each block a turn of its own, so that new blocks need not wait. */
-  async #check(old: OldBlocks): Promise<void> {
-    const { change, mark, isPruned, hasRoom, logger, tree } = this.#parts;
+  async #check(old: BackgroundValidation): Promise<void> {
+    const { change, mark, isPruned, hasRoom, logger, tree } = this.#deps;
     const { signal } = this.#over;
-    while (!signal.aborted && (await change(async () => (await hasRoom(ROOM_FOR_A_BLOCK)) && old.next())));
-    if (signal.aborted || old.checked !== old.base || !(await hasRoom(ROOM_FOR_A_BLOCK))) return;
+    while (!signal.aborted && (await change(async () => (await hasRoom(BLOCK_DISK_BYTES)) && old.next())));
+    if (signal.aborted || old.checked !== old.base || !(await hasRoom(BLOCK_DISK_BYTES))) return;
     if (!old.isCompared) await old.compare(signal);
     await old.clear(signal);
     if (signal.aborted) return;
     await change(async () => {
       await old.finish(mark(isPruned()));
-      this.#oldBlocks = undefined;
+      this.#backgroundValidation = undefined;
       // A better branch may have waited for this.
-      await this.#parts.activate();
+      await this.#deps.activate();
     });
     logger.info("all blocks before the snapshot are checked", { height: old.base.height });
     this.#listeners.notify(tree.tip);

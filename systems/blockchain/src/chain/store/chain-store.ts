@@ -2,21 +2,31 @@
 import { type Block, type BlockHeader, blockHash, decodeBlockSteps, encodeBlock } from "../../primitives/block.ts";
 import { ByteReader } from "../../primitives/bytes.ts";
 import { readTransaction, type Transaction } from "../../primitives/transaction.ts";
-import { inSlices, type Steps } from "../../turns.ts";
-import { damaged } from "../errors.ts";
+import { inSlices, type Steps } from "../../time-slices.ts";
+import { damagedError } from "../errors.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { Coin } from "../types.ts";
 import type { Database, Operation } from "./database.ts";
-import { blockKey, endOf, FACTS, hashOfHeaderKey, headerKey, headersAt, keptKey, TABLES, undoKey } from "./keys.ts";
+import {
+  blockKey,
+  endOf,
+  hashOfHeaderKey,
+  headerKey,
+  headersAt,
+  keptTransactionKey,
+  META_KEYS,
+  TABLES,
+  undoKey,
+} from "./keys.ts";
 import {
   decodeHeaderRecord,
-  decodeKept,
+  decodeKeptTransaction,
   decodeUndo,
   decodeUndoAt,
   encodeHeaderRecord,
   encodeUndo,
   type HeaderRecord,
-  type Kept,
+  type KeptTransaction,
 } from "./records.ts";
 
 export class ChainStore {
@@ -42,10 +52,10 @@ export class ChainStore {
     return this.database.get(blockKey(entry.hash));
   }
 
-  /** Throws `damaged` if the stored bytes are not this block, or are missing although they should exist. */
+  /** Throws `damagedError` if the stored bytes are not this block, or are missing although they should exist. */
   async block(entry: Entry): Promise<Block | undefined> {
     const bytes = await this.rawBlock(entry);
-    if (!bytes && entry.hasBlock) throw damaged(`the block at height ${entry.height} is missing`);
+    if (!bytes && entry.hasBlock) throw damagedError(`the block at height ${entry.height} is missing`);
     return bytes && inSlices(readBlock(bytes, entry));
   }
 
@@ -68,7 +78,7 @@ export class ChainStore {
       readTransaction(reader);
       return readTransaction(new ByteReader(Buffer.from(reader.since(0))));
     } catch (error) {
-      throw damaged(`a transaction at height ${entry.height} can't be read`, error);
+      throw damagedError(`a transaction at height ${entry.height} can't be read`, error);
     }
   }
 
@@ -78,9 +88,9 @@ export class ChainStore {
   }
 
   /** A transaction of a pruned block that was kept for somebody. */
-  async kept(id: Buffer): Promise<Kept | undefined> {
-    const bytes = await this.database.get(keptKey(id));
-    return bytes && decodeKept(id, bytes);
+  async kept(id: Buffer): Promise<KeptTransaction | undefined> {
+    const bytes = await this.database.get(keptTransactionKey(id));
+    return bytes && decodeKeptTransaction(id, bytes);
   }
 
   /** The size of the block, even if it was pruned. Undefined if it was never stored here. */
@@ -97,7 +107,7 @@ export class ChainStore {
   }
 
   async tipHash(): Promise<Buffer | undefined> {
-    return this.database.get(FACTS.tip);
+    return this.database.get(META_KEYS.tip);
   }
 
   /** All headers, parents before children. */
@@ -110,7 +120,7 @@ export class ChainStore {
 
   #record(entry: Entry): HeaderRecord {
     const bytes = this.database.getSync(headerKey(entry.height, entry.hash));
-    if (!bytes) throw damaged(`the header at height ${entry.height} is missing`);
+    if (!bytes) throw damagedError(`the header at height ${entry.height} is missing`);
     return decodeHeaderRecord(bytes);
   }
 }
@@ -120,9 +130,9 @@ function* readBlock(bytes: Buffer, entry: Entry): Steps<Block> {
     const block = yield* decodeBlockSteps(bytes);
     if (blockHash(block.header).equals(entry.hash)) return block;
   } catch (error) {
-    throw damaged(`the block at height ${entry.height} can't be read`, error);
+    throw damagedError(`the block at height ${entry.height} can't be read`, error);
   }
-  throw damaged(`the block at height ${entry.height} is another one`);
+  throw damagedError(`the block at height ${entry.height} is another one`);
 }
 
 export const headerRow = (entry: Entry, header: BlockHeader, prunedBytes?: number): Operation => ({
@@ -156,7 +166,7 @@ export function* blockRows(entry: Entry, block: Block): Generator<Operation> {
   yield { type: "put", key: blockKey(entry.hash), value: encodeBlock(block) };
 }
 
-export const tipRow = (entry: Entry): Operation => ({ type: "put", key: FACTS.tip, value: entry.hash });
+export const tipRow = (entry: Entry): Operation => ({ type: "put", key: META_KEYS.tip, value: entry.hash });
 
 export const undoRow = (entry: Entry, spent: readonly (readonly Coin[])[]): Operation => ({
   type: "put",

@@ -1,6 +1,6 @@
 /** The stored form of a coin: height and coinbase flag, value, script. */
 
-import { damaged } from "../errors.ts";
+import { damagedError } from "../errors.ts";
 import type { Coin } from "../types.ts";
 import { type Cursor, readVarint, varintLength, writeVarint } from "./varint.ts";
 
@@ -15,7 +15,7 @@ function writeHead(bytes: Buffer, coin: Coin, offset: number): number {
 function readHead(bytes: Buffer, cursor: Cursor): Omit<Coin, "script"> {
   const code = readVarint(bytes, cursor);
   const value = readVarint(bytes, cursor);
-  if (!Number.isSafeInteger(code) || !Number.isSafeInteger(value)) throw damaged("a coin can't be read");
+  if (!Number.isSafeInteger(code) || !Number.isSafeInteger(value)) throw damagedError("a coin can't be read");
   return { height: Math.floor(code / 2), isCoinbase: code % 2 === 1, value };
 }
 
@@ -50,7 +50,7 @@ export function readNestedCoin(bytes: Buffer, cursor: Cursor): Coin {
   const head = readHead(bytes, cursor);
   const length = readVarint(bytes, cursor);
   const start = cursor.offset;
-  if (!(start + length <= bytes.length)) throw damaged("a spent coin can't be read");
+  if (!(start + length <= bytes.length)) throw damagedError("a spent coin can't be read");
   cursor.offset += length;
   return { ...head, script: bytes.subarray(start, start + length) };
 }

@@ -6,8 +6,8 @@ import { mkdir } from "node:fs/promises";
 import { freeBytesOn } from "@coracle/base/disk";
 import { ClassicLevel } from "classic-level";
 import type { BlockchainError } from "../../errors.ts";
-import { eachSteps, inSlices } from "../../turns.ts";
-import { asDatabaseError, reopened } from "../errors.ts";
+import { eachSteps, inSlices } from "../../time-slices.ts";
+import { asDatabaseError, reopenedError } from "../errors.ts";
 
 export type Operation =
   | { readonly type: "put"; readonly key: Buffer; readonly value: Buffer }
@@ -46,8 +46,8 @@ export interface Database {
   compact(range: Pick<Range, "gte" | "lt">): Promise<void>;
   freeBytes(): Promise<number>;
   /**
-   * Opens the database again, which must happen between a failed write and the next one: see `write-behind.ts`. Whatever
-   * needs the database meanwhile is rejected with `busy`, and so are earlier scans that go on afterwards.
+   * Opens the database again, which must happen between a failed write and the next one: see `write-behind.ts`.
+   * Whatever needs the database meanwhile is rejected with `busy`, and so are earlier scans that go on afterwards.
    */
   reopen(): Promise<void>;
   close(): Promise<void>;
@@ -79,7 +79,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   const { dir } = options;
   let openings = 1;
   let isReopening = false;
-  const inWords = (error: unknown): BlockchainError => (isReopening ? reopened() : asDatabaseError(error, dir));
+  const inWords = (error: unknown): BlockchainError => (isReopening ? reopenedError() : asDatabaseError(error, dir));
   const translated = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work();
@@ -107,7 +107,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
     write: (operations, { durable }) => translated(() => writeBatch(level, operations, durable)),
     scan: (range) => {
       const opened = openings;
-      return scan(level, range, (error) => (opened === openings ? inWords(error) : reopened()));
+      return scan(level, range, (error) => (opened === openings ? inWords(error) : reopenedError()));
     },
     sizeOf: ({ gte, lt }) => translated(() => level.approximateSize(gte, lt)),
     compact: ({ gte, lt }) => translated(() => level.compactRange(gte, lt)),

@@ -33,7 +33,9 @@ export const TABLES = {
   summaries: table("a"),
   /** From transaction id to a transaction of a pruned block, with the coins that it spent. Wallets need these. */
   kept: table("k"),
-  /** The coins of old blocks that are checked after a start from a snapshot: see `snapshot/old-blocks.ts`. */
+  /**
+   * The coins of old blocks that are checked after a start from a snapshot: see `snapshot/background-validation.ts`.
+   */
   checkedCoins: table("C"),
   /** Scripts that had coins in that snapshot, without a value. Their history is not whole until then. */
   assumedScripts: table("S"),
@@ -41,7 +43,7 @@ export const TABLES = {
   facts: table("!"),
 } as const;
 
-export const FACTS = {
+export const META_KEYS = {
   tip: Buffer.from("!tip", "latin1"),
   format: Buffer.from("!format", "latin1"),
   /** The snapshot that the node started from, until all blocks before it are checked. */
@@ -76,7 +78,7 @@ export const undoKey = (hash: Buffer): Buffer => keyOf(TABLES.undo, hash);
 export const transactionKey = (txid: Buffer): Buffer => keyOf(TABLES.transactions, txid);
 
 export const assumedScriptKey = (name: Buffer): Buffer => keyOf(TABLES.assumedScripts, name);
-export const keptKey = (txid: Buffer): Buffer => keyOf(TABLES.kept, txid);
+export const keptTransactionKey = (txid: Buffer): Buffer => keyOf(TABLES.kept, txid);
 
 /** The keys of all headers at a height. */
 export function headersAt(height: number): { readonly gte: Buffer; readonly lt: Buffer } {

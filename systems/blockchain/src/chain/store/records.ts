@@ -2,7 +2,7 @@
 import { type BlockHeader, decodeHeader, encodeHeader, HEADER_SIZE } from "../../primitives/block.ts";
 import { sha256 } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
-import { damaged } from "../errors.ts";
+import { damagedError } from "../errors.ts";
 import type { Coin, ScriptSummary } from "../types.ts";
 import { nestedCoinLength, readNestedCoin, skipNestedCoin, writeNestedCoin } from "./coins.ts";
 import { type Cursor, readVarint, varintLength, writeVarint } from "./varint.ts";
@@ -33,7 +33,7 @@ export function encodeHeaderRecord(record: HeaderRecord): Buffer {
 
 export function decodeHeaderRecord(bytes: Buffer): HeaderRecord {
   const isPruned = bytes.length === PRUNED_RECORD_BYTES;
-  if (!isPruned && bytes.length !== RECORD_BYTES) throw damaged("a header has the wrong length");
+  if (!isPruned && bytes.length !== RECORD_BYTES) throw damagedError("a header has the wrong length");
   const flags = bytes[HEADER_SIZE]!;
   return {
     header: decodeHeader(bytes.subarray(0, HEADER_SIZE)),
@@ -86,27 +86,27 @@ export function decodeUndoAt(hash: Buffer, bytes: Buffer, position: number): rea
 function checkedUndo(hash: Buffer, bytes: Buffer): Buffer {
   const content = bytes.subarray(CHECKSUM_BYTES);
   if (checksum(hash, content).equals(bytes.subarray(0, CHECKSUM_BYTES))) return content;
-  throw damaged("what a block spent does not match its checksum");
+  throw damagedError("what a block spent does not match its checksum");
 }
 
 const readSpent = (content: Buffer, cursor: Cursor): Coin[] =>
   Array.from({ length: readVarint(content, cursor) }, () => readNestedCoin(content, cursor));
 
 /** A transaction of a pruned block, and the coins that it spent. */
-export interface Kept {
+export interface KeptTransaction {
   readonly tx: Transaction;
   readonly spent: readonly Coin[];
 }
 
 /** The length of what the transaction spent, that itself as in the record of a block, then the transaction. */
-export function encodeKept(tx: Transaction, spent: readonly Coin[]): Buffer {
+export function encodeKeptTransaction(tx: Transaction, spent: readonly Coin[]): Buffer {
   const undo = encodeUndo(txid(tx), [spent]);
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32LE(undo.length);
   return Buffer.concat([length, undo, encodeTransaction(tx)]);
 }
 
-export function decodeKept(id: Buffer, bytes: Buffer): Kept {
+export function decodeKeptTransaction(id: Buffer, bytes: Buffer): KeptTransaction {
   const end = 4 + bytes.readUInt32LE(0);
   const [spent = []] = decodeUndo(id, bytes.subarray(4, end));
   return { tx: decodeTransaction(bytes.subarray(end)), spent };

@@ -1,8 +1,8 @@
 /**
  * Collects writes that can wait, and gives them to the database in large batches.
  *
- * A node that fetches the chain connects thousands of small blocks a second. Giving each to LevelDB's thread and waiting
- * for it took a third of the main thread's time. Reads find what waits here, so nobody else notices.
+ * A node that fetches the chain connects thousands of small blocks a second. Giving each to LevelDB's thread and
+ * waiting for it took a third of the main thread's time. Reads find what waits here, so nobody else notices.
  *
  * If the process ends, what waits is lost. The database is then as it was after an earlier block, because each batch
  * contains everything that was written before it. Nothing waits for long, even if no further write comes.
@@ -70,7 +70,7 @@ export class WriteBehind implements Database {
   }
 
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
-    if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#give(operations, durable);
+    if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#startWrite(operations, durable);
     // Before adding to it: if this fails, the caller's operations must not be written later.
     if (this.#waitingBytes >= MAX_BYTES) await this.flush();
     for (const operation of operations) {
@@ -85,7 +85,7 @@ export class WriteBehind implements Database {
 
   /** Resolves once the database has all that was written so far. */
   flush(): Promise<void> {
-    return this.#give(undefined, false);
+    return this.#startWrite(undefined, false);
   }
 
   scan(range: Range): ReturnType<Database["scan"]> {
@@ -129,7 +129,7 @@ export class WriteBehind implements Database {
     return this.#waiting.get(name) ?? this.#leaving.get(name);
   }
 
-  #give(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
+  #startWrite(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
     const given = this.#turn.then(() => this.#giveNow(operations, durable));
     this.#turn = given.catch(ignore);
     return given;

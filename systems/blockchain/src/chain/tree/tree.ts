@@ -102,8 +102,8 @@ export class HeaderTree {
   }
 
   /**
-   * Treats the entry as if its whole branch were stored, as after a start from a snapshot. Call `allStored` once that is
-   * true.
+   * Treats the entry as if its whole branch were stored, as after a start from a snapshot. Call `allStored` once that
+   * is true.
    */
   assume(entry: Entry): void {
     this.#assumed = entry;
@@ -150,8 +150,8 @@ export class HeaderTree {
   }
 
   /**
-   * The block to move the tip to: the best candidate if it is better than the tip, or else the tip itself. A branch that
-   * leaves before a snapshot's block waits until `allStored`, since nothing older can be undone before.
+   * The block to move the tip to: the best candidate if it is better than the tip, or else the tip itself. A branch
+   * that leaves before a snapshot's block waits until `allStored`, since nothing older can be undone before.
    */
   goal(): Entry {
     let goal = this.tip;
@@ -174,7 +174,7 @@ export class HeaderTree {
   /** Marks the entry and all its descendants as invalid. */
   fail(entry: Entry): void {
     entry.isFailed = true;
-    this.#mark(entry, () => true);
+    this.#propagateInvalid(entry, () => true);
   }
 
   /**
@@ -189,7 +189,7 @@ export class HeaderTree {
     }
     for (const other of freed) other.isFailed = false;
     const lowest = [...freed].reduce((low, other) => (other.height < low.height ? other : low), entry);
-    this.#mark(lowest, (other) => other.isFailed || (other.parent?.isInvalid ?? false));
+    this.#propagateInvalid(lowest, (other) => other.isFailed || (other.parent?.isInvalid ?? false));
     return [...freed];
   }
 
@@ -230,7 +230,7 @@ export class HeaderTree {
   }
 
   /** Sets `isInvalid` for all descendants of the entry, each once and parents first. */
-  #mark(root: Entry, isInvalid: (entry: Entry) => boolean): void {
+  #propagateInvalid(root: Entry, isInvalid: (entry: Entry) => boolean): void {
     const seen = new Set<Entry>();
     for (const leaf of this.#leaves) {
       if (leaf.height < root.height || leaf.ancestor(root.height) !== root) continue;

@@ -2,7 +2,7 @@
 import { op } from "../../script/opcodes.ts";
 import { decodeNumber, isMinimalNumber, isMinimalPush, ScriptCursor } from "../../script/parse.ts";
 import type { KeyExpression } from "../key.ts";
-import { MAX_EXPRESSIONS, type Miniscript, miniscript, type Parts, TooLarge } from "./node.ts";
+import { MAX_EXPRESSIONS, type Miniscript, type MiniscriptFields, miniscript, TooLargeError } from "./node.ts";
 import { MAX_SCRIPT_BYTES } from "./parse.ts";
 import { has } from "./properties.ts";
 
@@ -21,7 +21,7 @@ interface Operation {
 
 const MAX_DEPTH = 400;
 
-class Unreadable extends Error {}
+class OpaqueKey extends Error {}
 
 /** A key as a script shows it. */
 export const shownKey = (publicKey: Buffer, text = publicKey.toString("hex")): KeyExpression => ({
@@ -43,7 +43,7 @@ export function decodeMiniscript(script: Buffer, reader: ScriptReader): Miniscri
     const node = decoder.any();
     return decoder.isAtEnd && has(node.properties, "B") ? node : undefined;
   } catch (error) {
-    if (error instanceof Unreadable || error instanceof TooLarge) return undefined;
+    if (error instanceof OpaqueKey || error instanceof TooLargeError) return undefined;
     throw error;
   }
 }
@@ -107,7 +107,7 @@ class Decoder {
 
   /** An expression that is no `and_v()`. */
   #single(): Miniscript {
-    if (++this.#depth > MAX_DEPTH) throw new Unreadable();
+    if (++this.#depth > MAX_DEPTH) throw new OpaqueKey();
     const node =
       this.#constant() ?? this.#key() ?? this.#time() ?? this.#hash() ?? this.#multisig() ?? this.#compound();
     this.#depth--;
@@ -123,12 +123,12 @@ class Decoder {
     const { data } = this.#peek(0);
     if (data && data.length === (this.#reader.isTapscript ? 32 : 33)) {
       this.#at++;
-      return this.#make({ fragment: "pk_k", keys: [known(this.#reader.key(data))] });
+      return this.#make({ fragment: "pk_k", keys: [requireKey(this.#reader.key(data))] });
     }
     const hash = this.#peek(2).data;
     if (hash?.length !== 20 || !this.#take(op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_HASH160, op.OP_DUP))
       return undefined;
-    return this.#make({ fragment: "pk_h", keys: [known(this.#reader.keyWithHash(hash))] });
+    return this.#make({ fragment: "pk_h", keys: [requireKey(this.#reader.keyWithHash(hash))] });
   }
 
   #time(): Miniscript | undefined {
@@ -156,15 +156,15 @@ class Decoder {
     for (let isLast = false; !isLast; ) {
       if (isTapscript) {
         isLast = this.#take(op.OP_CHECKSIG);
-        if (!isLast && !this.#take(op.OP_CHECKSIGADD)) throw new Unreadable();
+        if (!isLast && !this.#take(op.OP_CHECKSIGADD)) throw new OpaqueKey();
       } else isLast = keys.length + 1 >= first;
       const { data } = this.#peek(0);
-      if (data?.length !== (isTapscript ? 32 : 33)) throw new Unreadable();
-      keys.push(known(this.#reader.key(data)));
+      if (data?.length !== (isTapscript ? 32 : 33)) throw new OpaqueKey();
+      keys.push(requireKey(this.#reader.key(data)));
       this.#at++;
     }
     const number = isTapscript ? first : this.#takeNumber();
-    if (number < 1 || number > keys.length || keys.length > (isTapscript ? 999 : 20)) throw new Unreadable();
+    if (number < 1 || number > keys.length || keys.length > (isTapscript ? 999 : 20)) throw new OpaqueKey();
     return this.#make({ fragment: isTapscript ? "multi_a" : "multi", number, keys: keys.reverse() });
   }
 
@@ -175,7 +175,7 @@ class Decoder {
     if (this.#take(op.OP_EQUAL)) return this.#threshold();
     if (this.#take(op.OP_ENDIF)) return this.#condition();
     const fragment = this.#take(op.OP_BOOLAND) ? "and_b" : this.#take(op.OP_BOOLOR) ? "or_b" : undefined;
-    if (!fragment) throw new Unreadable();
+    if (!fragment) throw new OpaqueKey();
     const second = this.#below();
     return this.#make({ fragment, subs: [this.#single(), second] });
   }
@@ -191,7 +191,7 @@ class Decoder {
     const subs: Miniscript[] = [];
     while (this.#take(op.OP_ADD)) subs.push(this.#below());
     subs.push(this.#single());
-    if (number < 1 || number > subs.length) throw new Unreadable();
+    if (number < 1 || number > subs.length) throw new OpaqueKey();
     return this.#make({ fragment: "thresh", number, subs: subs.reverse() });
   }
 
@@ -199,7 +199,7 @@ class Decoder {
   #below(): Miniscript {
     const fragment = this.#take(op.OP_FROMALTSTACK) ? "a" : "s";
     const inner = this.any();
-    if (!this.#take(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new Unreadable();
+    if (!this.#take(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new OpaqueKey();
     return this.#make({ fragment, subs: [inner] });
   }
 
@@ -208,20 +208,20 @@ class Decoder {
     if (this.#take(op.OP_ELSE)) {
       const other = this.any();
       if (this.#take(op.OP_IF)) return this.#make({ fragment: "or_i", subs: [other, last] });
-      if (!this.#take(op.OP_NOTIF)) throw new Unreadable();
+      if (!this.#take(op.OP_NOTIF)) throw new OpaqueKey();
       return this.#make({ fragment: "andor", subs: [this.#single(), last, other] });
     }
     if (this.#take(op.OP_IF, op.OP_DUP)) return this.#make({ fragment: "d", subs: [last] });
     if (this.#take(op.OP_IF, op.OP_0NOTEQUAL, op.OP_SIZE)) return this.#make({ fragment: "j", subs: [last] });
-    if (!this.#take(op.OP_NOTIF)) throw new Unreadable();
+    if (!this.#take(op.OP_NOTIF)) throw new OpaqueKey();
     const fragment = this.#take(op.OP_IFDUP) ? "or_d" : "or_c";
     return this.#make({ fragment, subs: [this.#single(), last] });
   }
 
-  #make(parts: Omit<Parts, "isTapscript">): Miniscript {
-    if (++this.#made > MAX_EXPRESSIONS) throw new TooLarge();
+  #make(parts: Omit<MiniscriptFields, "isTapscript">): Miniscript {
+    if (++this.#made > MAX_EXPRESSIONS) throw new TooLargeError();
     const node = miniscript({ ...parts, isTapscript: this.#reader.isTapscript });
-    if (node.properties === 0) throw new Unreadable();
+    if (node.properties === 0) throw new OpaqueKey();
     return node;
   }
 
@@ -243,13 +243,13 @@ class Decoder {
 
   #takeNumber(): number {
     const number = this.#number(0);
-    if (number === undefined) throw new Unreadable();
+    if (number === undefined) throw new OpaqueKey();
     this.#at++;
     return number;
   }
 }
 
-function known(key: KeyExpression | undefined): KeyExpression {
-  if (!key) throw new Unreadable();
+function requireKey(key: KeyExpression | undefined): KeyExpression {
+  if (!key) throw new OpaqueKey();
   return key;
 }

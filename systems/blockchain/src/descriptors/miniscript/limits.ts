@@ -9,7 +9,7 @@ interface Stack {
 }
 
 /** Undefined if there is no way to do it. */
-export interface Ways<T> {
+export interface SatisfactionCosts<T> {
   readonly satisfy: T | undefined;
   readonly refuse: T | undefined;
 }
@@ -18,11 +18,11 @@ export interface Costs {
   /** Operations that run in any case. */
   readonly fixed: number;
   /** Further ones: the keys of OP_CHECKMULTISIG. */
-  readonly keys: Ways<number>;
-  readonly stack: Ways<Stack>;
+  readonly keys: SatisfactionCosts<number>;
+  readonly stack: SatisfactionCosts<Stack>;
 }
 
-interface Parts {
+interface CostInputs {
   readonly subs: readonly Costs[];
   readonly properties: readonly Properties[];
   readonly number: number;
@@ -63,12 +63,12 @@ function either<T>({ max }: Algebra<T>, a: T | undefined, b: T | undefined): T |
 }
 
 /** What an expression with parts costs. `test` and `end` are the costs of its own operations. */
-export function combined<T>(
+export function combinedCosts<T>(
   algebra: Algebra<T>,
   name: Fragment,
-  [x, y, z]: readonly Ways<T>[],
+  [x, y, z]: readonly SatisfactionCosts<T>[],
   { test, end, kept, dropped }: { readonly test: T; readonly end: T; readonly kept: T; readonly dropped: T },
-): Ways<T> | undefined {
+): SatisfactionCosts<T> | undefined {
   const sum = (...parts: readonly (T | undefined)[]) => all(algebra, ...parts);
   const or = (a: T | undefined, b: T | undefined) => either(algebra, a, b);
   switch (name) {
@@ -100,7 +100,13 @@ export function combined<T>(
   }
 }
 
-export function threshold<T>(algebra: Algebra<T>, subs: readonly Ways<T>[], needed: number, add: T, end: T): Ways<T> {
+export function threshold<T>(
+  algebra: Algebra<T>,
+  subs: readonly SatisfactionCosts<T>[],
+  needed: number,
+  add: T,
+  end: T,
+): SatisfactionCosts<T> {
   // The costs of satisfying 0, 1, 2... of the parts so far.
   let costs: readonly (T | undefined)[] = [algebra.none];
   for (const [at, { satisfy, refuse }] of subs.entries()) {
@@ -126,7 +132,7 @@ const FIXED: Readonly<Record<Fragment, number>> = {
   ...{ s: 1, c: 1, n: 0, a: 2, d: 3, j: 4, v: 0 },
 };
 
-export function costsOf(name: Fragment, parts: Parts): Costs {
+export function costsOf(name: Fragment, parts: CostInputs): Costs {
   const { subs, properties, number, keys } = parts;
   const needsVerify = name === "v" && has(properties[0] ?? 0, "x");
   const own = { multi_a: keys, thresh: subs.length, n: number, v: needsVerify ? 1 : 0 }[name as string] ?? 0;
@@ -134,7 +140,7 @@ export function costsOf(name: Fragment, parts: Parts): Costs {
     fixed: subs.reduce((sum, { fixed }) => sum + fixed, FIXED[name] + own),
     keys: keyCosts(name, parts),
     stack:
-      combined(
+      combinedCosts(
         stacks,
         name,
         subs.map(({ stack }) => stack),
@@ -143,9 +149,9 @@ export function costsOf(name: Fragment, parts: Parts): Costs {
   };
 }
 
-function keyCosts(name: Fragment, { subs, number, keys }: Parts): Ways<number> {
+function keyCosts(name: Fragment, { subs, number, keys }: CostInputs): SatisfactionCosts<number> {
   const inner = subs.map((sub) => sub.keys);
-  const found = combined(counts, name, inner, { test: 0, end: 0, kept: 0, dropped: 0 });
+  const found = combinedCosts(counts, name, inner, { test: 0, end: 0, kept: 0, dropped: 0 });
   if (found) return found;
   if (name === "thresh") return threshold(counts, inner, number, 0, 0);
   if (name === "multi") return { satisfy: keys, refuse: keys };
@@ -156,9 +162,9 @@ function keyCosts(name: Fragment, { subs, number, keys }: Parts): Ways<number> {
   return { satisfy: 0, refuse: name === "pk_k" || name === "pk_h" || name === "multi_a" ? 0 : undefined };
 }
 
-function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys: number): Ways<Stack> {
+function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys: number): SatisfactionCosts<Stack> {
   const sum = (...parts: readonly (Stack | undefined)[]) => all(stacks, ...parts);
-  const both = (stack: Stack | undefined): Ways<Stack> => ({ satisfy: stack, refuse: stack });
+  const both = (stack: Stack | undefined): SatisfactionCosts<Stack> => ({ satisfy: stack, refuse: stack });
   const { satisfy, refuse } = subs[0]?.stack ?? both(undefined);
   switch (name) {
     case "0":

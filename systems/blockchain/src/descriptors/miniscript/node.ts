@@ -4,7 +4,7 @@ import { type Fragment, WRAPPERS } from "./fragments.ts";
 import { type Costs, costsOf } from "./limits.ts";
 import { has, type Properties, propertiesOf } from "./properties.ts";
 
-export interface Parts {
+export interface MiniscriptFields {
   readonly fragment: Fragment;
   readonly isTapscript: boolean;
   readonly subs?: readonly Miniscript[];
@@ -15,7 +15,7 @@ export interface Parts {
   readonly hash?: Buffer;
 }
 
-export interface Miniscript extends Required<Omit<Parts, "hash">> {
+export interface Miniscript extends Required<Omit<MiniscriptFields, "hash">> {
   readonly hash: Buffer | undefined;
   readonly properties: Properties;
   readonly costs: Costs;
@@ -28,7 +28,7 @@ export interface Miniscript extends Required<Omit<Parts, "hash">> {
 }
 
 /** Thrown for expressions that would take too long to judge. No sane script is that large. */
-export class TooLarge extends Error {}
+export class TooLargeError extends Error {}
 
 const MAX_DEPTH = 400;
 export const MAX_EXPRESSIONS = 2000;
@@ -37,11 +37,18 @@ const MAX_OPERATIONS = 201;
 const MAX_WITNESS_ITEMS = 100;
 const MAX_STACK_ITEMS = 1000;
 
-/** Throws `TooLarge`. */
-export function miniscript({ fragment, isTapscript, subs = [], keys = [], number = 0, hash }: Parts): Miniscript {
+/** Throws `TooLargeError`. */
+export function miniscript({
+  fragment,
+  isTapscript,
+  subs = [],
+  keys = [],
+  number = 0,
+  hash,
+}: MiniscriptFields): Miniscript {
   const depth = 1 + subs.reduce((max, sub) => Math.max(max, sub.depth), 0);
   const count = subs.reduce((sum, sub) => sum + sub.count, 1);
-  if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_CHOICES) throw new TooLarge();
+  if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_CHOICES) throw new TooLargeError();
   const properties = subs.map((sub) => sub.properties);
   const found = subs.every((sub) => sub.properties !== 0)
     ? propertiesOf(fragment, { subs: properties, number, isTapscript })
@@ -135,7 +142,7 @@ function firstProblem(node: Miniscript): Miniscript | undefined {
 }
 
 /** Why an expression can't be a whole script, in Bitcoin Core's words. Undefined if it can. */
-export function problemOf(root: Miniscript): string | undefined {
+export function sanityProblem(root: Miniscript): string | undefined {
   const isSane = isSaneInside(root) && has(root.properties, "Bs");
   if (isSane && root.costs.stack.satisfy) return undefined;
   const node = firstProblem(root) ?? root;

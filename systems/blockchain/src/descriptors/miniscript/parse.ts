@@ -2,7 +2,7 @@
 import type { KeyExpression } from "../key.ts";
 import { splitList } from "../syntax.ts";
 import { HASHES, PAIRS, WRAPPERS } from "./fragments.ts";
-import { type Miniscript, miniscript, type Parts, TooLarge } from "./node.ts";
+import { type Miniscript, type MiniscriptFields, miniscript, TooLargeError } from "./node.ts";
 import { miniscriptScript } from "./script.ts";
 
 interface Reader {
@@ -36,7 +36,7 @@ function readOrNothing(text: string, reader: Reader): Miniscript | undefined {
   try {
     return read(text, reader, 0);
   } catch (error) {
-    if (error instanceof TooLarge) return undefined;
+    if (error instanceof TooLargeError) return undefined;
     throw error;
   }
 }
@@ -46,13 +46,13 @@ function read(text: string, reader: Reader, depth: number): Miniscript | undefin
   const wrappers = letters.match(/n+|./g) ?? [];
   const inside = depth + wrappers.length + 1;
   if (inside > MAX_DEPTH || letters.includes("vv")) return undefined;
-  const make = (parts: Omit<Parts, "isTapscript">): Miniscript =>
+  const make = (parts: Omit<MiniscriptFields, "isTapscript">): Miniscript =>
     miniscript({ ...parts, isTapscript: reader.isTapscript });
   const inner = readPlain(letters === "" ? text : text.slice(letters.length + 1), reader, inside, make);
   return wrappers.reduceRight<Miniscript | undefined>((node, wrapper) => node && wrap(wrapper, node, make), inner);
 }
 
-type Make = (parts: Omit<Parts, "isTapscript">) => Miniscript;
+type Make = (parts: Omit<MiniscriptFields, "isTapscript">) => Miniscript;
 
 /** A wrapper is one letter, or several `n`. */
 function wrap(letter: string, node: Miniscript, make: Make): Miniscript | undefined {

@@ -1,5 +1,6 @@
 /**
- * The type system of Miniscript (BIP 379): which expressions fit together, and what holds for every way to satisfy them.
+ * The type system of Miniscript (BIP 379): which expressions fit together, and what holds for every way to satisfy
+ * them.
  *
  * The types are B (leaves a value), V (verifies), K (leaves a key) and W (works below the top of the stack). The other
  * letters are properties, such as s (always needs a signature) and m (can't be changed by others).
@@ -38,14 +39,14 @@ const TIMES_AND_MIX = "ghijk";
 const LOCK_TYPE_FLAG = 2 ** 22;
 const FIRST_TIME = 500_000_000;
 
-interface Parts {
+interface PropertyInputs {
   readonly subs: readonly Properties[];
   readonly number: number;
   readonly isTapscript: boolean;
 }
 
 /** The properties of the parts, those of the first also as `x`, and so on. */
-interface Given extends Parts {
+interface SubProperties extends PropertyInputs {
   readonly x: Properties;
   readonly y: Properties;
   readonly z: Properties;
@@ -54,7 +55,7 @@ interface Given extends Parts {
 const always = (letters: string) => (): Properties => set(letters);
 const hash = always("Bonudmk");
 
-const PROPERTIES: Readonly<Record<Fragment, (given: Given) => Properties>> = {
+const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties>> = {
   0: always("Bzudemsxk"),
   1: always("Bzufmxk"),
   pk_k: always("Konudemsxk"),
@@ -130,7 +131,7 @@ const PROPERTIES: Readonly<Record<Fragment, (given: Given) => Properties>> = {
 };
 
 /** The properties of an expression. 0 if its parts don't fit. */
-export function propertiesOf(name: Fragment, parts: Parts): Properties {
+export function propertiesOf(name: Fragment, parts: PropertyInputs): Properties {
   const [x = 0, y = 0, z = 0] = parts.subs;
   return PROPERTIES[name]({ ...parts, x, y, z });
 }

@@ -11,7 +11,7 @@ import { has } from "./properties.ts";
 type KeyBytes = (key: KeyExpression) => Buffer;
 
 /** What the script of an expression is made of. */
-interface Parts {
+interface ScriptInputs {
   readonly scripts: readonly Buffer[];
   readonly keys: readonly Buffer[];
   readonly number: number;
@@ -22,11 +22,11 @@ interface Parts {
   readonly last: (operation: number) => number;
 }
 
-type Written = readonly (number | Buffer)[];
+type ScriptItems = readonly (number | Buffer)[];
 
 const hashed =
   (operation: number) =>
-  ({ hash, last }: Parts): Written => [
+  ({ hash, last }: ScriptInputs): ScriptItems => [
     op.OP_SIZE,
     pushNumber(32),
     op.OP_EQUALVERIFY,
@@ -37,9 +37,9 @@ const hashed =
 
 const around =
   (before: readonly number[], after: readonly number[]) =>
-  ({ scripts }: Parts): Written => [...before, ...scripts, ...after];
+  ({ scripts }: ScriptInputs): ScriptItems => [...before, ...scripts, ...after];
 
-const SCRIPTS: Readonly<Record<Fragment, (parts: Parts) => Written>> = {
+const SCRIPTS: Readonly<Record<Fragment, (parts: ScriptInputs) => ScriptItems>> = {
   0: () => [op.OP_0],
   1: () => [op.OP_1],
   pk_k: ({ keys }) => keys.map(pushOf),

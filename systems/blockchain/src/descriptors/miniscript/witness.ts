@@ -1,9 +1,9 @@
 /** How many bytes the witness for a Miniscript expression has at most, each item with its length. */
-import { combined, counts, threshold, type Ways } from "./limits.ts";
+import { combinedCosts, counts, type SatisfactionCosts, threshold } from "./limits.ts";
 import type { Miniscript } from "./node.ts";
 
 /** The same numbers as Bitcoin Core's, which counts one byte more for signatures than most have. */
-export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Miniscript): Ways<number> {
+export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Miniscript): SatisfactionCosts<number> {
   const [signature, key] = isTapscript ? [1 + 65, 1 + 32] : [1 + 72, 1 + 33];
   const inner = subs.map(witnessBytes);
   const [x, y] = inner;
@@ -38,7 +38,10 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
     case "j":
       return { satisfy: x?.satisfy, refuse: 1 };
     default:
-      return combined(counts, fragment, inner, { test: 0, end: 0, kept: 0, dropped: 0 }) ?? (x as Ways<number>);
+      return (
+        combinedCosts(counts, fragment, inner, { test: 0, end: 0, kept: 0, dropped: 0 }) ??
+        (x as SatisfactionCosts<number>)
+      );
   }
 }
 

@@ -1,15 +1,15 @@
 /**
  * Calculates the extra fee that lifts a coin's unconfirmed ancestors to a given fee rate (child pays for parent).
  *
- * Miners take a transaction only together with its unconfirmed ancestors. So whoever spends from a cheap one has to make
- * up for it, or confirms later than its own fee rate suggests. Nothing is lacking if another transaction pays for the
- * ancestors already, so this first selects transactions as a miner does (Bitcoin Core's `MiniMiner`).
+ * Miners take a transaction only together with its unconfirmed ancestors. So whoever spends from a cheap one has to
+ * make up for it, or confirms later than its own fee rate suggests. Nothing is lacking if another transaction pays for
+ * the ancestors already, so this first selects transactions as a miner does (Bitcoin Core's `MiniMiner`).
  */
 import type { OutPoint } from "../../primitives/transaction.ts";
 import type { Mempool, MempoolEntry } from "../types.ts";
 
 /** In satoshis. 0 for confirmed outputs. */
-export type MissingFee = (outpoints: readonly OutPoint[]) => number;
+export type BumpFeeOf = (outpoints: readonly OutPoint[]) => number;
 
 type Entries = ReadonlySet<MempoolEntry>;
 
@@ -24,7 +24,7 @@ export function bumpFee(
   mempool: Pick<Mempool, "get" | "spender" | "descendantsOf">,
   feeRate: number,
   spent: readonly OutPoint[],
-): MissingFee {
+): BumpFeeOf {
   const conflicts = spent.flatMap((outpoint) => mempool.spender(outpoint) ?? []);
   const replaced = new Set(conflicts.flatMap((conflict) => [conflict, ...mempool.descendantsOf(conflict)]));
   /** For each transaction that was looked at, those of its relatives that a miner leaves out. */

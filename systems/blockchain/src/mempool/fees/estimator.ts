@@ -34,7 +34,7 @@ const BUCKETS: readonly number[] = (() => {
 const bucketOf = (rate: number): number =>
   Math.max(0, Math.min(BUCKETS.length - 1, Math.floor(Math.log(rate / MIN_RATE) / Math.log(SPACING))));
 
-interface Watched {
+interface TrackedTransaction {
   readonly height: number;
   readonly bucket: number;
   readonly rate: number;
@@ -69,7 +69,7 @@ export class FeeEstimator {
    * The buckets that have counts. Only these need to fade, which matters while thousands of blocks are caught up with.
    */
   readonly #used = new Set<number>();
-  readonly #watched = new Map<string, Watched>();
+  readonly #watched = new Map<string, TrackedTransaction>();
   #height = 0;
 
   /** A transaction entered the pool while the tip was at `height`. `rate` is in satoshis per 1000 virtual bytes. */
@@ -93,7 +93,7 @@ export class FeeEstimator {
   block(height: number, confirmed: readonly string[]): void {
     if (height <= this.#height) return;
     this.#height = height;
-    for (const i of this.#used) fade(this.#buckets[i] as Bucket);
+    for (const i of this.#used) decay(this.#buckets[i] as Bucket);
     for (const key of confirmed) this.#confirm(key, height);
   }
 
@@ -182,7 +182,7 @@ export class FeeEstimator {
   }
 }
 
-function fade(bucket: Bucket): void {
+function decay(bucket: Bucket): void {
   bucket.rates *= DECAY;
   bucket.confirmed *= DECAY;
   for (const counts of [bucket.within, bucket.failed]) {

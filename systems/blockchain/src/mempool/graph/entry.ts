@@ -3,7 +3,7 @@ import type { Coin } from "../../chain/types.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type Transaction, totalSize, txid, txWeight, wtxid } from "../../primitives/transaction.ts";
 import { defaultPolicy } from "../default-policy.ts";
-import type { MempoolEntry, Relatives } from "../types.ts";
+import type { MempoolEntry, PackageTotals } from "../types.ts";
 
 /**
  * The memory that an entry takes besides its transaction's bytes: objects, sets, places in maps and heaps. Measured and
@@ -16,7 +16,7 @@ const OUTPUT_OVERHEAD_BYTES = 200;
 /** BIP 125: a transaction may be replaced if one of its inputs has a lower sequence number than this. */
 const REPLACEABLE_BELOW = 0xffff_fffe;
 
-export interface Facts {
+export interface EntryFields {
   readonly tx: Transaction;
   readonly coins: readonly Coin[];
   readonly fee: number;
@@ -27,7 +27,7 @@ export interface Facts {
   readonly height: number;
 }
 
-export type MutableRelatives = { -readonly [K in keyof Relatives]: Relatives[K] };
+export type MutablePackageTotals = { -readonly [K in keyof PackageTotals]: PackageTotals[K] };
 
 /** The size on which fees are based. A transaction with very many signature checks counts for more than its bytes. */
 export const virtualSize = (tx: Transaction, sigopCost: number, bytesPerSigop = defaultPolicy.bytesPerSigop): number =>
@@ -48,15 +48,15 @@ export class PoolEntry implements MempoolEntry {
   readonly coins: readonly Coin[];
   readonly parents = new Set<PoolEntry>();
   readonly children = new Set<PoolEntry>();
-  readonly ancestors: MutableRelatives;
-  readonly descendants: MutableRelatives;
+  readonly ancestors: MutablePackageTotals;
+  readonly descendants: MutablePackageTotals;
   /** Whether the entry may become invalid on another tip, because it spends a coinbase or has a lock time. */
   readonly isReorgSensitive: boolean;
   /** Whether it says itself that it may be replaced (BIP 125). */
   readonly signals: boolean;
   feeDelta = 0;
 
-  constructor({ tx, coins, fee, sigopCost, bytesPerSigop, time, height }: Facts) {
+  constructor({ tx, coins, fee, sigopCost, bytesPerSigop, time, height }: EntryFields) {
     this.tx = tx;
     this.txid = txid(tx);
     this.wtxid = wtxid(tx);
@@ -105,9 +105,9 @@ export class PoolEntry implements MempoolEntry {
 }
 
 /** What counts for mining: the fee rate of the entry with its ancestors in the pool, or its own if that is lower. */
-export const minedRate = ({ modifiedFee, vsize, ancestors }: PoolEntry): number =>
+export const ancestorScore = ({ modifiedFee, vsize, ancestors }: PoolEntry): number =>
   Math.min(modifiedFee / vsize, ancestors.fees / ancestors.vsize);
 
 /** What counts for eviction: the fee rate of the entry with its descendants, or its own if that is higher. */
-export const worth = ({ modifiedFee, vsize, descendants }: PoolEntry): number =>
+export const descendantScore = ({ modifiedFee, vsize, descendants }: PoolEntry): number =>
   Math.max(modifiedFee / vsize, descendants.fees / descendants.vsize);

@@ -9,7 +9,7 @@
  */
 import { hashKey } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
-import { type MutableRelatives, minedRate, type PoolEntry, worth } from "./entry.ts";
+import { ancestorScore, descendantScore, type MutablePackageTotals, type PoolEntry } from "./entry.ts";
 import { IndexedHeap } from "./heap.ts";
 
 export class PoolGraph {
@@ -17,9 +17,9 @@ export class PoolGraph {
   readonly #byWtxid = new Map<string, PoolEntry>();
   /** By the output that they spend. */
   readonly #spenders = new Map<string, PoolEntry>();
-  readonly #mining = new IndexedHeap<PoolEntry>(minedRate, (a, b) => a.key < b.key);
+  readonly #mining = new IndexedHeap<PoolEntry>(ancestorScore, (a, b) => a.key < b.key);
   readonly #eviction = new IndexedHeap<PoolEntry>(
-    (entry) => -worth(entry),
+    (entry) => -descendantScore(entry),
     (a, b) => a.time > b.time,
   );
   vbytes = 0;
@@ -82,12 +82,12 @@ export class PoolGraph {
     this.vbytes += entry.vsize;
     this.usageBytes += entry.usageBytes;
     this.totalFee += entry.fee;
-    this.#relate(entry);
+    this.#addToTotals(entry);
   }
 
   /** Removes an entry but not its descendants. */
   remove(entry: PoolEntry): void {
-    if (entry.parents.size + entry.children.size > 0) this.#unrelate(entry);
+    if (entry.parents.size + entry.children.size > 0) this.#removeFromTotals(entry);
     this.entries.delete(entry.key);
     this.#byWtxid.delete(hashKey(entry.wtxid));
     for (const { prevout } of entry.tx.inputs) this.#spenders.delete(outPointKey(prevout));
@@ -113,7 +113,7 @@ export class PoolGraph {
    * item is moved at once. So the order matters: first the new entry's totals, then its place in the heaps, then the
    * others.
    */
-  #relate(entry: PoolEntry): void {
+  #addToTotals(entry: PoolEntry): void {
     const ancestors = this.withAncestors(entry);
     Object.assign(entry.ancestors, totalOf(ancestors));
     Object.assign(entry.descendants, totalOf(this.withDescendants([entry])));
@@ -124,7 +124,7 @@ export class PoolGraph {
     for (const other of this.withDescendants([entry])) if (other !== entry) this.#recount(other);
   }
 
-  #unrelate(entry: PoolEntry): void {
+  #removeFromTotals(entry: PoolEntry): void {
     const ancestors = this.withAncestors(entry);
     const descendants = this.withDescendants([entry]);
     for (const other of descendants) if (other !== entry) this.#adjust(other, "ancestors", entry, -1);
@@ -171,14 +171,14 @@ function link(parent: PoolEntry, child: PoolEntry): void {
   child.parents.add(parent);
 }
 
-function addTo(totals: MutableRelatives, entry: PoolEntry, sign: 1 | -1): void {
+function addTo(totals: MutablePackageTotals, entry: PoolEntry, sign: 1 | -1): void {
   totals.count += sign;
   totals.vsize += sign * entry.vsize;
   totals.fees += sign * entry.modifiedFee;
   totals.sigopCost += sign * entry.sigopCost;
 }
 
-export function totalOf(entries: Iterable<PoolEntry>): MutableRelatives {
+export function totalOf(entries: Iterable<PoolEntry>): MutablePackageTotals {
   const totals = { count: 0, vsize: 0, fees: 0, sigopCost: 0 };
   for (const entry of entries) addTo(totals, entry, 1);
   return totals;

@@ -37,7 +37,7 @@ export class IndexedHeap<T> {
     const slot = { item, index: this.#slots.length };
     this.#byItem.set(item, slot);
     this.#put(slot.index, slot, this.#rankOf(item));
-    this.#settle(slot.index);
+    this.#sift(slot.index);
   }
 
   remove(item: T): void {
@@ -47,7 +47,7 @@ export class IndexedHeap<T> {
     const [last, rank] = [this.#slots.pop() as Slot<T>, this.#ranks.pop() as number];
     if (last === slot) return;
     this.#put(slot.index, last, rank);
-    this.#settle(slot.index);
+    this.#sift(slot.index);
   }
 
   /** Call this when the item's rank may have changed. */
@@ -55,7 +55,7 @@ export class IndexedHeap<T> {
     const slot = this.#byItem.get(item);
     if (!slot) return;
     this.#ranks[slot.index] = this.#rankOf(item);
-    this.#settle(slot.index);
+    this.#sift(slot.index);
   }
 
   /** Yields the items in order of rank, as they were at the first step. */
@@ -74,7 +74,7 @@ export class IndexedHeap<T> {
     }
   }
 
-  #settle(from: number): void {
+  #sift(from: number): void {
     let index = from;
     while (index > 0 && this.#isBefore(index, (index - 1) >> 1)) index = this.#swap(index, (index - 1) >> 1);
     for (let left = 2 * index + 1; left < this.#slots.length; left = 2 * index + 1) {

@@ -21,11 +21,12 @@ export interface TrucFault {
   readonly sibling?: PoolEntry;
 }
 
-const named = ({ txid, wtxid }: PoolEntry): string => `tx ${hashText(txid)} (wtxid=${hashText(wtxid)})`;
-const versioned = (entry: PoolEntry): string => `${isTruc(entry.tx) ? "" : "non-"}version=3 ${named(entry)}`;
+const describeTx = ({ txid, wtxid }: PoolEntry): string => `tx ${hashText(txid)} (wtxid=${hashText(wtxid)})`;
+const describeWithVersion = (entry: PoolEntry): string =>
+  `${isTruc(entry.tx) ? "" : "non-"}version=3 ${describeTx(entry)}`;
 
-const tooManyAncestors = (entry: PoolEntry): string => `${named(entry)} would have too many ancestors`;
-const tooManyChildren = (parent: PoolEntry): string => `${named(parent)} would exceed descendant count limit`;
+const tooManyAncestors = (entry: PoolEntry): string => `${describeTx(entry)} would have too many ancestors`;
+const tooManyChildren = (parent: PoolEntry): string => `${describeTx(parent)} would exceed descendant count limit`;
 
 const spends = ({ tx }: PoolEntry, { txid }: PoolEntry): boolean =>
   tx.inputs.some(({ prevout }) => prevout.hash.equals(txid));
@@ -34,12 +35,12 @@ const spends = ({ tx }: PoolEntry, { txid }: PoolEntry): boolean =>
 function checkLine(candidate: PoolEntry, ancestors: readonly PoolEntry[]): string | undefined {
   const { tx, vsize } = candidate;
   const unlike = ancestors.find((ancestor) => isTruc(ancestor.tx) !== isTruc(tx));
-  if (unlike) return `${versioned(candidate)} cannot spend from ${versioned(unlike)}`;
+  if (unlike) return `${describeWithVersion(candidate)} cannot spend from ${describeWithVersion(unlike)}`;
   if (!isTruc(tx)) return undefined;
-  if (vsize > MAX_VBYTES) return `${versioned(candidate)} is too big: ${vsize} > ${MAX_VBYTES} virtual bytes`;
+  if (vsize > MAX_VBYTES) return `${describeWithVersion(candidate)} is too big: ${vsize} > ${MAX_VBYTES} virtual bytes`;
   if (ancestors.length > 1) return tooManyAncestors(candidate);
   return ancestors.length === 1 && vsize > MAX_CHILD_VBYTES
-    ? `version=3 child ${named(candidate)} is too big: ${vsize} > ${MAX_CHILD_VBYTES} virtual bytes`
+    ? `version=3 child ${describeTx(candidate)} is too big: ${vsize} > ${MAX_CHILD_VBYTES} virtual bytes`
     : undefined;
 }
 

@@ -7,9 +7,9 @@ import { IndexedHeap } from "../../mempool/graph/heap.ts";
 import { feeAt } from "../../mempool/policy/policy.ts";
 import type { Mempool, MempoolEntry } from "../../mempool/types.ts";
 import { hasWitness } from "../../primitives/transaction.ts";
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 
-export interface Room {
+export interface BlockLimits {
   readonly weight: number;
   readonly sigopCost: number;
   /** What pays less stays out. In satoshis per 1000 virtual bytes. */
@@ -42,7 +42,7 @@ const isHigher = (a: Package, b: Package): boolean => a.fees * b.vsize > b.fees 
 /** If the pool changes between two steps, the selection is valid only if tip and selected entries are still there. */
 export function* selectTransactions(
   pool: Pick<Mempool, "byAncestorRate" | "ancestorsOf" | "descendantsOf">,
-  room: Room,
+  room: BlockLimits,
 ): Steps<Selection> {
   const taken = new Set<MempoolEntry>();
   const unfit = new Set<MempoolEntry>();
@@ -52,7 +52,7 @@ export function* selectTransactions(
   const total = { fees: 0, weight: 0, sigopCost: 0 };
   const isOpen = (entry: MempoolEntry): boolean => !taken.has(entry) && !unfit.has(entry);
   let next = nextFresh();
-  let misfits = 0;
+  let consecutiveFailures = 0;
   for (; next || best.first; yield) {
     const chosen = best.first && (!next || isHigher(best.first, next)) ? best.first : (next as Package);
     if (chosen.fees < feeAt(room.minFeeRate, chosen.vsize)) break;
@@ -62,12 +62,12 @@ export function* selectTransactions(
     const parts = lacking(chosen.entry);
     if (!fits(parts)) {
       unfit.add(chosen.entry);
-      if (++misfits > MAX_MISFITS && total.weight > room.weight - ALMOST_FULL_WEIGHT) break;
+      if (++consecutiveFailures > MAX_MISFITS && total.weight > room.weight - ALMOST_FULL_WEIGHT) break;
       continue;
     }
-    misfits = 0;
+    consecutiveFailures = 0;
     for (const part of parts) take(part);
-    for (const part of parts) relieve(part);
+    for (const part of parts) updateDescendantPackages(part);
   }
   return { entries: [...taken], ...total };
 
@@ -107,7 +107,7 @@ export function* selectTransactions(
   }
 
   /** Removes an entry, which is now in the block, from the packages of its descendants. */
-  function relieve(entry: MempoolEntry): void {
+  function updateDescendantPackages(entry: MempoolEntry): void {
     for (const child of pool.descendantsOf(entry)) {
       if (!isOpen(child)) continue;
       const known = changed.get(child) ?? { entry: child, fees: child.ancestors.fees, vsize: child.ancestors.vsize };

@@ -10,7 +10,7 @@ import { zeroHash } from "../../primitives/hash.ts";
 import { witnessCommitment, witnessCommitmentScript } from "../../primitives/merkle.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
 import { pushNumber, pushOf } from "../../script/parse.ts";
-import { atOnce, inSlices, type Steps } from "../../turns.ts";
+import { inSlices, runToEnd, type Steps } from "../../time-slices.ts";
 import type { BlockTemplate } from "../types.ts";
 import { merkleBranch, rootOver } from "./merkle-branch.ts";
 import { selectTransactions } from "./select.ts";
@@ -25,7 +25,7 @@ const USUAL_MIN_FEE_RATE = 1_000;
 const VERSION = 0x2000_0000;
 const EXTRA_NONCE_BYTES = 8;
 
-export interface TemplateParts {
+export interface TemplateDependencies {
   readonly chain: ChainView;
   /** Undefined for a block without transactions. */
   readonly pool: Mempool | undefined;
@@ -38,18 +38,18 @@ export interface TemplateParts {
 const MAX_SLICED_ATTEMPTS = 3;
 
 /** Yields to the event loop, and begins again if the tip moves or a selected transaction leaves the pool meanwhile. */
-export async function createTemplate(parts: TemplateParts): Promise<BlockTemplate> {
-  const { chain, pool } = parts;
+export async function createTemplate(deps: TemplateDependencies): Promise<BlockTemplate> {
+  const { chain, pool } = deps;
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
     const [{ tip }, sequence] = [chain, pool?.sequence];
-    const template = await inSlices(templateSteps(parts));
+    const template = await inSlices(templateSteps(deps));
     const isIntact = pool?.sequence === sequence || template.entries.every((entry) => pool?.get(entry.txid) === entry);
     if (chain.tip === tip && isIntact) return template;
   }
-  return atOnce(templateSteps(parts));
+  return runToEnd(templateSteps(deps));
 }
 
-function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateParts): Steps<BlockTemplate> {
+function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateDependencies): Steps<BlockTemplate> {
   const allowsWitness = isActiveAt(chain.network.softForks, "segwit", chain.tip.height + 1);
   const room = {
     weight: MAX_BLOCK_WEIGHT - RESERVED_WEIGHT,
@@ -90,7 +90,7 @@ const withHeader = (header: Omit<Block["header"], "merkleRoot">, { merkleRoot, t
   transactions,
 });
 
-export interface BodyParts {
+export interface BodyOptions {
   readonly height: number;
   readonly coinbaseValue: number;
   readonly transactions: readonly Transaction[];
@@ -98,7 +98,7 @@ export interface BodyParts {
 }
 
 /** The transactions of a block and the coinbases for it. */
-export function* createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyParts) {
+export function* createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyOptions) {
   // The witness commitment counts the coinbase as zero, so any coinbase will do to compute it.
   const any = coinbaseOf(height, [], 0);
   const commitmentScript = witnessCommitmentScript(witnessCommitment([any, ...transactions]));

@@ -22,21 +22,22 @@ export function fetchAnnounced(net: NetState, peer: Peer, last: ChainEntry): voi
   }
   const wanted = missing.filter(({ key }) => !inHand.has(key) && !downloads.isAsked(key));
   for (const { key } of wanted) downloads.claim(key, peer.id, clock.now());
-  const items = wanted.map((entry) => ({ type: formFor(net, peer, entry), hash: entry.hash }));
+  const items = wanted.map((entry) => ({ type: inventoryTypeFor(net, peer, entry), hash: entry.hash }));
   if (items.length > 0) peer.send({ command: "getdata", items });
 }
 
 /**
- * Whether the peer has blocks that this node wants. A branch with as much work as the tip is fetched too: its next block
- * may make it the best one.
+ * Whether the peer has blocks that this node wants. A branch with as much work as the tip is fetched too: its next
+ * block may make it the best one.
  */
 export function isAhead({ chain, minimumWork }: NetState, { isReady, best, version }: Peer): boolean {
   if (!isReady || best === undefined || best.isInvalid || best.work < minimumWork) return false;
   // A block without its witnesses can't be checked.
   const hasWitnesses = ((version?.services ?? 0n) & SERVICES.witness) !== 0n;
   if (!hasWitnesses && isActiveAt(chain.network.softForks, "segwit", best.height)) return false;
-  const { oldBlocks } = chain.snapshot;
-  if (oldBlocks && chain.ancestor(best, oldBlocks.base.height) === oldBlocks.base) return true;
+  const { backgroundValidation } = chain.snapshot;
+  if (backgroundValidation && chain.ancestor(best, backgroundValidation.base.height) === backgroundValidation.base)
+    return true;
   return best.work > chain.tip.work || (best.work === chain.tip.work && !best.hasBlock);
 }
 
@@ -44,7 +45,7 @@ export function isAhead({ chain, minimumWork }: NetState, { isReady, best, versi
  * Asks for a compact block if it is the next after the tip, since the mempool probably has its transactions. This is
  * tried only once per peer; after that, the block is fetched in full.
  */
-export function formFor(
+export function inventoryTypeFor(
   { chain, takesTransactions }: NetState,
   { servesCompact, compactTried, version }: Peer,
   { key, parent }: ChainEntry,

@@ -6,7 +6,7 @@ import { hashKey, hashText } from "../../primitives/hash.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import { preferCompact } from "./compact-serving.ts";
-import { askForHeaders, hasTooLittleWork, isToBlame, minWorkOf, onStray } from "./headers.ts";
+import { askForHeaders, hasTooLittleWork, minWorkOf, onUnconnecting, shouldPunish } from "./headers.ts";
 
 /**
  * How many blocks of one peer may be checked while it sends more. At this number its connection is no longer read,
@@ -16,10 +16,10 @@ const MAX_IN_HAND = 8;
 /** A block that connects to nothing counts as so many headers that do. */
 const STRAY_BLOCK = 5;
 
-export const onBlock: Handler<{ readonly block: Block }> = (net, peer, { block }) => takeBlock(net, peer, block);
+export const onBlock: Handler<{ readonly block: Block }> = (net, peer, { block }) => processBlock(net, peer, block);
 
 /** Set `isRebuilt` for a block that was rebuilt from the mempool: if it is invalid, the peer may not be to blame. */
-export async function takeBlock(net: NetState, peer: Peer, block: Block, { isRebuilt = false } = {}): Promise<void> {
+export async function processBlock(net: NetState, peer: Peer, block: Block, { isRebuilt = false } = {}): Promise<void> {
   const hash = blockHash(block.header);
   const key = hashKey(hash);
   const wasAsked = isRebuilt || net.downloads.isAsked(key);
@@ -47,12 +47,18 @@ export async function takeBlock(net: NetState, peer: Peer, block: Block, { isReb
   else net.schedule();
 }
 
-interface Way {
+interface BlockOrigin {
   readonly wasAsked: boolean;
   readonly isRebuilt: boolean;
 }
 
-function onResult(net: NetState, peer: Peer, block: Block, result: BlockResult, { wasAsked, isRebuilt }: Way): void {
+function onResult(
+  net: NetState,
+  peer: Peer,
+  block: Block,
+  result: BlockResult,
+  { wasAsked, isRebuilt }: BlockOrigin,
+): void {
   if (!result.ok) {
     const { reason, detail } = result;
     net.logger.debug("block refused", { hash: hashText(blockHash(block.header)), reason, detail, id: peer.id });
@@ -63,7 +69,7 @@ function onResult(net: NetState, peer: Peer, block: Block, result: BlockResult, 
     if (net.downloads.isAsked(result.entry.key)) net.downloads.received(result.entry.key, peer.id, net.clock.now());
     peer.learnBest(result.entry);
     if (result.isNew) onNewBlock(net, peer);
-  } else if (!isRebuilt && isToBlame(peer, result))
+  } else if (!isRebuilt && shouldPunish(peer, result))
     // The same holds for a block that may have been rebuilt wrongly.
     net.punish(peer, `${result.fault === "mutated" ? "Block mutated" : "block"}: ${result.reason}, ${result.detail}`);
   else if (result.fault === "unknown" && !peer.isClosed) {
@@ -71,7 +77,7 @@ function onResult(net: NetState, peer: Peer, block: Block, result: BlockResult, 
     if (wasAsked) askForHeaders(net, peer);
     else {
       net.logger.debug("block without a parent", { peer: peer.address, id: peer.id });
-      onStray(net, peer, STRAY_BLOCK);
+      onUnconnecting(net, peer, STRAY_BLOCK);
     }
   }
   // The peer's copy is wrong. If the operator trusts the peer, it stays connected, but must not be asked again at once.
@@ -85,8 +91,14 @@ function onNewBlock(net: NetState, peer: Peer): void {
   if (peer.isReady) preferCompact(net, peer);
 }
 
-/** A block that was stored before it could be checked has turned out invalid. Its sender is to blame, if it is known. */
-export function onRefused(net: NetState, key: string, { reason, detail }: Pick<Rejection, "reason" | "detail">): void {
+/**
+ * A block that was stored before it could be checked has turned out invalid. Its sender is to blame, if it is known.
+ */
+export function onStoredBlockInvalid(
+  net: NetState,
+  key: string,
+  { reason, detail }: Pick<Rejection, "reason" | "detail">,
+): void {
   const peer = net.peers.get(net.senders.get(key) ?? Number.NaN);
   if (peer) net.punish(peer, `block: ${reason}, ${detail}`);
 }

@@ -5,7 +5,7 @@ import { messageOf } from "../../errors.ts";
 import { COMPACT_DEPTH, COMPACT_VERSION, compactBlock, TRANSACTIONS_DEPTH } from "../compact/compact-block.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
-import { isTooOldHere } from "../pruned.ts";
+import { isTooOldToServe } from "../pruned.ts";
 import { encodePayload } from "../wire/messages.ts";
 import type { Bodies } from "../wire/types.ts";
 
@@ -50,7 +50,7 @@ export const onGetBlockTransactions: Handler<Bodies["getblocktxn"]> = async (net
   const { chain } = net;
   const entry = chain.entry(hash);
   if (!entry?.hasBlock || entry.isInvalid) return;
-  if (isTooOldHere(net.services, chain, entry))
+  if (isTooOldToServe(net.services, chain, entry))
     return net.disconnect(peer, "it wants a block that a pruned node does not send");
   if (entry.height < chain.tip.height - TRANSACTIONS_DEPTH) {
     // An old block of another branch would show which branches this node has seen, and so which node it is.

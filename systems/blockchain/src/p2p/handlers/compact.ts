@@ -9,18 +9,18 @@ import { Reconstruction } from "../compact/compact-block.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import type { Bodies, CompactBlockBody } from "../wire/types.ts";
-import { takeBlock } from "./blocks.ts";
-import { hasTooLittleWork, isStray, minWorkOf, onStrayCompact, takeHeaders } from "./headers.ts";
+import { processBlock } from "./blocks.ts";
+import { hasTooLittleWork, isUnconnecting, minWorkOf, onUnconnectingCompact, processHeaders } from "./headers.ts";
 
 /** The mempool is useful only for blocks up to this far above the tip. */
 const MAX_ABOVE_TIP = 2;
 
 export const onCompactBlock: Handler<CompactBlockBody> = async (net, peer, body) => {
   const headers = [body.header];
-  if (isStray(net, headers)) return onStrayCompact(net, peer);
+  if (isUnconnecting(net, headers)) return onUnconnectingCompact(net, peer);
   if (hasTooLittleWork(net, headers, minWorkOf(net)))
     return net.logger.debug("compact block without enough work", { id: peer.id });
-  const entry = await takeHeaders(net, peer, headers, { isCompact: true });
+  const entry = await processHeaders(net, peer, headers, { isCompact: true });
   if (entry === undefined || peer.isClosed) return;
   peer.known.add(entry.key);
   if (isWanted(net, entry) && peer.compactTried.add(entry.key)) await rebuild(net, peer, entry, body);
@@ -81,6 +81,6 @@ async function complete(
   const block = reconstruction.complete(rest);
   // A transaction in the mempool may have the same short id as a different one in the block.
   const isWhole = block && txMerkleRoot(block.transactions).root.equals(block.header.merkleRoot);
-  if (isWhole) await takeBlock(net, peer, block, { isRebuilt: true });
+  if (isWhole) await processBlock(net, peer, block, { isRebuilt: true });
   else net.downloads.refused(entry.key, peer.id);
 }

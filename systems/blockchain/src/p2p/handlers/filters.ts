@@ -1,6 +1,6 @@
 /**
- * Serves block filters to light clients (BIP 157), with the limits of Bitcoin Core. Whoever asks for what can't exist is
- * disconnected. While filters are still being made, there is no answer.
+ * Serves block filters to light clients (BIP 157), with the limits of Bitcoin Core. Whoever asks for what can't exist
+ * is disconnected. While filters are still being made, there is no answer.
  */
 import type { ChainEntry } from "../../chain/types.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
@@ -15,7 +15,7 @@ const CHECKPOINT_EVERY = 1000;
 /** Filters are read in portions of this many, each once the peer has read the one before. */
 const PORTION = 50;
 
-interface Wanted {
+interface FilterRequest {
   readonly filters: FilterIndex;
   readonly stop: ChainEntry;
 }
@@ -25,7 +25,7 @@ async function accept(
   net: NetState,
   peer: Peer,
   { type, stop: hash }: Bodies["getcfcheckpt"],
-): Promise<Wanted | undefined> {
+): Promise<FilterRequest | undefined> {
   const { chain, filters } = net;
   const refuse = (reason: string): undefined => void net.disconnect(peer, reason);
   if (!filters || type !== BASIC) return refuse(`requested unsupported block filter type: ${type}`);
@@ -42,7 +42,7 @@ async function acceptRange(
   peer: Peer,
   range: FilterRangeBody,
   max: number,
-): Promise<(Wanted & { readonly entries: readonly ChainEntry[] }) | undefined> {
+): Promise<(FilterRequest & { readonly entries: readonly ChainEntry[] }) | undefined> {
   const wanted = await accept(net, peer, range);
   if (!wanted) return undefined;
   const [start, stop] = [range.start, wanted.stop.height];

@@ -85,8 +85,8 @@ export const onHeaders: Handler<Bodies["headers"]> = async (net, peer, { headers
     askFromTip(net, peer);
     return net.schedule();
   }
-  if (isStray(net, headers)) return onStray(net, peer);
-  const last = await takeHeaders(net, peer, headers);
+  if (isUnconnecting(net, headers)) return onUnconnecting(net, peer);
+  const last = await processHeaders(net, peer, headers);
   if (peer.isClosed) return;
   const goesOn = last !== undefined && headers.length === LIMITS.headers;
   if (last && !goesOn) fetchAnnounced(net, peer, last);
@@ -106,7 +106,7 @@ function askFromTip(net: NetState, peer: Peer): void {
 }
 
 /** Whether the headers connect to no known header. */
-export const isStray = ({ chain }: NetState, [first]: readonly BlockHeader[]): boolean =>
+export const isUnconnecting = ({ chain }: NetState, [first]: readonly BlockHeader[]): boolean =>
   first !== undefined && chain.entry(first.previous) === undefined;
 
 /** A block that nobody asked for, so many blocks below the tip, is of no use. */
@@ -132,7 +132,7 @@ export function hasTooLittleWork(
  * Returns the entry of the last header if all were accepted. Otherwise the peer may be punished, and its connection
  * closed.
  */
-export async function takeHeaders(
+export async function processHeaders(
   net: NetState,
   peer: Peer,
   headers: readonly BlockHeader[],
@@ -150,7 +150,7 @@ export async function takeHeaders(
   // Even if a header was refused, such as one that is too new for our clock, the peer has the blocks before it.
   if (result.last) peer.learnBest(result.last);
   if (!result.ok) {
-    if (isToBlame(peer, result, isCompact)) net.punish(peer, `headers: ${result.reason}`);
+    if (shouldPunish(peer, result, isCompact)) net.punish(peer, `headers: ${result.reason}`);
     else net.logger.debug("headers not taken", { peer: peer.address, reason: result.reason });
     return undefined;
   }
@@ -167,7 +167,7 @@ export async function takeHeaders(
  * Handles a header or block whose parent isn't known: asks for the headers in between. Disconnects a peer that keeps
  * sending such data.
  */
-export function onStray(net: NetState, peer: Peer, weight = 1): void {
+export function onUnconnecting(net: NetState, peer: Peer, weight = 1): void {
   peer.strayHeaders += weight;
   if (peer.strayHeaders < MAX_STRAY_HEADERS) askForHeaders(net, peer);
   else net.disconnect(peer, "it sends headers or blocks that connect to nothing");
@@ -180,7 +180,7 @@ const HEADERS_MS = 120_000;
  * Handles a compact block whose parent isn't known. A peer that mines many blocks at once sends them all before it
  * answers, so asks only once, and blames nobody.
  */
-export function onStrayCompact(net: NetState, peer: Peer): void {
+export function onUnconnectingCompact(net: NetState, peer: Peer): void {
   const now = net.clock.now();
   if (now - peer.askedBeforeCompactAt < HEADERS_MS) return;
   peer.askedBeforeCompactAt = now;
@@ -194,7 +194,7 @@ export function onStrayCompact(net: NetState, peer: Peer): void {
  * A block that is already known as invalid may only have been invalidated by our operator. An inbound peer is therefore
  * not blamed for it. An outbound one is, to make room for a peer on our branch.
  */
-export function isToBlame({ isInbound }: Peer, { fault, reason }: Rejection, isCompact = false): boolean {
+export function shouldPunish({ isInbound }: Peer, { fault, reason }: Rejection, isCompact = false): boolean {
   if (reason === "duplicate-invalid") return !isInbound && !isCompact;
   return fault === "invalid" || fault === "mutated";
 }

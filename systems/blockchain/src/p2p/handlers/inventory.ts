@@ -6,7 +6,7 @@ import { hashKey, hashText } from "../../primitives/hash.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
-import { isTooOldHere } from "../pruned.ts";
+import { isTooOldToServe } from "../pruned.ts";
 import { INVENTORY, type InventoryBody, type InventoryItem, SERVICES } from "../wire/types.ts";
 import { sendCompactBlock } from "./compact-serving.ts";
 import { askForHeaders, mayAskFor } from "./headers.ts";
@@ -71,7 +71,7 @@ export const onGetData: Handler<InventoryBody> = async (net, peer, { items }) =>
 
 async function sendBlock(net: NetState, peer: Peer, { type, hash }: InventoryItem): Promise<boolean> {
   const entry = net.chain.entry(hash);
-  if (entry && isTooOldHere(net.services, net.chain, entry)) {
+  if (entry && isTooOldToServe(net.services, net.chain, entry)) {
     // As in Bitcoin Core, whose nodes would wait for the block: they ignore `notfound` for blocks.
     net.disconnect(peer, "it wants a block that a pruned node does not send");
     return true;

@@ -5,7 +5,7 @@ import type { NetClock } from "../clock.ts";
 import type { ConnectionKind } from "../types.ts";
 import type { Protocol } from "../wire/channel.ts";
 import { type AddressSource, addressKey, type KnownPeers } from "./known-peers.ts";
-import type { Transport, Wiring } from "./transport.ts";
+import type { Transport, TransportFactory } from "./transport.ts";
 
 /** How long to wait before an address is checked again that is already connected or unwelcome. */
 const RECHECK_MS = 3000;
@@ -22,7 +22,7 @@ export interface Target {
 }
 
 export interface DialerOptions {
-  readonly wiring: Wiring;
+  readonly transports: TransportFactory;
   readonly knownPeers: KnownPeers;
   readonly clock: NetClock;
   readonly logger: Logger;
@@ -58,10 +58,6 @@ export class Dialer {
 
   constructor(options: DialerOptions) {
     this.#options = options;
-  }
-
-  isSelf(host: string, port: number): boolean {
-    return this.#self.has(addressKey(host, port));
   }
 
   foundSelf(host: string, port: number): void {
@@ -127,14 +123,14 @@ export class Dialer {
 
   /** Never rejects. */
   async #dial({ host, port, source, protocol = this.#options.protocol, kind = "full" }: Dialled): Promise<void> {
-    const { wiring, knownPeers, clock, logger, isConnected, isUnwelcome, connected } = this.#options;
+    const { transports, knownPeers, clock, logger, isConnected, isUnwelcome, connected } = this.#options;
     const { signal } = this.#stopping;
     try {
-      const address = await wiring.resolve(host);
+      const address = await transports.resolve(host);
       if (this.#self.has(addressKey(address, port))) return this.foundSelf(host, port);
       if (isConnected(address, port) || isUnwelcome(address, source))
         return knownPeers.postpone(host, port, clock.now() + RECHECK_MS);
-      const transport = await wiring.dial(address, port, signal);
+      const transport = await transports.dial(address, port, signal);
       if (signal.aborted) return transport.close();
       // Count this as a failure until the handshake succeeds, so that the delay grows if it does not.
       knownPeers.failed(host, port, clock.now());

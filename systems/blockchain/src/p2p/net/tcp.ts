@@ -5,13 +5,13 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { messageOf } from "../../errors.ts";
 import { P2pError } from "../errors.ts";
-import type { Listener, Transport, Wiring } from "./transport.ts";
+import type { Listener, Transport, TransportFactory } from "./transport.ts";
 
 const DIAL_TIMEOUT_MS = 10_000;
 const LISTEN_BACKLOG = 128;
 const KEEP_ALIVE_MS = 30_000;
 
-export const tcpWiring: Wiring = {
+export const tcpTransports: TransportFactory = {
   async listen(host, port, accept) {
     const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }, (socket) =>
       accept(transportOf(socket, true)),

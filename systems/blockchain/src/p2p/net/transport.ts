@@ -25,7 +25,7 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-export interface Wiring {
+export interface TransportFactory {
   listen(host: string, port: number, accept: (transport: Transport) => void): Promise<Listener>;
   /** Rejects with P2pError `connection`. A name is resolved each time, since pods change their addresses. */
   dial(host: string, port: number, signal: AbortSignal): Promise<Transport>;

@@ -14,21 +14,21 @@ export interface RequestTiming {
 
 const REQUEST_TIMING: RequestTiming = { answerMs: 30_000, perPeer: 5000, perTransaction: 8 };
 
-export interface Announced {
+export interface Announcement {
   readonly key: string;
   readonly type: number;
   readonly hash: Buffer;
 }
 
-interface Tracked {
-  readonly item: Announced;
+interface TrackedAnnouncement {
+  readonly item: Announcement;
   readonly candidates: number[];
   asked: { readonly peer: number; readonly sinceMs: number } | undefined;
 }
 
 export class TransactionRequests {
   readonly #timing: RequestTiming;
-  readonly #tracked = new Map<string, Tracked>();
+  readonly #tracked = new Map<string, TrackedAnnouncement>();
   readonly #countOf = new Map<number, number>();
 
   constructor(timing: RequestTiming = REQUEST_TIMING) {
@@ -40,7 +40,7 @@ export class TransactionRequests {
   }
 
   /** Returns false if the announcement was ignored, because a limit is reached or it is already known. */
-  announced(item: Announced, peer: number): boolean {
+  announced(item: Announcement, peer: number): boolean {
     const count = this.#countOf.get(peer) ?? 0;
     if (count >= this.#timing.perPeer) return false;
     const tracked = this.#tracked.get(item.key) ?? { item, candidates: [], asked: undefined };
@@ -53,8 +53,8 @@ export class TransactionRequests {
   }
 
   /** Returns which transactions to request now, by peer. */
-  plan(nowMs: number): ReadonlyMap<number, readonly Announced[]> {
-    const plan = new Map<number, Announced[]>();
+  plan(nowMs: number): ReadonlyMap<number, readonly Announcement[]> {
+    const plan = new Map<number, Announcement[]>();
     for (const [key, tracked] of this.#tracked) {
       if (tracked.asked !== undefined && nowMs - tracked.asked.sinceMs < this.#timing.answerMs) continue;
       this.#release(tracked);
@@ -95,7 +95,7 @@ export class TransactionRequests {
     this.#countOf.delete(peer);
   }
 
-  #release(tracked: Tracked): void {
+  #release(tracked: TrackedAnnouncement): void {
     if (tracked.asked !== undefined) this.#count(tracked.asked.peer, -1);
     tracked.asked = undefined;
   }

@@ -28,18 +28,18 @@ const MAX_CONTESTED_MS = 64_000;
 /** How far beyond the tip blocks are requested. Blocks that arrive before a missing one are kept on disk. */
 export const DOWNLOAD_WINDOW = 1024;
 
-export interface Wanted {
+export interface WantedBlock {
   /** The block's hash as a key. */
   readonly key: string;
   readonly height: number;
 }
 
-export interface Source {
+export interface BlockSource {
   readonly peer: number;
-  has(wanted: Wanted): boolean;
+  has(wanted: WantedBlock): boolean;
 }
 
-interface Debt {
+interface BlocksInFlight {
   readonly keys: Set<string>;
   /** When blocks were first requested from the peer, after it had none left to deliver. */
   askedMs: number;
@@ -48,7 +48,7 @@ interface Debt {
   strikes: number;
 }
 
-export interface Late {
+export interface StalledPeer {
   readonly peer: number;
   readonly keys: readonly string[];
   /** Whether the peer has been late too often. */
@@ -58,7 +58,7 @@ export interface Late {
 export class BlockDownloads {
   readonly #timing: DownloadTiming;
   readonly #peerOf = new Map<string, number>();
-  readonly #debts = new Map<number, Debt>();
+  readonly #inFlightByPeer = new Map<number, BlocksInFlight>();
   readonly #shortestMs: number;
   #contestedMs: number;
   #receivedMs = Number.NEGATIVE_INFINITY;
@@ -82,20 +82,24 @@ export class BlockDownloads {
   }
 
   /** Whether so few blocks are requested from the peer that it should get more. */
-  isHungry(peer: number): boolean {
-    return (this.#debts.get(peer)?.keys.size ?? 0) <= this.#timing.perPeer / 2;
+  hasFreeSlots(peer: number): boolean {
+    return (this.#inFlightByPeer.get(peer)?.keys.size ?? 0) <= this.#timing.perPeer / 2;
   }
 
   inFlightOf(peer: number): readonly string[] {
-    return [...(this.#debts.get(peer)?.keys ?? [])];
+    return [...(this.#inFlightByPeer.get(peer)?.keys ?? [])];
   }
 
   /**
    * Returns which blocks to request from which peer, and counts them as requested. Each block goes to the source with
    * the fewest requested blocks.
    */
-  plan(wanted: readonly Wanted[], sources: readonly Source[], nowMs: number): ReadonlyMap<number, readonly Wanted[]> {
-    const plan = new Map<number, Wanted[]>();
+  plan(
+    wanted: readonly WantedBlock[],
+    sources: readonly BlockSource[],
+    nowMs: number,
+  ): ReadonlyMap<number, readonly WantedBlock[]> {
+    const plan = new Map<number, WantedBlock[]>();
     if (sources.length === 0) return plan;
     for (const block of wanted) {
       if (this.#peerOf.has(block.key)) continue;
@@ -120,43 +124,43 @@ export class BlockDownloads {
 
   /** Moves a block to a peer that was chosen by hand. */
   assign(key: string, peer: number, nowMs: number): void {
-    this.#debts.get(this.#peerOf.get(key) ?? -1)?.keys.delete(key);
+    this.#inFlightByPeer.get(this.#peerOf.get(key) ?? -1)?.keys.delete(key);
     this.#ask(peer, key, nowMs);
   }
 
   /** A block arrived, requested or not. */
   received(key: string, peer: number, nowMs: number): void {
-    const debtor = this.#peerOf.get(key);
+    const owner = this.#peerOf.get(key);
     this.#receivedMs = nowMs;
     this.#contestedMs = Math.max(this.#shortestMs, 0.85 * this.#contestedMs);
     this.#peerOf.delete(key);
-    if (debtor !== undefined) this.#debts.get(debtor)?.keys.delete(key);
-    const debt = this.#debts.get(peer);
-    if (debt === undefined || debtor !== peer) return;
-    debt.sinceMs = nowMs;
-    debt.strikes = 0;
+    if (owner !== undefined) this.#inFlightByPeer.get(owner)?.keys.delete(key);
+    const requested = this.#inFlightByPeer.get(peer);
+    if (requested === undefined || owner !== peer) return;
+    requested.sinceMs = nowMs;
+    requested.strikes = 0;
   }
 
   /** The peer says that it does not have the block. */
   refused(key: string, peer: number): void {
     if (this.#peerOf.get(key) !== peer) return;
     this.#peerOf.delete(key);
-    this.#debts.get(peer)?.keys.delete(key);
+    this.#inFlightByPeer.get(peer)?.keys.delete(key);
   }
 
   remove(peer: number): void {
-    for (const key of this.#debts.get(peer)?.keys ?? []) this.#peerOf.delete(key);
-    this.#debts.delete(peer);
+    for (const key of this.#inFlightByPeer.get(peer)?.keys ?? []) this.#peerOf.delete(key);
+    this.#inFlightByPeer.delete(peer);
   }
 
   /** Returns the peers that are late. Their blocks may now be requested from others. */
-  late(nowMs: number): readonly Late[] {
-    const late: Late[] = [];
-    for (const [peer, debt] of this.#debts) {
-      if (debt.keys.size === 0 || nowMs - debt.sinceMs < this.#timing.stallMs) continue;
-      debt.strikes++;
-      late.push({ peer, keys: [...debt.keys], isGivenUp: debt.strikes >= this.#timing.maxDelays });
-      this.#release(debt);
+  late(nowMs: number): readonly StalledPeer[] {
+    const late: StalledPeer[] = [];
+    for (const [peer, requested] of this.#inFlightByPeer) {
+      if (requested.keys.size === 0 || nowMs - requested.sinceMs < this.#timing.stallMs) continue;
+      requested.strikes++;
+      late.push({ peer, keys: [...requested.keys], isGivenUp: requested.strikes >= this.#timing.maxDelays });
+      this.#release(requested);
     }
     return late;
   }
@@ -166,37 +170,38 @@ export class BlockDownloads {
    * If so, all blocks requested from that other peer are free again.
    */
   takeBack(key: string, nowMs: number): boolean {
-    const debt = this.#debts.get(this.#peerOf.get(key) ?? -1);
-    if (debt === undefined || nowMs - Math.max(debt.askedMs, this.#receivedMs) < this.#contestedMs) return false;
+    const requested = this.#inFlightByPeer.get(this.#peerOf.get(key) ?? -1);
+    if (requested === undefined || nowMs - Math.max(requested.askedMs, this.#receivedMs) < this.#contestedMs)
+      return false;
     this.#contestedMs = Math.min(MAX_CONTESTED_MS, 2 * this.#contestedMs);
-    this.#release(debt);
-    debt.strikes = Math.max(1, debt.strikes);
+    this.#release(requested);
+    requested.strikes = Math.max(1, requested.strikes);
     return true;
   }
 
   /** The peer is late through no fault of its own. */
   excuse(peer: number, nowMs: number): void {
-    const debt = this.#debts.get(peer);
-    if (debt) debt.sinceMs = nowMs;
+    const requested = this.#inFlightByPeer.get(peer);
+    if (requested) requested.sinceMs = nowMs;
   }
 
   /** The clock jumped or this process was suspended, so nobody is late. */
   forgive(nowMs: number): void {
     this.#receivedMs = nowMs;
-    for (const debt of this.#debts.values()) debt.sinceMs = nowMs;
+    for (const requested of this.#inFlightByPeer.values()) requested.sinceMs = nowMs;
   }
 
-  #release(debt: Debt): void {
-    for (const key of debt.keys) this.#peerOf.delete(key);
-    debt.keys.clear();
+  #release(requested: BlocksInFlight): void {
+    for (const key of requested.keys) this.#peerOf.delete(key);
+    requested.keys.clear();
   }
 
-  #leastBusy(sources: readonly Source[], block: Wanted): Source | undefined {
-    let best: Source | undefined;
+  #leastBusy(sources: readonly BlockSource[], block: WantedBlock): BlockSource | undefined {
+    let best: BlockSource | undefined;
     let min = this.#timing.perPeer;
     for (const source of sources) {
-      const owed = this.#debts.get(source.peer)?.keys.size ?? 0;
-      const strikes = this.#debts.get(source.peer)?.strikes ?? 0;
+      const owed = this.#inFlightByPeer.get(source.peer)?.keys.size ?? 0;
+      const strikes = this.#inFlightByPeer.get(source.peer)?.strikes ?? 0;
       // A peer that was late gets a block only if no other has room.
       const load = strikes > 0 ? Math.max(owed, this.#timing.perPeer - 1) : owed;
       if (load >= min || owed >= this.#timing.perPeer || !source.has(block)) continue;
@@ -208,9 +213,14 @@ export class BlockDownloads {
 
   #ask(peer: number, key: string, nowMs: number): void {
     this.#peerOf.set(key, peer);
-    const debt = this.#debts.get(peer) ?? { keys: new Set<string>(), askedMs: nowMs, sinceMs: nowMs, strikes: 0 };
-    if (debt.keys.size === 0) debt.askedMs = debt.sinceMs = nowMs;
-    debt.keys.add(key);
-    this.#debts.set(peer, debt);
+    const requested = this.#inFlightByPeer.get(peer) ?? {
+      keys: new Set<string>(),
+      askedMs: nowMs,
+      sinceMs: nowMs,
+      strikes: 0,
+    };
+    if (requested.keys.size === 0) requested.askedMs = requested.sinceMs = nowMs;
+    requested.keys.add(key);
+    this.#inFlightByPeer.set(peer, requested);
   }
 }

@@ -29,11 +29,11 @@ export interface SyncView {
   readonly peers: Iterable<{ readonly isReady: boolean; readonly best: ChainEntry | undefined }>;
 }
 
-type Company = "withPeers" | "alone" | "sources";
+type PeerAvailability = "withPeers" | "alone" | "sources";
 
 export class SyncProgress {
   #wasInStep = false;
-  #company: Company = "alone";
+  #company: PeerAvailability = "alone";
   #sinceMs: number;
 
   constructor(nowMs: number) {
@@ -64,8 +64,8 @@ export class SyncProgress {
 const isBehind = (tip: ChainEntry, { work, height }: ChainEntry): boolean =>
   work > tip.work && height > tip.height + SYNCING_BLOCKS;
 
-function companyOf({ chain, peers }: SyncView): Company {
-  let company: Company = "alone";
+function companyOf({ chain, peers }: SyncView): PeerAvailability {
+  let company: PeerAvailability = "alone";
   for (const { isReady, best } of peers) {
     if (!isReady) continue;
     if (best !== undefined && !best.isInvalid && isBehind(chain.tip, best)) return "sources";

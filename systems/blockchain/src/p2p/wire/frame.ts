@@ -32,7 +32,7 @@ export function encodeFrame(magic: Buffer, command: string, payload: Buffer): Bu
   return frame;
 }
 
-interface Announced {
+interface FrameHeader {
   readonly command: string | undefined;
   readonly checksum: Buffer;
 }
@@ -43,7 +43,7 @@ export class FrameDecoder {
   readonly #limitOf: (command: string) => number;
   readonly #received = new ByteQueue();
   #wanted = HEADER_BYTES;
-  #header: Announced | undefined;
+  #header: FrameHeader | undefined;
 
   /** `limitOf` returns the longest payload allowed for a command. */
   constructor(magic: Buffer, limitOf: (command: string) => number = () => LIMITS.payloadBytes) {
@@ -81,7 +81,7 @@ export class FrameDecoder {
     this.#wanted = length;
   }
 
-  #end({ command, checksum }: Announced, payload: Buffer): Frame {
+  #end({ command, checksum }: FrameHeader, payload: Buffer): Frame {
     this.#header = undefined;
     this.#wanted = HEADER_BYTES;
     if (command === undefined) return { command: "", payload, fault: "Header error: Invalid message type" };

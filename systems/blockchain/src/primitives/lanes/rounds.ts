@@ -24,7 +24,7 @@ export const vectorsBefore = (local: number): number => local - FIRST_VECTOR;
 
 const get = op.getLocal;
 const set = op.setLocal;
-export const splat = (value: number): number[] => op.lanes(value, value, value, value);
+export const splat = (value: number): number[] => op.semaphores(value, value, value, value);
 
 const rotated = (local: number, by: number): number[] => [
   ...[...get(local), ...op.i32(by), ...op.shiftRight],

@@ -3,7 +3,7 @@ import type { Chain, ChainEntry } from "../../chain/types.ts";
 import { filterMatches } from "../../indexes/basic-filter.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { inSlices, mapSteps, Turns } from "../../turns.ts";
+import { inSlices, mapSteps, TimeSlicer } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { type Call, optional, param, withFields } from "../method.ts";
@@ -41,11 +41,11 @@ async function find({ chain }: RpcContext, request: Request, wanted: WantedScrip
   const { index, first, last, isExact } = request;
   const all = await inSlices(mapSteps(wanted.keys(), (script) => Buffer.from(script, "latin1")));
   const found: string[] = [];
-  const turns = new Turns();
+  const slicer = new TimeSlicer();
   const matches = async (filter: Buffer, { hash }: ChainEntry): Promise<boolean> => {
     for (let at = 0; at < all.length; at += SCRIPTS_AT_ONCE) {
       if (filterMatches(filter, hash, all.slice(at, at + SCRIPTS_AT_ONCE))) return true;
-      if (turns.isOver) await turns.next();
+      if (slicer.isOver) await slicer.next();
     }
     return false;
   };

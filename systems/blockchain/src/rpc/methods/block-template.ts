@@ -4,7 +4,7 @@ import type { BlockTemplate } from "../../miner/types.ts";
 import { decodeBlockSteps } from "../../primitives/block.ts";
 import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, type Transaction } from "../../primitives/transaction.ts";
-import { inSlices } from "../../turns.ts";
+import { inSlices } from "../../time-slices.ts";
 import type { RpcContext } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";

@@ -3,7 +3,7 @@ import type { Chain, ChainEntry, CoinSetHash } from "../../chain/types.ts";
 import { difficultyOf } from "../../consensus/target.ts";
 import { encodeHeader } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { Turns } from "../../turns.ts";
+import { TimeSlicer } from "../../time-slices.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { rpc } from "../context.ts";
 import { entryOf, missingBlock } from "../entries.ts";
@@ -40,7 +40,7 @@ async function getBlock(context: RpcContext, blockhash: Buffer, verbosity: numbe
 
 async function chainTips({ chain }: RpcContext, { signal }: Call): Promise<object[]> {
   const { tip } = chain;
-  const [all, turns] = [[] as object[], new Turns(signal)];
+  const [all, slicer] = [[] as object[], new TimeSlicer(signal)];
   for (const entry of chain.tips()) {
     const branchlen = entry.height - chain.fork(entry, tip).height;
     all.push({
@@ -49,7 +49,7 @@ async function chainTips({ chain }: RpcContext, { signal }: Call): Promise<objec
       branchlen,
       status: await tipStatus(chain, entry, tip),
     });
-    if (turns.isOver) await turns.next();
+    if (slicer.isOver) await slicer.next();
   }
   return all;
 }

@@ -21,9 +21,9 @@ const NAMES: Readonly<Record<string, SoftFork>> = {
 /** As in Bitcoin Core, a change is active once the next block must follow it. */
 function deployments({ softForks }: Network, height: number): object {
   return Object.fromEntries(
-    Object.entries(DEPLOYMENTS).map(([name, usual]) => {
+    Object.entries(DEPLOYMENTS).map(([name, fallback]) => {
       const fork = NAMES[name];
-      const from = (fork && softForks?.[fork]) ?? usual;
+      const from = (fork && softForks?.[fork]) ?? fallback;
       return [name, { type: "buried", active: height + 1 >= from, height: from }];
     }),
   );

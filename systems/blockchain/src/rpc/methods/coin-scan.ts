@@ -10,7 +10,7 @@ import { neededObjects, type ScriptSource, scanObjects, type WantedScripts, want
 import { type Scan, Scans, scanAction } from "../scans.ts";
 import { coins } from "../views/numbers.ts";
 
-interface Found {
+interface ScanResult {
   readonly isComplete: boolean;
   readonly scanned: number;
   readonly items: readonly CoinItem[];
@@ -19,7 +19,11 @@ interface Found {
 /** Coins are sorted by transaction id, so its first bytes tell how much has been scanned. */
 const progressAt = ({ outpoint }: CoinItem): number => Math.floor((outpoint.hash.readUInt16BE() * 100) / 65536 + 0.5);
 
-async function find(batches: AsyncIterable<readonly CoinItem[]>, wanted: WantedScripts, scan: Scan): Promise<Found> {
+async function find(
+  batches: AsyncIterable<readonly CoinItem[]>,
+  wanted: WantedScripts,
+  scan: Scan,
+): Promise<ScanResult> {
   const items: CoinItem[] = [];
   let scanned = 0;
   for await (const batch of batches) {

@@ -4,7 +4,7 @@ import { checksumOf, type Descriptor } from "../../descriptors/descriptor.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
-import { Lazy } from "../lazy.ts";
+import { LazyCollection } from "../lazy.ts";
 import { optional, param } from "../method.ts";
 import { expansionAt, readDescriptors, readRange } from "../scan-objects.ts";
 
@@ -23,7 +23,7 @@ function info({ chain }: RpcContext, text: string): object {
   };
 }
 
-function derive({ chain }: RpcContext, text: string, range: unknown): Lazy | readonly Lazy[] {
+function derive({ chain }: RpcContext, text: string, range: unknown): LazyCollection | readonly LazyCollection[] {
   const [first, last] = range === undefined ? [0, 0] : readRange(range);
   const paths = readDescriptors(text, chain.network, { requireChecksum: true });
   const [descriptor] = paths;
@@ -31,8 +31,8 @@ function derive({ chain }: RpcContext, text: string, range: unknown): Lazy | rea
     throw new RpcError("invalidParameter", "Range should not be specified for an un-ranged descriptor");
   if (descriptor.isRange && range === undefined)
     throw new RpcError("invalidParameter", "Range must be specified for a ranged descriptor");
-  const addresses = (path: Descriptor): Lazy =>
-    new Lazy(function* () {
+  const addresses = (path: Descriptor): LazyCollection =>
+    new LazyCollection(function* () {
       for (let index = first; index <= last; index++)
         yield* addressesOf(expansionAt({ text, descriptor: path }, index), chain.network);
     });

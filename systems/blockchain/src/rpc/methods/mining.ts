@@ -12,7 +12,7 @@ import { type Block, blockHash, decodeBlockSteps, decodeHeader, encodeBlock } fr
 import { hashFromText, hashText, zeroHash } from "../../primitives/hash.ts";
 import { committedWitness } from "../../primitives/merkle.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
-import { chainSteps, inSlices, type Steps } from "../../turns.ts";
+import { inSlices, mapNestedSteps, type Steps } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
@@ -77,7 +77,7 @@ async function generateBlock(
   submit: boolean,
 ): Promise<object> {
   const script = scriptNamed(context, output);
-  const picked = await inSlices(chainSteps(transactions, (text) => pick(context, text)));
+  const picked = await inSlices(mapNestedSteps(transactions, (text) => pick(context, text)));
   const block = await context.miner.generateBlock(script, picked, { submit }).catch((cause: unknown) => {
     if (!(cause instanceof BlockRefused)) throw cause;
     throw new RpcError("verify", `TestBlockValidity failed: ${cause.reason}`, { cause });

@@ -5,7 +5,7 @@ import { feeAt } from "../../mempool/policy/policy.ts";
 import type { MempoolEntry, PackageOutcome } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
-import { chainSteps, inSlices, type Steps } from "../../turns.ts";
+import { inSlices, mapNestedSteps, type Steps } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { maxFeeRateOf, maxfeerate } from "../fee-rate.ts";
@@ -18,7 +18,7 @@ const CATEGORY = "Rawtransactions";
 function* readAll(all: readonly Buffer[]): Steps<readonly Transaction[]> {
   if (all.length === 0 || all.length > MAX_IN_PACKAGE)
     throw new RpcError("invalidParameter", `Array must contain between 1 and ${MAX_IN_PACKAGE} transactions.`);
-  return yield* chainSteps(all, decode);
+  return yield* mapNestedSteps(all, decode);
 }
 
 const feesView = ({ entry, feeRate, includes }: Extract<PackageOutcome, { readonly kind: "accepted" }>) => ({
@@ -28,7 +28,7 @@ const feesView = ({ entry, feeRate, includes }: Extract<PackageOutcome, { readon
 });
 
 /** A single transaction may replace others, but a package may not. */
-function judge({ mempool }: RpcContext, transactions: readonly Transaction[]) {
+function validateAll({ mempool }: RpcContext, transactions: readonly Transaction[]) {
   const [only, ...others] = transactions;
   if (!only || others.length > 0) return mempool.testPackage(transactions);
   const result = mempool.test(only);
@@ -46,7 +46,7 @@ function judge({ mempool }: RpcContext, transactions: readonly Transaction[]) {
 
 function test(context: RpcContext, transactions: readonly Transaction[], maxFeeRate: number): object[] {
   const { maxFeeRate: max } = maxFeeRateOf(maxFeeRate) ?? {};
-  const { message, isPolicy, outcomes } = judge(context, transactions);
+  const { message, isPolicy, outcomes } = validateAll(context, transactions);
   let isOver = false;
   return transactions.map((tx) => {
     const ids = { txid: hashText(txid(tx)), wtxid: hashText(wtxid(tx)), ...(isPolicy && { "package-error": message }) };

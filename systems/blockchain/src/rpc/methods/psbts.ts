@@ -9,7 +9,7 @@ import { extractTransaction } from "../../psbt/finalize.ts";
 import { createPsbt, formatPsbt, isFinal, type Psbt, parsePsbt } from "../../psbt/psbt.ts";
 import { type Analysis, analyzePsbt, type InputAnalysis } from "../../signing/analysis.ts";
 import { finalizePsbt, type ProcessOptions, processPsbt } from "../../signing/psbt.ts";
-import { inSlices } from "../../turns.ts";
+import { inSlices } from "../../time-slices.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { type Call, optional, param, withDefault } from "../method.ts";
@@ -17,7 +17,7 @@ import { expandAll } from "../scan-objects.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
 import { coins } from "../views/numbers.ts";
 import { psbtView } from "../views/psbt.ts";
-import { row as walletRow } from "../wallet-errors.ts";
+import { methodWithWalletErrors as walletRow } from "../wallet-errors.ts";
 import { outputAt } from "./raw-signing.ts";
 import { decodeDraft } from "./transactions.ts";
 

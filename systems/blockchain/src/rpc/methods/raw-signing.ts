@@ -10,8 +10,8 @@ import {
   type TxOutput,
 } from "../../primitives/transaction.ts";
 import { publicKeyOf } from "../../signing/ecdsa.ts";
-import { combineTransactions, type Signed, signTransaction } from "../../signing/transaction.ts";
-import { chainSteps, inSlices, mapSteps, type Steps } from "../../turns.ts";
+import { combineTransactions, type SignResult, signTransaction } from "../../signing/transaction.ts";
+import { inSlices, mapNestedSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { readPrivateKey } from "../keys.ts";
@@ -53,13 +53,15 @@ function* signWithKeys(
 
 type SpentBy = Parameters<typeof signTransaction>[1];
 
-/** Finds what the transaction spends, and shows it as `sign` returns it. Puts the scripts of `previous` into the store. */
+/**
+ * Finds what the transaction spends, and shows it as `sign` returns it. Puts the scripts of `previous` into the store.
+ */
 export function* signedWith(
   context: RpcContext,
   tx: Transaction,
   previous: readonly Readonly<Record<string, unknown>>[] = [],
   store: KeyStore,
-  sign: (spentBy: SpentBy) => Steps<Signed>,
+  sign: (spentBy: SpentBy) => Steps<SignResult>,
   needsScripts = false,
 ): Steps<object> {
   const spent = new Map<string, TxOutput | undefined>(
@@ -73,7 +75,7 @@ export function* signedWith(
   });
 }
 
-function signedView({ transaction, errors }: Signed, lacksAmount: (outpoint: OutPoint) => boolean): object {
+function signedView({ transaction, errors }: SignResult, lacksAmount: (outpoint: OutPoint) => boolean): object {
   const blind = transaction.inputs.find(({ witness, prevout }) => witness.length > 0 && lacksAmount(prevout));
   if (blind) throw new RpcError("type", `Missing amount for ${hashText(blind.prevout.hash)}:${blind.prevout.index}`);
   return {
@@ -96,7 +98,7 @@ function signedView({ transaction, errors }: Signed, lacksAmount: (outpoint: Out
 }
 
 function* combine(context: RpcContext, texts: readonly string[]): Steps<string> {
-  const copies = yield* chainSteps(texts, function* (text, index) {
+  const copies = yield* mapNestedSteps(texts, function* (text, index) {
     try {
       return yield* decode(param.hex("").read(text, "txs"));
     } catch (cause) {

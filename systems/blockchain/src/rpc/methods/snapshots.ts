@@ -17,7 +17,7 @@ const CODES: Readonly<Record<string, RpcCode>> = {
   "not-found": "internal",
 };
 
-async function coded<T>(work: Promise<T>): Promise<T> {
+async function withRpcCodes<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
@@ -38,11 +38,11 @@ export function chainStates({ tip, bestHeader, cacheLimits, snapshot }: Chain): 
     coins_tip_cache_bytes: cacheLimits.coinBytes,
     ...more,
   });
-  const { oldBlocks } = snapshot;
-  if (!oldBlocks) return [view(tip, { validated: true })];
-  const snapshotBlock = hashText(oldBlocks.base.hash);
+  const { backgroundValidation } = snapshot;
+  if (!backgroundValidation) return [view(tip, { validated: true })];
+  const snapshotBlock = hashText(backgroundValidation.base.hash);
   return [
-    view(oldBlocks.checked, { validated: true }),
+    view(backgroundValidation.checked, { validated: true }),
     view(tip, { snapshot_blockhash: snapshotBlock, validated: false }),
   ];
 }
@@ -57,7 +57,7 @@ export const snapshotMethods: readonly RpcMethod[] = [
     { path },
     async (context, values, { signal }) => {
       const file = resolve(values.path);
-      const { entry, coinCount, hash } = await coded(writeSnapshot(file, context.chain, signal));
+      const { entry, coinCount, hash } = await withRpcCodes(writeSnapshot(file, context.chain, signal));
       return {
         coins_written: coinCount,
         base_hash: hashText(entry.hash),
@@ -70,7 +70,7 @@ export const snapshotMethods: readonly RpcMethod[] = [
   ),
   rpc("loadtxoutset", "Blockchain", "starts a new node from such a file", { path }, async ({ chain }, values) => {
     const file = resolve(values.path);
-    const { base, coinCount } = await coded(chain.snapshot.load(file));
+    const { base, coinCount } = await withRpcCodes(chain.snapshot.load(file));
     return { coins_loaded: coinCount, tip_hash: hashText(base.hash), base_height: base.height, path: file };
   }),
 ];

@@ -6,7 +6,7 @@ import { hashText } from "../../primitives/hash.ts";
 import { decodeTransactionSteps, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import { isComplete } from "../../script/parse.ts";
 import { isUnspendable } from "../../script/programs.ts";
-import { filterSteps, inSlices, type Steps } from "../../turns.ts";
+import { filterSteps, inSlices, type Steps } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { entryOf } from "../entries.ts";
 import { RpcError } from "../errors.ts";
@@ -114,12 +114,12 @@ async function lookUp(
   };
 }
 
-type Found = Pick<NonNullable<Awaited<ReturnType<RpcContext["chain"]["transaction"]>>>, "tx"> & {
+type FoundTransaction = Pick<NonNullable<Awaited<ReturnType<RpcContext["chain"]["transaction"]>>>, "tx"> & {
   readonly entry: ReturnType<RpcContext["chain"]["entry"]>;
   readonly spent: NonNullable<Awaited<ReturnType<RpcContext["chain"]["spent"]>>>[number] | undefined;
 };
 
-async function find(context: RpcContext, id: Buffer, blockhash: Buffer | undefined): Promise<Found> {
+async function find(context: RpcContext, id: Buffer, blockhash: Buffer | undefined): Promise<FoundTransaction> {
   const { chain, mempool } = context;
   if (blockhash) return findInBlock(context, id, blockhash);
   const waiting = mempool.get(id);
@@ -133,7 +133,7 @@ async function find(context: RpcContext, id: Buffer, blockhash: Buffer | undefin
   return { tx: found.tx, entry: found.entry, spent: await chain.spentBy(found) };
 }
 
-async function findInBlock(context: RpcContext, id: Buffer, blockhash: Buffer): Promise<Found> {
+async function findInBlock(context: RpcContext, id: Buffer, blockhash: Buffer): Promise<FoundTransaction> {
   const entry = entryOf(context, blockhash);
   const block = await context.chain.block(entry);
   const position = block?.transactions.findIndex((tx) => txid(tx).equals(id)) ?? -1;

@@ -14,7 +14,7 @@ const MAX_OUTPUTS = 15;
 const WAITING_HEIGHT = 0x7fff_ffff;
 const OUTPOINT_BYTES = 36;
 
-interface Question {
+interface UtxoQuery {
   readonly outpoints: readonly OutPoint[];
   /** Whether the mempool counts too: what it spends, and what it makes. */
   readonly withMempool: boolean;
@@ -66,7 +66,7 @@ function bitmap(found: readonly unknown[]): Buffer {
 }
 
 /** The outputs are named in the path, or by the body of a request for `bin` or `hex`. */
-function questionOf(path: string, body: Buffer, format: Format | undefined): Question {
+function questionOf(path: string, body: Buffer, format: Format | undefined): UtxoQuery {
   const [first, ...others] = path.split("/").filter(Boolean);
   const withMempool = first === "checkmempool";
   const named = withMempool || first === undefined ? others : [first, ...others];
@@ -85,7 +85,7 @@ function outpointOf(text: string): OutPoint {
   return { hash, index: Number(index) };
 }
 
-function readQuestion(bytes: Buffer): Question {
+function readQuestion(bytes: Buffer): UtxoQuery {
   try {
     const reader = new ByteReader(bytes);
     const withMempool = reader.u8() !== 0;

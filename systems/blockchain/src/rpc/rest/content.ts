@@ -1,6 +1,6 @@
 /** The response to a REST request: its content in the format that the path's extension names, or an error. */
 import { BlockchainError } from "../../errors.ts";
-import type { AnswerWriter } from "../answer-writer.ts";
+import type { ResponseWriter } from "../response-writer.ts";
 
 /** The formats in which a route has its content. */
 export interface Content {
@@ -39,7 +39,7 @@ export function splitFormat(path: string): readonly [name: string, format: Forma
 export async function replyIn(
   format: Format | undefined,
   { json, bytes, hex }: Content,
-  writer: AnswerWriter,
+  writer: ResponseWriter,
 ): Promise<RestReply> {
   if (format === "json" && json)
     return { status: 200, type: "application/json", body: [...(await writer.write(await json())), Buffer.from("\n")] };

@@ -46,8 +46,8 @@ export function wholeNumber(query: URLSearchParams, name: string): number {
   return Number(text);
 }
 
-export function truth(query: URLSearchParams, name: string, usual: boolean): boolean {
-  const text = query.get(name) ?? String(usual);
+export function booleanParameter(query: URLSearchParams, name: string, fallback: boolean): boolean {
+  const text = query.get(name) ?? String(fallback);
   if (text === "true" || text === "false") return text === "true";
   throw new RestRefusal(400, `The "${name}" query parameter must be either "true" or "false".`);
 }

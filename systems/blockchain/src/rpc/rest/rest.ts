@@ -4,32 +4,32 @@
  * password.
  */
 import { BlockchainError } from "../../errors.ts";
-import { createLanes } from "../../limits/bounds.ts";
-import { type AnswerOptions, AnswerWriter } from "../answer-writer.ts";
+import { createSemaphores } from "../../limits/request-classes.ts";
 import type { RpcContext } from "../context.ts";
 import type { Invoke } from "../method.ts";
+import { type ResponseOptions, ResponseWriter } from "../response-writer.ts";
 import { RestRefusal, type RestReply, replyIn, splitFormat } from "./content.ts";
 import { ROUTES } from "./routes.ts";
 
 export const REST_PATH = "/rest/";
 
 /** Answers a request to this path with its query. */
-export type Rest = (url: string, body: Buffer, signal: AbortSignal, options?: AnswerOptions) => Promise<RestReply>;
+export type Rest = (url: string, body: Buffer, signal: AbortSignal, options?: ResponseOptions) => Promise<RestReply>;
 
 export function createRest(parts: Pick<RpcContext, "chain" | "mempool" | "filters">, invoke: Invoke): Rest {
-  const lanes = createLanes();
+  const semaphores = createSemaphores();
   return async (url, body, signal, options) => {
     const call = (method: string, ...params: readonly unknown[]): Promise<unknown> =>
       invoke(method, params, { signal, wallet: undefined });
     try {
       const [whole, query] = readUrl(url);
       const [path, format] = splitFormat(whole);
-      const [prefix, bound, route] = ROUTES.find(([each]) => path.startsWith(each)) ?? [];
-      if (prefix === undefined || !bound || !route) return { status: 404, type: "text/plain", body: "" };
+      const [prefix, requestClass, route] = ROUTES.find(([each]) => path.startsWith(each)) ?? [];
+      if (prefix === undefined || !requestClass || !route) return { status: 404, type: "text/plain", body: "" };
       const asked = { path: path.slice(prefix.length), query, body, format };
       const reply = async (): Promise<RestReply> =>
-        replyIn(format, await route({ ...parts, call }, asked), new AnswerWriter(signal, options));
-      return await (lanes.get(bound)?.run(signal, reply) ?? reply());
+        replyIn(format, await route({ ...parts, call }, asked), new ResponseWriter(signal, options));
+      return await (semaphores.get(requestClass)?.run(signal, reply) ?? reply());
     } catch (error) {
       if (!(error instanceof BlockchainError)) throw error;
       const status = error instanceof RestRefusal ? error.status : 500;

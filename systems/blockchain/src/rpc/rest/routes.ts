@@ -1,7 +1,7 @@
 /** The routes of the REST interface. The first whose prefix fits answers. */
 import type { Chain, ChainEntry } from "../../chain/types.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
-import type { Bound } from "../../limits/bounds.ts";
+import type { RequestClass } from "../../limits/request-classes.ts";
 import type { Mempool } from "../../mempool/types.ts";
 import { encodeBlock, encodeHeader } from "../../primitives/block.ts";
 import { ByteWriter } from "../../primitives/bytes.ts";
@@ -13,9 +13,9 @@ import { coins } from "../views/numbers.ts";
 import { scriptView } from "../views/script.ts";
 import { unspentOutputs } from "./coins.ts";
 import { type Content, type Format, RestRefusal } from "./content.ts";
-import { blocksFrom, hashIn, headerCount, storedBlock, truth, wholeNumber } from "./request.ts";
+import { blocksFrom, booleanParameter, hashIn, headerCount, storedBlock, wholeNumber } from "./request.ts";
 
-export interface RestParts {
+export interface RestDependencies {
   readonly chain: Chain;
   readonly mempool: Mempool;
   readonly filters: FilterIndex | undefined;
@@ -23,7 +23,7 @@ export interface RestParts {
   readonly call: (method: string, ...params: readonly unknown[]) => Promise<unknown>;
 }
 
-export interface Asked {
+export interface RestRequest {
   /** What follows the prefix, without the format. */
   readonly path: string;
   readonly query: URLSearchParams;
@@ -31,27 +31,27 @@ export interface Asked {
   readonly format: Format | undefined;
 }
 
-type Route = (parts: RestParts, asked: Asked) => Content | Promise<Content>;
+type Route = (deps: RestDependencies, asked: RestRequest) => Content | Promise<Content>;
 
 const DEFAULT_HEADERS = "5";
 
-export const ROUTES: readonly (readonly [prefix: string, bound: Bound, route: Route])[] = [
-  ["tx/", "block", (parts, { path }) => transaction(parts, path)],
-  ["block/notxdetails/", "block", (parts, { path }) => block(parts, path, 1)],
-  ["block/", "block", (parts, { path }) => block(parts, path, 3)],
+export const ROUTES: readonly (readonly [prefix: string, requestClass: RequestClass, route: Route])[] = [
+  ["tx/", "block", (deps, { path }) => transaction(deps, path)],
+  ["block/notxdetails/", "block", (deps, { path }) => block(deps, path, 1)],
+  ["block/", "block", (deps, { path }) => block(deps, path, 3)],
   ["blockpart/", "block", blockPart],
-  ["spenttxouts/", "block", (parts, { path }) => spentOutputs(parts, path)],
-  ["blockfilter/", "block", (parts, { path }) => blockFilter(parts, path)],
+  ["spenttxouts/", "block", (deps, { path }) => spentOutputs(deps, path)],
+  ["blockfilter/", "block", (deps, { path }) => blockFilter(deps, path)],
   ["blockfilterheaders/", "fixed", filterHeaders],
   ["blockhashbyheight/", "fixed", ({ chain }, { path }) => hashAt(chain, path)],
   ["headers/", "fixed", headers],
   ["chaininfo", "fixed", ({ call }) => ({ json: () => call("getblockchaininfo") })],
   ["deploymentinfo", "fixed", deployments],
   ["mempool/", "mempool", mempool],
-  ["getutxos", "fixed", (parts, { path, body, format }) => unspentOutputs(parts, path, body, format)],
+  ["getutxos", "fixed", (deps, { path, body, format }) => unspentOutputs(deps, path, body, format)],
 ];
 
-async function transaction({ call }: RestParts, id: string): Promise<Content> {
+async function transaction({ call }: RestDependencies, id: string): Promise<Content> {
   hashIn(id);
   const hex = await call("getrawtransaction", id).catch(() => undefined);
   if (typeof hex !== "string") throw new RestRefusal(404, `${id} not found`);
@@ -66,13 +66,13 @@ async function blockBytes(chain: Chain, entry: ChainEntry, name: string): Promis
   throw new RestRefusal(404, `${name} not found`);
 }
 
-async function block({ chain, call }: RestParts, hash: string, verbosity: number): Promise<Content> {
+async function block({ chain, call }: RestDependencies, hash: string, verbosity: number): Promise<Content> {
   const bytes = await blockBytes(chain, storedBlock(chain, hash), hash);
   return { json: () => call("getblock", hash, verbosity), bytes: () => bytes };
 }
 
 /** For indexes that read single transactions and know where they are. */
-async function blockPart({ chain }: RestParts, { path, query }: Asked): Promise<Content> {
+async function blockPart({ chain }: RestDependencies, { path, query }: RestRequest): Promise<Content> {
   const [offset, size] = [wholeNumber(query, "offset"), wholeNumber(query, "size")];
   const bytes = await blockBytes(chain, storedBlock(chain, path), path);
   if (size === 0 || offset + size > bytes.length)
@@ -81,7 +81,7 @@ async function blockPart({ chain }: RestParts, { path, query }: Asked): Promise<
 }
 
 /** The outputs that a block's transactions spend, in their order. Nothing for the coinbase. */
-async function spentOutputs({ chain }: RestParts, hash: string): Promise<Content> {
+async function spentOutputs({ chain }: RestDependencies, hash: string): Promise<Content> {
   const entry = storedBlock(chain, hash);
   const spent = entry.height === 0 ? [[]] : await chain.spent(entry);
   // A block that never was on the active chain was not checked against the coins.
@@ -112,15 +112,15 @@ function hashAt(chain: Chain, text: string): Content {
 
 /** The number is in the query, or before the hash, as in older versions of Bitcoin Core. */
 function countAndHash(path: string, query: URLSearchParams): readonly [count: number, hash: string] {
-  const parts = path.split("/");
-  const [first = "", second] = parts;
-  if (parts.length > 2) throw new RestRefusal(400, "Invalid URI format. Expected <hash>.<ext>?count=<count>");
+  const deps = path.split("/");
+  const [first = "", second] = deps;
+  if (deps.length > 2) throw new RestRefusal(400, "Invalid URI format. Expected <hash>.<ext>?count=<count>");
   return second === undefined
     ? [headerCount(query.get("count") ?? DEFAULT_HEADERS), first]
     : [headerCount(first), second];
 }
 
-function headers({ chain }: RestParts, { path, query }: Asked): Content {
+function headers({ chain }: RestDependencies, { path, query }: RestRequest): Content {
   const [count, hash] = countAndHash(path, query);
   const entries = blocksFrom(chain, hash, count);
   return {
@@ -129,7 +129,7 @@ function headers({ chain }: RestParts, { path, query }: Asked): Content {
   };
 }
 
-function filtersOf({ filters }: RestParts, kind: string): FilterIndex {
+function filtersOf({ filters }: RestDependencies, kind: string): FilterIndex {
   if (kind !== "basic") throw new RestRefusal(400, `Unknown filtertype ${kind.slice(0, 100)}`);
   if (!filters) throw new RestRefusal(400, `Index is not enabled for filtertype ${kind}`);
   return filters;
@@ -137,13 +137,13 @@ function filtersOf({ filters }: RestParts, kind: string): FilterIndex {
 
 const notIndexed = (): RestRefusal => new RestRefusal(404, "Filter not found.");
 
-async function filterHeaders(parts: RestParts, { path, query }: Asked): Promise<Content> {
+async function filterHeaders(deps: RestDependencies, { path, query }: RestRequest): Promise<Content> {
   const [kind = "", ...rest] = path.split("/");
   const [count, hash] = countAndHash(rest.join("/"), query);
   hashIn(hash);
-  const index = filtersOf(parts, kind);
+  const index = filtersOf(deps, kind);
   await index.caughtUp();
-  const rows = await index.rows(blocksFrom(parts.chain, hash, count));
+  const rows = await index.rows(blocksFrom(deps.chain, hash, count));
   if (!rows) throw notIndexed();
   return {
     json: () => rows.map(({ header }) => hashText(header)),
@@ -151,10 +151,10 @@ async function filterHeaders(parts: RestParts, { path, query }: Asked): Promise<
   };
 }
 
-async function blockFilter(parts: RestParts, path: string): Promise<Content> {
+async function blockFilter(deps: RestDependencies, path: string): Promise<Content> {
   const [kind = "", hash = ""] = path.split("/");
-  const entry = parts.chain.entry(hashIn(hash));
-  const index = filtersOf(parts, kind);
+  const entry = deps.chain.entry(hashIn(hash));
+  const index = filtersOf(deps, kind);
   if (!entry) throw new RestRefusal(404, `${hash} not found`);
   await index.caughtUp();
   const [filter] = (await index.filters([entry])) ?? [];
@@ -162,17 +162,20 @@ async function blockFilter(parts: RestParts, path: string): Promise<Content> {
   return { json: () => ({ filter: filter.toString("hex") }), bytes: () => filter };
 }
 
-function deployments({ chain, call }: RestParts, { path }: Asked): Content {
+function deployments({ chain, call }: RestDependencies, { path }: RestRequest): Content {
   const hash = path.replace(/^\//, "");
   if (hash && !chain.entry(hashIn(hash))) throw new RestRefusal(400, "Block not found");
   return { json: () => call("getdeploymentinfo", ...(hash ? [hash] : [])) };
 }
 
-function mempool({ call }: RestParts, { path, query }: Asked): Content {
+function mempool({ call }: RestDependencies, { path, query }: RestRequest): Content {
   if (path === "info") return { json: () => call("getmempoolinfo") };
   if (path !== "contents")
     throw new RestRefusal(400, "Invalid URI format. Expected /rest/mempool/<info|contents>.json");
-  const [isVerbose, withSequence] = [truth(query, "verbose", true), truth(query, "mempool_sequence", false)];
+  const [isVerbose, withSequence] = [
+    booleanParameter(query, "verbose", true),
+    booleanParameter(query, "mempool_sequence", false),
+  ];
   if (isVerbose && withSequence)
     throw new RestRefusal(400, 'Verbose results cannot contain mempool sequence values. (hint: set "verbose=false")');
   return { json: () => call("getrawmempool", isVerbose, withSequence) };

@@ -8,7 +8,7 @@ export class Connections {
   readonly #max: number;
   readonly #open = new Set<Socket>();
   /** Those without a password, the longest silent first. */
-  readonly #strangers = new Set<Socket>();
+  readonly #unauthenticated = new Set<Socket>();
 
   constructor(max: number) {
     this.#max = max;
@@ -16,22 +16,22 @@ export class Connections {
 
   /** Closes the new connection if only those with a password are connected. */
   add(socket: Socket): void {
-    const [silent = socket] = this.#strangers;
+    const [silent = socket] = this.#unauthenticated;
     if (this.#open.size >= this.#max) this.#end(silent);
     if (socket.destroyed) return;
     this.#open.add(socket);
-    this.#strangers.add(socket);
+    this.#unauthenticated.add(socket);
     socket.once("close", () => this.#forget(socket));
   }
 
   /** An unauthenticated client sends a request. */
   heard(socket: Socket): void {
-    if (this.#strangers.delete(socket)) this.#strangers.add(socket);
+    if (this.#unauthenticated.delete(socket)) this.#unauthenticated.add(socket);
   }
 
   /** Somebody has shown a password. */
   trust(socket: Socket): void {
-    this.#strangers.delete(socket);
+    this.#unauthenticated.delete(socket);
   }
 
   #end(socket: Socket): void {
@@ -41,6 +41,6 @@ export class Connections {
 
   #forget(socket: Socket): void {
     this.#open.delete(socket);
-    this.#strangers.delete(socket);
+    this.#unauthenticated.delete(socket);
   }
 }

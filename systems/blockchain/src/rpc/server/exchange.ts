@@ -2,8 +2,8 @@
  * Reads one HTTP request and sends its response, within the limits on memory and concurrency for its kind of client.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { HeldBytes, Holding } from "../../limits/held-bytes.ts";
-import type { Lane } from "../../limits/lane.ts";
+import type { BufferBudget, BufferReservation } from "../../limits/buffer-budget.ts";
+import type { Semaphore } from "../../limits/semaphore.ts";
 import type { RestReply } from "../rest/content.ts";
 
 export const JSON_TYPE = "application/json";
@@ -11,57 +11,64 @@ export const JSON_TYPE = "application/json";
 const SMALL_BYTES = 256 * 1024;
 
 /** A set of limits. Authenticated callers and REST clients each have their own, so REST can't starve JSON-RPC. */
-export interface Room {
+export interface ClientLimits {
   readonly maxBodyBytes: number;
   /** The calls that run at once. Further ones are refused. */
-  readonly calls: Lane;
+  readonly calls: Semaphore;
   /** Large requests, which take many times their size once they are decoded. */
-  readonly large: Lane;
-  readonly bytes: HeldBytes;
+  readonly large: Semaphore;
+  readonly bytes: BufferBudget;
   /** How long a client may read nothing of its answer. */
   readonly idleMs: number;
   readonly stopping: AbortSignal;
 }
 
-export type Reply = (body: Buffer, signal: AbortSignal, holding: Holding) => Promise<RestReply>;
+export type Reply = (body: Buffer, signal: AbortSignal, reservation: BufferReservation) => Promise<RestReply>;
 
 export async function exchange(
   request: IncomingMessage,
   response: ServerResponse,
-  room: Room,
+  clientLimits: ClientLimits,
   reply: Reply,
 ): Promise<void> {
   const { socket } = request;
-  const [holding, hungUp] = [room.bytes.open(), new AbortController()];
+  const [reservation, hungUp] = [clientLimits.bytes.open(), new AbortController()];
   const disconnect = (): void => void socket.destroy();
   const close = (): void => {
     socket.off("close", close);
-    holding.release();
+    reservation.release();
     hungUp.abort();
   };
   // A response that waits behind another one on its connection is not told when that ends.
   socket.setMaxListeners(0).once("close", close);
   response.once("close", close);
-  holding.waitForClient(disconnect);
-  const body = await readBody(request, room.maxBodyBytes, holding);
+  reservation.waitForClient(disconnect);
+  const body = await readBody(request, clientLimits.maxBodyBytes, reservation);
   if (!Buffer.isBuffer(body)) {
     // The rest of the body is not read, so the connection can't be used for another request.
     response.setHeader("connection", "close");
     return void end(response, body.status, body.text);
   }
-  if (room.calls.isFull) return void end(response, BUSY.status, BUSY.text);
-  holding.waitForClient(undefined);
-  const signal = AbortSignal.any([room.stopping, hungUp.signal]);
-  const run = (): Promise<RestReply> => reply(body, signal, holding);
-  const answered = await room.calls.run(signal, body.length > SMALL_BYTES ? () => room.large.run(signal, run) : run);
-  holding.waitForClient(disconnect);
+  if (clientLimits.calls.isFull) return void end(response, BUSY.status, BUSY.text);
+  reservation.waitForClient(undefined);
+  const signal = AbortSignal.any([clientLimits.stopping, hungUp.signal]);
+  const run = (): Promise<RestReply> => reply(body, signal, reservation);
+  const answered = await clientLimits.calls.run(
+    signal,
+    body.length > SMALL_BYTES ? () => clientLimits.large.run(signal, run) : run,
+  );
+  reservation.waitForClient(disconnect);
   if (end(response, answered.status, answered.body, answered.type) > SMALL_BYTES)
-    response.setTimeout(room.idleMs, disconnect);
+    response.setTimeout(clientLimits.idleMs, disconnect);
 }
 
 const BUSY = { status: 503, text: "Work queue depth exceeded\n" };
 
-async function readBody(request: IncomingMessage, maxBytes: number, holding: Holding): Promise<Buffer | typeof BUSY> {
+async function readBody(
+  request: IncomingMessage,
+  maxBytes: number,
+  reservation: BufferReservation,
+): Promise<Buffer | typeof BUSY> {
   const tooLarge = { status: 413, text: `Requests have at most ${maxBytes} bytes\n` };
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) return tooLarge;
   const chunks: Buffer[] = [];
@@ -69,7 +76,7 @@ async function readBody(request: IncomingMessage, maxBytes: number, holding: Hol
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > maxBytes) return tooLarge;
-    if (!holding.add(chunk.length) && size > SMALL_BYTES) return BUSY;
+    if (!reservation.add(chunk.length) && size > SMALL_BYTES) return BUSY;
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

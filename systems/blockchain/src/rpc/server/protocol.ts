@@ -6,10 +6,10 @@
  */
 
 import { RPC_CODES } from "../../rpc-codes.ts";
-import { Turns } from "../../turns.ts";
-import { type AnswerOptions, AnswerWriter } from "../answer-writer.ts";
+import { TimeSlicer } from "../../time-slices.ts";
 import { errorBody, RpcError } from "../errors.ts";
 import type { Call, Invoke } from "../method.ts";
+import { type ResponseOptions, ResponseWriter } from "../response-writer.ts";
 import { parseRequest } from "./request-json.ts";
 
 export interface RpcAnswer {
@@ -25,11 +25,11 @@ const [OPEN, COMMA, CLOSE, NEWLINE] = [Buffer.from("["), Buffer.from(","), Buffe
 interface Caller {
   readonly invoke: Invoke;
   readonly call: Call;
-  readonly writer: AnswerWriter;
+  readonly writer: ResponseWriter;
 }
 
-export async function answer(text: string, invoke: Invoke, call: Call, options?: AnswerOptions): Promise<RpcAnswer> {
-  const { status, body } = await respond(text, { invoke, call, writer: new AnswerWriter(call.signal, options) });
+export async function answer(text: string, invoke: Invoke, call: Call, options?: ResponseOptions): Promise<RpcAnswer> {
+  const { status, body } = await respond(text, { invoke, call, writer: new ResponseWriter(call.signal, options) });
   return { status, body: body.length === 0 ? body : [...body, NEWLINE] };
 }
 
@@ -40,22 +40,22 @@ function respond(text: string, caller: Caller): RpcAnswer | Promise<RpcAnswer> {
   } catch (error) {
     return failed(undefined, error);
   }
-  return Array.isArray(request) ? batch(request, caller) : one(request, caller);
+  return Array.isArray(request) ? runBatch(request, caller) : runCall(request, caller);
 }
 
 /**
  * Runs the calls one after the other. Clients that want parallel calls use several connections, whose number is
  * limited.
  */
-async function batch(requests: readonly unknown[], caller: Caller): Promise<RpcAnswer> {
+async function runBatch(requests: readonly unknown[], caller: Caller): Promise<RpcAnswer> {
   if (requests.length > MAX_BATCH_CALLS)
     return failed(undefined, new RpcError("invalidRequest", `Batches have at most ${MAX_BATCH_CALLS} calls`));
   const bodies: (readonly Buffer[])[] = [];
-  const turns = new Turns();
+  const slicer = new TimeSlicer();
   for (const request of requests) {
-    if (turns.isOver) await turns.next();
+    if (slicer.isOver) await slicer.next();
     if (caller.call.signal.aborted) break;
-    const { body } = await one(request, caller);
+    const { body } = await runCall(request, caller);
     if (body.length > 0) bodies.push(bodies.length === 0 ? body : [COMMA, ...body]);
   }
   const isSilent = bodies.length === 0 && requests.length > 0;
@@ -68,7 +68,7 @@ interface Request {
   readonly isNotification: boolean;
 }
 
-async function one(value: unknown, { invoke, call, writer }: Caller): Promise<RpcAnswer> {
+async function runCall(value: unknown, { invoke, call, writer }: Caller): Promise<RpcAnswer> {
   if (typeof value !== "object" || value === null || Array.isArray(value))
     return failed(undefined, new RpcError("invalidRequest", "Invalid Request object"));
   const { id = null, jsonrpc, method, params } = value as Record<string, unknown>;

@@ -3,15 +3,15 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type Logger, type RequestGuard, requestGuard } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import { HeldBytes } from "../../limits/held-bytes.ts";
-import { Lane } from "../../limits/lane.ts";
+import { BufferBudget } from "../../limits/buffer-budget.ts";
 import { limits } from "../../limits/limits.ts";
+import { Semaphore } from "../../limits/semaphore.ts";
 import type { Invoke } from "../method.ts";
 import { REST_PATH, type Rest } from "../rest/rest.ts";
 import type { RpcAccess } from "./access.ts";
 import { clientCheck } from "./clients.ts";
 import { Connections } from "./connections.ts";
-import { end, exchange, JSON_TYPE, type Room } from "./exchange.ts";
+import { type ClientLimits, end, exchange, JSON_TYPE } from "./exchange.ts";
 import { answer } from "./protocol.ts";
 
 /** Enough for a block of four million bytes in hexadecimal, and the rest of the request. */
@@ -53,8 +53,8 @@ export interface RpcServerOptions {
 }
 
 interface Capacity {
-  readonly calls: Room;
-  readonly rest: Room;
+  readonly calls: ClientLimits;
+  readonly rest: ClientLimits;
   readonly connections: Connections;
 }
 
@@ -62,11 +62,11 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const stopping = new AbortController();
   const connections = new Connections(MAX_CONNECTIONS);
   const { guard = requestGuard(), idleMs = 30_000, maxAnswerBytes = limits.answerBytes } = options;
-  const room = (maxBodyBytes: number, calls: number, bytes: number): Room => ({
+  const room = (maxBodyBytes: number, calls: number, bytes: number): ClientLimits => ({
     maxBodyBytes,
-    calls: new Lane(calls),
-    large: new Lane(LARGE_AT_ONCE),
-    bytes: new HeldBytes(bytes),
+    calls: new Semaphore(calls),
+    large: new Semaphore(LARGE_AT_ONCE),
+    bytes: new BufferBudget(bytes),
     idleMs,
     stopping: stopping.signal,
   });
@@ -125,8 +125,8 @@ async function serve(
   const stranger = fromBrowser(request) ? guard(request) : undefined;
   if (stranger) return void end(response, stranger.status, `${stranger.message}\n`);
   if (rest && url.startsWith(REST_PATH))
-    return exchange(request, response, capacity.rest, (body, signal, holding) =>
-      rest(url, body, signal, { maxBytes, holding }),
+    return exchange(request, response, capacity.rest, (body, signal, reservation) =>
+      rest(url, body, signal, { maxBytes, reservation }),
     );
   if (url.length > MAX_URL_LENGTH) return void end(response, 400, "");
   const wallet = walletOf(url);
@@ -142,9 +142,9 @@ async function serve(
     logger.debug("call", { method: /^\w{1,64}$/.test(name) ? name : "unknown" });
     return invoke(name, params, call);
   };
-  return exchange(request, response, capacity.calls, async (body, signal, holding) => {
+  return exchange(request, response, capacity.calls, async (body, signal, reservation) => {
     const call = { signal, wallet: wallet || undefined };
-    return { ...(await answer(body.toString("utf8"), noted, call, { maxBytes, holding })), type: JSON_TYPE };
+    return { ...(await answer(body.toString("utf8"), noted, call, { maxBytes, reservation })), type: JSON_TYPE };
   });
 }
 

@@ -1,4 +1,6 @@
-/** The figures of `getblockstats`: sizes, fees and coins of one block. Amounts are in satoshis, rates per virtual byte. */
+/**
+ * The figures of `getblockstats`: sizes, fees and coins of one block. Amounts are in satoshis, rates per virtual byte.
+ */
 import type { Coin } from "../../chain/types.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hasWitness, isCoinbase, type TxOutput, totalSize, txWeight } from "../../primitives/transaction.ts";
@@ -9,7 +11,7 @@ const COIN_OVERHEAD_BYTES = 41;
 const PERCENTILES = [10, 25, 50, 75, 90];
 
 /** What the figures need to know of a transaction that is not a coinbase. */
-interface Measured {
+interface TransactionStats {
   readonly size: number;
   readonly weight: number;
   readonly isSegwit: boolean;
@@ -33,12 +35,13 @@ function truncatedMedian(numbers: readonly number[]): number {
 }
 
 /** Fee rates that are reached when so many percent of the weight are counted, from the cheapest transaction on. */
-function feeRatePercentiles(transactions: readonly Measured[]): readonly number[] {
+function feeRatePercentiles(transactions: readonly TransactionStats[]): readonly number[] {
   const sorted = transactions.toSorted((a, b) => a.feeRate - b.feeRate || a.weight - b.weight);
   const total = sum(transactions.map(({ weight }) => weight));
   let [reached, next] = [0, 0];
   return PERCENTILES.map((percent) => {
-    while (next < sorted.length && reached < (total * percent) / 100) reached += (sorted[next++] as Measured).weight;
+    while (next < sorted.length && reached < (total * percent) / 100)
+      reached += (sorted[next++] as TransactionStats).weight;
     return sorted[Math.max(0, next - 1)]?.feeRate ?? 0;
   });
 }
@@ -46,7 +49,7 @@ function feeRatePercentiles(transactions: readonly Measured[]): readonly number[
 const coinBytes = ({ script }: Pick<TxOutput, "script">): number =>
   8 + (script.length < 0xfd ? 1 : 3) + script.length + COIN_OVERHEAD_BYTES;
 
-function measure(tx: Block["transactions"][number], spent: readonly Coin[]): Measured {
+function measure(tx: Block["transactions"][number], spent: readonly Coin[]): TransactionStats {
   const weight = txWeight(tx);
   const paid = sum(tx.outputs.map(({ value }) => value));
   const fee = sum(spent.map(({ value }) => value)) - paid;

@@ -1,11 +1,11 @@
 /** The JSON form of numbers. */
 import { targetOf } from "../../consensus/target.ts";
-import { Coins } from "../json.ts";
+import { CoinAmount } from "../json.ts";
 
 const SATOSHIS = 1e8;
 
 /** Converts satoshis to coins. */
-export const coins = (satoshis: number): Coins => new Coins(satoshis / SATOSHIS);
+export const coins = (satoshis: number): CoinAmount => new CoinAmount(satoshis / SATOSHIS);
 
 export const bitsText = (bits: number): string => bits.toString(16).padStart(8, "0");
 

@@ -15,11 +15,11 @@ import {
   preimageFields,
   unknownFields,
 } from "../../psbt/fields.ts";
-import { finalUnlocking } from "../../psbt/finalize.ts";
+import { finalScripts } from "../../psbt/finalize.ts";
 import type { Field, FieldMap } from "../../psbt/maps.ts";
 import { type Psbt, previousOf, spentOutputs, witnessOutput } from "../../psbt/psbt.ts";
-import type { Findings, TapKey } from "../../signing/findings.ts";
 import { readInput, readOrigin, readOutput } from "../../signing/psbt-fields.ts";
+import type { SignatureData, TapKey } from "../../signing/signature-data.ts";
 import { lazyList } from "../lazy.ts";
 import { sighashName } from "../sighash-types.ts";
 import { coins } from "./numbers.ts";
@@ -72,7 +72,7 @@ function otherFields(map: FieldMap, rows: Parameters<typeof unknownFields>[1]) {
 }
 
 /** What inputs and outputs have in common. */
-const sharedView = ({ redeemScript, witnessScript, keys, taproot }: Findings) => ({
+const sharedView = ({ redeemScript, witnessScript, keys, taproot }: SignatureData) => ({
   redeem_script: redeemScript && scriptOnly(redeemScript),
   witness_script: witnessScript && scriptOnly(witnessScript),
   bip32_derivs: [...keys.values()].map(({ publicKey, ...origin }) => ({
@@ -87,7 +87,7 @@ function inputView(psbt: Psbt, index: number, network: Network): object {
   const map = psbt.inputs[index]!;
   const found = readInput(map);
   const [previous, witnessed] = [previousOf(map), witnessOutput(map)];
-  const { script, witness } = finalUnlocking(map);
+  const { script, witness } = finalScripts(map);
   const type = map.get(inputField.sighashType)?.readUInt32LE();
   const { signatures, leaves, keySignature, merkleRoot } = found.taproot;
   return onlyFull({

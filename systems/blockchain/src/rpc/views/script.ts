@@ -3,7 +3,7 @@ import { addressOfScript } from "../../address/address.ts";
 import { DescriptorChecksum } from "../../address/descriptor.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";
 import { destinationOf } from "../../address/scripts.ts";
-import { inferDescriptor, type Known } from "../../descriptors/infer.ts";
+import { inferDescriptor, type SolvingProvider } from "../../descriptors/infer.ts";
 import { op } from "../../script/opcodes.ts";
 import { isPushOnly, ScriptCursor } from "../../script/parse.ts";
 import { isUnspendable } from "../../script/programs.ts";
@@ -107,7 +107,7 @@ export interface ScriptView {
 }
 
 /** `known` has scripts that this one may commit to. */
-export function scriptView(script: Buffer, prefixes: AddressPrefixes, known?: Known): ScriptView {
+export function scriptView(script: Buffer, prefixes: AddressPrefixes, known?: SolvingProvider): ScriptView {
   const address = addressOfScript(script, prefixes);
   return {
     asm: scriptText(script),

@@ -13,7 +13,7 @@ import {
   txWeight,
   wtxid,
 } from "../../primitives/transaction.ts";
-import type { Coins } from "../json.ts";
+import type { CoinAmount } from "../json.ts";
 import { lazyList } from "../lazy.ts";
 import { coins } from "./numbers.ts";
 import { inputScriptText, scriptView } from "./script.ts";
@@ -70,7 +70,7 @@ const prevoutView = ({ isCoinbase: generated, height, value, script }: Coin, pre
   scriptPubKey: scriptView(script, prefixes),
 });
 
-function feeOf(tx: Transaction, spent: readonly Coin[] | undefined): { readonly fee?: Coins } {
+function feeOf(tx: Transaction, spent: readonly Coin[] | undefined): { readonly fee?: CoinAmount } {
   if (spent === undefined || spent.length !== tx.inputs.length || isCoinbase(tx)) return {};
   const paid = spent.reduce((sum, { value }) => sum + value, 0);
   return { fee: coins(tx.outputs.reduce((left, { value }) => left - value, paid)) };

@@ -7,11 +7,11 @@ import type { Expansion } from "../../descriptors/scripts.ts";
 import { keysOf } from "../../script/script-keys.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import { pathText } from "../../wallet/keys/account.ts";
-import type { ScriptFacts } from "../../wallet/types.ts";
+import type { ScriptInfo } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { param } from "../method.ts";
 import { scriptType } from "../views/script.ts";
-import { scriptOfText, walletRow } from "./common.ts";
+import { scriptOfText, walletMethod } from "./common.ts";
 
 const witnessVersion = (script: Buffer): number => (script[0] === 0 ? 0 : (script[0] as number) - 0x50);
 
@@ -26,7 +26,7 @@ function addressView(script: Buffer, to: Destination) {
 }
 
 /** What follows from the keys and scripts behind the address. */
-function behind(to: Destination, solution: Expansion, prefixes: AddressPrefixes): object {
+function scriptDetails(to: Destination, solution: Expansion, prefixes: AddressPrefixes): object {
   const publicKey = solution.keys[0]?.publicKey;
   switch (to.kind) {
     case "pubkeyhash":
@@ -46,7 +46,7 @@ function innerView(script: Buffer, solution: Expansion, prefixes: AddressPrefixe
   const common = { script: scriptType(script), hex: script.toString("hex") };
   const to = destinationOf(script);
   if (to) {
-    const inner: { readonly pubkey?: string } = behind(to, solution, prefixes);
+    const inner: { readonly pubkey?: string } = scriptDetails(to, solution, prefixes);
     const embedded = {
       ...addressView(script, to),
       ...inner,
@@ -61,7 +61,7 @@ function innerView(script: Buffer, solution: Expansion, prefixes: AddressPrefixe
 }
 
 /** Where the only key comes from. */
-function originView({ solution, timestamp }: ScriptFacts, firstTime: number): object {
+function originView({ solution, timestamp }: ScriptInfo, firstTime: number): object {
   const [key, ...others] = solution?.keys ?? [];
   if (!key || others.length > 0) return {};
   return {
@@ -87,7 +87,7 @@ function infoOf(wallet: Wallet, address: string, { chain }: RpcContext): object 
     ...(facts && { parent_desc: facts.parent }),
     iswatchonly: false,
     ...addressView(script, to),
-    ...(facts?.solution && behind(to, facts.solution, chain.network)),
+    ...(facts?.solution && scriptDetails(to, facts.solution, chain.network)),
     ischange: own !== undefined && label === undefined,
     ...(facts && originView(facts, chain.at(wallet.info().birthday)?.time ?? 0)),
     labels: label === undefined ? [] : [label],
@@ -95,7 +95,7 @@ function infoOf(wallet: Wallet, address: string, { chain }: RpcContext): object 
 }
 
 export const addressInfoMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "getaddressinfo",
     "what the wallet knows of an address",
     { address: param.string("an address") },

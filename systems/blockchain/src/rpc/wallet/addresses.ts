@@ -1,6 +1,6 @@
 /** JSON-RPC methods for addresses and their labels. */
 
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { AddressType } from "../../wallet/types.ts";
 import type { RpcMethod } from "../context.ts";
@@ -9,7 +9,7 @@ import { lazyList, lazyObject } from "../lazy.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { typeOf } from "./address-type.ts";
-import { readingRow, scriptOfText, walletRow } from "./common.ts";
+import { scriptOfText, slicedWalletMethod, walletMethod } from "./common.ts";
 
 const addressType = optional(param.string("legacy, p2sh-segwit, bech32 or bech32m; by default the node's"));
 const typeIn = (text: string | undefined, what?: "change"): AddressType | undefined =>
@@ -50,16 +50,16 @@ function* groupings(wallet: Wallet): Steps<unknown> {
 }
 
 export const addressMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "getnewaddress",
     "an address that was never handed out",
     { label: withDefault(param.string("a label"), ""), address_type: addressType },
     (wallet, values) => wallet.newAddress({ label: labelOf(values.label), type: typeIn(values.address_type) }),
   ),
-  walletRow("getrawchangeaddress", "an address for change", { address_type: addressType }, (wallet, values) =>
+  walletMethod("getrawchangeaddress", "an address for change", { address_type: addressType }, (wallet, values) =>
     wallet.newChangeAddress(typeIn(values.address_type, "change")),
   ),
-  walletRow(
+  walletMethod(
     "keypoolrefill",
     "watches more addresses after the last used one",
     { newsize: withDefault(param.integer("how many"), 0) },
@@ -70,7 +70,7 @@ export const addressMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  walletRow(
+  walletMethod(
     "setlabel",
     "names an address",
     { address, label: param.string("its label") },
@@ -80,13 +80,13 @@ export const addressMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  readingRow(
+  slicedWalletMethod(
     "listlabels",
     "all labels",
     { purpose: optional(param.string("`receive` for own addresses, `send` for those of others")) },
     (wallet, values) => labelsOf(wallet, values.purpose),
   ),
-  readingRow(
+  slicedWalletMethod(
     "getaddressesbylabel",
     "the addresses of a label",
     { label: param.string("a label") },
@@ -97,5 +97,5 @@ export const addressMethods: readonly RpcMethod[] = [
       return lazyObject(found, (one) => [one.address, { purpose: one.isOwn ? "receive" : "send" }]);
     },
   ),
-  readingRow("listaddressgroupings", "addresses that the chain shows to have one owner", {}, groupings),
+  slicedWalletMethod("listaddressgroupings", "addresses that the chain shows to have one owner", {}, groupings),
 ];

@@ -1,12 +1,12 @@
 /** JSON-RPC methods for a wallet's balances. */
 
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
-import { lastBlock, readingRow, walletRow } from "./common.ts";
+import { lastBlock, slicedWalletMethod, walletMethod } from "./common.ts";
 
 const ignored = optional(param.json("has no meaning here"));
 
@@ -23,7 +23,7 @@ function* balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undef
 }
 
 export const balanceMethods: readonly RpcMethod[] = [
-  readingRow(
+  slicedWalletMethod(
     "getbalance",
     "what can be spent",
     {
@@ -40,7 +40,7 @@ export const balanceMethods: readonly RpcMethod[] = [
       return coins(yield* balanceOf(wallet, minconf, avoid_reuse));
     },
   ),
-  walletRow("getbalances", "all balances", {}, (wallet, _, context) => {
+  walletMethod("getbalances", "all balances", {}, (wallet, _, context) => {
     const { trusted, pending, immature, used } = wallet.balances();
     return {
       mine: {
@@ -52,7 +52,7 @@ export const balanceMethods: readonly RpcMethod[] = [
       ...lastBlock(wallet, context),
     };
   }),
-  walletRow("getunconfirmedbalance", "payments from others that are in no block", {}, (wallet) =>
+  walletMethod("getunconfirmedbalance", "payments from others that are in no block", {}, (wallet) =>
     coins(wallet.balances().pending),
   ),
 ];

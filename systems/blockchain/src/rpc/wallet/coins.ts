@@ -1,17 +1,17 @@
 /** JSON-RPC methods that list and lock a wallet's coins. */
 import { withChecksum } from "../../address/descriptor.ts";
 import { hashFromText, hashText } from "../../primitives/hash.ts";
-import { mapSteps, type Steps } from "../../turns.ts";
+import { mapSteps, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Coin, ScriptFacts } from "../../wallet/types.ts";
+import type { Coin, ScriptInfo } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
 import { satoshis } from "../values.ts";
 import { coins } from "../views/numbers.ts";
-import { readingRow, scriptOfText, walletRow } from "./common.ts";
+import { scriptOfText, slicedWalletMethod, walletMethod } from "./common.ts";
 import { readOptions } from "./options.ts";
 
 const amount = optional(param.amount("coins"));
@@ -37,7 +37,7 @@ function* coinViews(wallet: Wallet, found: readonly Coin[], { mempool }: RpcCont
 
 function coinView(
   coin: Coin,
-  facts: ScriptFacts | undefined,
+  facts: ScriptInfo | undefined,
   ancestors: object | undefined,
   avoidReuse: boolean,
 ): object {
@@ -132,7 +132,7 @@ function* lockedCoins(wallet: Wallet): Steps<Outpoint[]> {
 }
 
 export const coinMethods: readonly RpcMethod[] = [
-  readingRow(
+  slicedWalletMethod(
     "listunspent",
     "coins",
     {
@@ -159,7 +159,7 @@ export const coinMethods: readonly RpcMethod[] = [
       return yield* coinViews(wallet, listed, context);
     },
   ),
-  walletRow(
+  walletMethod(
     "lockunspent",
     "keeps coins from being chosen",
     {
@@ -181,5 +181,5 @@ export const coinMethods: readonly RpcMethod[] = [
       return true;
     },
   ),
-  readingRow("listlockunspent", "coins that are not chosen", {}, lockedCoins),
+  slicedWalletMethod("listlockunspent", "coins that are not chosen", {}, lockedCoins),
 ];

@@ -3,35 +3,41 @@ import { scriptOfAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import { hashText } from "../../primitives/hash.ts";
 import type { RpcCode } from "../../rpc-codes.ts";
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
 import type { WalletErrorCode } from "../../wallet-error.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import type { Call, ParameterTable, ValuesOf } from "../method.ts";
-import type { MethodName } from "../method-bounds.ts";
+import type { MethodName } from "../method-classes.ts";
 import { isObject, satoshis } from "../values.ts";
-import { row } from "../wallet-errors.ts";
+import { methodWithWalletErrors } from "../wallet-errors.ts";
 
 /** Defines a method that works on the wallet chosen by the call. */
-export const walletRow = <const P extends ParameterTable>(
+export const walletMethod = <const P extends ParameterTable>(
   name: MethodName,
   help: string,
   parameters: P,
   run: (wallet: Wallet, values: ValuesOf<P>, context: RpcContext, call: Call) => unknown,
   codes?: Partial<Record<WalletErrorCode, RpcCode>>,
 ): RpcMethod =>
-  row(name, help, parameters, (context, values, call) => run(walletOf(context, call), values, context, call), codes);
+  methodWithWalletErrors(
+    name,
+    help,
+    parameters,
+    (context, values, call) => run(walletOf(context, call), values, context, call),
+    codes,
+  );
 
 /** Defines a method that reads long lists of the wallet. */
-export const readingRow = <const P extends ParameterTable>(
+export const slicedWalletMethod = <const P extends ParameterTable>(
   name: MethodName,
   help: string,
   parameters: P,
   read: (wallet: Wallet, values: ValuesOf<P>, context: RpcContext) => Steps<unknown>,
 ): RpcMethod =>
-  walletRow(name, help, parameters, (wallet, values, context, { signal }) =>
+  walletMethod(name, help, parameters, (wallet, values, context, { signal }) =>
     readWallet(wallet, signal, () => read(wallet, values, context)),
   );
 

@@ -5,12 +5,12 @@ import type { ImportOutcome } from "../../wallet/import/importer.ts";
 import type { DescriptorRequest } from "../../wallet/import/plan.ts";
 import type { WalletDescriptor } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
-import { errorBody, RpcError } from "../errors.ts";
+import { errorBody, RpcError, throwInvalidParameter } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { readRange } from "../scan-objects.ts";
 import { rpcErrorOf } from "../wallet-errors.ts";
 import { labelOf } from "./addresses.ts";
-import { walletRow } from "./common.ts";
+import { walletMethod } from "./common.ts";
 import { readOptions } from "./options.ts";
 
 /** How many addresses after the last one handed out other programs should watch. */
@@ -30,10 +30,6 @@ const requestOptions = {
   watchonly: optional(param.boolean("has no effect")),
 };
 
-const refuse = (message: string): never => {
-  throw new RpcError("invalidParameter", message);
-};
-
 /** Reads a time in seconds. `now` stands for the time of the last blocks. */
 function timestampOf(given: unknown, { chain }: RpcContext): number {
   if (given === "now") return chain.medianTimePast(chain.tip);
@@ -50,7 +46,7 @@ function timestampOf(given: unknown, { chain }: RpcContext): number {
 function requestOf(given: Readonly<Record<string, unknown>>, timestamp: number): DescriptorRequest | RpcError {
   try {
     const values = readOptions(given, requestOptions);
-    if (values.desc === undefined) return refuse("Descriptor not found.");
+    if (values.desc === undefined) return throwInvalidParameter("Descriptor not found.");
     return {
       descriptor: values.desc,
       active: values.active,
@@ -90,12 +86,13 @@ function descriptorView(descriptor: WalletDescriptor, text: string, { chain }: R
 }
 
 export const descriptorMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "importdescriptors",
     "watches the scripts of descriptors, and finds earlier payments to them",
     { requests: param.list("what to import", param.object(Object.keys(requestOptions).join(", "))) },
     async (wallet, { requests }, context) => {
-      if (requests.length > MAX_REQUESTS) return refuse(`At most ${MAX_REQUESTS} descriptors are imported at once`);
+      if (requests.length > MAX_REQUESTS)
+        return throwInvalidParameter(`At most ${MAX_REQUESTS} descriptors are imported at once`);
       const times = requests.map(({ timestamp }) => timestampOf(timestamp, context));
       const read = requests.map((one, at) => requestOf(one, times[at]!));
       const outcomes = await wallet.importDescriptors(read.flatMap((one) => (one instanceof RpcError ? [] : [one])));
@@ -105,7 +102,7 @@ export const descriptorMethods: readonly RpcMethod[] = [
       );
     },
   ),
-  walletRow(
+  walletMethod(
     "listdescriptors",
     "the wallet's descriptors, for importdescriptors",
     { private: withDefault(param.boolean("with the private keys"), false) },

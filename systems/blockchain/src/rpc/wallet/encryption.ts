@@ -2,7 +2,7 @@
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param } from "../method.ts";
-import { walletRow } from "./common.ts";
+import { walletMethod } from "./common.ts";
 
 const passphrase = param.string("the wallet's passphrase");
 
@@ -21,7 +21,7 @@ const requireEncrypted = (isEncrypted: boolean, method: string): void => {
 };
 
 export const encryptionMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "encryptwallet",
     "gives the wallet a passphrase and locks it",
     { passphrase },
@@ -31,7 +31,7 @@ export const encryptionMethods: readonly RpcMethod[] = [
     },
     { "no-private-keys": "walletEncryptionFailed" },
   ),
-  walletRow(
+  walletMethod(
     "walletpassphrase",
     "unlocks the wallet for a time",
     { passphrase, timeout: param.integer("seconds") },
@@ -42,12 +42,12 @@ export const encryptionMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  walletRow("walletlock", "locks the wallet", {}, (wallet) => {
+  walletMethod("walletlock", "locks the wallet", {}, (wallet) => {
     requireEncrypted(wallet.info().encrypted, "walletlock");
     wallet.lock();
     return null;
   }),
-  walletRow(
+  walletMethod(
     "walletpassphrasechange",
     "exchanges the passphrase and locks",
     { oldpassphrase: passphrase, newpassphrase: passphrase },
@@ -57,7 +57,7 @@ export const encryptionMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  walletRow("getmnemonic", "the words that restore the wallet; needs it unlocked", {}, (wallet) => ({
+  walletMethod("getmnemonic", "the words that restore the wallet; needs it unlocked", {}, (wallet) => ({
     mnemonic: wallet.mnemonic(),
   })),
 ];

@@ -1,12 +1,12 @@
 /** Parses the JSON-RPC parameters that choose a payment's fee. */
-import { RpcError } from "../errors.ts";
+import { RpcError, throwInvalidParameter } from "../errors.ts";
 import { DECIMAL, optional, type Parameter, param } from "../method.ts";
 import { satoshis } from "../values.ts";
 
 const MAX_BLOCKS = 1008;
 const MODES = ["unset", "economical", "conservative"];
 
-const wrong = (message: string): never => {
+const throwTypeError = (message: string): never => {
   throw new RpcError("type", message);
 };
 
@@ -19,14 +19,15 @@ const feeRate: Parameter<number> = {
   help: "satoshis per virtual byte",
   isOptional: false,
   read: (value) => {
-    if (typeof value !== "number" && typeof value !== "string") return wrong("Amount is not a number or string");
+    if (typeof value !== "number" && typeof value !== "string")
+      return throwTypeError("Amount is not a number or string");
     const found = DECIMAL.exec(String(value));
-    if (!found) return wrong("Invalid amount");
+    if (!found) return throwTypeError("Invalid amount");
     const [text, fraction = "", exponent = "0"] = found;
     const rate = Number(text);
     const decimals = fraction.replace(/0+$/, "").length - Number(exponent);
-    if (rate !== 0 && (decimals > MAX_DECIMALS || Math.abs(rate) >= MAX_RATE)) return wrong("Invalid amount");
-    return rate < 0 ? wrong("Amount out of range") : rate;
+    if (rate !== 0 && (decimals > MAX_DECIMALS || Math.abs(rate) >= MAX_RATE)) return throwTypeError("Invalid amount");
+    return rate < 0 ? throwTypeError("Amount out of range") : rate;
   },
 };
 
@@ -44,10 +45,6 @@ export interface FeeChoice {
   readonly fee_rate?: number | undefined;
 }
 
-const refuse = (message: string): never => {
-  throw new RpcError("invalidParameter", message);
-};
-
 export function feeOf(choice: FeeChoice): {
   readonly feeRate: number | undefined;
   readonly confirmationTarget: number | undefined;
@@ -55,17 +52,20 @@ export function feeOf(choice: FeeChoice): {
   const { conf_target: target, estimate_mode: mode, fee_rate: rate } = choice;
   if (rate !== undefined) {
     if (target !== undefined)
-      return refuse(
+      return throwInvalidParameter(
         "Cannot specify both conf_target and fee_rate. Please provide either a confirmation target in blocks for automatic fee estimation, or an explicit fee rate.",
       );
-    if (mode !== undefined && mode !== "unset") return refuse("Cannot specify both estimate_mode and fee_rate");
+    if (mode !== undefined && mode !== "unset")
+      return throwInvalidParameter("Cannot specify both estimate_mode and fee_rate");
     return { feeRate: rate, confirmationTarget: undefined };
   }
   if (mode !== undefined && !MODES.includes(mode.toLowerCase()))
-    return refuse(`Invalid estimate_mode parameter, must be one of: ${MODES.map((one) => `"${one}"`).join(", ")}`);
+    return throwInvalidParameter(
+      `Invalid estimate_mode parameter, must be one of: ${MODES.map((one) => `"${one}"`).join(", ")}`,
+    );
   if (target !== undefined && !Number.isInteger(target)) throw new RpcError("misc", "JSON integer out of range");
   if (target !== undefined && (target < 1 || target > MAX_BLOCKS))
-    return refuse(`Invalid conf_target, must be between 1 and ${MAX_BLOCKS}`);
+    return throwInvalidParameter(`Invalid conf_target, must be between 1 and ${MAX_BLOCKS}`);
   return { feeRate: undefined, confirmationTarget: target };
 }
 
@@ -77,12 +77,14 @@ export function mergedFee(parameters: FeeChoice, options: FeeChoice): FeeChoice 
   const { conf_target, estimate_mode, fee_rate } = parameters;
   const hasTarget = options.conf_target !== undefined || options.estimate_mode !== undefined;
   if (hasTarget && (conf_target !== undefined || estimate_mode !== undefined))
-    return refuse("Pass conf_target and estimate_mode either as arguments or in the options object, but not both");
+    return throwInvalidParameter(
+      "Pass conf_target and estimate_mode either as arguments or in the options object, but not both",
+    );
   if (options.fee_rate !== undefined && fee_rate !== undefined)
-    return refuse("Pass the fee_rate either as an argument, or in the options object, but not both");
+    return throwInvalidParameter("Pass the fee_rate either as an argument, or in the options object, but not both");
   const merged = hasTarget ? { ...options } : { ...options, conf_target, estimate_mode };
   const mode = merged.estimate_mode;
   if (merged.conf_target !== undefined && (mode === undefined || mode === "unset"))
-    return refuse("Specify estimate_mode");
+    return throwInvalidParameter("Specify estimate_mode");
   return { ...merged, fee_rate: options.fee_rate ?? fee_rate };
 }

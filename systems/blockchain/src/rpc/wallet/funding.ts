@@ -1,18 +1,18 @@
 /** JSON-RPC methods that choose coins for a transaction: `send`, `sendall`, and those that leave it unsigned. */
 import { scriptOfAddress } from "../../address/address.ts";
 import { encodeTransaction, type TxOutput } from "../../primitives/transaction.ts";
-import { inSlices, type Steps } from "../../turns.ts";
+import { inSlices, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
-import type { Finished } from "../../wallet/spend/payer.ts";
-import type { Share } from "../../wallet/spend/sweep.ts";
+import type { FinishedPayment } from "../../wallet/spend/payer.ts";
+import type { SweepRecipient } from "../../wallet/spend/sweep.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
-import { RpcError } from "../errors.ts";
+import { throwInvalidParameter } from "../errors.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
-import { outputsOf } from "../methods/making.ts";
+import { outputsOf } from "../methods/create-transaction.ts";
 import { decodeDraft } from "../methods/transactions.ts";
 import { isObject } from "../values.ts";
 import { coins } from "../views/numbers.ts";
-import { walletRow } from "./common.ts";
+import { walletMethod } from "./common.ts";
 import { feeOf, feeParameters, mergedFee } from "./fees.ts";
 import { readOptions } from "./options.ts";
 import { chosenInputs, depthsOf, type GivenPlan, planOf, planOptions, withFeePayers } from "./plan.ts";
@@ -25,10 +25,6 @@ const UNFUNDED = { insufficient: "walletError", "bad-fee": "walletError", "bad-a
 const outputs = param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such");
 const optionNames = Object.keys(planOptions);
 const options = withFields(withDefault(param.object("choices of coins, change and fee"), {}), optionNames);
-
-const refuse = (message: string): never => {
-  throw new RpcError("invalidParameter", message);
-};
 
 const scriptOf =
   (network: Network) =>
@@ -55,14 +51,16 @@ const OUTDATED: Readonly<Record<string, string>> = {
 
 function currentOptions(given: Readonly<Record<string, unknown>>): GivenPlan {
   for (const [old, name] of Object.entries(OUTDATED))
-    if (given[old] !== undefined) refuse(`Use ${name} instead of ${old}`);
+    if (given[old] !== undefined) throwInvalidParameter(`Use ${name} instead of ${old}`);
   return withoutWeights(readOptions(given, planOptions));
 }
 
 const withoutWeights = (given: GivenPlan): GivenPlan =>
-  given.input_weights ? refuse("Input weights should be specified in inputs rather than in options.") : given;
+  given.input_weights
+    ? throwInvalidParameter("Input weights should be specified in inputs rather than in options.")
+    : given;
 
-const finishedView = ({ psbt, txid, hex, complete }: Finished) => ({
+const finishedView = ({ psbt, txid, hex, complete }: FinishedPayment) => ({
   ...(psbt !== undefined && { psbt }),
   ...(txid !== undefined && { txid }),
   ...(hex !== undefined && { hex }),
@@ -72,9 +70,9 @@ const finishedView = ({ psbt, txid, hex, complete }: Finished) => ({
 const finishOf = ({ psbt, add_to_wallet }: GivenPlan) => ({ asPsbt: psbt, send: add_to_wallet });
 
 /** The outputs of `sendall`: addresses without an amount share what the others leave. */
-function* sharesOf(recipients: readonly unknown[], network: Network): Steps<Share[]> {
+function* sharesOf(recipients: readonly unknown[], network: Network): Steps<SweepRecipient[]> {
   const open = new Set<unknown>(recipients.filter((one) => typeof one === "string"));
-  if (open.size === 0) return refuse("Must provide at least one address without a specified amount");
+  if (open.size === 0) return throwInvalidParameter("Must provide at least one address without a specified amount");
   const pairs = recipients.map((one) => (typeof one === "string" ? { [one]: 0 } : one));
   const addresses = pairs.map((one) => (isObject(one) ? (Object.keys(one)[0] ?? "") : ""));
   return (yield* outputsOf(pairs, network)).map(({ script, value }, at) => ({
@@ -87,10 +85,12 @@ function* sharesOf(recipients: readonly unknown[], network: Network): Steps<Shar
 async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: GivenPlan, context: RpcContext) {
   const shares = await inSlices(sharesOf(recipients, context.chain.network));
   const { inputs, send_max: worthwhileOnly } = given as GivenPlan & { readonly send_max?: boolean };
-  if (inputs && worthwhileOnly !== undefined) return refuse("Cannot combine send_max with specific inputs.");
+  if (inputs && worthwhileOnly !== undefined)
+    return throwInvalidParameter("Cannot combine send_max with specific inputs.");
   if (inputs && (given.minconf !== undefined || given.maxconf !== undefined))
-    return refuse("Cannot combine minconf or maxconf with specific inputs.");
-  if ((given.minconf ?? 0) < 0) return refuse(`Invalid minconf (minconf cannot be negative): ${given.minconf}`);
+    return throwInvalidParameter("Cannot combine minconf or maxconf with specific inputs.");
+  if ((given.minconf ?? 0) < 0)
+    return throwInvalidParameter(`Invalid minconf (minconf cannot be negative): ${given.minconf}`);
   const plan = {
     ...feeOf(given),
     ...depthsOf(given),
@@ -106,7 +106,7 @@ async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: Gi
 }
 
 export const fundingMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "send",
     "pays, or returns a PSBT if other signers are needed",
     { outputs, ...feeParameters, options },
@@ -124,7 +124,7 @@ export const fundingMethods: readonly RpcMethod[] = [
     },
     UNFUNDED,
   ),
-  walletRow(
+  walletMethod(
     "sendall",
     "spends all coins, without change",
     {
@@ -140,7 +140,7 @@ export const fundingMethods: readonly RpcMethod[] = [
       return sendAll(wallet, values.recipients, given, context);
     },
   ),
-  walletRow(
+  walletMethod(
     "fundrawtransaction",
     "adds inputs and change to a transaction",
     {
@@ -156,7 +156,7 @@ export const fundingMethods: readonly RpcMethod[] = [
         lockTime,
         version,
       } = await inSlices(decodeDraft(values.hexstring, values.iswitness));
-      if (paid.length === 0) return refuse("TX must have at least one output");
+      if (paid.length === 0) return throwInvalidParameter("TX must have at least one output");
       const payments = paymentsOf(paid, given.subtractFeeFromOutputs ?? given.subtract_fee_from_outputs, context);
       const chosen = inputs.map(({ prevout, sequence }) => ({
         txid: Buffer.from(prevout.hash).reverse().toString("hex"),
@@ -176,7 +176,7 @@ export const fundingMethods: readonly RpcMethod[] = [
     },
     UNFUNDED,
   ),
-  walletRow(
+  walletMethod(
     "walletcreatefundedpsbt",
     "a PSBT that pays, with inputs of the wallet",
     {

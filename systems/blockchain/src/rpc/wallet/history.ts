@@ -1,7 +1,7 @@
 /** JSON-RPC methods for a wallet's transactions. */
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction } from "../../primitives/transaction.ts";
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
@@ -11,7 +11,7 @@ import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { transactionView } from "../views/transaction.ts";
 import { labelOf } from "./addresses.ts";
-import { lastBlock, readingRow, walletRow } from "./common.ts";
+import { lastBlock, slicedWalletMethod, walletMethod } from "./common.ts";
 
 const ignored = optional(param.json("has no meaning here"));
 
@@ -116,7 +116,7 @@ async function getTransaction(wallet: Wallet, id: Buffer, verbose: boolean, cont
 }
 
 export const historyMethods: readonly RpcMethod[] = [
-  readingRow(
+  slicedWalletMethod(
     "listtransactions",
     "the newest payments, the oldest of them first",
     {
@@ -133,7 +133,7 @@ export const historyMethods: readonly RpcMethod[] = [
       return yield* historyView(wallet, yield* newest(wallet, only, skip, count), context);
     },
   ),
-  walletRow(
+  walletMethod(
     "gettransaction",
     "a payment",
     {
@@ -143,7 +143,7 @@ export const historyMethods: readonly RpcMethod[] = [
     },
     (wallet, values, context) => getTransaction(wallet, values.txid, values.verbose, context),
   ),
-  walletRow(
+  walletMethod(
     "abandontransaction",
     "frees the coins of a payment that nobody carries",
     { txid: param.hash("transaction") },

@@ -2,8 +2,8 @@
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param } from "../method.ts";
-import type { MethodName } from "../method-bounds.ts";
-import { walletRow } from "./common.ts";
+import type { MethodName } from "../method-classes.ts";
+import { walletMethod } from "./common.ts";
 
 const LEGACY_ONLY = "Only legacy wallets are supported by this command";
 
@@ -25,7 +25,7 @@ const REFUSED: readonly (readonly [name: MethodName, parameters: readonly string
 const ignored = optional(param.json("ignored"));
 
 export const legacyMethods: readonly RpcMethod[] = REFUSED.map(([name, parameters, answer]) =>
-  walletRow(
+  walletMethod(
     name,
     "refused: wallets here have descriptors",
     Object.fromEntries(parameters.map((one) => [one, ignored])),

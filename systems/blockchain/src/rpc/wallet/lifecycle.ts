@@ -1,11 +1,11 @@
 /** JSON-RPC methods that create, load and back up wallets. */
 
 import type { RpcMethod } from "../context.ts";
-import { RpcError } from "../errors.ts";
+import { RpcError, throwInvalidParameter } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
-import { row } from "../wallet-errors.ts";
-import { lastBlock, walletOf, walletRow } from "./common.ts";
+import { methodWithWalletErrors } from "../wallet-errors.ts";
+import { lastBlock, walletMethod, walletOf } from "./common.ts";
 
 const walletName = param.string("the wallet's name");
 const load_on_startup = optional(param.boolean("load it when the node starts"));
@@ -20,7 +20,7 @@ const FIXED_FLAGS = [
 ];
 
 export const lifecycleMethods: readonly RpcMethod[] = [
-  row(
+  methodWithWalletErrors(
     "createwallet",
     "makes a wallet, or restores one from its mnemonic",
     {
@@ -58,7 +58,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
     },
     { "bad-argument": "walletError" },
   ),
-  row(
+  methodWithWalletErrors(
     "loadwallet",
     "has a wallet follow the chain",
     { filename: walletName, load_on_startup },
@@ -68,7 +68,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
     },
     { exists: "walletAlreadyLoaded", "not-found": "walletNotFound" },
   ),
-  row(
+  methodWithWalletErrors(
     "unloadwallet",
     "ends that",
     { wallet_name: optional(walletName), load_on_startup },
@@ -83,13 +83,13 @@ export const lifecycleMethods: readonly RpcMethod[] = [
     },
     { "not-found": "walletNotFound" },
   ),
-  row("listwallets", "the wallets that follow the chain", {}, ({ wallets }) =>
+  methodWithWalletErrors("listwallets", "the wallets that follow the chain", {}, ({ wallets }) =>
     wallets.loaded().map(({ name }) => name),
   ),
-  row("listwalletdir", "all wallets of the node", {}, ({ wallets }) => ({
+  methodWithWalletErrors("listwalletdir", "all wallets of the node", {}, ({ wallets }) => ({
     wallets: wallets.names().map((name) => ({ name })),
   })),
-  row(
+  methodWithWalletErrors(
     "restorewallet",
     "takes a wallet out of a backup",
     { wallet_name: walletName, backup_file: param.string("path at the node"), load_on_startup },
@@ -99,7 +99,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
     },
     { exists: "walletAlreadyExists", "not-found": "invalidParameter" },
   ),
-  walletRow(
+  walletMethod(
     "backupwallet",
     "writes the wallet to a file at the node",
     { destination: param.string("path") },
@@ -108,7 +108,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  walletRow("getwalletinfo", "the wallet's state", {}, (wallet, _, context) => {
+  walletMethod("getwalletinfo", "the wallet's state", {}, (wallet, _, context) => {
     const info = wallet.info();
     const { trusted, pending, immature } = wallet.balances();
     const { scan } = info;
@@ -123,7 +123,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
       keypoolsize: info.unusedAddresses,
       keypoolsize_hd_internal: info.unusedChangeAddresses,
       ...(info.encrypted && { unlocked_until: info.unlockedUntil }),
-      paytxfee: coins((info.usualFeeRate ?? 0) * 1_000),
+      paytxfee: coins((info.defaultFeeRate ?? 0) * 1_000),
       private_keys_enabled: info.hasPrivateKeys,
       avoid_reuse: info.avoidReuse,
       scanning: scan
@@ -137,22 +137,20 @@ export const lifecycleMethods: readonly RpcMethod[] = [
       ...lastBlock(wallet, context),
     };
   }),
-  walletRow(
+  walletMethod(
     "setwalletflag",
     "turns `avoid_reuse` on or off",
     { flag: param.string("avoid_reuse"), value: withDefault(param.boolean("the new state"), true) },
     async (wallet, { flag, value }) => {
-      const refuse = (why: string): never => {
-        throw new RpcError("invalidParameter", why);
-      };
-      if (FIXED_FLAGS.includes(flag)) return refuse(`Wallet flag is immutable: ${flag}`);
-      if (flag !== "avoid_reuse") return refuse(`Unknown wallet flag: ${flag.slice(0, 100)}`);
-      if (wallet.info().avoidReuse === value) return refuse(`Wallet flag is already set to ${value}: ${flag}`);
+      if (FIXED_FLAGS.includes(flag)) return throwInvalidParameter(`Wallet flag is immutable: ${flag}`);
+      if (flag !== "avoid_reuse") return throwInvalidParameter(`Unknown wallet flag: ${flag.slice(0, 100)}`);
+      if (wallet.info().avoidReuse === value)
+        return throwInvalidParameter(`Wallet flag is already set to ${value}: ${flag}`);
       await wallet.setAvoidReuse(value);
       return { flag_name: flag, flag_state: value };
     },
   ),
-  walletRow(
+  walletMethod(
     "upgradewallet",
     "does nothing: all wallets have the newest version",
     { version: optional(param.json("has no meaning here")) },

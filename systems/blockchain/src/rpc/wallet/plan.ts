@@ -2,11 +2,11 @@
 import { outPointKey, type TxOutput } from "../../primitives/transaction.ts";
 import type { PaymentOutput } from "../../wallet/spend/build.ts";
 import type { ChosenInput, PlanOptions } from "../../wallet/spend/planner.ts";
-import { HEAVIEST_TRANSACTION } from "../../wallet/spend/weights.ts";
+import { MAX_STANDARD_WEIGHT } from "../../wallet/spend/weights.ts";
 import type { RpcContext } from "../context.ts";
-import { RpcError } from "../errors.ts";
+import { throwInvalidParameter } from "../errors.ts";
 import { optional, param, type ValuesOf } from "../method.ts";
-import { inputOf, outpointOf } from "../methods/making.ts";
+import { inputOf, outpointOf } from "../methods/create-transaction.ts";
 import { typeOf } from "./address-type.ts";
 import { feeOf, feeParameters, perByte } from "./fees.ts";
 import { weightByData } from "./solving-data.ts";
@@ -47,10 +47,6 @@ export const planOptions = {
 
 export type GivenPlan = ValuesOf<typeof planOptions>;
 
-const refuse = (message: string): never => {
-  throw new RpcError("invalidParameter", message);
-};
-
 /** Marks the outputs that carry the fee. They are named by index or by address. */
 export function withFeePayers(
   outputs: readonly TxOutput[],
@@ -63,9 +59,10 @@ export function withFeePayers(
   for (const one of payerList(given)) {
     const at = typeof one === "number" ? one : indexOf(scriptOf(String(one)));
     if (at === undefined) continue;
-    if (typeof one === "number" && chosen.has(at)) refuse(`Invalid parameter, duplicated position: ${at}`);
-    if (at < 0) refuse(`Invalid parameter, negative position: ${at}`);
-    if (at >= outputs.length) refuse(`Invalid parameter, position too large: ${at}`);
+    if (typeof one === "number" && chosen.has(at))
+      throwInvalidParameter(`Invalid parameter, duplicated position: ${at}`);
+    if (at < 0) throwInvalidParameter(`Invalid parameter, negative position: ${at}`);
+    if (at >= outputs.length) throwInvalidParameter(`Invalid parameter, position too large: ${at}`);
     chosen.add(at);
   }
   return outputs.map((output, at) => ({ ...output, paysFee: chosen.has(at) }));
@@ -74,13 +71,13 @@ export function withFeePayers(
 function payerList(given: unknown): readonly unknown[] {
   if (given === undefined || given === false) return [];
   if (given === true) return [0];
-  return Array.isArray(given) ? given : refuse("Invalid parameter, expected an array of positions");
+  return Array.isArray(given) ? given : throwInvalidParameter("Invalid parameter, expected an array of positions");
 }
 
 export function depthsOf({ minconf = 0, maxconf }: Pick<GivenPlan, "minconf" | "maxconf">) {
-  if (minconf < 0) return refuse("Negative minconf");
+  if (minconf < 0) return throwInvalidParameter("Negative minconf");
   if (maxconf !== undefined && maxconf < minconf)
-    return refuse(`maxconf can't be lower than minconf: ${maxconf} < ${minconf}`);
+    return throwInvalidParameter(`maxconf can't be lower than minconf: ${maxconf} < ${minconf}`);
   return { minDepth: minconf, maxDepth: maxconf };
 }
 
@@ -88,10 +85,10 @@ export function depthsOf({ minconf = 0, maxconf }: Pick<GivenPlan, "minconf" | "
 export function planOf(given: GivenPlan, outputCount: number): PlanOptions {
   const changePosition = given.change_position ?? given.changePosition;
   if (changePosition !== undefined && (changePosition < 0 || changePosition > outputCount))
-    return refuse("changePosition out of bounds");
+    return throwInvalidParameter("changePosition out of bounds");
   const changeAddress = given.change_address ?? given.changeAddress;
   if (changeAddress !== undefined && given.change_type !== undefined)
-    return refuse("Cannot specify both change address and address type options");
+    return throwInvalidParameter("Cannot specify both change address and address type options");
   return {
     ...chosenFee(given),
     ...depthsOf(given),
@@ -108,12 +105,13 @@ export function planOf(given: GivenPlan, outputCount: number): PlanOptions {
 
 function chosenFee(given: GivenPlan): Pick<PlanOptions, "feeRate" | "confirmationTarget"> {
   if (given.feeRate === undefined) return feeOf(given);
-  if (given.fee_rate !== undefined) return refuse("Cannot specify both fee_rate (sat/vB) and feeRate (BTC/kvB)");
+  if (given.fee_rate !== undefined)
+    return throwInvalidParameter("Cannot specify both fee_rate (sat/vB) and feeRate (BTC/kvB)");
   if (given.conf_target !== undefined)
-    return refuse(
+    return throwInvalidParameter(
       "Cannot specify both conf_target and feeRate. Please provide either a confirmation target in blocks for automatic fee estimation, or an explicit fee rate.",
     );
-  if (given.estimate_mode !== undefined) return refuse("Cannot specify both estimate_mode and feeRate");
+  if (given.estimate_mode !== undefined) return throwInvalidParameter("Cannot specify both estimate_mode and feeRate");
   return { feeRate: perByte(given.feeRate), confirmationTarget: undefined };
 }
 
@@ -125,12 +123,12 @@ export function chosenInputs(
   given: Pick<GivenPlan, "input_weights" | "solving_data" | "replaceable" | "locktime">,
   context: RpcContext,
 ): ChosenInput[] {
-  const usual = (given.replaceable ?? true) ? 0xfffffffd : (given.locktime ?? 0) > 0 ? 0xfffffffe : 0xffffffff;
+  const fallback = (given.replaceable ?? true) ? 0xfffffffd : (given.locktime ?? 0) > 0 ? 0xfffffffe : 0xffffffff;
   const weights = [...(given.input_weights ?? []), ...inputs.filter((one) => one["weight"] !== undefined)];
   const checked = weights.map((one) => ({ outpoint: outpointOf(one), weight: weightOf(one) }));
   const chosen = new Map<string, ChosenInput>();
   for (const one of inputs) {
-    const { prevout: outpoint, sequence } = inputOf(one, usual);
+    const { prevout: outpoint, sequence } = inputOf(one, fallback);
     const known = checked.find(
       (other) => other.outpoint.index === outpoint.index && other.outpoint.hash.equals(outpoint.hash),
     );
@@ -143,14 +141,15 @@ export function chosenInputs(
 }
 
 function weightOf({ weight }: Readonly<Record<string, unknown>>): number {
-  if (typeof weight !== "number" || !Number.isInteger(weight)) return refuse("Invalid parameter, missing weight key");
+  if (typeof weight !== "number" || !Number.isInteger(weight))
+    return throwInvalidParameter("Invalid parameter, missing weight key");
   if (weight < LIGHTEST_INPUT)
-    return refuse(
+    return throwInvalidParameter(
       "Invalid parameter, weight cannot be less than 165 (41 bytes (size of outpoint + sequence + empty scriptSig) * 4 (witness scaling factor)) + 1 (empty witness)",
     );
-  if (weight > HEAVIEST_TRANSACTION)
-    return refuse(
-      `Invalid parameter, weight cannot be greater than the maximum standard tx weight of ${HEAVIEST_TRANSACTION}`,
+  if (weight > MAX_STANDARD_WEIGHT)
+    return throwInvalidParameter(
+      `Invalid parameter, weight cannot be greater than the maximum standard tx weight of ${MAX_STANDARD_WEIGHT}`,
     );
   return weight;
 }

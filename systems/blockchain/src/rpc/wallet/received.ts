@@ -1,16 +1,16 @@
 /** JSON-RPC methods that sum up what a wallet's addresses and labels received. */
 
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { HistoryEntry } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
-import type { Coins } from "../json.ts";
+import type { CoinAmount } from "../json.ts";
 import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { labelOf } from "./addresses.ts";
-import { readingRow, scriptOfText } from "./common.ts";
+import { scriptOfText, slicedWalletMethod } from "./common.ts";
 import { confirmationsOf, isReward } from "./history.ts";
 
 const ignored = optional(param.json("has no meaning here"));
@@ -75,7 +75,7 @@ function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unk
     .map(([label, lines]) => ({ amount: coins(sumOf(lines)), confirmations: minDepth(lines), label }));
 }
 
-function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<Coins> {
+function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<CoinAmount> {
   const found = yield* received(wallet, filter);
   return coins(addresses.reduce((sum, address) => sum + sumOf(found.get(address) ?? []), 0));
 }
@@ -92,7 +92,7 @@ function filterOf(address: string | undefined, { chain }: RpcContext): string | 
 }
 
 export const receivedMethods: readonly RpcMethod[] = [
-  readingRow(
+  slicedWalletMethod(
     "getreceivedbyaddress",
     "what an address received",
     { address: param.string("an address"), minconf, include_immature_coinbase: immature },
@@ -102,7 +102,7 @@ export const receivedMethods: readonly RpcMethod[] = [
       return yield* sumFor(wallet, [values.address], values);
     },
   ),
-  readingRow(
+  slicedWalletMethod(
     "getreceivedbylabel",
     "what the addresses of a label received",
     { label: param.string("a label"), minconf, include_immature_coinbase: immature },
@@ -115,7 +115,7 @@ export const receivedMethods: readonly RpcMethod[] = [
       return yield* sumFor(wallet, own, values);
     },
   ),
-  readingRow(
+  slicedWalletMethod(
     "listreceivedbyaddress",
     "what each address received",
     {
@@ -128,7 +128,7 @@ export const receivedMethods: readonly RpcMethod[] = [
     (wallet, values, context) =>
       byAddress(wallet, values, values.include_empty, filterOf(values.address_filter, context)),
   ),
-  readingRow(
+  slicedWalletMethod(
     "listreceivedbylabel",
     "what the addresses of each label received",
     { minconf, include_empty: empty, include_watchonly: ignored, include_immature_coinbase: immature },

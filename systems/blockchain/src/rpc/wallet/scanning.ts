@@ -1,15 +1,11 @@
 /** JSON-RPC methods that search the chain for a wallet's payments. */
 import type { RpcMethod } from "../context.ts";
-import { RpcError } from "../errors.ts";
+import { throwInvalidParameter } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
-import { walletRow } from "./common.ts";
-
-const refuse = (why: string): never => {
-  throw new RpcError("invalidParameter", why);
-};
+import { walletMethod } from "./common.ts";
 
 export const scanningMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "rescanblockchain",
     "looks for earlier payments to the wallet",
     {
@@ -17,12 +13,14 @@ export const scanningMethods: readonly RpcMethod[] = [
       stop_height: optional(param.integer("last block; default: the tip")),
     },
     async (wallet, { start_height: start, stop_height: stop }, { chain }) => {
-      if (start < 0 || start > chain.tip.height) return refuse("Invalid start_height");
-      if (stop !== undefined && (stop < 0 || stop > chain.tip.height)) return refuse("Invalid stop_height");
-      if (stop !== undefined && stop < start) return refuse("stop_height must be greater than start_height");
+      if (start < 0 || start > chain.tip.height) return throwInvalidParameter("Invalid start_height");
+      if (stop !== undefined && (stop < 0 || stop > chain.tip.height))
+        return throwInvalidParameter("Invalid stop_height");
+      if (stop !== undefined && stop < start)
+        return throwInvalidParameter("stop_height must be greater than start_height");
       await wallet.rescan(start, stop);
       return { start_height: start, stop_height: stop ?? wallet.info().height };
     },
   ),
-  walletRow("abortrescan", "ends that", {}, (wallet) => wallet.abortRescan()),
+  walletMethod("abortrescan", "ends that", {}, (wallet) => wallet.abortRescan()),
 ];

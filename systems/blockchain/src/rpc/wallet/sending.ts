@@ -1,7 +1,7 @@
 /** JSON-RPC methods that send payments and raise their fees. */
 import { hashText } from "../../primitives/hash.ts";
 import type { RpcCode } from "../../rpc-codes.ts";
-import { inSlices } from "../../turns.ts";
+import { inSlices } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { BumpOptions } from "../../wallet/spend/bump.ts";
 import type { SendOptions } from "../../wallet/types.ts";
@@ -9,10 +9,10 @@ import type { WalletErrorCode } from "../../wallet-error.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
-import { outputsOf } from "../methods/making.ts";
+import { outputsOf } from "../methods/create-transaction.ts";
 import { satoshis } from "../values.ts";
 import { coins } from "../views/numbers.ts";
-import { paymentsOf, walletRow } from "./common.ts";
+import { paymentsOf, walletMethod } from "./common.ts";
 import { feeOf, feeParameters, perByte } from "./fees.ts";
 import { readOptions } from "./options.ts";
 
@@ -90,7 +90,7 @@ const bumpParameters = {
 };
 
 export const sendingMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "sendtoaddress",
     "pays to an address",
     {
@@ -119,7 +119,7 @@ export const sendingMethods: readonly RpcMethod[] = [
     },
     UNPAID,
   ),
-  walletRow(
+  walletMethod(
     "sendmany",
     "pays to many",
     {
@@ -150,7 +150,7 @@ export const sendingMethods: readonly RpcMethod[] = [
     },
     UNPAID,
   ),
-  walletRow(
+  walletMethod(
     "settxfee",
     "the fee rate of payments that name none, until a restart",
     { amount: param.amount("coins per 1000 virtual bytes; 0: estimated") },
@@ -167,7 +167,7 @@ export const sendingMethods: readonly RpcMethod[] = [
       return true;
     },
   ),
-  walletRow(
+  walletMethod(
     "bumpfee",
     "replaces a payment by one that pays more",
     bumpParameters,
@@ -182,7 +182,7 @@ export const sendingMethods: readonly RpcMethod[] = [
     },
     { insufficient: "walletError" },
   ),
-  walletRow(
+  walletMethod(
     "psbtbumpfee",
     "the same replacement as an unsigned PSBT",
     bumpParameters,

@@ -3,21 +3,21 @@
 import { destinationOf } from "../../address/scripts.ts";
 import { KeyStore } from "../../descriptors/key-store.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
-import { inSlices } from "../../turns.ts";
+import { inSlices } from "../../time-slices.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { signedWith } from "../methods/raw-signing.ts";
 import { decode } from "../methods/transactions.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
-import { scriptOfText, walletRow } from "./common.ts";
+import { scriptOfText, walletMethod } from "./common.ts";
 
 const psbt = param.string("a PSBT in base64");
 const sighashtype = optional(param.string("ALL unless given"));
 const hexOf = (bytes: Buffer): string => bytes.toString("hex");
 
 export const signingMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "walletprocesspsbt",
     "adds what the wallet knows, and its signatures",
     {
@@ -42,7 +42,7 @@ export const signingMethods: readonly RpcMethod[] = [
       };
     },
   ),
-  walletRow(
+  walletMethod(
     "signrawtransactionwithwallet",
     "signs the inputs that are the wallet's",
     {
@@ -62,7 +62,7 @@ export const signingMethods: readonly RpcMethod[] = [
       return inSlices(sign);
     },
   ),
-  walletRow(
+  walletMethod(
     "signmessage",
     "signs a text with the key of an address",
     { address: param.string("a P2PKH address"), message: param.string("the text") },

@@ -1,17 +1,13 @@
 /** `simulaterawtransaction`: what transactions would change in a wallet's balance. */
 import { type OutPoint, outPointKey, txid } from "../../primitives/transaction.ts";
-import { chainSteps, inSlices, type Steps } from "../../turns.ts";
+import { inSlices, mapNestedSteps, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
-import { RpcError } from "../errors.ts";
+import { throwInvalidParameter } from "../errors.ts";
 import { param, withDefault, withFields } from "../method.ts";
 import { decodeDraft } from "../methods/transactions.ts";
 import { coins } from "../views/numbers.ts";
-import { walletRow } from "./common.ts";
-
-const refuse = (why: string): never => {
-  throw new RpcError("invalidParameter", why);
-};
+import { walletMethod } from "./common.ts";
 
 function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }: RpcContext): Steps<number> {
   /** The outputs of the given transactions that none of them has spent, with what they are worth to the wallet. */
@@ -19,14 +15,14 @@ function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }
   const spent = new Set<string>();
   const worthOf = (prevout: OutPoint): number => {
     const coin = mempool.get(prevout.hash)?.tx.outputs[prevout.index] ?? chain.coin(prevout);
-    if (!coin) return refuse("One or more transaction inputs are missing or have been spent already");
+    if (!coin) return throwInvalidParameter("One or more transaction inputs are missing or have been spent already");
     return wallet.owns(coin.script) ? coin.value : 0;
   };
   let change = 0;
-  for (const transaction of yield* chainSteps(rawtxs, (bytes) => decodeDraft(bytes, undefined))) {
+  for (const transaction of yield* mapNestedSteps(rawtxs, (bytes) => decodeDraft(bytes, undefined))) {
     for (const { prevout } of transaction.inputs) {
       const key = outPointKey(prevout);
-      if (spent.has(key)) return refuse("Transaction(s) are spending the same output more than once");
+      if (spent.has(key)) return throwInvalidParameter("Transaction(s) are spending the same output more than once");
       spent.add(key);
       change -= made.get(key) ?? worthOf(prevout);
       yield;
@@ -42,7 +38,7 @@ function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }
 }
 
 export const simulationMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "simulaterawtransaction",
     "what transactions would change in the balance",
     {

@@ -2,7 +2,7 @@
 import type { ChainEntry } from "../../chain/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { txid } from "../../primitives/transaction.ts";
-import { inSlices, mapSteps } from "../../turns.ts";
+import { inSlices, mapSteps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
 import type { HistoryEntry } from "../../wallet/types.ts";
@@ -11,7 +11,7 @@ import { entryOf } from "../entries.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { labelOf } from "./addresses.ts";
-import { walletRow } from "./common.ts";
+import { walletMethod } from "./common.ts";
 import { confirmationsOf, historyView } from "./history.ts";
 
 /** The height of the last block that this block's branch and the active chain share; -1 to list everything. */
@@ -41,7 +41,7 @@ const blockOrNothing: typeof block = {
 };
 
 export const sinceMethods: readonly RpcMethod[] = [
-  walletRow(
+  walletMethod(
     "listsinceblock",
     "payments that are in no block up to that one",
     {

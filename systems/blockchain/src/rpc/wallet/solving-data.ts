@@ -13,7 +13,7 @@ import { readOptions } from "./options.ts";
 const texts = optional(param.list("texts", param.string("text")));
 const solvingData = { pubkeys: texts, scripts: texts, descriptors: texts };
 
-interface Known {
+interface SolvingData {
   readonly keys: Buffer[];
   readonly scripts: Buffer[];
 }
@@ -29,9 +29,9 @@ export function weightByData(
   return solution && weigh(solution, script);
 }
 
-function knownBy(given: Readonly<Record<string, unknown>>, network: RpcContext["chain"]["network"]): Known {
+function knownBy(given: Readonly<Record<string, unknown>>, network: RpcContext["chain"]["network"]): SolvingData {
   const { pubkeys = [], scripts = [], descriptors = [] } = readOptions(given, solvingData);
-  const known: Known = { keys: pubkeys.map(publicKeyOf), scripts: scripts.map(bytesOf) };
+  const known: SolvingData = { keys: pubkeys.map(publicKeyOf), scripts: scripts.map(bytesOf) };
   for (const { keys, ...expansion } of descriptors.flatMap((text) => expansionsOf(text, network))) {
     known.keys.push(...keys.map(({ publicKey }) => publicKey));
     known.scripts.push(...[expansion.redeemScript, expansion.witnessScript].filter((one) => one !== undefined));
@@ -61,7 +61,7 @@ function expansionsOf(text: string, network: RpcContext["chain"]["network"]) {
 }
 
 /** Finds the scripts and the key behind the hashes in a script. */
-function solve(script: Buffer, { keys, scripts }: Known): Solution | undefined {
+function solve(script: Buffer, { keys, scripts }: SolvingData): Solution | undefined {
   const solutionOf = (found: Omit<Solution, "keys">): Solution => ({
     ...found,
     keys: keys.map((publicKey) => ({ publicKey })),

@@ -1,9 +1,9 @@
 /** The content of the wallet file. It has no amounts and no history, since both can be derived from the chain. */
 import type { Purpose } from "../types.ts";
-import type { Sealed } from "./seal.ts";
+import type { SealedSecret } from "./seal.ts";
 
 /** An unencrypted secret, which only the file's mode protects. */
-export interface Unsealed {
+export interface PlainSecret {
   readonly kind: "plain";
   /** The result of `encodeSecret`, in hexadecimal. */
   readonly secret: string;
@@ -42,8 +42,8 @@ export interface StoredDescriptor {
   /** The height from which the chain is searched for its scripts. */
   readonly birthday: number;
   /**
-   * The descriptors of single indexes, from the first on. Only if it takes private keys to derive them, so that a locked
-   * wallet knows its scripts.
+   * The descriptors of single indexes, from the first on. Only if it takes private keys to derive them, so that a
+   * locked wallet knows its scripts.
    */
   readonly derived?: readonly string[] | undefined;
 }
@@ -57,7 +57,7 @@ export interface WalletRecord {
   readonly loaded: boolean;
   readonly birthday: number;
   /** Undefined for a wallet that may have no private keys. */
-  readonly secret?: Sealed | Unsealed | undefined;
+  readonly secret?: SealedSecret | PlainSecret | undefined;
   /** The master key's fingerprint, in hexadecimal. Undefined, like the accounts, for a wallet without words. */
   readonly fingerprint?: string | undefined;
   /** The extended public keys of the accounts. */
@@ -84,8 +84,10 @@ export interface WalletDocument {
  * The data that the encrypted secret of a wallet is bound to. Accounts that were added later and imported descriptors
  * are not part of it: the keychain compares them with the secret.
  */
-export const boundTo = (network: string, { fingerprint, accounts }: Pick<WalletRecord, "fingerprint" | "accounts">) =>
-  JSON.stringify([network, fingerprint, accounts?.["84"], accounts?.["86"]]);
+export const associatedDataOf = (
+  network: string,
+  { fingerprint, accounts }: Pick<WalletRecord, "fingerprint" | "accounts">,
+) => JSON.stringify([network, fingerprint, accounts?.["84"], accounts?.["86"]]);
 
 export interface Secret {
   /** The mnemonic's entropy. Empty for a wallet without words. */

@@ -6,14 +6,14 @@
 import { createHash } from "node:crypto";
 import { WalletError } from "../../wallet-error.ts";
 import type {
+  PlainSecret,
   StoredDescriptor,
   StoredNote,
   StoredTransaction,
-  Unsealed,
   WalletDocument,
   WalletRecord,
 } from "./document.ts";
-import { isAffordable, type Sealed } from "./seal.ts";
+import { isAffordable, type SealedSecret } from "./seal.ts";
 
 const NAME = "coracle-wallets";
 /**
@@ -115,7 +115,7 @@ const shape =
     Object.entries(keys).every(([key, check]) => (check as Check)(value[key]));
 
 const sealed: Check = (value) =>
-  shape<Sealed>({
+  shape<SealedSecret>({
     kind: oneOf("scrypt-aes-256-gcm"),
     n: count,
     r: count,
@@ -124,7 +124,7 @@ const sealed: Check = (value) =>
     nonce: (nonce) => hex(nonce) && (nonce as string).length === 24,
     ciphertext: hex,
     tag: (tag) => hex(tag) && (tag as string).length === 32,
-  })(value) && isAffordable(value as Sealed);
+  })(value) && isAffordable(value as SealedSecret);
 
 const common = {
   name: text,
@@ -135,7 +135,7 @@ const common = {
   unconfirmed: list(shape<StoredTransaction>({ hex, received: count, abandoned: flag })),
   notes: list(shape<StoredNote>({ txid: text, comment: maybe(text), replaces: maybe(text), replacedBy: maybe(text) })),
 };
-const secret = either(sealed, shape<Unsealed>({ kind: oneOf("plain"), secret: hex }));
+const secret = either(sealed, shape<PlainSecret>({ kind: oneOf("plain"), secret: hex }));
 const fingerprint: Check = (value) => hex(value) && (value as string).length === 8;
 const absent: Check = (value) => value === undefined;
 

@@ -7,7 +7,7 @@
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from "node:crypto";
 import { WalletError } from "../../wallet-error.ts";
 
-export interface Sealed {
+export interface SealedSecret {
   readonly kind: "scrypt-aes-256-gcm";
   /** The cost of scrypt: it uses 128 * n * r bytes of memory, p times. */
   readonly n: number;
@@ -20,7 +20,7 @@ export interface Sealed {
   readonly tag: string;
 }
 
-export interface Cost {
+export interface ScryptCost {
   readonly n: number;
   readonly r: number;
   readonly p: number;
@@ -30,7 +30,7 @@ export interface Cost {
  * 32 MB three times, one of the settings that OWASP considers equivalent. It makes guessing expensive and still fits
  * into a small pod.
  */
-export const defaultCost: Cost = { n: 2 ** 15, r: 8, p: 3 };
+export const defaultCost: ScryptCost = { n: 2 ** 15, r: 8, p: 3 };
 /** The highest cost that a file may demand. With more, an altered file could block the node for hours. */
 const MAX_MEMORY = 256 * 1024 * 1024;
 const MAX_PASSES = 16;
@@ -39,12 +39,17 @@ const MAX_PASSPHRASE_LENGTH = 1_024;
 export async function seal(
   secret: Uint8Array,
   passphrase: string,
-  bound: string,
-  cost: Cost = defaultCost,
-): Promise<Sealed> {
+  associatedData: string,
+  cost: ScryptCost = defaultCost,
+): Promise<SealedSecret> {
   const salt = randomBytes(16);
   const key = await keyOf(passphrase, salt, cost);
-  const sealed = sealAgain(secret, { kind: "scrypt-aes-256-gcm", ...cost, salt: salt.toString("hex") }, key, bound);
+  const sealed = sealAgain(
+    secret,
+    { kind: "scrypt-aes-256-gcm", ...cost, salt: salt.toString("hex") },
+    key,
+    associatedData,
+  );
   key.fill(0);
   return sealed;
 }
@@ -52,33 +57,33 @@ export async function seal(
 /** Seals another secret with the key of an earlier one, which `unsealKey` returned. */
 export function sealAgain(
   secret: Uint8Array,
-  { kind, n, r, p, salt }: Pick<Sealed, "kind" | "n" | "r" | "p" | "salt">,
+  { kind, n, r, p, salt }: Pick<SealedSecret, "kind" | "n" | "r" | "p" | "salt">,
   key: Uint8Array,
-  bound: string,
-): Sealed {
+  associatedData: string,
+): SealedSecret {
   // Each secret needs a nonce of its own: two with the same key and nonce would reveal each other.
   const nonce = randomBytes(12);
-  const cipher = createCipheriv("aes-256-gcm", key, nonce).setAAD(Buffer.from(bound));
+  const cipher = createCipheriv("aes-256-gcm", key, nonce).setAAD(Buffer.from(associatedData));
   const ciphertext = Buffer.concat([cipher.update(secret), cipher.final()]).toString("hex");
   return { kind, n, r, p, salt, nonce: nonce.toString("hex"), ciphertext, tag: cipher.getAuthTag().toString("hex") };
 }
 
 /** Rejects with `bad-passphrase` if the passphrase is wrong or the file was altered. These can't be told apart. */
-export async function unseal(sealed: Sealed, passphrase: string, bound: string): Promise<Buffer> {
-  const { secret, key } = await unsealKey(sealed, passphrase, bound);
+export async function unseal(sealed: SealedSecret, passphrase: string, associatedData: string): Promise<Buffer> {
+  const { secret, key } = await unsealKey(sealed, passphrase, associatedData);
   key.fill(0);
   return secret;
 }
 
 /** As `unseal`, but returns the key too, for `sealAgain`. The caller must overwrite both with zeros after use. */
 export async function unsealKey(
-  sealed: Sealed,
+  sealed: SealedSecret,
   passphrase: string,
-  bound: string,
+  associatedData: string,
 ): Promise<{ readonly secret: Buffer; readonly key: Buffer }> {
   const key = await keyOf(passphrase, Buffer.from(sealed.salt, "hex"), sealed);
   const decipher = createDecipheriv("aes-256-gcm", key, Buffer.from(sealed.nonce, "hex"), { authTagLength: 16 });
-  decipher.setAAD(Buffer.from(bound)).setAuthTag(Buffer.from(sealed.tag, "hex"));
+  decipher.setAAD(Buffer.from(associatedData)).setAuthTag(Buffer.from(sealed.tag, "hex"));
   try {
     const start = decipher.update(Buffer.from(sealed.ciphertext, "hex"));
     decipher.final();
@@ -90,14 +95,14 @@ export async function unsealKey(
   }
 }
 
-export const isAffordable = ({ n, r, p }: Cost): boolean =>
+export const isAffordable = ({ n, r, p }: ScryptCost): boolean =>
   [n, r, p].every((value) => Number.isSafeInteger(value) && value > 0) &&
   (n & (n - 1)) === 0 &&
   n > 1 &&
   128 * n * r <= MAX_MEMORY &&
   p <= MAX_PASSES;
 
-function keyOf(passphrase: string, salt: Buffer, { n, r, p }: Cost): Promise<Buffer> {
+function keyOf(passphrase: string, salt: Buffer, { n, r, p }: ScryptCost): Promise<Buffer> {
   if (passphrase.length > MAX_PASSPHRASE_LENGTH)
     throw new WalletError("bad-passphrase", `a passphrase has at most ${MAX_PASSPHRASE_LENGTH} characters`);
   const options = { N: n, r, p, maxmem: 2 * MAX_MEMORY };

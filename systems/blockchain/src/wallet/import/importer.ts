@@ -1,21 +1,21 @@
 /** Imports descriptors into a wallet: first into its file, then with their history. */
 
-import { inSlices, mapSteps, Turns } from "../../turns.ts";
+import { inSlices, mapSteps, TimeSlicer } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { AddressBook } from "../address-book.ts";
 import type { WalletConfig } from "../config.ts";
-import type { Follower } from "../follow.ts";
 import { KEYPOOL_SIZE } from "../keys/branches.ts";
+import type { Branch, KeyPool } from "../keys/key-pool.ts";
 import type { Keychain } from "../keys/keychain.ts";
-import type { Branch, KeyRing } from "../keys/ring.ts";
+import type { LedgerSync } from "../ledger-sync.ts";
 import { type DescriptorRequest, type ImportPlan, planImport, requestsByPath } from "./plan.ts";
 
-export interface ImporterParts {
+export interface ImporterDependencies {
   readonly config: WalletConfig;
-  readonly ring: KeyRing;
+  readonly keyPool: KeyPool;
   readonly keychain: Keychain;
   readonly book: AddressBook;
-  readonly follower: Follower;
+  readonly ledgerSync: LedgerSync;
   readonly save: () => Promise<void>;
 }
 
@@ -27,11 +27,11 @@ export interface ImportOutcome {
 
 /** Resolves once the descriptors are on disk and their history has been read. Rejects with `locked` or `scanning`. */
 export async function importDescriptors(
-  parts: ImporterParts,
+  deps: ImporterDependencies,
   requests: readonly DescriptorRequest[],
 ): Promise<readonly ImportOutcome[]> {
-  const { config, ring, keychain, follower, save } = parts;
-  follower.requireIdle();
+  const { config, keyPool, keychain, ledgerSync, save } = deps;
+  ledgerSync.requireIdle();
   if (keychain.hasSecret) keychain.requireOpen();
   // Most requests name the same time, and it takes a look at every block to find its height.
   const heights = new Map<number, number>();
@@ -44,20 +44,20 @@ export async function importDescriptors(
     network: config.network,
     lookAhead: config.gapLimit ?? KEYPOOL_SIZE,
     hasSecret: keychain.hasSecret,
-    known: (text: string) => ring.find(text),
+    known: (text: string) => keyPool.find(text),
     imported: (text: string) => (keychain.isOpen ? keychain.imported(text) : undefined),
     heightSince,
   };
-  const before = ring.branches.map((branch) => ({ branch, isActive: branch.isActive, birthday: branch.birthday }));
+  const before = keyPool.branches.map((branch) => ({ branch, isActive: branch.isActive, birthday: branch.birthday }));
   const outcomes: ImportOutcome[] = [];
-  const turns = new Turns();
+  const slicer = new TimeSlicer();
   for (const request of requests)
     try {
-      if (turns.isOver) await turns.next();
+      if (slicer.isOver) await slicer.next();
       const plans = await inSlices(mapSteps(requestsByPath(request), (single) => planImport(single, facts)));
       // All paths are imported, or none.
-      if (plans.length > 1) ring.requireRoom(plans.map(({ branch }) => branch));
-      for (const plan of plans) await add(parts, plan);
+      if (plans.length > 1) keyPool.requireRoom(plans.map(({ branch }) => branch));
+      for (const plan of plans) await add(deps, plan);
       outcomes.push({ error: undefined, warnings: [...new Set(plans.flatMap(({ warnings }) => warnings))] });
     } catch (error) {
       outcomes.push({ error, warnings: [] });
@@ -67,26 +67,30 @@ export async function importDescriptors(
   try {
     await save();
     isSaved = true;
-    await follower.rescan();
+    await ledgerSync.rescan();
   } catch (error) {
     // A wallet whose history this node lacks could not be loaded again.
     const isLacking = error instanceof WalletError && (error.code === "pruned" || error.code === "scanning");
-    if (!isSaved || isLacking) await takeBack(parts, before);
+    if (!isSaved || isLacking) await takeBack(deps, before);
     throw error;
   }
   await save();
   return outcomes;
 }
 
-type Earlier = Pick<Branch, "isActive" | "birthday"> & { readonly branch: Branch };
+type PreviousBranchState = Pick<Branch, "isActive" | "birthday"> & { readonly branch: Branch };
 
-async function takeBack({ ring, keychain, save }: ImporterParts, before: readonly Earlier[]): Promise<void> {
-  const added = ring.branches.filter(({ text }) => !before.some(({ branch }) => branch.text === text));
-  for (const branch of added) ring.remove(branch);
+async function takeBack(
+  { keyPool, keychain, save }: ImporterDependencies,
+  before: readonly PreviousBranchState[],
+): Promise<void> {
+  const added = keyPool.branches.filter(({ text }) => !before.some(({ branch }) => branch.text === text));
+  for (const branch of added) keyPool.remove(branch);
   for (const { branch, isActive, birthday } of before) {
-    const now = ring.find(branch.text)!;
+    const now = keyPool.find(branch.text)!;
     // Addresses that were handed out meanwhile stay so.
-    const restored = now === branch ? now : await ring.addSlowly({ ...branch, next: Math.max(branch.next, now.next) });
+    const restored =
+      now === branch ? now : await keyPool.addSlowly({ ...branch, next: Math.max(branch.next, now.next) });
     Object.assign(restored, { isActive, birthday });
   }
   if (keychain.isOpen)
@@ -95,23 +99,26 @@ async function takeBack({ ring, keychain, save }: ImporterParts, before: readonl
   await save().catch(() => undefined);
 }
 
-async function add({ ring, keychain, book }: ImporterParts, { branch, privateText, label }: ImportPlan): Promise<void> {
-  const known = ring.find(branch.text);
-  if (known?.account) return widen(ring, known, branch);
-  ring.requireRoom([branch]);
+async function add(
+  { keyPool, keychain, book }: ImporterDependencies,
+  { branch, privateText, label }: ImportPlan,
+): Promise<void> {
+  const known = keyPool.find(branch.text);
+  if (known?.account) return widen(keyPool, known, branch);
+  keyPool.requireRoom([branch]);
   // The label comes first, since it may be refused.
   if (label !== undefined)
     for (const script of branch.descriptor.expand(0)?.scripts ?? []) book.labelScript(script, label);
   // The keys come before the descriptor: another change may write the wallet's record at any time, and must not write a
   // descriptor without them.
   if (privateText !== undefined) keychain.adoptImported(keychain.withImported({ [branch.text]: privateText }));
-  const added = await ring.addSlowly({ ...branch, next: Math.max(branch.next, known?.next ?? 0) });
-  if (added.isActive) ring.activate(added);
+  const added = await keyPool.addSlowly({ ...branch, next: Math.max(branch.next, known?.next ?? 0) });
+  if (added.isActive) keyPool.activate(added);
 }
 
 /** One of the wallet's own accounts stays what it is, but may have been used further than the wallet knows. */
-async function widen(ring: KeyRing, known: Branch, { next, birthday }: ImportPlan["branch"]): Promise<void> {
-  ring.requireRoom([{ ...known, next }]);
-  if (next > known.next) await inSlices(ring.skipTo(known, next));
+async function widen(keyPool: KeyPool, known: Branch, { next, birthday }: ImportPlan["branch"]): Promise<void> {
+  keyPool.requireRoom([{ ...known, next }]);
+  if (next > known.next) await inSlices(keyPool.skipTo(known, next));
   known.birthday = Math.min(known.birthday, birthday);
 }

@@ -6,7 +6,7 @@ import { WalletError } from "../../wallet-error.ts";
 import type { WalletNetwork } from "../config.ts";
 import { publicForm } from "../keys/branches.ts";
 import { hardenedDescriptor } from "../keys/hardened.ts";
-import type { Branch, BranchOptions } from "../keys/ring.ts";
+import type { Branch, BranchOptions } from "../keys/key-pool.ts";
 import { joinedText } from "./private-text.ts";
 
 export interface DescriptorRequest {
@@ -24,7 +24,7 @@ export interface DescriptorRequest {
   readonly timestamp: number;
 }
 
-export interface ImportFacts {
+export interface ImportContext {
   readonly network: WalletNetwork;
   /** How many addresses to watch after the last used one. */
   readonly lookAhead: number;
@@ -54,7 +54,7 @@ const MAX_INDEXES = 100_000;
 const refuse = (message: string): never => {
   throw new WalletError("bad-argument", message);
 };
-const unfit = (message: string): never => {
+const throwNotImportable = (message: string): never => {
   throw new WalletError("not-importable", message);
 };
 
@@ -73,7 +73,7 @@ export function requestsByPath(request: DescriptorRequest): readonly DescriptorR
 }
 
 /** For a descriptor of one path. Throws `bad-argument`, `not-importable` or `DescriptorError`. */
-export function planImport(request: DescriptorRequest, facts: ImportFacts): ImportPlan {
+export function planImport(request: DescriptorRequest, facts: ImportContext): ImportPlan {
   const { active = false, internal = false, label, timestamp } = request;
   const parsed = parseDescriptor(request.descriptor, facts.network, { requireChecksum: true });
   const warnings: string[] = [];
@@ -111,7 +111,7 @@ interface Range {
 function rangeOf(
   { range, nextIndex }: DescriptorRequest,
   { isRange }: Descriptor,
-  usual: number,
+  fallback: number,
   warnings: string[],
 ): Range {
   if (!isRange) {
@@ -119,7 +119,7 @@ function rangeOf(
     return { start: 0, end: 1, next: 1 };
   }
   if (!range) warnings.push("Range not given, using default keypool range");
-  const [start, last] = range ?? [0, usual - 1];
+  const [start, last] = range ?? [0, fallback - 1];
   if (last - start >= MAX_INDEXES) return refuse("Range is too large");
   const next = nextIndex ?? start;
   if (next < start || next > last) return refuse("next_index is out of range");
@@ -130,22 +130,24 @@ function checkUse({ active, internal, label, range }: DescriptorRequest, parsed:
   if (active && !parsed.isRange) refuse("Active descriptors must be ranged");
   if (range && label !== undefined) refuse("Ranged descriptors should not have a label");
   if (internal && label !== undefined) refuse("Internal addresses should not have a label");
-  if (active && !parsed.isSingleType) unfit("Combo descriptors cannot be set to active");
+  if (active && !parsed.isSingleType) throwNotImportable("Combo descriptors cannot be set to active");
 }
 
 /** The descriptor without its private keys. */
 function formsOf(
   parsed: Descriptor,
-  { network, hasSecret, imported }: ImportFacts,
+  { network, hasSecret, imported }: ImportContext,
   warnings: string[],
 ): { readonly descriptor: Descriptor; readonly text: string } {
   if (!hasSecret && parsed.hasPrivateKeys)
-    return unfit("Cannot import private keys to a wallet with private keys disabled");
+    return throwNotImportable("Cannot import private keys to a wallet with private keys disabled");
   const expansion = parsed.expand(0);
   if (!expansion)
-    return unfit("Cannot expand descriptor. Probably because of hardened derivations without private keys provided");
+    return throwNotImportable(
+      "Cannot expand descriptor. Probably because of hardened derivations without private keys provided",
+    );
   if (hasSecret && !parsed.hasPrivateKeys)
-    return unfit("Cannot import descriptor without private keys to a wallet with private keys enabled");
+    return throwNotImportable("Cannot import descriptor without private keys to a wallet with private keys enabled");
   const keys = parsed.privateKeys(0);
   for (const key of keys) key.fill(0);
   if (hasSecret && keys.length < expansion.keys.length)

@@ -5,7 +5,7 @@ import type { NextIndexes, StoredDescriptor, WalletRecord } from "../file/docume
 import type { Purpose } from "../types.ts";
 import { accountDescriptor, branchNumbers, purposes } from "./account.ts";
 import { hardenedDescriptor, isHardened } from "./hardened.ts";
-import type { Branch, BranchOptions } from "./ring.ts";
+import type { Branch, BranchOptions } from "./key-pool.ts";
 
 /** How many addresses of an imported descriptor are usually watched after the last used one, as in Bitcoin Core. */
 export const KEYPOOL_SIZE = 1_000;

@@ -6,7 +6,7 @@
 import type { Descriptor } from "../../descriptors/descriptor.ts";
 import { parseDescriptor } from "../../descriptors/descriptor.ts";
 import type { DescriptorPrefixes } from "../../descriptors/parse-key.ts";
-import { pinnedText } from "./pinned.ts";
+import { descriptorTextAt } from "./derived-descriptor.ts";
 
 export interface HardenedDescriptor extends Descriptor {
   /** The descriptors of single indexes that are known. */
@@ -42,6 +42,6 @@ export function hardenedDescriptor(
 }
 
 const derive = (text: string | undefined, index: number, prefixes: DescriptorPrefixes): string | undefined =>
-  text === undefined ? undefined : pinnedText(parseDescriptor(text, prefixes), index, prefixes);
+  text === undefined ? undefined : descriptorTextAt(parseDescriptor(text, prefixes), index, prefixes);
 
 export const isHardened = (descriptor: Descriptor): descriptor is HardenedDescriptor => "derived" in descriptor;

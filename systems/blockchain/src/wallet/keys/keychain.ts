@@ -4,8 +4,8 @@
  */
 import type { HDKey } from "@scure/bip32";
 import { WalletError } from "../../wallet-error.ts";
-import { boundTo, decodeSecret, encodeSecret, type Unsealed, type WalletRecord } from "../file/document.ts";
-import { type Cost, defaultCost, type Sealed, seal, sealAgain, unseal, unsealKey } from "../file/seal.ts";
+import { associatedDataOf, decodeSecret, encodeSecret, type PlainSecret, type WalletRecord } from "../file/document.ts";
+import { defaultCost, type ScryptCost, type SealedSecret, seal, sealAgain, unseal, unsealKey } from "../file/seal.ts";
 import type { Purpose } from "../types.ts";
 import { type AccountBranch, deriveAccounts, type ExtendedVersions, purposes } from "./account.ts";
 import { mnemonicOf, seedOf } from "./mnemonic.ts";
@@ -21,11 +21,11 @@ export interface KeychainOptions {
   readonly versions: ExtendedVersions;
   /** In milliseconds. */
   readonly now: () => number;
-  readonly cost?: Cost | undefined;
+  readonly cost?: ScryptCost | undefined;
 }
 
 /** The secrets that are in memory while the wallet can sign. */
-interface Open {
+interface UnlockedSecrets {
   readonly secret: Buffer;
   /** The key that encrypts the secret on disk. Undefined without a passphrase. */
   readonly sealKey: Buffer | undefined;
@@ -33,24 +33,24 @@ interface Open {
   readonly accounts: Readonly<Record<Purpose, HDKey>> | undefined;
 }
 
-export type PublicFacts = Pick<WalletRecord, "secret" | "fingerprint" | "accounts">;
+export type KeyRecord = Pick<WalletRecord, "secret" | "fingerprint" | "accounts">;
 
 export class Keychain {
   readonly #options: KeychainOptions;
-  #facts: Pick<WalletRecord, "fingerprint" | "accounts">;
-  #secret: Sealed | Unsealed | undefined;
-  #open: Open | undefined;
+  #keyRecord: Pick<WalletRecord, "fingerprint" | "accounts">;
+  #secret: SealedSecret | PlainSecret | undefined;
+  #open: UnlockedSecrets | undefined;
   #until = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  private constructor(facts: PublicFacts, options: KeychainOptions) {
+  private constructor(facts: KeyRecord, options: KeychainOptions) {
     this.#options = options;
-    this.#facts = { fingerprint: facts.fingerprint, accounts: facts.accounts };
+    this.#keyRecord = { fingerprint: facts.fingerprint, accounts: facts.accounts };
     this.#secret = facts.secret;
   }
 
   /** Creates a keychain from the record in the wallet file. It is unlocked at once if there is no passphrase. */
-  static async load(facts: PublicFacts, options: KeychainOptions): Promise<Keychain> {
+  static async load(facts: KeyRecord, options: KeychainOptions): Promise<Keychain> {
     const keychain = new Keychain(facts, options);
     if (facts.secret?.kind === "plain") await keychain.#openWith(Buffer.from(facts.secret.secret, "hex"), undefined);
     return keychain;
@@ -63,16 +63,16 @@ export class Keychain {
   static async create(
     secret: { readonly entropy: Buffer; readonly extension: string; readonly passphrase: string | undefined },
     options: KeychainOptions,
-  ): Promise<PublicFacts> {
+  ): Promise<KeyRecord> {
     const bytes = encodeSecret(secret.entropy, secret.extension);
     const facts = secret.entropy.length > 0 ? await factsOf(secret, options) : {};
-    const kept = await keep(bytes, secret.passphrase, boundTo(options.network, facts), options.cost);
+    const kept = await toStoredSecret(bytes, secret.passphrase, associatedDataOf(options.network, facts), options.cost);
     for (const buffer of [bytes, secret.entropy]) buffer.fill(0);
     return { ...facts, secret: kept };
   }
 
-  get record(): PublicFacts {
-    return { ...this.#facts, secret: this.#secret };
+  get record(): KeyRecord {
+    return { ...this.#keyRecord, secret: this.#secret };
   }
 
   /** Whether the wallet may have private keys at all. */
@@ -97,11 +97,11 @@ export class Keychain {
 
   async unlock(passphrase: string, seconds: number): Promise<void> {
     if (!(seconds > 0)) throw new WalletError("bad-argument", "the time for which to unlock is a number of seconds");
-    const { secret, key } = await unsealKey(this.#sealed(), passphrase, this.#bound());
+    const { secret, key } = await unsealKey(this.#requireSealed(), passphrase, this.#associatedData());
     const forMs = Math.min(seconds, MAX_UNLOCK_SECONDS) * 1000;
     await this.#openWith(secret, key);
     this.#until = this.#options.now() + forMs;
-    this.#arm(forMs);
+    this.#scheduleLock(forMs);
   }
 
   /** Wipes the private keys. Does nothing without a passphrase, since the wallet could then never be unlocked. */
@@ -113,42 +113,42 @@ export class Keychain {
   }
 
   /** Encrypts the secret with a passphrase. Call `adopt` with the result once it is on disk. */
-  async sealedBy(passphrase: string): Promise<Sealed> {
-    return seal(this.#opened().secret, passphrase, this.#bound(), this.#options.cost ?? defaultCost);
+  async sealedBy(passphrase: string): Promise<SealedSecret> {
+    return seal(this.#requireUnlocked().secret, passphrase, this.#associatedData(), this.#options.cost ?? defaultCost);
   }
 
   /** As `sealedBy`, but decrypts the secret with the old passphrase. */
-  async resealed(old: string, fresh: string): Promise<Sealed> {
-    const secret = await unseal(this.#sealed(), old, this.#bound());
-    const sealed = await seal(secret, fresh, this.#bound(), this.#options.cost ?? defaultCost);
+  async resealed(old: string, fresh: string): Promise<SealedSecret> {
+    const secret = await unseal(this.#requireSealed(), old, this.#associatedData());
+    const sealed = await seal(secret, fresh, this.#associatedData(), this.#options.cost ?? defaultCost);
     secret.fill(0);
     return sealed;
   }
 
   /** Uses an encrypted secret that is now on disk, and locks the wallet. */
-  adopt(sealed: Sealed): void {
+  adopt(sealed: SealedSecret): void {
     this.#secret = sealed;
     this.lock();
   }
 
   mnemonic(): string {
-    const { entropy } = decodeSecret(this.#opened().secret);
+    const { entropy } = decodeSecret(this.#requireUnlocked().secret);
     if (entropy.length === 0) throw new WalletError("not-found", "This wallet has no words, only imported keys.");
     return mnemonicOf(entropy);
   }
 
   /**
-   * The public keys of all accounts that the words give. The wallet's record may lack some: they are added when they are
-   * needed. Throws `locked`.
+   * The public keys of all accounts that the words give. The wallet's record may lack some: they are added when they
+   * are needed. Throws `locked`.
    */
   accounts(): Readonly<Record<Purpose, string>> | undefined {
-    const { accounts } = this.#opened();
+    const { accounts } = this.#requireUnlocked();
     return accounts && publicKeysOf(accounts);
   }
 
   /** Accounts whose public keys are now on disk. */
   adoptAccounts(accounts: NonNullable<WalletRecord["accounts"]>): void {
-    this.#facts = { ...this.#facts, accounts };
+    this.#keyRecord = { ...this.#keyRecord, accounts };
   }
 
   /**
@@ -156,14 +156,14 @@ export class Keychain {
    * `adoptImported` with the result. Throws `locked`.
    */
   withImported(descriptors: Readonly<Record<string, string | undefined>>): ImportedSecret {
-    const { secret, sealKey } = this.#opened();
+    const { secret, sealKey } = this.#requireUnlocked();
     const { entropy, extension, imported } = decodeSecret(secret);
     const all = Object.entries({ ...imported, ...descriptors });
     const kept = all.filter((one): one is [string, string] => one[1] !== undefined);
     const bytes = encodeSecret(entropy, extension, Object.fromEntries(kept));
     if (this.#secret?.kind !== "scrypt-aes-256-gcm" || !sealKey)
       return { bytes, stored: { kind: "plain", secret: bytes.toString("hex") } };
-    return { bytes, stored: sealAgain(bytes, this.#secret, sealKey, this.#bound()) };
+    return { bytes, stored: sealAgain(bytes, this.#secret, sealKey, this.#associatedData()) };
   }
 
   adoptImported({ bytes, stored }: ImportedSecret): void {
@@ -175,32 +175,32 @@ export class Keychain {
 
   /** An imported descriptor with its private keys. Throws `locked`. */
   imported(descriptor: string): string | undefined {
-    return decodeSecret(this.#opened().secret).imported[descriptor];
+    return decodeSecret(this.#requireUnlocked().secret).imported[descriptor];
   }
 
   /**
-   * Locks the wallet and throws `bad-file` if one of its imported descriptors is not in its secret. Somebody then put it
-   * into the file, perhaps to receive the wallet's payments and change.
+   * Locks the wallet and throws `bad-file` if one of its imported descriptors is not in its secret. Somebody then put
+   * it into the file, perhaps to receive the wallet's payments and change.
    */
   requireImported(descriptors: readonly string[]): void {
-    const { imported } = decodeSecret(this.#opened().secret);
-    const strange = descriptors.find((text) => !Object.hasOwn(imported, text));
-    if (strange === undefined) return;
+    const { imported } = decodeSecret(this.#requireUnlocked().secret);
+    const unknownDescriptor = descriptors.find((text) => !Object.hasOwn(imported, text));
+    if (unknownDescriptor === undefined) return;
     this.lock();
     throw new WalletError(
       "bad-file",
-      `The wallet's secret has no keys for ${strange}: the file was altered. Restore the wallet from a backup.`,
+      `The wallet's secret has no keys for ${unknownDescriptor}: the file was altered. Restore the wallet from a backup.`,
     );
   }
 
   /** An account with its private key, as text. Throws `locked`. */
   extendedPrivateKey(purpose: Purpose): string {
-    return this.#opened().accounts![purpose].privateExtendedKey;
+    return this.#requireUnlocked().accounts![purpose].privateExtendedKey;
   }
 
   /** Calls `use` with a private key of an account, then overwrites that key with zeros. Throws `locked`. */
   withKey<T>({ purpose, branch }: AccountBranch, index: number, use: (privateKey: Buffer) => T): T {
-    const parent = this.#opened().accounts![purpose].deriveChild(branch);
+    const parent = this.#requireUnlocked().accounts![purpose].deriveChild(branch);
     const leaf = parent.deriveChild(index);
     const privateKey = Buffer.from(leaf.privateKey!);
     try {
@@ -214,7 +214,7 @@ export class Keychain {
 
   /** Throws `locked` if the wallet can't sign now. */
   requireOpen(): void {
-    this.#opened();
+    this.#requireUnlocked();
   }
 
   /** Stops the timer and wipes the keys. */
@@ -223,7 +223,7 @@ export class Keychain {
     this.#wipe();
   }
 
-  #opened(): Open {
+  #requireUnlocked(): UnlockedSecrets {
     if (!this.#secret) throw new WalletError("no-private-keys", "Error: Private keys are disabled for this wallet");
     if (!this.#open || !this.#isOpen())
       throw new WalletError("locked", "Error: Please enter the wallet passphrase with walletpassphrase first.");
@@ -238,19 +238,22 @@ export class Keychain {
     return this.#open !== undefined && (!this.encrypted || this.#options.now() < this.#until);
   }
 
-  #sealed(): Sealed {
+  #requireSealed(): SealedSecret {
     if (this.#secret?.kind === "scrypt-aes-256-gcm") return this.#secret;
     throw new WalletError("not-encrypted", "The wallet has no passphrase; give it one with encryptwallet.");
   }
 
-  #bound(): string {
-    return boundTo(this.#options.network, this.#facts);
+  #associatedData(): string {
+    return associatedDataOf(this.#options.network, this.#keyRecord);
   }
 
   async #openWith(secret: Buffer, sealKey: Buffer | undefined): Promise<void> {
     const { entropy, extension } = decodeSecret(secret);
     const derived = entropy.length > 0 ? await derive(entropy, extension, this.#options) : undefined;
-    if (derived?.fingerprint.toString("hex") !== this.#facts.fingerprint || !this.#fits(derived?.accounts))
+    if (
+      derived?.fingerprint.toString("hex") !== this.#keyRecord.fingerprint ||
+      !this.#matchesAccounts(derived?.accounts)
+    )
       throw new WalletError(
         "bad-file",
         "The wallet's secret does not belong to its public keys: the file was altered.",
@@ -259,12 +262,12 @@ export class Keychain {
     this.#open = { secret, sealKey, accounts: derived?.accounts };
   }
 
-  #fits(accounts: Open["accounts"]): boolean {
-    const known = Object.entries(this.#facts.accounts ?? {});
+  #matchesAccounts(accounts: UnlockedSecrets["accounts"]): boolean {
+    const known = Object.entries(this.#keyRecord.accounts ?? {});
     return known.every(([purpose, key]) => accounts?.[Number(purpose) as Purpose].publicExtendedKey === key);
   }
 
-  #arm(forMs: number): void {
+  #scheduleLock(forMs: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.lock(), Math.min(forMs, MAX_TIMER_MS)).unref();
   }
@@ -280,7 +283,7 @@ export class Keychain {
 /** A secret with newly imported keys, as it is in memory and on disk. */
 export interface ImportedSecret {
   readonly bytes: Buffer;
-  readonly stored: Sealed | Unsealed;
+  readonly stored: SealedSecret | PlainSecret;
 }
 
 async function derive(entropy: Buffer, extension: string, { coinType, versions }: KeychainOptions) {
@@ -304,7 +307,12 @@ const publicKeysOf = (accounts: Readonly<Record<Purpose, HDKey>>): Record<Purpos
   86: accounts[86].publicExtendedKey,
 });
 
-async function keep(secret: Buffer, passphrase: string | undefined, bound: string, cost?: Cost) {
+async function toStoredSecret(
+  secret: Buffer,
+  passphrase: string | undefined,
+  associatedData: string,
+  cost?: ScryptCost,
+) {
   if (passphrase === undefined) return { kind: "plain", secret: secret.toString("hex") } as const;
-  return seal(secret, passphrase, bound, cost ?? defaultCost);
+  return seal(secret, passphrase, associatedData, cost ?? defaultCost);
 }

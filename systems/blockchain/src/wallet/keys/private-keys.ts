@@ -3,8 +3,8 @@ import { type Descriptor, parseDescriptor } from "../../descriptors/descriptor.t
 import type { DescriptorPrefixes } from "../../descriptors/parse-key.ts";
 import { publicKeyOf } from "../../signing/ecdsa.ts";
 import { xOnly } from "../../signing/taproot-keys.ts";
+import type { Branch, KeyPool } from "./key-pool.ts";
 import type { Keychain } from "./keychain.ts";
-import type { Branch, KeyRing } from "./ring.ts";
 
 /**
  * Finds the private key for a public key (compressed, or 32 bytes as in taproot) and returns the result of `use`.
@@ -15,10 +15,10 @@ export type KeySource = <T>(publicKey: Buffer, use: (privateKey: Buffer) => T) =
 /**
  * Every private key is overwritten with zeros after use. The source throws `locked`.
  *
- * Don't keep the source for long: it remembers the descriptors that it has read, because reading one derives the keys of
- * its paths.
+ * Don't keep the source for long: it remembers the descriptors that it has read, because reading one derives the keys
+ * of its paths.
  */
-export function privateKeys(ring: KeyRing, keychain: Keychain, prefixes: DescriptorPrefixes): KeySource {
+export function privateKeys(keyPool: KeyPool, keychain: Keychain, prefixes: DescriptorPrefixes): KeySource {
   const known = new Map<string, Descriptor>();
   const read = (text: string): Descriptor => {
     const descriptor = known.get(text) ?? parseDescriptor(text, prefixes);
@@ -27,7 +27,7 @@ export function privateKeys(ring: KeyRing, keychain: Keychain, prefixes: Descrip
   };
   return (publicKey, use) => {
     const tried = new Set<Branch>();
-    for (const owned of ring.ownersOfKey(publicKey)) {
+    for (const owned of keyPool.ownersOfKey(publicKey)) {
       // A key at several indexes of a descriptor is at all of them, perhaps thousands, and private at none or all.
       if (tried.has(owned.branch)) continue;
       tried.add(owned.branch);

@@ -4,36 +4,36 @@
  */
 import type { WalletRecord } from "../file/document.ts";
 import type { WalletChain } from "../ports.ts";
-import type { KeyRing } from "./ring.ts";
+import type { KeyPool } from "./key-pool.ts";
 
-export class UnloadedRings {
-  readonly #rings = new Map<string, KeyRing>();
-  readonly #create: (record: WalletRecord) => KeyRing;
+export class UnloadedKeyPools {
+  readonly #keyPools = new Map<string, KeyPool>();
+  readonly #create: (record: WalletRecord) => KeyPool;
   readonly #chain: Pick<WalletChain, "isUsed">;
 
-  constructor(create: (record: WalletRecord) => KeyRing, chain: Pick<WalletChain, "isUsed">) {
+  constructor(create: (record: WalletRecord) => KeyPool, chain: Pick<WalletChain, "isUsed">) {
     this.#create = create;
     this.#chain = chain;
   }
 
   owns(record: WalletRecord, script: Buffer): boolean {
-    const ring = this.#rings.get(record.name) ?? this.#read(record);
-    const owned = ring.ownerOf(script);
-    if (owned) ring.markUsed(owned);
+    const keyPool = this.#keyPools.get(record.name) ?? this.#read(record);
+    const owned = keyPool.ownerOf(script);
+    if (owned) keyPool.markUsed(owned);
     return owned !== undefined;
   }
 
   /** The wallet is loaded, or was changed. */
   forget(name: string): void {
-    this.#rings.delete(name);
+    this.#keyPools.delete(name);
   }
 
   /** The wallet may have been paid since it was unloaded, which adds scripts. */
-  #read(record: WalletRecord): KeyRing {
-    const ring = this.#create(record);
-    for (const { scripts } of ring.branches)
-      for (const owned of scripts) if (this.#chain.isUsed(owned.script)) ring.markUsed(owned);
-    this.#rings.set(record.name, ring);
-    return ring;
+  #read(record: WalletRecord): KeyPool {
+    const keyPool = this.#create(record);
+    for (const { scripts } of keyPool.branches)
+      for (const owned of scripts) if (this.#chain.isUsed(owned.script)) keyPool.markUsed(owned);
+    this.#keyPools.set(record.name, keyPool);
+    return keyPool;
   }
 }

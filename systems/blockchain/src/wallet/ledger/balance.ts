@@ -2,9 +2,9 @@
 import type { Balances } from "../types.ts";
 import type { Ledger, OwnCoin } from "./ledger.ts";
 import { isReused } from "./reuse.ts";
-import type { Row } from "./row.ts";
+import type { WalletTx } from "./wallet-tx.ts";
 
-export interface ChainFacts {
+export interface ChainInfo {
   readonly height: number;
   /** The number of blocks after which a coinbase may be spent, its own block included. */
   readonly coinbaseMaturity: number;
@@ -13,36 +13,41 @@ export interface ChainFacts {
 }
 
 /** 1 for the tip, 0 if the transaction is in no block. */
-export const depthOf = ({ block }: Row, { height }: ChainFacts): number => (block ? height - block.height + 1 : 0);
+export const depthOf = ({ block }: WalletTx, { height }: ChainInfo): number => (block ? height - block.height + 1 : 0);
 
 /**
  * As in Bitcoin Core, wallets wait for one more block than consensus requires. So a reorganisation of one block can't
  * invalidate a payment.
  */
-export const isMature = (row: Row, facts: ChainFacts): boolean =>
-  !row.isCoinbase || depthOf(row, facts) > facts.coinbaseMaturity;
+export const isMature = (wtx: WalletTx, chainInfo: ChainInfo): boolean =>
+  !wtx.isCoinbase || depthOf(wtx, chainInfo) > chainInfo.coinbaseMaturity;
 
 /**
  * - `spent` means spent by a transaction that is still valid.
  * - `none` means that the coin's own transaction is in neither a block nor the mempool.
  */
-export type CoinWorth = "confirmed" | "change" | "pending" | "immature" | "spent" | "none";
+export type CoinStatus = "confirmed" | "change" | "pending" | "immature" | "spent" | "none";
 
-export function worthOf(ledger: Ledger, { row, outpoint }: OwnCoin, facts: ChainFacts, trust: Trust): CoinWorth {
-  const state = ledger.state(row);
+export function coinStatusOf(
+  ledger: Ledger,
+  { wtx, outpoint }: OwnCoin,
+  chainInfo: ChainInfo,
+  trust: TrustCache,
+): CoinStatus {
+  const state = ledger.state(wtx);
   if (state !== "confirmed" && state !== "mempool") return "none";
   if (ledger.spendersOf(outpoint).length > 0) return "spent";
-  if (state === "mempool") return trust.of(row) ? "change" : "pending";
-  return isMature(row, facts) ? "confirmed" : "immature";
+  if (state === "mempool") return trust.of(wtx) ? "change" : "pending";
+  return isMature(wtx, chainInfo) ? "confirmed" : "immature";
 }
 
 /** Coins with one of the `reused` scripts count as `used` instead of `trusted` or `pending`. */
-export function balancesOf(ledger: Ledger, facts: ChainFacts, reused?: ReadonlySet<string>): Balances {
-  const trust = new Trust(ledger, facts);
-  const sums: Record<CoinWorth, number> = { confirmed: 0, change: 0, pending: 0, immature: 0, spent: 0, none: 0 };
+export function balancesOf(ledger: Ledger, chainInfo: ChainInfo, reused?: ReadonlySet<string>): Balances {
+  const trust = new TrustCache(ledger, chainInfo);
+  const sums: Record<CoinStatus, number> = { confirmed: 0, change: 0, pending: 0, immature: 0, spent: 0, none: 0 };
   let used = 0;
   for (const coin of ledger.openCoins()) {
-    const worth = worthOf(ledger, coin, facts, trust);
+    const worth = coinStatusOf(ledger, coin, chainInfo, trust);
     const isUsed = reused !== undefined && worth !== "immature" && isReused(reused, coin);
     if (!isUsed) sums[worth] += coin.credit.value;
     else if (worth !== "spent" && worth !== "none") used += coin.credit.value;
@@ -60,29 +65,29 @@ export function balancesOf(ledger: Ledger, facts: ChainFacts, reused?: ReadonlyS
  * Decides whether only we could invalidate an unconfirmed transaction. That is so if all its inputs are ours, and the
  * same is true of its unconfirmed ancestors. Only such change may be spent before it is confirmed.
  */
-export class Trust {
+export class TrustCache {
   readonly #ledger: Ledger;
   readonly #spendsUnconfirmedChange: boolean;
   readonly #known = new Map<string, boolean>();
 
-  constructor(ledger: Ledger, { spendsUnconfirmedChange = true }: Pick<ChainFacts, "spendsUnconfirmedChange">) {
+  constructor(ledger: Ledger, { spendsUnconfirmedChange = true }: Pick<ChainInfo, "spendsUnconfirmedChange">) {
     this.#ledger = ledger;
     this.#spendsUnconfirmedChange = spendsUnconfirmedChange;
   }
 
-  of(row: Row): boolean {
-    if (row.block) return true;
+  of(wtx: WalletTx): boolean {
+    if (wtx.block) return true;
     if (!this.#spendsUnconfirmedChange) return false;
-    const known = this.#known.get(row.key);
+    const known = this.#known.get(wtx.key);
     if (known !== undefined) return known;
-    this.#known.set(row.key, false);
-    const trusted = row.inPool && this.#ledger.debitOf(row).all && row.parents.every((key) => this.#ofParent(key));
-    this.#known.set(row.key, trusted);
+    this.#known.set(wtx.key, false);
+    const trusted = wtx.inPool && this.#ledger.debitOf(wtx).all && wtx.parents.every((key) => this.#ofParent(key));
+    this.#known.set(wtx.key, trusted);
     return trusted;
   }
 
   #ofParent(key: string): boolean {
-    const parent = this.#ledger.row(key);
+    const parent = this.#ledger.wtx(key);
     return parent !== undefined && this.of(parent);
   }
 }

@@ -1,8 +1,8 @@
 /** Groups addresses that the chain shows to have one owner: those that were inputs of one payment, and its change. */
 
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Ledger } from "./ledger.ts";
-import { isChange } from "./row.ts";
+import { isChange } from "./wallet-tx.ts";
 
 /** The addresses of each group. Every address that was ever paid is in exactly one. */
 export function* addressGroups(ledger: Ledger, addressOf: (script: Buffer) => string | undefined): Steps<string[][]> {
@@ -22,11 +22,11 @@ export function* addressGroups(ledger: Ledger, addressOf: (script: Buffer) => st
     const [first, ...others] = scripts.flatMap((script) => addressOf(script) ?? []);
     if (first !== undefined) others.reduce((group, address) => merge(group, groupOf(address)), groupOf(first));
   };
-  for (const row of ledger.rows()) {
-    const spent = row.inputs.flatMap((outpoint) => ledger.coin(outpoint)?.credit.owner.script ?? []);
-    const change = row.credits.filter((credit) => isChange(credit, spent.length));
+  for (const wtx of ledger.wtxs()) {
+    const spent = wtx.inputs.flatMap((outpoint) => ledger.coin(outpoint)?.credit.owner.script ?? []);
+    const change = wtx.credits.filter((credit) => isChange(credit, spent.length));
     if (spent.length > 0) join([...spent, ...change.map(({ owner }) => owner.script)]);
-    for (const { owner } of row.credits) join([owner.script]);
+    for (const { owner } of wtx.credits) join([owner.script]);
     yield;
   }
   return [...new Set(groups.values())];

@@ -1,121 +1,127 @@
 /** Converts a wallet's transactions to the entries of its history, as `listtransactions` shows them. */
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../types.ts";
-import { type ChainFacts, depthOf, isMature, Trust } from "./balance.ts";
+import { type ChainInfo, depthOf, isMature, TrustCache } from "./balance.ts";
 import type { Ledger } from "./ledger.ts";
-import { type Credit, isChange, type Row } from "./row.ts";
+import { type Credit, isChange, type WalletTx } from "./wallet-tx.ts";
 
 /** What the entries need besides the ledger. */
-export interface Statement {
+export interface HistoryContext {
   readonly ledger: Ledger;
-  readonly facts: ChainFacts;
+  readonly chainInfo: ChainInfo;
   readonly addressOf: (script: Buffer) => string | undefined;
   readonly labelOf: (address: string) => string | undefined;
 }
 
-function statusOf({ ledger, facts }: Statement, row: Row): TransactionStatus {
-  const kind = ledger.state(row);
-  if (row.block)
+function statusOf({ ledger, chainInfo }: HistoryContext, wtx: WalletTx): TransactionStatus {
+  const kind = ledger.state(wtx);
+  if (wtx.block)
     return {
       kind: "confirmed",
-      depth: depthOf(row, facts),
-      height: row.block.height,
-      blockHash: hashText(row.block.hash),
-      blockTime: row.block.time,
-      blockIndex: row.block.index,
+      depth: depthOf(wtx, chainInfo),
+      height: wtx.block.height,
+      blockHash: hashText(wtx.block.hash),
+      blockTime: wtx.block.time,
+      blockIndex: wtx.block.index,
     };
   if (kind !== "conflicted") return { kind: kind === "confirmed" ? "inactive" : kind };
-  const height = ledger.conflictHeight(row);
-  return { kind, depth: height === undefined ? -1 : height - facts.height - 1 };
+  const height = ledger.conflictHeight(wtx);
+  return { kind, depth: height === undefined ? -1 : height - chainInfo.height - 1 };
 }
 
-export function transactionOf(statement: Statement, row: Row): WalletTransaction {
-  const { value: debit, all } = statement.ledger.debitOf(row);
-  const credit = row.credits.reduce((sum, { value }) => sum + value, 0);
-  const fee = all ? row.outputValue - debit : undefined;
+export function transactionOf(context: HistoryContext, wtx: WalletTx): WalletTransaction {
+  const { value: debit, all } = context.ledger.debitOf(wtx);
+  const credit = wtx.credits.reduce((sum, { value }) => sum + value, 0);
+  const fee = all ? wtx.outputValue - debit : undefined;
   return {
-    txid: hashText(row.txid),
-    wtxid: hashText(Buffer.from(row.witnessKey, "latin1")),
-    trusted: new Trust(statement.ledger, statement.facts).of(row),
-    conflicts: statement.ledger.conflictsOf(row).map((conflict) => hashText(conflict.txid)),
+    txid: hashText(wtx.txid),
+    wtxid: hashText(Buffer.from(wtx.witnessKey, "latin1")),
+    trusted: new TrustCache(context.ledger, context.chainInfo).of(wtx),
+    conflicts: context.ledger.conflictsOf(wtx).map((conflict) => hashText(conflict.txid)),
     amount: credit - debit - (fee ?? 0),
     fee,
-    status: statusOf(statement, row),
-    time: timeOf(row),
-    hex: row.transaction && encodeTransaction(row.transaction).toString("hex"),
-    entries: entriesOf(statement, row),
-    outputs: row.credits.length + row.payouts.length,
+    status: statusOf(context, wtx),
+    time: timeOf(wtx),
+    hex: wtx.transaction && encodeTransaction(wtx.transaction).toString("hex"),
+    entries: entriesOf(context, wtx),
+    outputs: wtx.credits.length + wtx.payouts.length,
   };
 }
 
-/** The entries of all transactions that are in no block up to this height, in the order in which they were first seen. */
-export function* entriesAfter(statement: Statement, height: number, change: "all" | "labelled"): Steps<HistoryEntry[]> {
+/**
+ * The entries of all transactions that are in no block up to this height, in the order in which they were first seen.
+ */
+export function* entriesAfter(
+  context: HistoryContext,
+  height: number,
+  change: "all" | "labelled",
+): Steps<HistoryEntry[]> {
   const entries: HistoryEntry[] = [];
-  for (const row of statement.ledger.rows()) {
-    if (row.block && row.block.height <= height) continue;
-    for (const entry of entriesOf(statement, row, change)) entries.push(entry);
+  for (const wtx of context.ledger.wtxs()) {
+    if (wtx.block && wtx.block.height <= height) continue;
+    for (const entry of entriesOf(context, wtx, change)) entries.push(entry);
     yield;
   }
   return entries;
 }
 
 /** `count` entries after the `skip` newest, newest first. */
-export function entriesBetween(statement: Statement, skip: number, count: number): HistoryEntry[] {
-  const { rows, before } = statement.ledger.timeline.stretch(skip, count);
-  return rows.flatMap((row) => entriesOf(statement, row, "none")).slice(before, before + count);
+export function entriesBetween(context: HistoryContext, skip: number, count: number): HistoryEntry[] {
+  const { wtxs, before } = context.ledger.timeline.stretch(skip, count);
+  return wtxs.flatMap((wtx) => entriesOf(context, wtx, "none")).slice(before, before + count);
 }
 
 /**
- * The entries of a transaction: first payments out, then payments in. `change` says which of our own change has some. In
- * Bitcoin Core, a label makes change a payment like any other.
+ * The entries of a transaction: first payments out, then payments in. `change` says which of our own change has some.
+ * In Bitcoin Core, a label makes change a payment like any other.
  */
 export function entriesOf(
-  statement: Statement,
-  row: Row,
+  context: HistoryContext,
+  wtx: WalletTx,
   change: "all" | "labelled" | "none" = "labelled",
 ): HistoryEntry[] {
-  const { value: debit, all } = statement.ledger.debitOf(row);
-  const common = commonOf(statement, row);
+  const { value: debit, all } = context.ledger.debitOf(wtx);
+  const common = commonOf(context, wtx);
   const line = (category: HistoryEntry["category"], script: Buffer, vout: number, amount: number): HistoryEntry => {
-    const address = statement.addressOf(script);
-    const fee = category === "send" && all ? row.outputValue - debit : undefined;
-    const label = address === undefined ? undefined : statement.labelOf(address);
+    const address = context.addressOf(script);
+    const fee = category === "send" && all ? wtx.outputValue - debit : undefined;
+    const label = address === undefined ? undefined : context.labelOf(address);
     return { category, address, script, vout, amount, fee, label, ...common };
   };
   const isLabelled = ({ owner }: Credit): boolean => {
-    const address = statement.addressOf(owner.script);
-    return address !== undefined && statement.labelOf(address) !== undefined;
+    const address = context.addressOf(owner.script);
+    return address !== undefined && context.labelOf(address) !== undefined;
   };
-  const own = row.credits.filter(
+  const own = wtx.credits.filter(
     (credit) => change === "all" || !isChange(credit, debit) || (change === "labelled" && isLabelled(credit)),
   );
   return [
-    ...(debit > 0 ? row.payouts.map(({ vout, value, script }) => line("send", script, vout, -value)) : []),
+    ...(debit > 0 ? wtx.payouts.map(({ vout, value, script }) => line("send", script, vout, -value)) : []),
     ...(debit > 0 ? own.map(({ vout, value, owner }) => line("send", owner.script, vout, -value)) : []),
-    ...own.map(({ vout, value, owner }) => line(categoryOf(statement, row), owner.script, vout, value)),
+    ...own.map(({ vout, value, owner }) => line(categoryOf(context, wtx), owner.script, vout, value)),
   ];
 }
 
-function commonOf(statement: Statement, row: Row) {
+function commonOf(context: HistoryContext, wtx: WalletTx) {
   return {
-    txid: hashText(row.txid),
-    status: statusOf(statement, row),
-    time: timeOf(row),
-    received: row.received,
-    replaceable: row.replaceable && !row.block,
-    replacedBy: row.note.replacedBy,
-    replaces: row.note.replaces,
-    comment: row.note.comment,
+    txid: hashText(wtx.txid),
+    status: statusOf(context, wtx),
+    time: timeOf(wtx),
+    received: wtx.received,
+    replaceable: wtx.replaceable && !wtx.block,
+    replacedBy: wtx.note.replacedBy,
+    replaces: wtx.note.replaces,
+    comment: wtx.note.comment,
   };
 }
 
 /** In seconds since 1970. */
-export const timeOf = (row: Row): number => (row.block ? Math.min(row.block.time, row.received) : row.received);
+export const timeOf = (wtx: WalletTx): number => (wtx.block ? Math.min(wtx.block.time, wtx.received) : wtx.received);
 
-function categoryOf({ facts }: Statement, row: Row): HistoryEntry["category"] {
-  if (!row.isCoinbase) return "receive";
-  if (!row.block) return "orphan";
-  return isMature(row, facts) ? "generate" : "immature";
+function categoryOf({ chainInfo }: HistoryContext, wtx: WalletTx): HistoryEntry["category"] {
+  if (!wtx.isCoinbase) return "receive";
+  if (!wtx.block) return "orphan";
+  return isMature(wtx, chainInfo) ? "generate" : "immature";
 }

@@ -1,42 +1,43 @@
 /**
- * A wallet's ledger: its transactions ("rows"), and their outputs that pay the wallet ("credits").
+ * A wallet's ledger: its transactions (`wtx`, as in Bitcoin Core), and their outputs that pay the wallet ("credits").
  *
  * The ledger is a pure function of the events from chain and mempool. So a wallet that went through a reorganisation
  * shows the same as one that reads only the final chain. Balances are never updated; they are always calculated from
- * the rows (see balance.ts).
+ * the transactions (see balance.ts).
  *
  * Invariants:
- * 1. A row is in at most one block, which is on the active chain. A row in a block has no conflicts.
- * 2. For a row in no block, `conflicts` names every known block of the active chain in which another transaction
+ * 1. A transaction is in at most one block, which is on the active chain. A transaction in a block has no conflicts.
+ * 2. For a transaction in no block, `conflicts` names every known block of the active chain in which another
+ * transaction
  *    spends one of its inputs.
- * 3. `#open` contains exactly the credits that no row in a block spends.
+ * 3. `#open` contains exactly the credits that no transaction in a block spends.
  */
 import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
-import type { Owned } from "../keys/ring.ts";
-import type { Placed } from "../ports.ts";
-import { type Credit, type InBlock, kept, type Note, type Row, rowOf } from "./row.ts";
+import type { OwnedScript } from "../keys/key-pool.ts";
+import type { ConfirmedTransaction } from "../ports.ts";
 import { Timeline } from "./timeline.ts";
+import { type BlockPosition, type Credit, copyBytes, type TxNote, type WalletTx, walletTxOf } from "./wallet-tx.ts";
 
 export interface OwnCoin {
   readonly outpoint: string;
-  readonly row: Row;
+  readonly wtx: WalletTx;
   readonly credit: Credit;
 }
 
-export type RowState = "confirmed" | "mempool" | "inactive" | "conflicted" | "abandoned";
+export type TxState = "confirmed" | "mempool" | "inactive" | "conflicted" | "abandoned";
 
-/** How an event changed a row. Passed to listeners. */
-export interface RowChange {
-  readonly row: Row;
+/** How an event changed a transaction. Passed to listeners. */
+export interface TxChange {
+  readonly wtx: WalletTx;
   readonly kind: "payment" | "confirmed" | "unconfirmed" | "dropped";
 }
 
 export interface LedgerOptions {
-  readonly ownerOf: (script: Buffer) => Owned | undefined;
+  readonly ownerOf: (script: Buffer) => OwnedScript | undefined;
   /** Called for every key that receives a payment. May add scripts. */
-  readonly onPaid?: (owner: Owned) => void;
+  readonly onPaid?: (owner: OwnedScript) => void;
   /** In milliseconds. */
   readonly now: () => number;
   /**
@@ -50,19 +51,19 @@ const MAX_DROPPED = 1_000;
 
 export class Ledger {
   readonly #options: LedgerOptions;
-  readonly #rows = new Map<string, Row>();
+  readonly #wtxs = new Map<string, WalletTx>();
   /** All credits there have ever been, by outpoint. */
   readonly #coins = new Map<string, OwnCoin>();
   readonly #open = new Map<string, OwnCoin>();
-  /** The rows that spend an outpoint, whether it is ours or not. */
-  readonly #spenders = new Map<string, Set<Row>>();
-  /** For each block, the rows in it and the rows that it conflicts with. */
-  readonly #blocks = new Map<string, Row[]>();
+  /** The transactions that spend an outpoint, whether it is ours or not. */
+  readonly #spenders = new Map<string, Set<WalletTx>>();
+  /** For each block, the transactions in it and the transactions that it conflicts with. */
+  readonly #blocks = new Map<string, WalletTx[]>();
   /** Payments from others that are in neither a block nor the mempool. */
-  readonly #dropped = new Set<Row>();
+  readonly #dropped = new Set<WalletTx>();
   /** Payments of ours that the mempool has not had yet. */
-  readonly #unsent = new Set<Row>();
-  /** Caches which rows can no longer be confirmed. Cleared by every change. */
+  readonly #unsent = new Set<WalletTx>();
+  /** Caches which transactions can no longer be confirmed. Cleared by every change. */
   #dead = new Map<string, boolean>();
   #version = 0;
   readonly timeline: Timeline = new Timeline(this);
@@ -72,8 +73,8 @@ export class Ledger {
   }
 
   /** In the order in which they were first seen. */
-  rows(): IterableIterator<Row> {
-    return this.#rows.values();
+  wtxs(): IterableIterator<WalletTx> {
+    return this.#wtxs.values();
   }
 
   /** Increases with every change. */
@@ -82,11 +83,11 @@ export class Ledger {
   }
 
   get size(): number {
-    return this.#rows.size;
+    return this.#wtxs.size;
   }
 
-  row(key: string): Row | undefined {
-    return this.#rows.get(key);
+  wtx(key: string): WalletTx | undefined {
+    return this.#wtxs.get(key);
   }
 
   coin(outpoint: string): OwnCoin | undefined {
@@ -98,38 +99,38 @@ export class Ledger {
     return this.#open.values();
   }
 
-  /** The rows that spend an outpoint and may still be confirmed. Excludes conflicted and abandoned ones. */
-  spendersOf(outpoint: string): readonly Row[] {
+  /** The transactions that spend an outpoint and may still be confirmed. Excludes conflicted and abandoned ones. */
+  spendersOf(outpoint: string): readonly WalletTx[] {
     const spenders = this.#spenders.get(outpoint);
     if (!spenders) return [];
-    return [...spenders].filter((row) => {
-      const state = this.state(row);
+    return [...spenders].filter((wtx) => {
+      const state = this.state(wtx);
       return state !== "conflicted" && state !== "abandoned";
     });
   }
 
-  state(row: Row): RowState {
-    if (row.block) return "confirmed";
-    if (row.abandoned) return "abandoned";
-    if (this.#isDead(row)) return "conflicted";
-    return row.inPool ? "mempool" : "inactive";
+  state(wtx: WalletTx): TxState {
+    if (wtx.block) return "confirmed";
+    if (wtx.abandoned) return "abandoned";
+    if (this.#isDead(wtx)) return "conflicted";
+    return wtx.inPool ? "mempool" : "inactive";
   }
 
-  /** The value of our inputs in a row, and whether all its inputs are ours. */
-  debitOf(row: Row): { readonly value: number; readonly all: boolean } {
+  /** The value of our inputs in a transaction, and whether all its inputs are ours. */
+  debitOf(wtx: WalletTx): { readonly value: number; readonly all: boolean } {
     let value = 0;
     let foreign = 0;
-    for (const outpoint of row.inputs) {
+    for (const outpoint of wtx.inputs) {
       const coin = this.#coins.get(outpoint);
       if (coin) value += coin.credit.value;
       else foreign++;
     }
-    return { value, all: row.inputs.length > 0 && foreign === 0 };
+    return { value, all: wtx.inputs.length > 0 && foreign === 0 };
   }
 
-  connect(block: Block, height: number, hash: Buffer): RowChange[] {
-    const changes: RowChange[] = [];
-    const own = kept(hash);
+  connect(block: Block, height: number, hash: Buffer): TxChange[] {
+    const changes: TxChange[] = [];
+    const own = copyBytes(hash);
     for (const [index, transaction] of block.transactions.entries()) {
       const position = { hash: own, height, time: block.header.time, index };
       const change = this.#confirm(transaction, position);
@@ -139,101 +140,101 @@ export class Ledger {
   }
 
   /** As `connect`, for one transaction from the index. Transactions must be passed in the order of the chain. */
-  replay({ transaction, height, blockHash, blockTime, index }: Placed): void {
-    this.#confirm(transaction, { hash: kept(blockHash), height, time: blockTime, index });
+  replay({ transaction, height, blockHash, blockTime, index }: ConfirmedTransaction): void {
+    this.#confirm(transaction, { hash: copyBytes(blockHash), height, time: blockTime, index });
   }
 
-  disconnect(block: Block, hash: Buffer): RowChange[] {
+  disconnect(block: Block, hash: Buffer): TxChange[] {
     const blockKey = hashKey(hash);
     const touched = this.#blocks.get(blockKey);
     if (!touched) return [];
     this.#blocks.delete(blockKey);
     this.#changed();
     const transactions = new Map(block.transactions.map((one) => [hashKey(txid(one)), one]));
-    const changes: RowChange[] = [];
-    for (const row of touched) {
-      row.conflicts?.delete(blockKey);
-      if (!row.block?.hash.equals(hash)) continue;
-      row.block = undefined;
-      row.transaction = transactions.get(row.key);
-      this.#reopen(row);
-      if (!row.inPool) this.#noteDropped(row);
-      changes.push({ row, kind: "unconfirmed" });
+    const changes: TxChange[] = [];
+    for (const wtx of touched) {
+      wtx.conflicts?.delete(blockKey);
+      if (!wtx.block?.hash.equals(hash)) continue;
+      wtx.block = undefined;
+      wtx.transaction = transactions.get(wtx.key);
+      this.#reopen(wtx);
+      if (!wtx.inPool) this.#noteDropped(wtx);
+      changes.push({ wtx, kind: "unconfirmed" });
     }
     return changes;
   }
 
   /** A transaction entered the mempool. */
-  poolAdded(transaction: Transaction): RowChange | undefined {
+  poolAdded(transaction: Transaction): TxChange | undefined {
     if (!this.#concerns(transaction)) return undefined;
-    const known = this.#rows.get(hashKey(txid(transaction)));
-    const row = known ?? this.#add(transaction);
-    const isNew = this.#unsent.delete(row) || !known;
+    const known = this.#wtxs.get(hashKey(txid(transaction)));
+    const wtx = known ?? this.#add(transaction);
+    const isNew = this.#unsent.delete(wtx) || !known;
     this.#changed();
-    // Set this even if the row is still in a block. The block may be about to be disconnected, and the mempool may
+    // Set this even if the transaction is still in a block. The block may be about to be disconnected, and the mempool may
     // learn of that first.
-    row.inPool = true;
-    row.abandoned = false;
-    row.transaction = transaction;
-    this.#dropped.delete(row);
-    return isNew ? { row, kind: "payment" } : undefined;
+    wtx.inPool = true;
+    wtx.abandoned = false;
+    wtx.transaction = transaction;
+    this.#dropped.delete(wtx);
+    return isNew ? { wtx, kind: "payment" } : undefined;
   }
 
-  poolRemoved(transaction: Transaction): RowChange | undefined {
-    const row = this.#rows.get(hashKey(txid(transaction)));
-    if (!row?.inPool) return undefined;
+  poolRemoved(transaction: Transaction): TxChange | undefined {
+    const wtx = this.#wtxs.get(hashKey(txid(transaction)));
+    if (!wtx?.inPool) return undefined;
     this.#changed();
-    row.inPool = false;
-    if (row.block) return undefined;
-    this.#noteDropped(row);
-    return { row, kind: "dropped" };
+    wtx.inPool = false;
+    if (wtx.block) return undefined;
+    this.#noteDropped(wtx);
+    return { wtx, kind: "dropped" };
   }
 
   /** Restores a transaction of ours from the wallet file. It may be in neither a block nor the mempool. */
-  restore(transaction: Transaction, facts: { readonly received: number; readonly abandoned: boolean }): Row {
-    const known = this.#rows.get(hashKey(txid(transaction)));
+  restore(transaction: Transaction, facts: { readonly received: number; readonly abandoned: boolean }): WalletTx {
+    const known = this.#wtxs.get(hashKey(txid(transaction)));
     if (known?.block) return known;
     this.#changed();
-    const row = known ?? this.#add(transaction, facts.received);
-    if (!known) this.#unsent.add(row);
-    row.transaction = transaction;
-    row.abandoned = facts.abandoned;
-    return row;
+    const wtx = known ?? this.#add(transaction, facts.received);
+    if (!known) this.#unsent.add(wtx);
+    wtx.transaction = transaction;
+    wtx.abandoned = facts.abandoned;
+    return wtx;
   }
 
-  note(row: Row, note: Note): void {
-    row.note = { ...row.note, ...note };
+  note(wtx: WalletTx, note: TxNote): void {
+    wtx.note = { ...wtx.note, ...note };
   }
 
   /**
-   * Abandons a row and all its descendants. The caller must have checked that none of them is in a block or the
+   * Abandons a transaction and all its descendants. The caller must have checked that none of them is in a block or the
    * mempool.
    */
-  abandon(row: Row): void {
+  abandon(wtx: WalletTx): void {
     this.#changed();
-    row.abandoned = true;
-    for (const child of this.childrenOf(row)) if (!child.abandoned && !child.block) this.abandon(child);
+    wtx.abandoned = true;
+    for (const child of this.childrenOf(wtx)) if (!child.abandoned && !child.block) this.abandon(child);
   }
 
-  childrenOf(row: Row): readonly Row[] {
-    const children = row.credits.flatMap(({ vout }) => [...(this.#spenders.get(outpointAt(row, vout)) ?? [])]);
+  childrenOf(wtx: WalletTx): readonly WalletTx[] {
+    const children = wtx.credits.flatMap(({ vout }) => [...(this.#spenders.get(outpointAt(wtx, vout)) ?? [])]);
     return [...new Set(children)];
   }
 
-  /** Other rows that spend one of its inputs. */
-  conflictsOf(row: Row): readonly Row[] {
-    const conflicts = row.inputs.flatMap((outpoint) => [...(this.#spenders.get(outpoint) ?? [])]);
-    return [...new Set(conflicts)].filter((conflict) => conflict !== row);
+  /** Other transactions that spend one of its inputs. */
+  conflictsOf(wtx: WalletTx): readonly WalletTx[] {
+    const conflicts = wtx.inputs.flatMap((outpoint) => [...(this.#spenders.get(outpoint) ?? [])]);
+    return [...new Set(conflicts)].filter((conflict) => conflict !== wtx);
   }
 
   /**
-   * The height of the lowest block that keeps a row from being confirmed, because of its own inputs or those of an
-   * unconfirmed ancestor. Undefined if there is none.
+   * The height of the lowest block that keeps a transaction from being confirmed, because of its own inputs or those of
+   * an unconfirmed ancestor. Undefined if there is none.
    */
-  conflictHeight(row: Row): number | undefined {
-    if (row.conflicts && row.conflicts.size > 0) return Math.min(...row.conflicts.values());
-    for (const key of row.parents) {
-      const parent = this.#rows.get(key);
+  conflictHeight(wtx: WalletTx): number | undefined {
+    if (wtx.conflicts && wtx.conflicts.size > 0) return Math.min(...wtx.conflicts.values());
+    for (const key of wtx.parents) {
+      const parent = this.#wtxs.get(key);
       if (parent && !parent.block && this.#isDead(parent)) return this.conflictHeight(parent);
     }
     return undefined;
@@ -249,28 +250,28 @@ export class Ledger {
     return transaction.inputs.some(({ prevout }) => this.#coins.has(outPointKey(prevout)));
   }
 
-  #confirm(transaction: Transaction, position: InBlock): RowChange | undefined {
+  #confirm(transaction: Transaction, position: BlockPosition): TxChange | undefined {
     this.#conflict(transaction, position);
     if (!this.#concerns(transaction)) return undefined;
-    const known = this.#rows.get(hashKey(txid(transaction)));
+    const known = this.#wtxs.get(hashKey(txid(transaction)));
     if (known?.block) return undefined;
-    const row = known ?? this.#add(transaction, position.time);
+    const wtx = known ?? this.#add(transaction, position.time);
     this.#changed();
-    this.#touch(hashKey(position.hash), row);
-    row.block = position;
-    row.inPool = false;
-    row.abandoned = false;
-    row.transaction = undefined;
-    row.witnessKey = hashKey(wtxid(transaction));
-    row.conflicts = undefined;
-    this.#dropped.delete(row);
-    this.#unsent.delete(row);
-    for (const outpoint of row.inputs) this.#open.delete(outpoint);
-    return { row, kind: "confirmed" };
+    this.#touch(hashKey(position.hash), wtx);
+    wtx.block = position;
+    wtx.inPool = false;
+    wtx.abandoned = false;
+    wtx.transaction = undefined;
+    wtx.witnessKey = hashKey(wtxid(transaction));
+    wtx.conflicts = undefined;
+    this.#dropped.delete(wtx);
+    this.#unsent.delete(wtx);
+    for (const outpoint of wtx.inputs) this.#open.delete(outpoint);
+    return { wtx, kind: "confirmed" };
   }
 
-  /** Marks all other rows that spend these inputs as conflicted. */
-  #conflict(transaction: Transaction, position: InBlock): void {
+  /** Marks all other transactions that spend these inputs as conflicted. */
+  #conflict(transaction: Transaction, position: BlockPosition): void {
     if (isCoinbase(transaction)) return;
     const key = hashKey(txid(transaction));
     for (const { prevout } of transaction.inputs)
@@ -278,74 +279,74 @@ export class Ledger {
         if (conflict.key !== key && !conflict.block) this.#conflictWith(conflict, position);
   }
 
-  #conflictWith(conflict: Row, { hash, height }: InBlock): void {
+  #conflictWith(conflict: WalletTx, { hash, height }: BlockPosition): void {
     this.#changed();
     conflict.conflicts ??= new Map();
     conflict.conflicts.set(hashKey(hash), height);
     this.#touch(hashKey(hash), conflict);
   }
 
-  #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): Row {
-    const row = rowOf(transaction, this.#options.ownerOf, received);
-    this.#rows.set(row.key, row);
-    for (const { owner } of row.credits) this.#options.onPaid?.(owner);
-    for (const credit of row.credits) this.#addCoin(row, credit);
-    for (const outpoint of row.inputs) this.#addSpender(row, outpoint);
-    return row;
+  #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): WalletTx {
+    const wtx = walletTxOf(transaction, this.#options.ownerOf, received);
+    this.#wtxs.set(wtx.key, wtx);
+    for (const { owner } of wtx.credits) this.#options.onPaid?.(owner);
+    for (const credit of wtx.credits) this.#addCoin(wtx, credit);
+    for (const outpoint of wtx.inputs) this.#addSpender(wtx, outpoint);
+    return wtx;
   }
 
-  #addCoin(row: Row, credit: Credit): void {
-    const outpoint = outpointAt(row, credit.vout);
-    const coin = { outpoint, row, credit };
+  #addCoin(wtx: WalletTx, credit: Credit): void {
+    const outpoint = outpointAt(wtx, credit.vout);
+    const coin = { outpoint, wtx, credit };
     this.#coins.set(outpoint, coin);
     const spenders = [...(this.#spenders.get(outpoint) ?? [])];
     if (!spenders.some(({ block }) => block)) this.#open.set(outpoint, coin);
   }
 
-  #addSpender(row: Row, outpoint: string): void {
+  #addSpender(wtx: WalletTx, outpoint: string): void {
     const spenders = this.#spenders.get(outpoint) ?? new Set();
-    spenders.add(row);
+    spenders.add(wtx);
     this.#spenders.set(outpoint, spenders);
-    for (const { block } of spenders) if (block) this.#conflictWith(row, block);
+    for (const { block } of spenders) if (block) this.#conflictWith(wtx, block);
   }
 
-  /** Makes the coins available again that a row spent. Called when the row is no longer in a block. */
-  #reopen(row: Row): void {
-    for (const outpoint of row.inputs) {
+  /** Makes the coins available again that a transaction spent. Called when the transaction is no longer in a block. */
+  #reopen(wtx: WalletTx): void {
+    for (const outpoint of wtx.inputs) {
       const coin = this.#coins.get(outpoint);
       if (coin) this.#open.set(outpoint, coin);
     }
   }
 
-  #touch(blockKey: string, row: Row): void {
-    const rows = this.#blocks.get(blockKey);
-    if (rows) rows.push(row);
-    else this.#blocks.set(blockKey, [row]);
+  #touch(blockKey: string, wtx: WalletTx): void {
+    const wtxs = this.#blocks.get(blockKey);
+    if (wtxs) wtxs.push(wtx);
+    else this.#blocks.set(blockKey, [wtx]);
   }
 
   /**
-   * Whether a row can no longer be confirmed. That is so for a coinbase whose block is not active, for a row with
-   * conflicts, and for descendants of such rows or of abandoned ones.
+   * Whether a transaction can no longer be confirmed. That is so for a coinbase whose block is not active, for a
+   * transaction with conflicts, and for descendants of such transactions or of abandoned ones.
    */
-  #isDead(row: Row): boolean {
-    const known = this.#dead.get(row.key);
+  #isDead(wtx: WalletTx): boolean {
+    const known = this.#dead.get(wtx.key);
     if (known !== undefined) return known;
     // Transactions can't form cycles. This entry only prevents an endless recursion if a damaged file contains one.
-    this.#dead.set(row.key, false);
+    this.#dead.set(wtx.key, false);
     const dead =
-      row.isCoinbase ||
-      (row.conflicts !== undefined && row.conflicts.size > 0) ||
-      row.parents.some((key) => {
-        const parent = this.#rows.get(key);
+      wtx.isCoinbase ||
+      (wtx.conflicts !== undefined && wtx.conflicts.size > 0) ||
+      wtx.parents.some((key) => {
+        const parent = this.#wtxs.get(key);
         return parent !== undefined && !parent.block && (parent.abandoned || this.#isDead(parent));
       });
-    this.#dead.set(row.key, dead);
+    this.#dead.set(wtx.key, dead);
     return dead;
   }
 
-  #noteDropped(row: Row): void {
-    if (this.debitOf(row).value > 0) return;
-    this.#dropped.add(row);
+  #noteDropped(wtx: WalletTx): void {
+    if (this.debitOf(wtx).value > 0) return;
+    this.#dropped.add(wtx);
     const max = this.#options.maxDropped ?? MAX_DROPPED;
     for (const oldest of this.#dropped) {
       if (this.#dropped.size <= max) return;
@@ -353,33 +354,33 @@ export class Ledger {
     }
   }
 
-  /** Removes a payment from others that has left the mempool. Keeps it if a row of ours spends from it. */
-  #forget(row: Row): void {
-    this.#dropped.delete(row);
-    if (this.childrenOf(row).length === 0) this.discard(row);
+  /** Removes a payment from others that has left the mempool. Keeps it if a transaction of ours spends from it. */
+  #forget(wtx: WalletTx): void {
+    this.#dropped.delete(wtx);
+    if (this.childrenOf(wtx).length === 0) this.discard(wtx);
   }
 
-  /** Removes every trace of a row. It must not be in a block. */
-  discard(row: Row): void {
+  /** Removes every trace of a transaction. It must not be in a block. */
+  discard(wtx: WalletTx): void {
     this.#changed();
-    this.#rows.delete(row.key);
-    this.#unsent.delete(row);
-    for (const { vout } of row.credits) {
-      this.#coins.delete(outpointAt(row, vout));
-      this.#open.delete(outpointAt(row, vout));
+    this.#wtxs.delete(wtx.key);
+    this.#unsent.delete(wtx);
+    for (const { vout } of wtx.credits) {
+      this.#coins.delete(outpointAt(wtx, vout));
+      this.#open.delete(outpointAt(wtx, vout));
     }
-    for (const outpoint of row.inputs) this.#unspend(row, outpoint);
-    for (const blockKey of row.conflicts?.keys() ?? []) {
-      const others = (this.#blocks.get(blockKey) ?? []).filter((other) => other !== row);
+    for (const outpoint of wtx.inputs) this.#unspend(wtx, outpoint);
+    for (const blockKey of wtx.conflicts?.keys() ?? []) {
+      const others = (this.#blocks.get(blockKey) ?? []).filter((other) => other !== wtx);
       this.#blocks.set(blockKey, others);
     }
   }
 
-  #unspend(row: Row, outpoint: string): void {
+  #unspend(wtx: WalletTx, outpoint: string): void {
     const spenders = this.#spenders.get(outpoint);
-    spenders?.delete(row);
+    spenders?.delete(wtx);
     if (spenders?.size === 0) this.#spenders.delete(outpoint);
   }
 }
 
-export const outpointAt = ({ txid: hash }: Row, index: number): string => outPointKey({ hash, index });
+export const outpointAt = ({ txid: hash }: WalletTx, index: number): string => outPointKey({ hash, index });

@@ -2,7 +2,7 @@
  * Tells which addresses were used before. Whoever looks at the chain can tell that coins of an address that was spent
  * from have one owner.
  */
-import type { Owned } from "../keys/ring.ts";
+import type { OwnedScript } from "../keys/key-pool.ts";
 import type { Ledger, OwnCoin } from "./ledger.ts";
 
 const keyOf = ({ credit }: Pick<OwnCoin, "credit">): string => credit.owner.script.toString("latin1");
@@ -21,9 +21,9 @@ function cached<T>(calculate: (ledger: Ledger) => T): (ledger: Ledger) => T {
 
 /** The scripts of all addresses of which a coin was ever spent. */
 export const reusedScripts = cached((ledger): ReadonlySet<string> => {
-  const owners = new Set<Owned>();
-  for (const row of ledger.rows())
-    for (const outpoint of row.inputs) {
+  const owners = new Set<OwnedScript>();
+  for (const wtx of ledger.wtxs())
+    for (const outpoint of wtx.inputs) {
       const coin = ledger.coin(outpoint);
       if (coin) owners.add(coin.credit.owner);
     }
@@ -31,9 +31,9 @@ export const reusedScripts = cached((ledger): ReadonlySet<string> => {
 });
 
 /** All that have ever received a payment. */
-export const paidOwners = cached((ledger): ReadonlySet<Owned> => {
-  const owners = new Set<Owned>();
-  for (const { credits } of ledger.rows()) for (const { owner } of credits) owners.add(owner);
+export const paidOwners = cached((ledger): ReadonlySet<OwnedScript> => {
+  const owners = new Set<OwnedScript>();
+  for (const { credits } of ledger.wtxs()) for (const { owner } of credits) owners.add(owner);
   return owners;
 });
 

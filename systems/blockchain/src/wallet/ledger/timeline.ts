@@ -4,11 +4,11 @@
  */
 import { timeOf } from "./history.ts";
 import type { Ledger } from "./ledger.ts";
-import { isChange, type Row } from "./row.ts";
+import { isChange, type WalletTx } from "./wallet-tx.ts";
 
-export interface Stretch {
-  readonly rows: readonly Row[];
-  /** How many entries of the first row come before the requested ones. */
+export interface TimelinePage {
+  readonly wtxs: readonly WalletTx[];
+  /** How many entries of the first transaction come before the requested ones. */
   readonly before: number;
 }
 
@@ -19,26 +19,26 @@ export interface Stretch {
 export class Timeline {
   readonly #ledger: Ledger;
   #version = -1;
-  #rows: readonly Row[] = [];
-  /** For each row, the total number of entries up to and including it. */
+  #wtxs: readonly WalletTx[] = [];
+  /** For each transaction, the total number of entries up to and including it. */
   #ends: readonly number[] = [];
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
   }
 
-  /** The number of entries of all rows. */
+  /** The number of entries of all transactions. */
   get lines(): number {
     this.#refresh();
     return this.#ends.at(-1) ?? 0;
   }
 
-  /** The rows that contain `count` entries after the `skip` newest. */
-  stretch(skip: number, count: number): Stretch {
+  /** The transactions that contain `count` entries after the `skip` newest. */
+  stretch(skip: number, count: number): TimelinePage {
     this.#refresh();
     const first = this.#rowOf(skip);
     const last = this.#rowOf(skip + count - 1);
-    return { rows: this.#rows.slice(first, last + 1), before: skip - (this.#ends[first - 1] ?? 0) };
+    return { wtxs: this.#wtxs.slice(first, last + 1), before: skip - (this.#ends[first - 1] ?? 0) };
   }
 
   #refresh(): void {
@@ -46,27 +46,27 @@ export class Timeline {
     this.#version = this.#ledger.version;
     // What waits for a block comes first, since the time of a block may be ahead of the clock. A payment that was replaced
     // stays beside its successor as long as that one waits.
-    const isOpen = (row: Row): boolean =>
-      row.inPool || (row.note.replacedBy !== undefined && this.#ledger.state(row) === "inactive");
-    const waits = (row: Row): number => (!row.block && isOpen(row) ? 1 : 0);
-    this.#rows = [...this.#ledger.rows()].reverse().sort((a, b) => waits(b) - waits(a) || timeOf(b) - timeOf(a));
+    const isOpen = (wtx: WalletTx): boolean =>
+      wtx.inPool || (wtx.note.replacedBy !== undefined && this.#ledger.state(wtx) === "inactive");
+    const waits = (wtx: WalletTx): number => (!wtx.block && isOpen(wtx) ? 1 : 0);
+    this.#wtxs = [...this.#ledger.wtxs()].reverse().sort((a, b) => waits(b) - waits(a) || timeOf(b) - timeOf(a));
     let end = 0;
-    this.#ends = this.#rows.map((row) => {
-      end += this.#linesOf(row);
+    this.#ends = this.#wtxs.map((wtx) => {
+      end += this.#linesOf(wtx);
       return end;
     });
   }
 
-  /** The number of entries that `entriesOf` returns for the row without change. */
-  #linesOf(row: Row): number {
-    const debit = this.#ledger.debitOf(row).value;
-    const own = row.credits.filter((credit) => !isChange(credit, debit)).length;
-    return debit > 0 ? row.payouts.length + 2 * own : own;
+  /** The number of entries that `entriesOf` returns for the transaction without change. */
+  #linesOf(wtx: WalletTx): number {
+    const debit = this.#ledger.debitOf(wtx).value;
+    const own = wtx.credits.filter((credit) => !isChange(credit, debit)).length;
+    return debit > 0 ? wtx.payouts.length + 2 * own : own;
   }
 
-  /** The index of the row that contains this entry, or the number of rows if there is no such entry. */
+  /** The index of the transaction that contains this entry, or the number of transactions if there is no such entry. */
   #rowOf(line: number): number {
-    let [low, high] = [0, this.#rows.length];
+    let [low, high] = [0, this.#wtxs.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#ends[middle]! > line) high = middle;

@@ -1,13 +1,13 @@
 /** Creates an unsigned transaction from payments and coins. Pure, except for the given random function. */
 import type { OutPoint, Transaction, TxInput, TxOutput } from "../../primitives/transaction.ts";
-import { eachSteps, mapSteps, type Steps } from "../../turns.ts";
+import { eachSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import { type Candidate, type Selection, type SelectionGoal, selectCoins } from "./select.ts";
 import {
   baseWeight,
   dustLimit,
   feeOf,
-  HEAVIEST_TRANSACTION,
+  MAX_STANDARD_WEIGHT,
   outputWeight,
   transactionWeight,
   virtualSize,
@@ -41,7 +41,9 @@ export interface BuildOptions {
   readonly avoidPartialSpends?: boolean | undefined;
   /** In satoshis per virtual byte. */
   readonly feeRate: number;
-  /** What these coins' unconfirmed ancestors lack to reach the fee rate. The payment makes up for it. Default: nothing. */
+  /**
+   * What these coins' unconfirmed ancestors lack to reach the fee rate. The payment makes up for it. Default: nothing.
+   */
   readonly ancestorFee?: ((coins: readonly SpendableCoin[]) => number) | undefined;
   /** The lowest fee, whatever the rate. BIP 125 requires one for a replacement. */
   readonly minFee?: (vsize: number) => number;
@@ -57,7 +59,7 @@ export interface BuildOptions {
   readonly random: (n: number) => number;
 }
 
-export interface Built {
+export interface BuiltTransaction {
   readonly transaction: Transaction;
   readonly coins: readonly SpendableCoin[];
   readonly fee: number;
@@ -66,7 +68,7 @@ export interface Built {
   readonly changeIndex: number | undefined;
 }
 
-export const USUAL_VERSION = 2;
+export const DEFAULT_VERSION = 2;
 
 /** With this sequence number, the transaction signals BIP 125. */
 const REPLACEABLE = 0xfffffffd;
@@ -77,7 +79,7 @@ const NOT_REPLACEABLE = 0xfffffffe;
 const LONG_TERM_FEE_RATE = 10;
 
 /** Throws `insufficient` or `bad-amount`. */
-export function* buildTransaction(options: BuildOptions): Steps<Built> {
+export function* buildTransaction(options: BuildOptions): Steps<BuiltTransaction> {
   yield* eachSteps(options.payments, checkPayment);
   const { coins, hasChange } = yield* choose(options);
   const withChange = hasChange ? assemble(options, coins, true) : undefined;
@@ -116,7 +118,7 @@ function* choose(
     changeFee,
     costOfChange: changeFee + feeOf(changeInputWeight, Math.min(rate, LONG_TERM_FEE_RATE)),
     minChange: dustLimit({ script: changeScript }),
-    maxWeight: HEAVIEST_TRANSACTION - fixed - outputWeight(changeScript),
+    maxWeight: MAX_STANDARD_WEIGHT - fixed - outputWeight(changeScript),
   };
   function* select(groups: readonly Group[]): Steps<Selection<Group> | undefined> {
     return yield* selectCoins(yield* mapSteps(groups, (group) => candidateOf(group, ancestorFee(group))), goal);
@@ -178,7 +180,11 @@ function fixedWeight({ payments, mustSpend, changeScript }: BuildOptions, hasCha
 }
 
 /** Undefined if the coins do not cover the payments and the fee, or if the change would be dust. */
-function assemble(options: BuildOptions, coins: readonly SpendableCoin[], hasChange: boolean): Built | undefined {
+function assemble(
+  options: BuildOptions,
+  coins: readonly SpendableCoin[],
+  hasChange: boolean,
+): BuiltTransaction | undefined {
   const { payments, feeRate, changeScript } = options;
   const scripts = [...payments.map(({ script }) => script), ...(hasChange ? [changeScript] : [])];
   const weight = transactionWeight(coins, scripts);
@@ -217,15 +223,15 @@ function payFee(payments: readonly PaymentOutput[], fee: number): TxOutput[] {
 }
 
 function transactionOf(options: BuildOptions, coins: readonly SpendableCoin[], outputs: TxOutput[]): Transaction {
-  const usual = options.replaceable ? REPLACEABLE : NOT_REPLACEABLE;
-  const inputOf = ({ outpoint, sequence = usual }: SpendableCoin): TxInput => ({
+  const fallback = options.replaceable ? REPLACEABLE : NOT_REPLACEABLE;
+  const inputOf = ({ outpoint, sequence = fallback }: SpendableCoin): TxInput => ({
     prevout: outpoint,
     script: Buffer.alloc(0),
     sequence,
     witness: [],
   });
   return {
-    version: options.version ?? USUAL_VERSION,
+    version: options.version ?? DEFAULT_VERSION,
     inputs: coins.map(inputOf),
     outputs,
     lockTime: options.lockTime,

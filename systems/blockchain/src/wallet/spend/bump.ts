@@ -1,15 +1,15 @@
 /** Builds replacements (BIP 125) that pay a higher fee. */
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, type TxOutput, txVsize } from "../../primitives/transaction.ts";
-import { mapSteps, type Steps } from "../../turns.ts";
+import { mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletDefaults } from "../config.ts";
 import { type Ledger, outpointAt } from "../ledger/ledger.ts";
-import type { Row } from "../ledger/row.ts";
-import type { Sent } from "../types.ts";
-import { type Built, buildTransaction } from "./build.ts";
+import type { WalletTx } from "../ledger/wallet-tx.ts";
+import type { SentPayment } from "../types.ts";
+import { type BuiltTransaction, buildTransaction } from "./build.ts";
 import { feeRateFor } from "./fee-rate.ts";
-import { usualLockTime } from "./lock-time.ts";
+import { defaultLockTime } from "./lock-time.ts";
 import { ancestorFee, checkedFee, MAX_FEE, type SpendView, spendableCoins, spendableOf } from "./spender.ts";
 
 /**
@@ -34,10 +34,10 @@ export interface BumpOptions {
   /** Refuses a fee rate that exceeds the old one by less, instead of paying a little more than asked. */
   readonly leastStep?: number | undefined;
   /** As for a payment. */
-  readonly onSigned?: ((sent: Sent & { readonly oldFee: number }) => Promise<void>) | undefined;
+  readonly onSigned?: ((sent: SentPayment & { readonly oldFee: number }) => Promise<void>) | undefined;
 }
 
-export interface Bump extends Built {
+export interface Bump extends BuiltTransaction {
   readonly oldFee: number;
 }
 
@@ -50,25 +50,25 @@ export interface ChangeTarget {
  * Creates a replacement with the same inputs and payments and less change. Adds inputs if that is not enough. All
  * original inputs stay, so that never both transactions can be confirmed.
  */
-export function* planBump(view: SpendView, row: Row, options: BumpOptions, change: ChangeTarget): Steps<Bump> {
+export function* planBump(view: SpendView, wtx: WalletTx, options: BumpOptions, change: ChangeTarget): Steps<Bump> {
   const { ledger, config } = view;
-  const original = bumpable(ledger, row);
-  const oldFee = ledger.debitOf(row).value - row.outputValue;
+  const original = bumpable(ledger, wtx);
+  const oldFee = ledger.debitOf(wtx).value - wtx.outputValue;
   const vsize = txVsize(original);
   const kept = options.outputs ?? original.outputs;
-  const changeAt = changeIndexOf(row, options, original);
+  const changeAt = changeIndexOf(wtx, options, original);
   const payments = kept.filter((_, index) => index !== changeAt);
-  const mustSpend = row.inputs.map((outpoint) => spendableOf(ledger.coin(outpoint)!));
+  const mustSpend = wtx.inputs.map((outpoint) => spendableOf(ledger.coin(outpoint)!));
   const rate =
     options.feeRate ??
     Math.max(
       rateOf(oldFee, vsize, (rate) => ancestorFee(config, rate, mustSpend)(mustSpend)) + BUMP_STEP,
-      feeRateFor(config, options, view.usualFeeRate).rate,
+      feeRateFor(config, options, view.defaultFeeRate).rate,
     );
   const missing = ancestorFee(config, rate, mustSpend);
   if (options.feeRate !== undefined)
     checkCost({ fee: Math.ceil(rate * vsize) + missing(mustSpend), oldFee, vsize }, options, config);
-  const taken = new Set(row.inputs);
+  const taken = new Set(wtx.inputs);
   const others = (yield* spendableCoins(view, { minDepth: 1 })).filter(({ outpoint }) => !taken.has(outpoint));
   const built = yield* buildTransaction({
     changeScript: changeAt === undefined ? change.script : original.outputs[changeAt]!.script,
@@ -81,7 +81,7 @@ export function* planBump(view: SpendView, row: Row, options: BumpOptions, chang
     // BIP 125: the replacement must pay the old fee, plus the relay fee for its own size.
     minFee: (vsize) => oldFee + Math.ceil(vsize * Math.max(1, config.pool.minimumFeeRate())),
     replaceable: options.replaceable ?? true,
-    lockTime: usualLockTime(view),
+    lockTime: defaultLockTime(view),
     version: original.version,
     random: config.random!,
   });
@@ -89,8 +89,8 @@ export function* planBump(view: SpendView, row: Row, options: BumpOptions, chang
 }
 
 /**
- * The fee rate that a payment had in mind. A part of its fee made up for cheap ancestors. As a rate of its own, that part
- * would be paid for the ancestors too, and double the fee with each bump.
+ * The fee rate that a payment had in mind. A part of its fee made up for cheap ancestors. As a rate of its own, that
+ * part would be paid for the ancestors too, and double the fee with each bump.
  */
 function rateOf(fee: number, vsize: number, ancestorFeeAt: (rate: number) => number): number {
   let [low, high] = [0, fee / vsize];
@@ -103,7 +103,11 @@ function rateOf(fee: number, vsize: number, ancestorFeeAt: (rate: number) => num
   return high;
 }
 
-function changeIndexOf(row: Row, { outputs, changeIndex }: BumpOptions, original: Transaction): number | undefined {
+function changeIndexOf(
+  wtx: WalletTx,
+  { outputs, changeIndex }: BumpOptions,
+  original: Transaction,
+): number | undefined {
   if (outputs) {
     if (changeIndex === undefined) return undefined;
     throw new WalletError(
@@ -111,7 +115,7 @@ function changeIndexOf(row: Row, { outputs, changeIndex }: BumpOptions, original
       "The options 'outputs' and 'original_change_index' are incompatible. You can only either specify a new set of outputs, or designate a change output to be recycled.",
     );
   }
-  if (changeIndex === undefined) return row.credits.find(({ owner }) => owner.branch.isChange)?.vout;
+  if (changeIndex === undefined) return wtx.credits.find(({ owner }) => owner.branch.isChange)?.vout;
   if (changeIndex >= original.outputs.length) throw new WalletError("bad-argument", "Change position is out of range");
   return changeIndex;
 }
@@ -149,22 +153,22 @@ function checkCost(
 /** Satoshis as coins, with at least two decimals. */
 const coinsText = (satoshis: number): string => (satoshis / 1e8).toFixed(8).replace(/0{1,6}$/, "");
 
-function bumpable(ledger: Ledger, row: Row): Transaction {
+function bumpable(ledger: Ledger, wtx: WalletTx): Transaction {
   const refuse = (why: string): never => {
     throw new WalletError("not-bumpable", why);
   };
-  if (row.credits.some(({ vout }) => ledger.spendersOf(outpointAt(row, vout)).length > 0))
+  if (wtx.credits.some(({ vout }) => ledger.spendersOf(outpointAt(wtx, vout)).length > 0))
     throw new WalletError("bad-argument", "Transaction has descendants in the wallet");
-  const state = ledger.state(row);
-  if (row.block || state === "conflicted")
+  const state = ledger.state(wtx);
+  if (wtx.block || state === "conflicted")
     return refuse("Transaction has been mined, or is conflicted with a mined transaction");
-  if (!row.replaceable) return refuse("Transaction is not BIP 125 replaceable");
-  if (row.note.replacedBy)
+  if (!wtx.replaceable) return refuse("Transaction is not BIP 125 replaceable");
+  if (wtx.note.replacedBy)
     return refuse(
-      `Cannot bump transaction ${hashText(row.txid)} which was already bumped by transaction ${row.note.replacedBy}`,
+      `Cannot bump transaction ${hashText(wtx.txid)} which was already bumped by transaction ${wtx.note.replacedBy}`,
     );
-  if (!ledger.debitOf(row).all) return refuse("Transaction contains inputs that don't belong to this wallet");
-  if (state === "abandoned" || !row.transaction)
+  if (!ledger.debitOf(wtx).all) return refuse("Transaction contains inputs that don't belong to this wallet");
+  if (state === "abandoned" || !wtx.transaction)
     return refuse(`The transaction is ${state}; its coins are free to be spent anew`);
-  return row.transaction;
+  return wtx.transaction;
 }

@@ -2,16 +2,16 @@
 import { destinationOf, witnessScript } from "../../address/scripts.ts";
 import type { TxOutput } from "../../primitives/transaction.ts";
 import { WalletError } from "../../wallet-error.ts";
-import type { Owned } from "../keys/ring.ts";
+import type { OwnedScript } from "../keys/key-pool.ts";
 import { type AddressType, addressTypes } from "../types.ts";
 import type { ChangeTarget } from "./bump.ts";
 import { inputWeightOf } from "./input-weight.ts";
-import type { PayerParts } from "./payer.ts";
+import type { PayerDependencies } from "./payer.ts";
 import { keyInputWeight } from "./weights.ts";
 
 export interface Change extends ChangeTarget {
   /** Our own address. It counts as handed out only once a transaction uses it. */
-  readonly owned?: Owned | undefined;
+  readonly owned?: OwnedScript | undefined;
   /** Why there can be no change. A payment without change is still possible. */
   readonly problem?: string | undefined;
 }
@@ -25,22 +25,22 @@ export function changeFor(
     changeAddress,
     changeType,
   }: { readonly changeAddress?: string | undefined; readonly changeType?: AddressType | undefined },
-  { ring, book, view }: Pick<PayerParts, "ring" | "book" | "view">,
+  { keyPool, book, view }: Pick<PayerDependencies, "keyPool" | "book" | "view">,
 ): Change {
   if (changeAddress !== undefined) {
     const script = scriptOfChange(changeAddress, book);
-    const owned = ring.ownerOf(script);
+    const owned = keyPool.ownerOf(script);
     return { script, inputWeight: (owned && inputWeightOf(owned)) ?? keyInputWeight[typeOfScript(script)] };
   }
   const { changeType: preferred, addressType } = view().config;
-  const usual = preferred ?? (addressType === "legacy" ? addressType : typeLike(outputs));
-  const types = changeType ? [changeType] : [usual, ...addressTypes.toReversed()];
-  const fitting = types.flatMap((type) => ring.active(type, true) ?? []);
+  const fallback = preferred ?? (addressType === "legacy" ? addressType : typeLike(outputs));
+  const types = changeType ? [changeType] : [fallback, ...addressTypes.toReversed()];
+  const fitting = types.flatMap((type) => keyPool.active(type, true) ?? []);
   // A wallet may watch descriptors that it can't spend from. Change goes there only if there are no others.
   const branch = fitting.find(({ scripts: [one] }) => one && inputWeightOf(one) !== undefined) ?? fitting[0];
   if (branch) {
-    const owned = ring.peek(branch);
-    return { owned, script: owned.script, inputWeight: inputWeightOf(owned) ?? keyInputWeight[usual] };
+    const owned = keyPool.peek(branch);
+    return { owned, script: owned.script, inputWeight: inputWeightOf(owned) ?? keyInputWeight[fallback] };
   }
   return {
     script: PLACEHOLDER,
@@ -49,7 +49,7 @@ export function changeFor(
   };
 }
 
-function scriptOfChange(address: string, book: PayerParts["book"]): Buffer {
+function scriptOfChange(address: string, book: PayerDependencies["book"]): Buffer {
   try {
     return book.scriptOf(address);
   } catch (cause) {

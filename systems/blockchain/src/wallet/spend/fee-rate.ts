@@ -8,7 +8,7 @@ const MAX_FEE_RATE = 100_000;
 const DEFAULT_TARGET_BLOCKS = 6;
 const FALLBACK_FEE_RATE = 2;
 
-export interface AskedFee {
+export interface FeeRequest {
   readonly feeRate?: number | undefined;
   readonly confirmationTarget?: number | undefined;
   /** Take a fee rate that the mempool would refuse now. */
@@ -22,15 +22,15 @@ export interface FeeRate {
 }
 
 /**
- * The requested rate, or else `usual`, which the user set for all payments, or else the estimate. Except with
+ * The requested rate, or else `fallback`, which the user set for all payments, or else the estimate. Except with
  * `allowLowFee`, never less than the mempool accepts. Throws `bad-fee`.
  */
-export function feeRateFor(config: WalletConfig, asked: AskedFee, usual?: number): FeeRate {
+export function feeRateFor(config: WalletConfig, asked: FeeRequest, fallback?: number): FeeRate {
   const { pool, fallbackFeeRate = FALLBACK_FEE_RATE, lowestFeeRate = 0 } = config;
   const minimum = Math.max(pool.minimumFeeRate(), lowestFeeRate);
   if (asked.feeRate !== undefined) return { rate: checked(asked.feeRate, minimum, asked), reason: "PayTxFee set" };
-  if (usual && asked.confirmationTarget === undefined)
-    return { rate: Math.max(usual, minimum), reason: "PayTxFee set" };
+  if (fallback && asked.confirmationTarget === undefined)
+    return { rate: Math.max(fallback, minimum), reason: "PayTxFee set" };
   const estimate = pool.feeRate(asked.confirmationTarget ?? config.confirmationTarget ?? DEFAULT_TARGET_BLOCKS);
   const rate = estimate ?? fallbackFeeRate;
   if (rate === 0)
@@ -42,7 +42,7 @@ export function feeRateFor(config: WalletConfig, asked: AskedFee, usual?: number
   return { rate, reason: estimate === undefined ? "Fallback fee" : "Estimate" };
 }
 
-function checked(rate: number, minimum: number, { allowLowFee }: AskedFee): number {
+function checked(rate: number, minimum: number, { allowLowFee }: FeeRequest): number {
   if (!Number.isFinite(rate) || rate < 0 || rate > MAX_FEE_RATE)
     throw new WalletError("bad-fee", `A fee rate is at least 0 and at most ${MAX_FEE_RATE} sat/vB`);
   if (rate < minimum && !allowLowFee)

@@ -6,18 +6,18 @@ import { witnessBytes } from "../../descriptors/miniscript/witness.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { compactSizeLength } from "../../primitives/bytes.ts";
 import { hash160 } from "../../primitives/hash.ts";
-import { type Wanted, wantedBy } from "../../psbt/wanted.ts";
+import { type RequiredKeys, requiredKeysOf } from "../../psbt/required-keys.ts";
 import { witnessProgram } from "../../script/programs.ts";
-import { expansionOf, type Owned, solutionOf } from "../keys/ring.ts";
-import { HEAVIEST_TRANSACTION, INPUT_BASE, keyInputWeight } from "./weights.ts";
+import { expansionOf, type OwnedScript, solutionOf } from "../keys/key-pool.ts";
+import { INPUT_BASE, keyInputWeight, MAX_STANDARD_WEIGHT } from "./weights.ts";
 
-const known = new WeakMap<Owned["branch"], Map<number, number | undefined>>();
+const known = new WeakMap<OwnedScript["branch"], Map<number, number | undefined>>();
 
 /**
- * The weight of an input that spends this output. Undefined if nobody knows how to spend it. All scripts of a branch with
- * the same length weigh the same, so this is calculated once for each.
+ * The weight of an input that spends this output. Undefined if nobody knows how to spend it. All scripts of a branch
+ * with the same length weigh the same, so this is calculated once for each.
  */
-export function inputWeightOf({ branch, index, script }: Owned): number | undefined {
+export function inputWeightOf({ branch, index, script }: OwnedScript): number | undefined {
   const weights = known.get(branch) ?? new Map<number, number | undefined>();
   known.set(branch, weights);
   if (!weights.has(script.length)) weights.set(script.length, weigh(expansionOf(branch, index), script));
@@ -25,7 +25,7 @@ export function inputWeightOf({ branch, index, script }: Owned): number | undefi
 }
 
 /** Whether an input that spends this output has no witness. */
-export function isLegacy(owned: Owned): boolean {
+export function isLegacy(owned: OwnedScript): boolean {
   if (witnessProgram(owned.script)) return false;
   if (owned.branch.descriptor.outputType === "legacy") return true;
   return !witnessProgram(solutionOf(owned)?.redeemScript ?? owned.script);
@@ -90,12 +90,12 @@ function miniscriptBytes(script: Buffer, keys: Solution["keys"]): number | undef
 
 /** The length of what unlocks a script with its keys. */
 function stackBytes(script: Buffer): number | undefined {
-  const wanted = wantedBy(script);
+  const wanted = requiredKeysOf(script);
   return wanted && bytesOf(wanted);
 }
 
-const bytesOf = ({ needed, isMultisig, hash }: Wanted): number =>
+const bytesOf = ({ needed, isMultisig, hash }: RequiredKeys): number =>
   needed * SIGNATURE + (isMultisig ? 1 : 0) + (hash ? 1 + 33 : 0);
 
 const add = (weight: number | undefined, bytes: number | undefined, factor: number): number | undefined =>
-  weight === undefined || bytes === undefined ? undefined : Math.min(weight + bytes * factor, HEAVIEST_TRANSACTION + 1);
+  weight === undefined || bytes === undefined ? undefined : Math.min(weight + bytes * factor, MAX_STANDARD_WEIGHT + 1);

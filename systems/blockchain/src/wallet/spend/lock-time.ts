@@ -10,8 +10,8 @@ const OLDEST_TIP_SECONDS = 8 * 3600;
 const LOWER_OF = 10;
 const MAX_LOWER = 100;
 
-export function usualLockTime({ config, facts }: Pick<SpendView, "config" | "facts">): number {
+export function defaultLockTime({ config, chainInfo }: Pick<SpendView, "config" | "chainInfo">): number {
   const { chain, now, random } = config;
   if (now() / 1000 - chain.tip().time > OLDEST_TIP_SECONDS) return 0;
-  return random!(LOWER_OF) === 0 ? Math.max(0, facts.height - random!(MAX_LOWER)) : facts.height;
+  return random!(LOWER_OF) === 0 ? Math.max(0, chainInfo.height - random!(MAX_LOWER)) : chainInfo.height;
 }

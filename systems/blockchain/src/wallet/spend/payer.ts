@@ -6,15 +6,15 @@ import { BlockchainError, messageOf } from "../../errors.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, outPointKey, type Transaction, txid, txVsize } from "../../primitives/transaction.ts";
 import { WalletError } from "../../wallet-error.ts";
-import type { Note, Row } from "../ledger/row.ts";
-import type { AddressType, Payment, SendOptions, Sent } from "../types.ts";
-import type { Built, PaymentOutput } from "./build.ts";
+import type { TxNote, WalletTx } from "../ledger/wallet-tx.ts";
+import type { AddressType, Payment, SendOptions, SentPayment } from "../types.ts";
+import type { BuiltTransaction, PaymentOutput } from "./build.ts";
 import type { Bump, BumpOptions } from "./bump.ts";
-import { Planner, type PlannerParts, type PlanOptions, type SweepPlan } from "./planner.ts";
+import { Planner, type PlannerDependencies, type PlanOptions, type SweepPlan } from "./planner.ts";
 import type { WalletSigner } from "./signer.ts";
-import type { Share } from "./sweep.ts";
+import type { SweepRecipient } from "./sweep.ts";
 
-export interface PayerParts extends PlannerParts {
+export interface PayerDependencies extends PlannerDependencies {
   readonly signer: WalletSigner;
   /** Makes sure that the wallet has change addresses of a type, if it can. */
   readonly provideChange: (type: AddressType) => Promise<void>;
@@ -22,18 +22,18 @@ export interface PayerParts extends PlannerParts {
   readonly lock: (outpoints: readonly string[], locked: boolean) => void;
   readonly save: () => Promise<void>;
   /** Removes a payment that was never sent. */
-  readonly takeBack: (row: Row) => void;
+  readonly takeBack: (wtx: WalletTx) => void;
 }
 
 /** What becomes of a transaction that was built. */
-export interface Finish {
+export interface FinishOptions {
   /** Returns a PSBT, and sends nothing. */
   readonly asPsbt?: boolean | undefined;
   /** Whether to send the transaction. Default: true. */
   readonly send?: boolean | undefined;
 }
 
-export interface Finished {
+export interface FinishedPayment {
   /** Whether it has all signatures. */
   readonly complete: boolean;
   readonly txid: string | undefined;
@@ -43,12 +43,12 @@ export interface Finished {
 
 export class Payer {
   readonly planner: Planner;
-  readonly #parts: PayerParts;
+  readonly #deps: PayerDependencies;
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: PayerParts) {
-    this.#parts = parts;
-    this.planner = new Planner(parts);
+  constructor(deps: PayerDependencies) {
+    this.#deps = deps;
+    this.planner = new Planner(deps);
   }
 
   /** Waits for the current payment. */
@@ -56,26 +56,26 @@ export class Payer {
     await this.#turn.catch(() => undefined);
   }
 
-  inTurn<T>(work: () => Promise<T>): Promise<T> {
+  enqueue<T>(work: () => Promise<T>): Promise<T> {
     const turn = this.#turn.catch(() => undefined).then(work);
     this.#turn = turn;
     return turn;
   }
 
-  send(payments: readonly Payment[], options: SendOptions): Promise<Sent> {
-    return this.inTurn(async () => {
-      this.#parts.keychain.requireOpen();
+  send(payments: readonly Payment[], options: SendOptions): Promise<SentPayment> {
+    return this.enqueue(async () => {
+      this.#deps.keychain.requireOpen();
       const { built, fee } = await this.planner.payment(this.planner.outputsOf(payments, options), options);
-      const transaction = await this.#parts.signer.sign(built);
+      const transaction = await this.#deps.signer.sign(built);
       const { comment, onSigned } = options;
       return { ...(await this.#submit(transaction, built, { comment }, onSigned)), feeReason: fee.reason };
     });
   }
 
   /** Builds a payment and returns it unsigned. */
-  fund(outputs: readonly PaymentOutput[], options: PlanOptions): Promise<Built> {
-    return this.inTurn(async () => {
-      if (options.changeType) await this.#parts.provideChange(options.changeType);
+  fund(outputs: readonly PaymentOutput[], options: PlanOptions): Promise<BuiltTransaction> {
+    return this.enqueue(async () => {
+      if (options.changeType) await this.#deps.provideChange(options.changeType);
       const { built } = await this.planner.payment(outputs, options);
       await this.#reserve(built, options);
       return built;
@@ -83,9 +83,9 @@ export class Payer {
   }
 
   /** Builds a payment, and signs it as far as this wallet can. Sends it if it is complete. */
-  pay(outputs: readonly PaymentOutput[], options: PlanOptions, finish: Finish): Promise<Finished> {
-    return this.inTurn(async () => {
-      if (options.changeType) await this.#parts.provideChange(options.changeType);
+  pay(outputs: readonly PaymentOutput[], options: PlanOptions, finish: FinishOptions): Promise<FinishedPayment> {
+    return this.enqueue(async () => {
+      if (options.changeType) await this.#deps.provideChange(options.changeType);
       const { built } = await this.planner.payment(outputs, options);
       await this.#reserve(built, options);
       return this.#finish(built, finish);
@@ -93,25 +93,25 @@ export class Payer {
   }
 
   /** As `pay`, but spends all coins and leaves no change. */
-  sweep(shares: readonly Share[], options: SweepPlan, finish: Finish): Promise<Finished> {
-    return this.inTurn(async () => {
-      const built = await this.planner.sweep(shares, options);
+  sweep(recipients: readonly SweepRecipient[], options: SweepPlan, finish: FinishOptions): Promise<FinishedPayment> {
+    return this.enqueue(async () => {
+      const built = await this.planner.sweep(recipients, options);
       await this.#reserve(built, options);
       return this.#finish(built, finish);
     });
   }
 
-  bump(id: string, options: BumpOptions): Promise<Sent & { readonly oldFee: number }> {
-    return this.inTurn(async () => {
-      const { keychain, signer, save, view } = this.#parts;
+  bump(id: string, options: BumpOptions): Promise<SentPayment & { readonly oldFee: number }> {
+    return this.enqueue(async () => {
+      const { keychain, signer, save, view } = this.#deps;
       keychain.requireOpen();
       const built = await this.planner.bump(id, options);
-      const row = this.planner.row(id);
+      const wtx = this.planner.wtx(id);
       const { oldFee } = built;
-      const onSigned = (sent: Sent) => options.onSigned?.({ ...sent, oldFee });
-      const sent = await this.#submit(await signer.sign(built), built, { ...row.note, replaces: id }, onSigned);
+      const onSigned = (sent: SentPayment) => options.onSigned?.({ ...sent, oldFee });
+      const sent = await this.#submit(await signer.sign(built), built, { ...wtx.note, replaces: id }, onSigned);
       // Read again: a search of the chain may have replaced the ledger meanwhile.
-      view().ledger.note(this.planner.row(id), { replacedBy: sent.txid });
+      view().ledger.note(this.planner.wtx(id), { replacedBy: sent.txid });
       await save();
       return { ...sent, oldFee };
     });
@@ -119,31 +119,34 @@ export class Payer {
 
   /** The replacement, unsigned. */
   fundBump(id: string, options: BumpOptions): Promise<Bump> {
-    return this.inTurn(() => this.planner.bump(id, options));
+    return this.enqueue(() => this.planner.bump(id, options));
   }
 
   async abandon(id: string): Promise<void> {
-    const row = this.planner.row(id);
-    const { ledger } = this.#parts.view();
-    const stands = (one: Row): boolean =>
-      one.block !== undefined || one.inPool || ledger.childrenOf(one).some((child) => stands(child));
-    if (stands(row)) throw new WalletError("not-abandonable", "Transaction not eligible for abandonment");
-    ledger.abandon(row);
-    await this.#parts.save();
+    const wtx = this.planner.wtx(id);
+    const { ledger } = this.#deps.view();
+    const isLive = (one: WalletTx): boolean =>
+      one.block !== undefined || one.inPool || ledger.childrenOf(one).some((child) => isLive(child));
+    if (isLive(wtx)) throw new WalletError("not-abandonable", "Transaction not eligible for abandonment");
+    ledger.abandon(wtx);
+    await this.#deps.save();
   }
 
   /** Remembers the change address, and keeps the coins from later payments if that was asked. */
-  async #reserve({ coins, changeIndex }: Built, { lockCoins }: Pick<PlanOptions, "lockCoins">): Promise<void> {
+  async #reserve(
+    { coins, changeIndex }: BuiltTransaction,
+    { lockCoins }: Pick<PlanOptions, "lockCoins">,
+  ): Promise<void> {
     if (lockCoins)
-      this.#parts.lock(
+      this.#deps.lock(
         coins.map(({ outpoint }) => outPointKey(outpoint)),
         true,
       );
-    if (lockCoins || changeIndex !== undefined) await this.#parts.save();
+    if (lockCoins || changeIndex !== undefined) await this.#deps.save();
   }
 
-  async #finish(built: Built, { asPsbt = false, send = true }: Finish): Promise<Finished> {
-    const { signer, keychain } = this.#parts;
+  async #finish(built: BuiltTransaction, { asPsbt = false, send = true }: FinishOptions): Promise<FinishedPayment> {
+    const { signer, keychain } = this.#deps;
     const updated = await signer.psbtOf(built.transaction);
     const { psbt, complete, transaction } = await signer.process(updated, { sign: keychain.isOpen });
     if (!transaction) return { complete, psbt, txid: undefined, hex: undefined };
@@ -160,24 +163,24 @@ export class Payer {
   /** Saves the transaction before sending it, so that no crash can make the wallet forget a payment. */
   async #submit(
     transaction: Transaction,
-    built: Built,
-    note: Note,
-    onSigned?: (sent: Sent) => Promise<void> | undefined,
-  ): Promise<Sent> {
-    const { save, lock } = this.#parts;
+    built: BuiltTransaction,
+    note: TxNote,
+    onSigned?: (sent: SentPayment) => Promise<void> | undefined,
+  ): Promise<SentPayment> {
+    const { save, lock } = this.#deps;
     const sent = { txid: hashText(txid(transaction)), fee: built.fee, vsize: txVsize(transaction) };
     // Before the wallet knows the payment: whatever else saves the wallet would save it too, and it would be sent after
     // a crash.
     await onSigned?.(sent);
     // A search of the chain that began since the payment was planned would forget it.
     const { ledger, config } = this.planner.view();
-    const row = ledger.restore(transaction, { received: Math.floor(config.now() / 1000), abandoned: false });
-    ledger.note(row, definedOf(note));
+    const wtx = ledger.restore(transaction, { received: Math.floor(config.now() / 1000), abandoned: false });
+    ledger.note(wtx, definedOf(note));
     try {
       await save();
     } catch (error) {
       // Ignore another error: if the disk itself failed, the file never contained the transaction.
-      if (this.#takeBack(row)) await save().catch(() => undefined);
+      if (this.#takeBack(wtx)) await save().catch(() => undefined);
       throw rejected(error);
     }
     try {
@@ -185,19 +188,19 @@ export class Payer {
     } catch (error) {
       // If this fails, the file still has the payment, and the next start may send it. So its error must not say that the
       // payment was refused.
-      if (this.#takeBack(row)) await save();
+      if (this.#takeBack(wtx)) await save();
       throw rejected(error);
     }
-    lock(row.inputs, false);
+    lock(wtx.inputs, false);
     return sent;
   }
 
   /** Returns false if the payment went out after all. */
-  #takeBack({ key }: Row): boolean {
-    const { view, takeBack } = this.#parts;
-    const row = view().ledger.row(key);
-    if (!row || row.block || row.inPool) return false;
-    takeBack(row);
+  #takeBack({ key }: WalletTx): boolean {
+    const { view, takeBack } = this.#deps;
+    const wtx = view().ledger.wtx(key);
+    if (!wtx || wtx.block || wtx.inPool) return false;
+    takeBack(wtx);
     return true;
   }
 }
@@ -208,5 +211,5 @@ function rejected(error: unknown): unknown {
 }
 
 /** Removes keys whose value is undefined. */
-const definedOf = (note: Note): Note =>
+const definedOf = (note: TxNote): TxNote =>
   Object.fromEntries(Object.entries(note).filter(([, value]) => value !== undefined));

@@ -4,15 +4,15 @@
  */
 import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey, type Transaction, type TxOutput } from "../../primitives/transaction.ts";
-import { mapSteps, type Steps } from "../../turns.ts";
+import { mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { AddressBook } from "../address-book.ts";
+import type { KeyPool } from "../keys/key-pool.ts";
 import type { Keychain } from "../keys/keychain.ts";
-import type { KeyRing } from "../keys/ring.ts";
-import type { Row } from "../ledger/row.ts";
-import { type Changing, readConsistently } from "../reading.ts";
+import type { WalletTx } from "../ledger/wallet-tx.ts";
+import { type ChangeGuarded, readConsistently } from "../reading.ts";
 import type { AddressType, Payment, SendOptions } from "../types.ts";
-import type { Built, PaymentOutput, SpendableCoin } from "./build.ts";
+import type { BuiltTransaction, PaymentOutput, SpendableCoin } from "./build.ts";
 import { type Bump, type BumpOptions, planBump } from "./bump.ts";
 import { type Change, changeFor } from "./change.ts";
 import { type FeeRate, feeRateFor } from "./fee-rate.ts";
@@ -24,15 +24,15 @@ import {
   spendableOf,
   unsolvable,
 } from "./spender.ts";
-import { buildSweep, type Share } from "./sweep.ts";
+import { buildSweep, type SweepRecipient } from "./sweep.ts";
 
 const MAX_PAYMENTS = 2_000;
 
-export interface PlannerParts extends Changing {
+export interface PlannerDependencies extends ChangeGuarded {
   /** Returns the current state. */
   readonly view: () => SpendView & { readonly scanning: boolean };
   readonly keychain: Keychain;
-  readonly ring: KeyRing;
+  readonly keyPool: KeyPool;
   readonly book: AddressBook;
 }
 
@@ -66,21 +66,21 @@ export interface SweepPlan extends CoinFilter, Pick<PlanOptions, "inputs" | "loc
   readonly worthwhileOnly?: boolean | undefined;
 }
 
-interface Planned {
-  readonly built: Built;
+interface PlannedPayment {
+  readonly built: BuiltTransaction;
   readonly fee: FeeRate;
   readonly change: Change;
 }
 
 export class Planner {
-  readonly #parts: PlannerParts;
+  readonly #deps: PlannerDependencies;
 
-  constructor(parts: PlannerParts) {
-    this.#parts = parts;
+  constructor(deps: PlannerDependencies) {
+    this.#deps = deps;
   }
 
   /** Uses up a change address if there is change. */
-  payment(outputs: readonly PaymentOutput[], options: PlanOptions): Promise<Planned> {
+  payment(outputs: readonly PaymentOutput[], options: PlanOptions): Promise<PlannedPayment> {
     return this.#inSlices(() => this.#payment(outputs, options));
   }
 
@@ -89,18 +89,18 @@ export class Planner {
     return this.#inSlices(() => this.#bump(id, options));
   }
 
-  sweep(shares: readonly Share[], options: SweepPlan): Promise<Built> {
-    return this.#inSlices(() => this.#sweep(shares, options));
+  sweep(recipients: readonly SweepRecipient[], options: SweepPlan): Promise<BuiltTransaction> {
+    return this.#inSlices(() => this.#sweep(recipients, options));
   }
 
   /** What `payment` would build now. Uses up no change address. */
-  *preview(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<Planned> {
-    const { book } = this.#parts;
+  *preview(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<PlannedPayment> {
+    const { book } = this.#deps;
     const view = this.view();
     const scripts = options.fromAddresses?.map((one) => book.scriptOf(one).toString("hex"));
     const from = scripts && new Set(scripts);
-    const change = changeFor(outputs, options, this.#parts);
-    const fee = feeRateFor(view.config, options, view.usualFeeRate);
+    const change = changeFor(outputs, options, this.#deps);
+    const fee = feeRateFor(view.config, options, view.defaultFeeRate);
     const inputs = options.inputs ?? [];
     const built = yield* planTransaction(view, {
       ...options,
@@ -121,42 +121,42 @@ export class Planner {
 
   /** What `bump` would build now. */
   *previewBump(id: string, options: BumpOptions): Steps<Bump & { readonly original: Transaction | undefined }> {
-    const row = this.row(id);
+    const wtx = this.wtx(id);
     return {
-      ...(yield* planBump(this.view(), row, options, changeFor([], {}, this.#parts))),
-      original: row.transaction,
+      ...(yield* planBump(this.view(), wtx, options, changeFor([], {}, this.#deps))),
+      original: wtx.transaction,
     };
   }
 
   /** A plan also begins again if somebody is given the change address that it counts on. */
   #inSlices<T>(plan: () => Steps<T>): Promise<T> {
     const nextChange = (): string =>
-      this.#parts.ring.branches.flatMap(({ isChange, next }) => (isChange ? [next] : [])).join();
+      this.#deps.keyPool.branches.flatMap(({ isChange, next }) => (isChange ? [next] : [])).join();
     const changeGuard = () => {
-      const [isUnchanged, before] = [this.#parts.changeGuard(), nextChange()];
+      const [isUnchanged, before] = [this.#deps.changeGuard(), nextChange()];
       return () => isUnchanged() && nextChange() === before;
     };
     return readConsistently({ changeGuard }, plan);
   }
 
-  *#payment(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<Planned> {
+  *#payment(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<PlannedPayment> {
     const planned = yield* this.preview(outputs, options);
     if (planned.built.changeIndex !== undefined && planned.change.owned)
-      this.#parts.ring.markUsed(planned.change.owned);
+      this.#deps.keyPool.markUsed(planned.change.owned);
     return planned;
   }
 
   *#bump(id: string, options: BumpOptions): Steps<Bump> {
-    const change = changeFor([], {}, this.#parts);
-    const built = yield* planBump(this.view(), this.row(id), options, change);
+    const change = changeFor([], {}, this.#deps);
+    const built = yield* planBump(this.view(), this.wtx(id), options, change);
     requireAtMost(options.maxFee, built.fee);
     if (!built.transaction.outputs.some(({ script }) => script.equals(change.script))) return built;
     if (change.problem !== undefined) throw new WalletError("unfundable", change.problem);
-    if (change.owned) this.#parts.ring.markUsed(change.owned);
+    if (change.owned) this.#deps.keyPool.markUsed(change.owned);
     return built;
   }
 
-  *#sweep(shares: readonly Share[], options: SweepPlan): Steps<Built> {
+  *#sweep(recipients: readonly SweepRecipient[], options: SweepPlan): Steps<BuiltTransaction> {
     const view = this.view();
     const missing = (name: string): never => {
       throw new WalletError("bad-argument", `Input not found. UTXO (${name}) is not part of wallet.`);
@@ -169,8 +169,8 @@ export class Planner {
       (yield* mapSteps(yield* spendableCoins(view, options), spendableOf));
     return buildSweep({
       coins,
-      shares,
-      feeRate: feeRateFor(view.config, options, view.usualFeeRate).rate,
+      recipients,
+      feeRate: feeRateFor(view.config, options, view.defaultFeeRate).rate,
       replaceable: options.replaceable ?? view.config.replaceable ?? true,
       lockTime: options.lockTime ?? 0,
       worthwhileOnly: options.worthwhileOnly ?? false,
@@ -180,22 +180,22 @@ export class Planner {
 
   /** Throws `scanning` while the history is read. */
   view(): SpendView {
-    const view = this.#parts.view();
+    const view = this.#deps.view();
     if (view.scanning)
       throw new WalletError("scanning", "Wallet is currently rescanning. Abort existing rescan or wait.");
     return view;
   }
 
-  row(id: string): Row {
+  wtx(id: string): WalletTx {
     const hash = hashFromText(id);
-    const row = hash && this.#parts.view().ledger.row(hashKey(hash));
-    if (!row) throw new WalletError("not-found", "Invalid or non-wallet transaction id");
-    return row;
+    const wtx = hash && this.#deps.view().ledger.wtx(hashKey(hash));
+    if (!wtx) throw new WalletError("not-found", "Invalid or non-wallet transaction id");
+    return wtx;
   }
 
   /** A coin that the caller chose, which may be locked. If another payment spends it, this one replaces that. */
   #chosen({ outpoint, sequence, weight, output }: ChosenInput, missing: (name: string) => never): SpendableCoin {
-    const { ledger } = this.#parts.view();
+    const { ledger } = this.#deps.view();
     const coin = ledger.coin(outPointKey(outpoint));
     if (coin && weight === undefined) return { ...spendableOf(coin), sequence };
     const { value, script } = coin ? { value: coin.credit.value, script: coin.credit.owner.script } : (output ?? {});
@@ -210,7 +210,7 @@ export class Planner {
     return payments.map(({ address, amount }) => {
       if (!Number.isSafeInteger(amount) || amount <= 0)
         throw new WalletError("bad-amount", "Transaction amount too small");
-      return { value: amount, script: this.#parts.book.scriptOf(address), paysFee: subtractFeeFrom.includes(address) };
+      return { value: amount, script: this.#deps.book.scriptOf(address), paysFee: subtractFeeFrom.includes(address) };
     });
   }
 }
@@ -222,8 +222,8 @@ const noSuchCoin = (): never => {
 };
 
 /**
- * Nobody pays more than was shown. This looks at the transaction that is about to be signed: an earlier payment may have
- * taken the coins that a preview counted on.
+ * Nobody pays more than was shown. This looks at the transaction that is about to be signed: an earlier payment may
+ * have taken the coins that a preview counted on.
  */
 function requireAtMost(max: number | undefined, fee: number): void {
   if (max !== undefined && fee > max)

@@ -1,6 +1,6 @@
 /** Tells what a payment or a higher fee would cost. Signs, reserves and sends nothing. */
 import { txVsize } from "../../primitives/transaction.ts";
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Payment, SendOptions } from "../types.ts";
 import type { Planner } from "./planner.ts";
 import { type SpendView, spendableCoins } from "./spender.ts";
@@ -21,26 +21,26 @@ export interface BumpQuote {
   readonly oldVsize: number;
 }
 
-export interface QuotesParts {
+export interface QuotesDependencies {
   readonly view: () => SpendView;
   readonly planner: Pick<Planner, "outputsOf" | "preview" | "previewBump">;
 }
 
 /** All methods throw what `send` and `bumpFee` would reject with, except for `locked`. Read them with `readWallet`. */
 export class Quotes {
-  readonly #parts: QuotesParts;
+  readonly #deps: QuotesDependencies;
 
-  constructor(parts: QuotesParts) {
-    this.#parts = parts;
+  constructor(deps: QuotesDependencies) {
+    this.#deps = deps;
   }
 
   /** The sum of all coins that may be spent now. */
   *spendable(): Steps<number> {
-    return (yield* spendableCoins(this.#parts.view())).reduce((sum, { credit }) => sum + credit.value, 0);
+    return (yield* spendableCoins(this.#deps.view())).reduce((sum, { credit }) => sum + credit.value, 0);
   }
 
   *payment(payment: Payment, options: SendOptions = {}): Steps<PaymentQuote> {
-    const { planner } = this.#parts;
+    const { planner } = this.#deps;
     const { built } = yield* planner.preview(planner.outputsOf([payment], options), options);
     const { transaction, fee, vsize, changeIndex } = built;
     return {
@@ -52,7 +52,7 @@ export class Quotes {
   }
 
   *bump(txid: string, feeRate?: number): Steps<BumpQuote> {
-    const { fee, oldFee, vsize, original } = yield* this.#parts.planner.previewBump(txid, { feeRate });
+    const { fee, oldFee, vsize, original } = yield* this.#deps.planner.previewBump(txid, { feeRate });
     return { fee, oldFee, vsize, oldVsize: original ? txVsize(original) : vsize };
   }
 }

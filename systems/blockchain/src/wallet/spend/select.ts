@@ -9,7 +9,7 @@
  * effective value are never selected.
  */
 
-import { eachSteps, type Steps, sortSteps } from "../../turns.ts";
+import { eachSteps, type Steps, sortSteps } from "../../time-slices.ts";
 
 export interface Candidate<T> {
   readonly coin: T;
@@ -44,7 +44,7 @@ export interface Selection<T> {
 /** As in Bitcoin Core, the search for a set without change stops after this many steps. */
 const MAX_TRIES = 100_000;
 
-interface Weighed<T> extends Candidate<T> {
+interface EffectiveCoin<T> extends Candidate<T> {
   readonly effective: number;
 }
 
@@ -55,7 +55,7 @@ export function* selectCoins<T>(
   candidates: readonly Candidate<T>[],
   goal: SelectionGoal,
 ): Steps<Selection<T> | undefined> {
-  const weighed: Weighed<T>[] = [];
+  const weighed: EffectiveCoin<T>[] = [];
   yield* eachSteps(candidates, ({ coin, value, weight }) => {
     const effective = value - (weight / 4) * goal.feeRate;
     if (effective > 0) weighed.push({ coin, value, weight, effective });
@@ -71,7 +71,7 @@ export function* selectCoins<T>(
  * A depth-first search over the sorted coins that first takes each coin, then leaves it out. It abandons a branch that
  * exceeds the acceptable range or can no longer reach it.
  */
-function branchAndBound<T>(sorted: readonly Weighed<T>[], goal: SelectionGoal): Weighed<T>[] | undefined {
+function branchAndBound<T>(sorted: readonly EffectiveCoin<T>[], goal: SelectionGoal): EffectiveCoin<T>[] | undefined {
   const rest = suffixSums(sorted);
   const chosen: number[] = [];
   let best: { readonly indexes: number[]; readonly excess: number } | undefined;
@@ -103,13 +103,13 @@ function branchAndBound<T>(sorted: readonly Weighed<T>[], goal: SelectionGoal): 
   return best?.indexes.map((at) => sorted[at]!);
 }
 
-function suffixSums<T>(sorted: readonly Weighed<T>[]): number[] {
+function suffixSums<T>(sorted: readonly EffectiveCoin<T>[]): number[] {
   const sums = new Array<number>(sorted.length + 1).fill(0);
   for (let at = sorted.length - 1; at >= 0; at--) sums[at] = sums[at + 1]! + sorted[at]!.effective;
   return sums;
 }
 
-function withChange<T>(sorted: readonly Weighed<T>[], goal: SelectionGoal): Selection<T> | undefined {
+function withChange<T>(sorted: readonly EffectiveCoin<T>[], goal: SelectionGoal): Selection<T> | undefined {
   const needed = goal.target + goal.changeFee + goal.minChange;
   const single = sorted.findLast(({ effective, weight }) => effective >= needed && weight <= goal.maxWeight);
   if (single) return { coins: [single], hasChange: true };
@@ -117,12 +117,12 @@ function withChange<T>(sorted: readonly Weighed<T>[], goal: SelectionGoal): Sele
 }
 
 function largestFirst<T>(
-  sorted: readonly Weighed<T>[],
+  sorted: readonly EffectiveCoin<T>[],
   needed: number,
   maxWeight: number,
   hasChange: boolean,
 ): Selection<T> | undefined {
-  const coins: Weighed<T>[] = [];
+  const coins: EffectiveCoin<T>[] = [];
   let [sum, weight] = [0, 0];
   for (const candidate of sorted) {
     if (sum >= needed) break;

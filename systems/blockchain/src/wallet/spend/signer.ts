@@ -7,15 +7,15 @@ import { inputField } from "../../psbt/fields.ts";
 import { extractTransaction } from "../../psbt/finalize.ts";
 import { createPsbt, formatPsbt, isFinal, type Psbt, parsePsbt, spentOutput } from "../../psbt/psbt.ts";
 import { sigHash } from "../../script/signature-encoding.ts";
-import { Spending } from "../../script/spending.ts";
+import { SpendContext } from "../../script/spend-context.ts";
 import { askedType, type Lookups, signPsbt, withSpentOutputs } from "../../signing/psbt.ts";
-import { type Signed, type SpentOutput, signTransaction } from "../../signing/transaction.ts";
-import { inSlices, mapSteps, type Steps } from "../../turns.ts";
+import { type SignResult, type SpentOutput, signTransaction } from "../../signing/transaction.ts";
+import { inSlices, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
+import { type KeyPool, type OwnedScript, solutionOf } from "../keys/key-pool.ts";
 import type { Keychain } from "../keys/keychain.ts";
 import { type KeySource, privateKeys } from "../keys/private-keys.ts";
-import { type KeyRing, type Owned, solutionOf } from "../keys/ring.ts";
-import type { Built } from "./build.ts";
+import type { BuiltTransaction } from "./build.ts";
 import { unlockWithKey } from "./sign.ts";
 import type { SpendView } from "./spender.ts";
 
@@ -33,20 +33,20 @@ export interface ProcessedPsbt {
   readonly transaction: Transaction | undefined;
 }
 
-export interface SignerParts {
+export interface SignerDependencies {
   readonly view: () => SpendView;
   readonly keychain: Keychain;
-  readonly ring: KeyRing;
+  readonly keyPool: KeyPool;
 }
 
 /** The key is derived anew for each step, so that it is never kept while others have the thread. */
 const INPUTS_PER_STEP = 25;
 
 export class WalletSigner {
-  readonly #parts: SignerParts;
+  readonly #deps: SignerDependencies;
 
-  constructor(parts: SignerParts) {
-    this.#parts = parts;
+  constructor(deps: SignerDependencies) {
+    this.#deps = deps;
   }
 
   /** An unsigned transaction as PSBT, with everything that this wallet knows. */
@@ -58,24 +58,24 @@ export class WalletSigner {
   /**
    * Signs a payment of this wallet. Rejects with `no-private-keys` if it takes further signers, and with `locked`.
    */
-  sign(built: Built): Promise<Transaction> {
+  sign(built: BuiltTransaction): Promise<Transaction> {
     return inSlices(this.#sign(built));
   }
 
-  *#sign({ transaction, coins }: Built): Steps<Transaction> {
-    const { keychain, ring } = this.#parts;
+  *#sign({ transaction, coins }: BuiltTransaction): Steps<Transaction> {
+    const { keychain, keyPool } = this.#deps;
     keychain.requireOpen();
     // Many coins may be of one address, whose key takes long to derive.
-    const indexes = new Map<Owned, number[]>();
+    const indexes = new Map<OwnedScript, number[]>();
     for (const [index, { script }] of coins.entries()) {
-      const owned = ring.ownerOf(script);
+      const owned = keyPool.ownerOf(script);
       // Most coins belong to accounts, whose keys unlock them without a search for what their scripts ask.
       if (!owned?.branch.account) return yield* this.#signFully({ transaction, coins });
       const ours = indexes.get(owned);
       if (ours) ours.push(index);
       else indexes.set(owned, [index]);
     }
-    const spending = new Spending(transaction, coins);
+    const spending = new SpendContext(transaction, coins);
     const inputs = [...transaction.inputs];
     for (const [{ branch, index }, ours] of indexes)
       for (let from = 0; from < ours.length; from += INPUTS_PER_STEP) {
@@ -88,7 +88,7 @@ export class WalletSigner {
     return { ...transaction, inputs };
   }
 
-  *#signFully({ transaction, coins }: Pick<Built, "transaction" | "coins">): Steps<Transaction> {
+  *#signFully({ transaction, coins }: Pick<BuiltTransaction, "transaction" | "coins">): Steps<Transaction> {
     const spent = new Map(coins.map((coin) => [outPointKey(coin.outpoint), coin]));
     const signed = yield* this.signTransaction(transaction, (outpoint) => spent.get(outPointKey(outpoint)));
     if (signed.errors.length === 0) return signed.transaction;
@@ -97,9 +97,9 @@ export class WalletSigner {
 
   /** Signs a message with the key behind a P2PKH address. The result is in base64. */
   signMessage(message: string, script: Buffer): string {
-    const { keychain, ring } = this.#parts;
+    const { keychain, keyPool } = this.#deps;
     if (keychain.hasSecret) keychain.requireOpen();
-    const publicKey = keychain.hasSecret ? ring.ownerOf(script)?.publicKey : undefined;
+    const publicKey = keychain.hasSecret ? keyPool.ownerOf(script)?.publicKey : undefined;
     const signature =
       publicKey &&
       this.#keys(publicKey, (privateKey) => signMessage(message, { privateKey, compressed: publicKey.length === 33 }));
@@ -114,7 +114,7 @@ export class WalletSigner {
 
   async #process(given: Psbt, options: ProcessOptions): Promise<ProcessedPsbt> {
     const { sign = true, sighashType = sigHash.default, finalize = true, withPaths = true } = options;
-    const { keychain } = this.#parts;
+    const { keychain } = this.#deps;
     // A wallet that may have no private keys leaves signing to others.
     const hashType = sign && keychain.hasSecret ? sighashType : undefined;
     if (hashType !== undefined) {
@@ -139,14 +139,14 @@ export class WalletSigner {
       ...map.all(inputField.tapDerivation),
     ]);
     const keys = [...ours.flat(), ...named.map(({ keyData }) => keyData)];
-    const processed = await inSlices(hashType === undefined ? process() : this.#lend(store, keys, process));
+    const processed = await inSlices(hashType === undefined ? process() : this.#withPrivateKeys(store, keys, process));
     const transaction = extractTransaction(processed);
     return { psbt: formatPsbt(processed), complete: transaction !== undefined, transaction };
   }
 
   /** Adds what it takes to spend one of our scripts, but no private keys. Returns the public keys. */
   #addKnown(store: KeyStore, script: Buffer): readonly Buffer[] {
-    const owned = this.#parts.ring.ownerOf(script);
+    const owned = this.#deps.keyPool.ownerOf(script);
     const solution = owned && solutionOf(owned);
     if (!solution) return [];
     store.addExpansion(solution);
@@ -154,8 +154,8 @@ export class WalletSigner {
   }
 
   /** Calls `use` while the store has those of the private keys that are ours. Throws `locked`. */
-  *#lend<T>(store: KeyStore, publicKeys: readonly Buffer[], use: () => Steps<T>): Steps<T> {
-    const lent: Buffer[] = [];
+  *#withPrivateKeys<T>(store: KeyStore, publicKeys: readonly Buffer[], use: () => Steps<T>): Steps<T> {
+    const copies: Buffer[] = [];
     const source = this.#keys;
     // Many inputs may have one key, and it takes long to derive.
     const different = new Map(publicKeys.map((key) => [hashKey(key), key])).values();
@@ -163,14 +163,14 @@ export class WalletSigner {
       for (const publicKey of different) {
         source(publicKey, (key) => {
           const copy = Buffer.from(key);
-          lent.push(copy);
+          copies.push(copy);
           store.addPrivateKey(copy, publicKey.length !== 65);
         });
         yield;
       }
       return yield* use();
     } finally {
-      for (const key of lent) key.fill(0);
+      for (const key of copies) key.fill(0);
     }
   }
 
@@ -182,29 +182,29 @@ export class WalletSigner {
     transaction: Transaction,
     spentBy: (outpoint: OutPoint) => SpentOutput | undefined,
     { store = new KeyStore(), hashType = sigHash.default }: { store?: KeyStore; hashType?: number } = {},
-  ): Steps<Signed> {
-    const { keychain } = this.#parts;
+  ): Steps<SignResult> {
+    const { keychain } = this.#deps;
     if (keychain.hasSecret) keychain.requireOpen();
     const spent = transaction.inputs.flatMap(({ prevout }) => spentBy(prevout) ?? []);
     const keys = yield* mapSteps(spent, ({ script }) => this.#addKnown(store, script));
-    return yield* this.#lend(store, keychain.hasSecret ? keys.flat() : [], () =>
+    return yield* this.#withPrivateKeys(store, keychain.hasSecret ? keys.flat() : [], () =>
       signTransaction(transaction, spentBy, store, hashType),
     );
   }
 
   get #keys(): KeySource {
-    const { ring, keychain, view } = this.#parts;
-    return privateKeys(ring, keychain, view().config.network);
+    const { keyPool, keychain, view } = this.#deps;
+    return privateKeys(keyPool, keychain, view().config.network);
   }
 
   #lookups(): Lookups {
-    const { ledger, config } = this.#parts.view();
+    const { ledger, config } = this.#deps.view();
     return {
       outputOf: (outpoint) => {
         const credit = ledger.coin(outPointKey(outpoint))?.credit;
         return credit && { value: credit.value, script: credit.owner.script };
       },
-      transactionOf: async (txid) => ledger.row(hashKey(txid))?.transaction ?? config.chain.transaction(txid),
+      transactionOf: async (txid) => ledger.wtx(hashKey(txid))?.transaction ?? config.chain.transaction(txid),
     };
   }
 }

@@ -1,16 +1,22 @@
 /** Selects a wallet's coins for its payments, and builds the transactions. */
 import { isTruc } from "../../mempool/policy/truc.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
-import { eachSteps, filterSteps, mapSteps, type Steps } from "../../turns.ts";
+import { eachSteps, filterSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig, WalletDefaults } from "../config.ts";
-import { type ChainFacts, depthOf, Trust, worthOf } from "../ledger/balance.ts";
+import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "../ledger/balance.ts";
 import type { Ledger, OwnCoin } from "../ledger/ledger.ts";
 import { isReused, reusedScripts } from "../ledger/reuse.ts";
-import type { Row } from "../ledger/row.ts";
-import { type Built, buildTransaction, type PaymentOutput, type SpendableCoin, USUAL_VERSION } from "./build.ts";
+import type { WalletTx } from "../ledger/wallet-tx.ts";
+import {
+  type BuiltTransaction,
+  buildTransaction,
+  DEFAULT_VERSION,
+  type PaymentOutput,
+  type SpendableCoin,
+} from "./build.ts";
 import { inputWeightOf, isLegacy } from "./input-weight.ts";
-import { usualLockTime } from "./lock-time.ts";
+import { defaultLockTime } from "./lock-time.ts";
 
 /** A tenth of a coin. The same protection against mistyped fees as in Bitcoin Core. */
 export const MAX_FEE = 10_000_000;
@@ -18,13 +24,13 @@ export const MAX_FEE = 10_000_000;
 export interface SpendView {
   readonly config: WalletConfig;
   readonly ledger: Ledger;
-  readonly facts: ChainFacts;
+  readonly chainInfo: ChainInfo;
   /** Outpoints that the user excluded from spending. */
   readonly locked: ReadonlySet<string>;
   /** Whether coins of addresses that were spent from are left alone. */
   readonly avoidReuse: boolean;
   /** The fee rate that the user set for all payments. */
-  readonly usualFeeRate: number | undefined;
+  readonly defaultFeeRate: number | undefined;
 }
 
 /** Which coins may be selected. */
@@ -59,30 +65,30 @@ export interface Plan extends CoinFilter {
 }
 
 /**
- * Coins that may be selected: confirmed and mature ones, and our own change, except those that the user excluded or that
- * nobody knows how to spend.
+ * Coins that may be selected: confirmed and mature ones, and our own change, except those that the user excluded or
+ * that nobody knows how to spend.
  */
 export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): Steps<OwnCoin[]> {
-  const { ledger, facts, locked } = view;
-  const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = USUAL_VERSION } = filter;
-  const trust = new Trust(ledger, facts);
+  const { ledger, chainInfo, locked } = view;
+  const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = DEFAULT_VERSION } = filter;
+  const trust = new TrustCache(ledger, chainInfo);
   const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(ledger) : undefined;
   return filterSteps(ledger.openCoins(), (coin) => {
     if (locked.has(coin.outpoint) || (reused && isReused(reused, coin))) return false;
-    const depth = depthOf(coin.row, facts);
+    const depth = depthOf(coin.wtx, chainInfo);
     if (depth < minDepth || depth > maxDepth || inputWeightOf(coin.credit.owner) === undefined) return false;
-    const { block, transaction } = coin.row;
+    const { block, transaction } = coin.wtx;
     if (!block && transaction && isTruc(transaction) !== isTruc({ version })) return false;
-    const worth = worthOf(ledger, coin, facts, trust);
+    const worth = coinStatusOf(ledger, coin, chainInfo, trust);
     return worth === "confirmed" || worth === "change" || (worth === "pending" && filter.includeUnsafe === true);
   });
 }
 
-export const spendableOf = ({ row, credit }: OwnCoin): SpendableCoin => ({
-  outpoint: { hash: row.txid, index: credit.vout },
+export const spendableOf = ({ wtx, credit }: OwnCoin): SpendableCoin => ({
+  outpoint: { hash: wtx.txid, index: credit.vout },
   value: credit.value,
   script: credit.owner.script,
-  weight: inputWeightOf(credit.owner) ?? unsolvable({ hash: row.txid, index: credit.vout }),
+  weight: inputWeightOf(credit.owner) ?? unsolvable({ hash: wtx.txid, index: credit.vout }),
   isLegacy: isLegacy(credit.owner),
 });
 
@@ -101,22 +107,24 @@ const CROWDING = [0, 1 / 8, 1 / 4, 1 / 2, 1];
 type Stages = readonly (readonly OwnCoin[])[];
 
 function* stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): Steps<Stages> {
-  const known = new Map<Row, number>();
-  const crowding = (row: Row): number => {
-    if (row.block) return 0;
-    if (!known.has(row)) known.set(row, config.pool.crowding(row.txid));
-    return known.get(row)!;
+  const known = new Map<WalletTx, number>();
+  const chainLimitShare = (wtx: WalletTx): number => {
+    if (wtx.block) return 0;
+    if (!known.has(wtx)) known.set(wtx, config.pool.chainLimitShare(wtx.txid));
+    return known.get(wtx)!;
   };
   const max = config.rejectsLongChains === false ? [...CROWDING, Number.POSITIVE_INFINITY] : CROWDING;
   const stages = max.map((): OwnCoin[] => []);
   yield* eachSteps(coins, (coin) => {
-    for (const [at, limit] of max.entries()) if (crowding(coin.row) <= limit) stages[at]!.push(coin);
+    for (const [at, limit] of max.entries()) if (chainLimitShare(coin.wtx) <= limit) stages[at]!.push(coin);
   });
   return stages.filter((stage, at) => at === 0 || stage.length > stages[at - 1]!.length);
 }
 
-/** Builds a payment, from confirmed coins if they are sufficient. Throws `insufficient`, `bad-amount` or `unfundable`. */
-export function* planTransaction(view: SpendView, plan: Plan): Steps<Built> {
+/**
+ * Builds a payment, from confirmed coins if they are sufficient. Throws `insufficient`, `bad-amount` or `unfundable`.
+ */
+export function* planTransaction(view: SpendView, plan: Plan): Steps<BuiltTransaction> {
   const chosen = new Set(plan.mustSpend.map(({ outpoint }) => outPointKey(outpoint)));
   const isFree = ({ outpoint }: OwnCoin): boolean => !chosen.has(outpoint);
   const all = plan.mayAdd
@@ -140,7 +148,7 @@ const sumOf = (coins: readonly OwnCoin[]): number => coins.reduce((sum, { credit
 const isInsufficient = (error: unknown): boolean => error instanceof WalletError && error.code === "insufficient";
 
 /** Spends all coins of an address together if the wallet wants that, or if it costs little more. */
-function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<Built> {
+function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<BuiltTransaction> {
   const { avoidPartialSpends, maxApsFee = 0 } = view.config;
   if (view.avoidReuse || avoidPartialSpends) return yield* firstOf(view, plan, stages, true);
   const built = yield* firstOf(view, plan, stages, false);
@@ -150,7 +158,7 @@ function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<Built> {
 }
 
 /** Whether coins are left behind at an address that this spends from. */
-function* splitsAddress({ coins }: Built, all: readonly OwnCoin[]): Steps<boolean> {
+function* splitsAddress({ coins }: BuiltTransaction, all: readonly OwnCoin[]): Steps<boolean> {
   const spent = new Set(coins.map(({ outpoint }) => outPointKey(outpoint)));
   const scripts = new Set(coins.map(({ script }) => script.toString("latin1")));
   for (const { outpoint, credit } of all) {
@@ -161,7 +169,7 @@ function* splitsAddress({ coins }: Built, all: readonly OwnCoin[]): Steps<boolea
 }
 
 /** Builds the payment from the first stage that is sufficient. */
-function* firstOf(view: SpendView, plan: Plan, stages: Stages, avoidPartialSpends: boolean): Steps<Built> {
+function* firstOf(view: SpendView, plan: Plan, stages: Stages, avoidPartialSpends: boolean): Steps<BuiltTransaction> {
   for (const coins of stages.slice(0, -1)) {
     const built = yield* attempt(build(view, plan, coins, avoidPartialSpends), isInsufficient);
     if (built) return built;
@@ -170,7 +178,10 @@ function* firstOf(view: SpendView, plan: Plan, stages: Stages, avoidPartialSpend
 }
 
 /** Undefined after an expected error. */
-function* attempt(work: Steps<Built>, isExpected: (error: unknown) => boolean): Steps<Built | undefined> {
+function* attempt(
+  work: Steps<BuiltTransaction>,
+  isExpected: (error: unknown) => boolean,
+): Steps<BuiltTransaction | undefined> {
   try {
     return yield* work;
   } catch (error) {
@@ -179,13 +190,18 @@ function* attempt(work: Steps<Built>, isExpected: (error: unknown) => boolean): 
   }
 }
 
-function* build(view: SpendView, plan: Plan, coins: readonly OwnCoin[], avoidPartialSpends: boolean): Steps<Built> {
+function* build(
+  view: SpendView,
+  plan: Plan,
+  coins: readonly OwnCoin[],
+  avoidPartialSpends: boolean,
+): Steps<BuiltTransaction> {
   const built = yield* buildTransaction({
     ...plan,
     maySpend: yield* mapSteps(coins, spendableOf),
     avoidPartialSpends,
     ancestorFee: ancestorFee(view.config, plan.feeRate, plan.mustSpend),
-    lockTime: plan.lockTime ?? usualLockTime(view),
+    lockTime: plan.lockTime ?? defaultLockTime(view),
     random: view.config.random!,
   });
   return checkedFee(built, view.config);
@@ -202,7 +218,7 @@ export function ancestorFee(
   return (coins) => missing(outpoints(coins));
 }
 
-export function checkedFee<T extends Pick<Built, "fee">>(
+export function checkedFee<T extends Pick<BuiltTransaction, "fee">>(
   built: T,
   { highestFee = MAX_FEE }: Pick<WalletDefaults, "highestFee">,
 ): T {

@@ -1,11 +1,11 @@
 /** Builds a transaction that spends all given coins without change. Pure. */
 import type { Transaction } from "../../primitives/transaction.ts";
 import { WalletError } from "../../wallet-error.ts";
-import type { Built, SpendableCoin } from "./build.ts";
+import type { BuiltTransaction, SpendableCoin } from "./build.ts";
 import { checkedFee } from "./spender.ts";
-import { dustLimit, feeOf, HEAVIEST_TRANSACTION, transactionWeight, virtualSize } from "./weights.ts";
+import { dustLimit, feeOf, MAX_STANDARD_WEIGHT, transactionWeight, virtualSize } from "./weights.ts";
 
-export interface Share {
+export interface SweepRecipient {
   readonly script: Buffer;
   /** In satoshis. Those without share equally what is left. */
   readonly value: number | undefined;
@@ -15,7 +15,7 @@ export interface Share {
 
 export interface SweepOptions {
   readonly coins: readonly SpendableCoin[];
-  readonly shares: readonly Share[];
+  readonly recipients: readonly SweepRecipient[];
   readonly feeRate: number;
   readonly replaceable: boolean;
   readonly lockTime: number;
@@ -28,30 +28,30 @@ export interface SweepOptions {
 const REPLACEABLE = 0xfffffffd;
 const FINAL = 0xffffffff;
 
-const short = (message: string): never => {
+const throwInsufficient = (message: string): never => {
   throw new WalletError("insufficient", message);
 };
 
 /** Throws `insufficient`, `bad-amount`, `bad-fee` or `unfundable`. */
-export function buildSweep(options: SweepOptions): Built {
-  const { feeRate, shares, worthwhileOnly } = options;
+export function buildSweep(options: SweepOptions): BuiltTransaction {
+  const { feeRate, recipients, worthwhileOnly } = options;
   const coins = worthwhileOnly
     ? options.coins.filter(({ value, weight }) => value >= feeOf(weight, feeRate))
     : options.coins;
   const total = coins.reduce((sum, { value }) => sum + value, 0);
   const weight = transactionWeight(
     coins,
-    shares.map(({ script }) => script),
+    recipients.map(({ script }) => script),
   );
   const { fee } = checkedFee({ fee: feeOf(weight, feeRate) }, options);
   if (total <= fee)
-    return short(
+    return throwInsufficient(
       worthwhileOnly
         ? "Total value of UTXO pool too low to pay for transaction, try using lower feerate."
         : "Total value of UTXO pool too low to pay for transaction. Try using lower feerate or excluding uneconomic UTXOs with 'send_max' option.",
     );
-  if (weight > HEAVIEST_TRANSACTION) throw new WalletError("unfundable", "Transaction too large.");
-  const outputs = divide(shares, total, fee);
+  if (weight > MAX_STANDARD_WEIGHT) throw new WalletError("unfundable", "Transaction too large.");
+  const outputs = divide(recipients, total, fee);
   const paid = outputs.reduce((sum, { value }) => sum + value, 0);
   return {
     transaction: transactionOf(options, coins, outputs),
@@ -62,18 +62,18 @@ export function buildSweep(options: SweepOptions): Built {
   };
 }
 
-/** Gives the shares without an amount equal parts of the rest. The first of them also gets the remainder. */
-function divide(shares: readonly Share[], total: number, fee: number): Transaction["outputs"] {
-  const claimed = shares.reduce((sum, { value = 0 }) => sum + value, 0);
-  if (claimed > total) return short("Assigned more value to outputs than available funds.");
+/** Gives the recipients without an amount equal parts of the rest. The first of them also gets the remainder. */
+function divide(recipients: readonly SweepRecipient[], total: number, fee: number): Transaction["outputs"] {
+  const claimed = recipients.reduce((sum, { value = 0 }) => sum + value, 0);
+  if (claimed > total) return throwInsufficient("Assigned more value to outputs than available funds.");
   const rest = total - fee - claimed;
-  if (rest < 0) return short("Insufficient funds for fees after creating specified outputs.");
-  const open = shares.filter(({ value }) => value === undefined).length;
-  const first = shares.findIndex(({ value }) => value === undefined);
-  return shares.map(({ script, value, address }, at) => {
+  if (rest < 0) return throwInsufficient("Insufficient funds for fees after creating specified outputs.");
+  const open = recipients.filter(({ value }) => value === undefined).length;
+  const first = recipients.findIndex(({ value }) => value === undefined);
+  return recipients.map(({ script, value, address }, at) => {
     const given = value ?? Math.floor(rest / open) + (at === first ? rest % open : 0);
     if (given >= dustLimit({ script })) return { script, value: given };
-    if (value === undefined) return short("Dynamically assigned remainder results in dust output.");
+    if (value === undefined) return throwInsufficient("Dynamically assigned remainder results in dust output.");
     throw new WalletError("bad-argument", `Specified output amount to ${address} is below dust threshold.`);
   });
 }

@@ -49,7 +49,7 @@ export const virtualSize = (weight: number): number => Math.ceil(weight / 4);
 export const feeOf = (weight: number, feeRate: number): number => Math.ceil(virtualSize(weight) * feeRate);
 
 /** The heaviest transaction that nodes relay. */
-export const HEAVIEST_TRANSACTION = 400_000;
+export const MAX_STANDARD_WEIGHT = 400_000;
 
 /**
  * Bitcoin Core's fee rate for dust: nodes do not relay an output that is worth less than spending it costs at 3

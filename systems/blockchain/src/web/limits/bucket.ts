@@ -16,7 +16,7 @@ export interface Bucket {
 }
 
 /** The state of a bucket after a request. */
-export interface Draw {
+export interface TokenResult {
   readonly allowed: boolean;
   /** Whole tokens left, after this request has taken its own. */
   readonly remaining: number;
@@ -31,7 +31,12 @@ export const hasToken = ({ capacity, refillMs }: Bucket, fullInMs: number): bool
   Math.max(0, fullInMs) + refillMs <= capacity * refillMs;
 
 /** The state after a decision. `taken` says whether a token was taken. */
-export function drawOf({ capacity, refillMs }: Bucket, fullInMs: number, taken: boolean, allowed: boolean): Draw {
+export function tokenResultOf(
+  { capacity, refillMs }: Bucket,
+  fullInMs: number,
+  taken: boolean,
+  allowed: boolean,
+): TokenResult {
   const full = Math.max(0, fullInMs) + (taken ? refillMs : 0);
   const missing = Math.ceil(full / refillMs);
   return {
@@ -46,8 +51,8 @@ export function drawOf({ capacity, refillMs }: Bucket, fullInMs: number, taken: 
  * Takes one token from each bucket, or none at all if any is empty: a request that one limit refuses must not use up
  * another.
  */
-export function drawAll(buckets: readonly Bucket[], fullInMs: readonly number[]): Draw[] {
+export function takeTokens(buckets: readonly Bucket[], fullInMs: readonly number[]): TokenResult[] {
   const has = buckets.map((bucket, index) => hasToken(bucket, fullInMs[index] ?? 0));
   const taken = has.every(Boolean);
-  return buckets.map((bucket, index) => drawOf(bucket, fullInMs[index] ?? 0, taken, has[index] === true));
+  return buckets.map((bucket, index) => tokenResultOf(bucket, fullInMs[index] ?? 0, taken, has[index] === true));
 }

@@ -6,15 +6,15 @@
  */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import type { Draw } from "./bucket.ts";
+import type { TokenResult } from "./bucket.ts";
 import type { LocalStore } from "./local-store.ts";
 import type { RedisStore } from "./redis-store.ts";
-import type { Claim, LimitMode } from "./types.ts";
+import type { BucketClaim, LimitMode } from "./types.ts";
 
 const RETRY_MS = 1000;
 
-export interface Drawn {
-  readonly draws: readonly Draw[];
+export interface TakenTokens {
+  readonly draws: readonly TokenResult[];
   readonly mode: LimitMode;
 }
 
@@ -22,7 +22,7 @@ export interface Buckets {
   /**
    * Returns no promise while the buckets are local: creating one for each request would cost more than the work itself.
    */
-  draw(claims: readonly Claim[]): Drawn | Promise<Drawn>;
+  draw(claims: readonly BucketClaim[]): TakenTokens | Promise<TakenTokens>;
   readonly mode: LimitMode;
   /** Why local buckets are used although Redis is configured. Undefined if everything is as configured. */
   readonly degraded: string | undefined;
@@ -61,8 +61,8 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
   };
   redis?.onChange((error) => (error === undefined ? void regain() : lose(error)));
 
-  const drawLocal = (claims: readonly Claim[]): Drawn => ({ draws: local.drawNow(claims), mode: "local" });
-  const drawShared = async (from: RedisStore, claims: readonly Claim[]): Promise<Drawn> => {
+  const drawLocal = (claims: readonly BucketClaim[]): TakenTokens => ({ draws: local.drawNow(claims), mode: "local" });
+  const drawShared = async (from: RedisStore, claims: readonly BucketClaim[]): Promise<TakenTokens> => {
     try {
       const draws = await from.draw(claims);
       local.note(claims, draws);

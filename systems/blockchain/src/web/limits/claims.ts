@@ -5,7 +5,7 @@
 import { hash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Bucket } from "./bucket.ts";
-import type { Claim, Limiter, Strategy } from "./types.ts";
+import type { BucketClaim, Limiter, Strategy } from "./types.ts";
 
 /** The parts of a request that limits look at. */
 export interface LimitedRequest {
@@ -21,14 +21,14 @@ export interface LimitedRequest {
   readonly body?: unknown;
 }
 
-interface Found {
+interface MatchedBucket {
   /** The value found. Its name is included where a limiter looks at several fields. */
   readonly value: string;
   readonly bucket: Bucket | undefined;
 }
 
 /** For each strategy, the values found in a request and their buckets. */
-const rows: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest) => readonly Found[]>> = {
+const rows: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest) => readonly MatchedBucket[]>> = {
   ip: ({ perValue, global }, { ip }) => [{ value: networkOf(ip), bucket: perValue.get(ip) ?? global }],
   // All unknown paths share one bucket. Otherwise each invented path would have a new one.
   url: ({ perValue, global }, { path, route }) => {
@@ -48,7 +48,7 @@ const rows: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest
 };
 
 /** The buckets of all limiters, in their order. Those for `body` are included only once the body has been read. */
-export function claimsOf(limiters: readonly Limiter[], request: LimitedRequest): Claim[] {
+export function claimsOf(limiters: readonly Limiter[], request: LimitedRequest): BucketClaim[] {
   return limiters.flatMap((limiter, index) =>
     rows[limiter.strategy](limiter, request).flatMap(({ value, bucket }) =>
       bucket ? [{ name: limiter.strategy, key: keyOf(limiter, index, value), bucket }] : [],
@@ -60,7 +60,7 @@ export function claimsOf(limiters: readonly Limiter[], request: LimitedRequest):
 const keyOf = ({ strategy }: Limiter, index: number, value: string): string =>
   `${strategy}${index}:${hash("sha256", value, "base64url").slice(0, 22)}`;
 
-function field(name: string, value: unknown, bucket: Bucket | undefined): Found[] {
+function field(name: string, value: unknown, bucket: Bucket | undefined): MatchedBucket[] {
   if (value === undefined || value === null) return [];
   return [{ value: `${name}\n${typeof value === "string" ? value : JSON.stringify(value)}`, bucket }];
 }

@@ -4,12 +4,12 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { BlockchainError } from "../../errors.ts";
-import { isApi } from "../safety.ts";
-import type { Buckets, Drawn } from "./buckets.ts";
+import { isApi } from "../security-headers.ts";
+import type { Buckets, TakenTokens } from "./buckets.ts";
 import { claimsOf, type LimitedRequest } from "./claims.ts";
 import { addressOf } from "./client-address.ts";
 import { limitHeaders, type Outcome, retryAfterSeconds, strictest } from "./headers.ts";
-import type { Claim, Limiter, LimitMode, LimitSettings } from "./types.ts";
+import type { BucketClaim, Limiter, LimitMode, LimitSettings } from "./types.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -41,10 +41,15 @@ export function installGuard(
   if (settings.limiters.length === 0) return;
 
   const isListed = whitelistOf(settings);
-  const settle = (request: FastifyRequest, reply: FastifyReply, claims: readonly Claim[], drawn: Drawn): void => {
+  const settle = (
+    request: FastifyRequest,
+    reply: FastifyReply,
+    claims: readonly BucketClaim[],
+    drawn: TakenTokens,
+  ): void => {
     const fresh = claims.map((claim, index): Outcome => ({ claim, draw: drawn.draws[index] as Outcome["draw"] }));
     request.limitOutcomes = [...(request.limitOutcomes ?? []), ...fresh];
-    answer(request.limitOutcomes, drawn.mode, reply, refused);
+    applyLimits(request.limitOutcomes, drawn.mode, reply, refused);
   };
   /** Returns a promise only if the buckets are in Redis. */
   const apply = (
@@ -54,7 +59,7 @@ export function installGuard(
   ): Promise<void> | undefined => {
     const { config, url: route } = request.routeOptions;
     if (config.unlimited || !isApi(request.url) || isCounted(request)) return undefined;
-    const limited = described(request, request.is404 ? undefined : route, trustedHops);
+    const limited = limitedRequestOf(request, request.is404 ? undefined : route, trustedHops);
     if (isListed(limited.ip)) return undefined;
     const claims = claimsOf(limiters, limited);
     if (claims.length === 0) return undefined;
@@ -81,7 +86,7 @@ export function installGuard(
 }
 
 /** Adds the headers about limits. Throws BlockchainError("too-many") if a limit is exceeded. */
-function answer(
+function applyLimits(
   outcomes: readonly Outcome[],
   mode: LimitMode,
   reply: FastifyReply,
@@ -98,7 +103,7 @@ function answer(
   );
 }
 
-function described(request: FastifyRequest, route: string | undefined, trustedHops: number): LimitedRequest {
+function limitedRequestOf(request: FastifyRequest, route: string | undefined, trustedHops: number): LimitedRequest {
   return {
     ip: addressOf(request, trustedHops),
     path: request.url.split("?", 1)[0] ?? "",

@@ -2,12 +2,12 @@
  * The headers that tell clients about limits: draft-ietf-httpapi-ratelimit-headers-10, RFC 9110's Retry-After, and
  * X-RateLimit-Limit and X-RateLimit-Remaining for older clients.
  */
-import type { Draw } from "./bucket.ts";
-import type { Claim, LimitMode } from "./types.ts";
+import type { TokenResult } from "./bucket.ts";
+import type { BucketClaim, LimitMode } from "./types.ts";
 
 export interface Outcome {
-  readonly claim: Claim;
-  readonly draw: Draw;
+  readonly claim: BucketClaim;
+  readonly draw: TokenResult;
 }
 
 /** The outcome that matters most: the refusal with the longest wait, or else the bucket with the fewest tokens left. */
@@ -38,5 +38,5 @@ export function limitHeaders(outcomes: readonly Outcome[], mode: LimitMode): Rec
 }
 
 /** The window is the time in which an empty bucket becomes full. */
-const policy = ({ name, bucket }: Claim): string =>
+const policy = ({ name, bucket }: BucketClaim): string =>
   `"${name}";q=${bucket.capacity};w=${Math.max(1, Math.ceil((bucket.capacity * bucket.refillMs) / 1000))}`;

@@ -1,13 +1,13 @@
-import { type Draw, drawAll } from "./bucket.ts";
-import type { BucketStore, Claim } from "./types.ts";
+import { type TokenResult, takeTokens } from "./bucket.ts";
+import type { BucketClaim, BucketStore } from "./types.ts";
 
 const MAX_KEYS = 50_000;
 
 /** The rate limiter's token buckets in this process's memory. */
 export interface LocalStore extends BucketStore {
-  drawNow(claims: readonly Claim[]): Draw[];
+  drawNow(claims: readonly BucketClaim[]): TokenResult[];
   /** Copies the state from another store, so that a switch between stores doesn't refill every bucket. */
-  note(claims: readonly Claim[], draws: readonly Draw[]): void;
+  note(claims: readonly BucketClaim[], draws: readonly TokenResult[]): void;
   readonly size: number;
 }
 
@@ -32,9 +32,9 @@ export function createLocalStore(now: () => number, limit: number = MAX_KEYS): L
     const nowMs = now();
     for (const [index, { key }] of claims.entries()) keep(key, nowMs + (draws[index]?.fullInMs ?? 0), nowMs);
   };
-  const drawNow = (claims: readonly Claim[]): Draw[] => {
+  const drawNow = (claims: readonly BucketClaim[]): TokenResult[] => {
     const nowMs = now();
-    const draws = drawAll(
+    const draws = takeTokens(
       claims.map(({ bucket }) => bucket),
       claims.map(({ key }) => (fullAt.get(key) ?? nowMs) - nowMs),
     );

@@ -1,8 +1,8 @@
 /** The rate limiter's token buckets in Redis, which all webservers share. */
 import { Redis } from "ioredis";
 import { messageOf } from "../../errors.ts";
-import { type Draw, drawOf, hasToken } from "./bucket.ts";
-import type { BucketStore, Claim } from "./types.ts";
+import { hasToken, type TokenResult, tokenResultOf } from "./bucket.ts";
+import type { BucketClaim, BucketStore } from "./types.ts";
 
 /**
  * Takes tokens in a single script, so that two webservers can't both take the last one. It uses Redis's clock, so those
@@ -95,7 +95,7 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
   };
 }
 
-async function draw(redis: Redis, claims: readonly Claim[]): Promise<Draw[]> {
+async function draw(redis: Redis, claims: readonly BucketClaim[]): Promise<TokenResult[]> {
   const keys = claims.map(({ key }) => PREFIX + key);
   const args = claims.flatMap(({ bucket }) => [bucket.capacity, Math.round(bucket.refillMs * 1000)]);
   const [taken, ...fullIn] = await (redis as Redis & DrawCommand).drawTokens(keys.length, ...keys, ...args);
@@ -103,6 +103,6 @@ async function draw(redis: Redis, claims: readonly Claim[]): Promise<Draw[]> {
     const fullInUs = fullIn[index] ?? 0;
     // Calculate in whole microseconds, as the script does.
     const allowed = hasToken({ ...bucket, refillMs: Math.round(bucket.refillMs * 1000) }, fullInUs);
-    return drawOf(bucket, fullInUs / 1000, taken === 1, allowed);
+    return tokenResultOf(bucket, fullInUs / 1000, taken === 1, allowed);
   });
 }

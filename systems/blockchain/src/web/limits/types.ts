@@ -1,6 +1,6 @@
 /** The types of the web API's rate limiter. */
 import type { BlockList } from "node:net";
-import type { Bucket, Draw } from "./bucket.ts";
+import type { Bucket, TokenResult } from "./bucket.ts";
 
 export const strategies = ["ip", "url", "header", "query", "body"] as const;
 export type Strategy = (typeof strategies)[number];
@@ -23,7 +23,7 @@ export interface LimitSettings {
 }
 
 /** One bucket from which a request takes a token. */
-export interface Claim {
+export interface BucketClaim {
   /** The limiter's name, for `RateLimit-Policy`. */
   readonly name: string;
   /** The bucket's key. Its length is limited, whatever the client sent. */
@@ -40,5 +40,5 @@ export type LimitMode = "shared" | "local";
 /** Stores buckets. */
 export interface BucketStore {
   /** Takes a token from all buckets, or from none if one is empty. Resolves with one Draw for each claim. */
-  draw(claims: readonly Claim[]): Promise<Draw[]>;
+  draw(claims: readonly BucketClaim[]): Promise<TokenResult[]>;
 }

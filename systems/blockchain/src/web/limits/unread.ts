@@ -1,18 +1,18 @@
 /** Disconnects the slowest readers when large answers that are not read take too much memory. */
 import type { FastifyInstance } from "fastify";
-import { HeldBytes } from "../../limits/held-bytes.ts";
+import { BufferBudget } from "../../limits/buffer-budget.ts";
 
 /** The system takes this much at once. */
 const SMALL_BYTES = 16 * 1024;
 
 export function limitUnread(server: FastifyInstance, maxBytes: number): void {
-  const held = new HeldBytes(maxBytes);
+  const held = new BufferBudget(maxBytes);
   server.addHook("onSend", async ({ raw: { socket } }, { raw }, payload) => {
     const { length } = typeof payload === "string" || Buffer.isBuffer(payload) ? payload : "";
     if (length <= SMALL_BYTES || socket.destroyed) return;
-    const holding = held.open();
-    holding.add(length);
-    holding.waitForClient(() => socket.destroy());
-    raw.once("close", holding.release);
+    const reservation = held.open();
+    reservation.add(length);
+    reservation.waitForClient(() => socket.destroy());
+    raw.once("close", reservation.release);
   });
 }

@@ -10,22 +10,22 @@ import { hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import type { Wallets } from "../../wallet/api.ts";
 import type { NodeEvent, WebBackend } from "../backend.ts";
-import type { ConfirmedWords } from "../confirmed-words.ts";
+import type { ConfirmedMnemonics } from "../confirmed-mnemonics.ts";
 import type { ChainView, FeesView, MiningView, Page, PeerView, TransactionView } from "../views.ts";
 import { addressPage, addressView, checkDepth, scriptOf } from "./addresses.ts";
 import { blockPage, createBlockViews, transactionPage } from "./blocks.ts";
 import { followNode } from "./events.ts";
-import { Finder } from "./finder.ts";
 import { indexPool } from "./pool-index.ts";
+import { ExplorerSearch } from "./search.ts";
 import { TransactionViews } from "./transactions.ts";
 
 /** The parts of the node that the web server uses. */
-export interface NodeParts {
+export interface NodeDependencies {
   readonly chain: Chain;
   readonly mempool: Mempool;
   readonly miner: Miner;
   readonly wallets: Wallets;
-  readonly confirmedWords: ConfirmedWords;
+  readonly confirmedMnemonics: ConfirmedMnemonics;
   readonly network: Network;
   /** Why the background miner can't be started. Undefined if it can. */
   readonly noMining: string | undefined;
@@ -47,13 +47,13 @@ export function nodeBackend({
   mempool,
   miner,
   wallets,
-  confirmedWords,
+  confirmedMnemonics,
   network,
   noMining,
   now,
-}: NodeParts): NodeBackend {
+}: NodeDependencies): NodeBackend {
   const blocks = createBlockViews(chain);
-  const find = new Finder(chain, mempool);
+  const find = new ExplorerSearch(chain, mempool);
   const pool = indexPool(mempool);
   const sources = { chain, pool, wallets };
   const listeners = new Set<(event: NodeEvent) => void>();
@@ -65,7 +65,7 @@ export function nodeBackend({
   return {
     network: chain.network.name,
     wallets,
-    confirmedWords,
+    confirmedMnemonics,
     chain: () => chainView(chain, mempool, network),
     blocks: (request) => blockPage(chain, blocks, request),
     block: async (text) => {

@@ -58,7 +58,7 @@ export async function blockPage(
  */
 export async function transactionPage(chain: Chain, { page, limit }: PageRequest): Promise<Page<TransactionView>> {
   const all = chain.tip.chainTransactionCount;
-  const { base } = chain.snapshot.oldBlocks ?? {};
+  const { base } = chain.snapshot.backgroundValidation ?? {};
   const missing = base ?? (chain.pruning.last > 0 ? chain.at(chain.pruning.last) : undefined);
   const pruned = missing?.chainTransactionCount ?? 0;
   const [items, views] = [[] as TransactionView[], new TransactionViews(chain)];

@@ -7,7 +7,7 @@ import type { MempoolEntry } from "../../mempool/types.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { isCoinbase, type Transaction, totalSize, txid, txVsize } from "../../primitives/transaction.ts";
-import { inSlices, mapSteps, type Steps } from "../../turns.ts";
+import { inSlices, mapSteps, type Steps } from "../../time-slices.ts";
 import type { InputView, TransactionView } from "../views.ts";
 
 /** More than a block can hold, so a page with one transaction is never refused. */
@@ -15,7 +15,7 @@ const MAX_PAGE_PARTS = 120_000;
 /** The same for the bytes of their outputs' scripts. */
 const MAX_PAGE_SCRIPT_BYTES = 8_000_000;
 
-interface Placed {
+interface BlockPosition {
   readonly entry: ChainEntry;
   readonly confirmations: number;
 }
@@ -56,7 +56,7 @@ export class TransactionViews {
     );
   }
 
-  async #views(all: readonly Shown[]): Promise<TransactionView[]> {
+  async #views(all: readonly ViewInput[]): Promise<TransactionView[]> {
     for (const { tx } of all) {
       this.#parts += tx.inputs.length + tx.outputs.length;
       for (const { script } of tx.outputs) this.#scriptBytes += script.length;
@@ -70,25 +70,25 @@ export class TransactionViews {
   }
 }
 
-const placedAt = (chain: Chain, entry: ChainEntry): Placed => ({
+const placedAt = (chain: Chain, entry: ChainEntry): BlockPosition => ({
   entry,
   confirmations: chain.isActive(entry) ? chain.tip.height - entry.height + 1 : 0,
 });
 
-interface Shown {
+interface ViewInput {
   readonly tx: Transaction;
   readonly coins: readonly Coin[];
   readonly time: number;
-  readonly placed?: Placed;
+  readonly placed?: BlockPosition;
 }
 
-function* transactionViews(network: Network, all: readonly Shown[]): Steps<TransactionView[]> {
+function* transactionViews(network: Network, all: readonly ViewInput[]): Steps<TransactionView[]> {
   const views: TransactionView[] = [];
   for (const shown of all) views.push(yield* transactionView(network, shown));
   return views;
 }
 
-function* transactionView(network: Network, { tx, coins, time, placed }: Shown): Steps<TransactionView> {
+function* transactionView(network: Network, { tx, coins, time, placed }: ViewInput): Steps<TransactionView> {
   const coinbase = isCoinbase(tx);
   const isKnown = !coinbase && coins.length === tx.inputs.length;
   const paid = sum(tx.outputs);

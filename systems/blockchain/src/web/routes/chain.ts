@@ -14,7 +14,7 @@ export const chainRoutes: readonly Route[] = [
   route({
     ...read,
     path: "/blockchain",
-    bound: "fixed",
+    requestClass: "fixed",
     tag: "Chain",
     summary: "The chain's state",
     answer: schemas.chain,
@@ -23,7 +23,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, PageRequest & { readonly hash?: string }>({
     ...read,
     path: "/blockchain/blocks",
-    bound: "block",
+    requestClass: "block",
     tag: "Chain",
     summary: "Blocks, the newest first; with `hash` that one only",
     query: schemas.object({ ...(schemas.paging.properties as object), hash: schemas.hash }, ["page", "limit", "hash"]),
@@ -37,7 +37,7 @@ export const chainRoutes: readonly Route[] = [
   route({
     ...read,
     path: "/blockchain/blocks/latest",
-    bound: "block",
+    requestClass: "block",
     tag: "Chain",
     summary: "The newest block",
     answer: schemas.block,
@@ -46,7 +46,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ hash: string }>({
     ...read,
     path: "/blockchain/blocks/:hash",
-    bound: "block",
+    requestClass: "block",
     tag: "Chain",
     summary: "A block, by hash or height",
     params: hashOrHeight,
@@ -56,7 +56,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ hash: string }, PageRequest>({
     ...read,
     path: "/blockchain/blocks/:hash/transactions",
-    bound: "block",
+    requestClass: "block",
     tag: "Chain",
     summary: "A block's transactions, in its order",
     params: hashOrHeight,
@@ -68,7 +68,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, PageRequest>({
     ...read,
     path: "/transactions",
-    bound: "block",
+    requestClass: "block",
     tag: "Transactions",
     summary: "Confirmed transactions, the newest first",
     query: schemas.paging,
@@ -78,7 +78,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, PageRequest>({
     ...read,
     path: "/transactions/mempool",
-    bound: "block",
+    requestClass: "block",
     tag: "Transactions",
     summary: "Transactions that wait for a block, the best paying first",
     query: schemas.paging,
@@ -88,7 +88,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ txid: string }>({
     ...read,
     path: "/transactions/mempool/:txid",
-    bound: "fixed",
+    requestClass: "fixed",
     tag: "Transactions",
     summary: "One that waits",
     params: byTxid,
@@ -99,7 +99,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ address: string }, PageRequest>({
     ...read,
     path: "/transactions/address/:address",
-    bound: "block",
+    requestClass: "block",
     tag: "Transactions",
     summary: "What an address took part in, the newest first",
     params: byAddress,
@@ -110,7 +110,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ txid: string }>({
     ...read,
     path: "/transactions/:txid",
-    bound: "block",
+    requestClass: "block",
     tag: "Transactions",
     summary: "A transaction, confirmed or waiting",
     params: byTxid,
@@ -124,7 +124,7 @@ export const chainRoutes: readonly Route[] = [
     // No key is needed: the transaction's signatures are its authorisation.
     access: "open",
     path: "/transactions/broadcast",
-    bound: "request",
+    requestClass: "request",
     tag: "Transactions",
     summary: "Hands in a signed transaction",
     body: schemas.object({
@@ -136,7 +136,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ address: string }>({
     ...read,
     path: "/wallet/:address",
-    bound: "fixed",
+    requestClass: "fixed",
     ownerRule: "address",
     tag: "Addresses",
     summary: "What is known of an address",
@@ -147,7 +147,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ address: string }>({
     ...read,
     path: "/wallet/:address/balance",
-    bound: "fixed",
+    requestClass: "fixed",
     tag: "Addresses",
     summary: "Its balance",
     params: byAddress,
@@ -160,7 +160,7 @@ export const chainRoutes: readonly Route[] = [
   route({
     ...read,
     path: "/fees",
-    bound: "fixed",
+    requestClass: "fixed",
     tag: "Transactions",
     summary: "Fee rates to choose from, satoshis per virtual byte",
     answer: schemas.fees,
@@ -169,7 +169,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, { q: string }>({
     ...read,
     path: "/search",
-    bound: "block",
+    requestClass: "block",
     tag: "Chain",
     summary: "What a height, hash, transaction id or address names",
     query: schemas.object({ q: { type: "string", minLength: 1, maxLength: 100 } }),

@@ -12,7 +12,7 @@ export const miningRoutes: readonly Route[] = [
     at: both,
     access: "open",
     path: "/mining/info",
-    bound: "fixed",
+    requestClass: "fixed",
     tag: "Mining",
     summary: "Difficulty and hash rate",
     answer: schemas.mining,
@@ -23,7 +23,7 @@ export const miningRoutes: readonly Route[] = [
     at: both,
     access: "spend",
     path: "/mining/generatetoaddress",
-    bound: "scan",
+    requestClass: "scan",
     tag: "Mining",
     summary: "Mines blocks now, on this node",
     body: schemas.object(
@@ -48,7 +48,7 @@ export const miningRoutes: readonly Route[] = [
       at: ["admin"],
       access: "open",
       path: on ? "/mining/start" : "/mining/stop",
-      bound: "fixed",
+      requestClass: "fixed",
       tag: "Mining",
       summary: on
         ? "Mines in the background from now on, until a restart"
@@ -62,7 +62,7 @@ export const miningRoutes: readonly Route[] = [
     at: ["admin"],
     access: "open",
     path: "/peers",
-    bound: "fixed",
+    requestClass: "fixed",
     tag: "Node",
     summary: "Connected peers",
     answer: schemas.list(schemas.peer),

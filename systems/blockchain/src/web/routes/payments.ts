@@ -1,14 +1,14 @@
 /** Routes that pay from a wallet, and tell beforehand what that costs. */
 import { BlockchainError } from "../../errors.ts";
-import type { Steps } from "../../turns.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Sent } from "../../wallet/types.ts";
+import type { SentPayment } from "../../wallet/types.ts";
 import * as schemas from "../schemas.ts";
 import type { BumpPreview, PaymentPreview } from "../views.ts";
 import { payOnce } from "./pay-once.ts";
 import { type Route, route } from "./route.ts";
-import { byName, keyed, type Named, walletOf } from "./wallet-of.ts";
+import { type WalletParams, walletOf, walletParamsSchema, walletRouteDefaults } from "./wallet-of.ts";
 
 interface PreviewBody {
   readonly to_address: string;
@@ -24,7 +24,7 @@ interface PaymentBody extends PreviewBody {
   readonly max_fee?: number;
 }
 
-interface Bumped extends Named {
+interface Bumped extends WalletParams {
   readonly txid: string;
 }
 
@@ -50,13 +50,13 @@ function* previewOf({ quotes }: Wallet, body: PreviewBody): Steps<PaymentPreview
 }
 
 export const paymentRoutes: readonly Route[] = [
-  route<Named, unknown, PreviewBody>({
-    ...keyed,
+  route<WalletParams, unknown, PreviewBody>({
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/payments/preview",
-    bound: "wallet",
+    requestClass: "wallet",
     summary: "What a payment would cost. Without `amount`: of all that can be spent. Signs and sends nothing",
-    params: byName,
+    params: walletParamsSchema,
     body: schemas.object({ to_address: schemas.address, amount: schemas.amount, fee_rate: schemas.feeRate }, [
       "amount",
       "fee_rate",
@@ -67,13 +67,13 @@ export const paymentRoutes: readonly Route[] = [
       return readWallet(wallet, signal, () => previewOf(wallet, body));
     },
   }),
-  route<Named, unknown, PaymentBody>({
-    ...keyed,
+  route<WalletParams, unknown, PaymentBody>({
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/payments",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "Pays from any of its coins",
-    params: byName,
+    params: walletParamsSchema,
     body: schemas.object(
       {
         to_address: schemas.address,
@@ -106,10 +106,10 @@ export const paymentRoutes: readonly Route[] = [
     },
   }),
   route<Bumped, { fee_rate?: number }>({
-    ...keyed,
+    ...walletRouteDefaults,
     method: "GET",
     path: "/wallets/:name/payments/:txid/bump",
-    bound: "wallet",
+    requestClass: "wallet",
     summary: "What a higher fee for a waiting payment would be. Changes nothing",
     params: byPayment,
     query: schemas.object({ fee_rate: schemas.feeRate }, ["fee_rate"]),
@@ -122,10 +122,10 @@ export const paymentRoutes: readonly Route[] = [
     },
   }),
   route<Bumped, unknown, { fee_rate?: number; max_fee?: number }>({
-    ...keyed,
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/payments/:txid/bump",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "Replaces a waiting payment by one with a higher fee",
     params: byPayment,
     body: schemas.object({ fee_rate: schemas.feeRate, max_fee: schemas.satoshis }, ["fee_rate", "max_fee"]),
@@ -139,7 +139,7 @@ export const paymentRoutes: readonly Route[] = [
         call,
         wallet,
         (onSigned) => wallet.bumpFee(params.txid, { ...options, onSigned }),
-        ({ txid, fee, oldFee }: Sent & { readonly oldFee: number }) => ({ txid, fee, old_fee: oldFee }),
+        ({ txid, fee, oldFee }: SentPayment & { readonly oldFee: number }) => ({ txid, fee, old_fee: oldFee }),
       );
     },
   }),

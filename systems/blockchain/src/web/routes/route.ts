@@ -1,9 +1,9 @@
 /** The definition of one REST route. It serves requests, validates them, and generates the OpenAPI document. */
 
-import type { Bound } from "../../limits/bounds.ts";
+import type { RequestClass } from "../../limits/request-classes.ts";
 import type { Access } from "../access.ts";
 import type { WebBackend } from "../backend.ts";
-import type { Made, Task } from "../first-answers.ts";
+import type { RequestEffect, Task } from "../idempotency.ts";
 import type { JsonSchema } from "../schemas.ts";
 import type { Page, WalletView } from "../views.ts";
 import type { OwnerRule } from "../wallet-routing/rules.ts";
@@ -18,10 +18,10 @@ export interface Call<P = unknown, Q = unknown, B = unknown> {
   readonly body: B;
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
-  /** Carries out what must not happen twice when the client repeats its request; see first-answers.ts. */
+  /** Carries out what must not happen twice when the client repeats its request; see idempotency.ts. */
   once<T>(task: Task<T>): Promise<T>;
   /** What an earlier request with this key has made. */
-  made(idempotencyKey: string): Made | undefined;
+  made(idempotencyKey: string): RequestEffect | undefined;
   /** By which a wallet of this node is known to clients. */
   idOf(name: string): string;
   /** Adds the wallets that other webservers keep. */
@@ -38,7 +38,7 @@ export interface Route {
    * is set.
    */
   readonly access: "open" | "spend";
-  readonly bound: Bound;
+  readonly requestClass: RequestClass;
   readonly tag: string;
   readonly summary: string;
   readonly params?: JsonSchema;

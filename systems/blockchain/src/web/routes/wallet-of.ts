@@ -8,16 +8,21 @@ import * as schemas from "../schemas.ts";
 import type { WalletAddressView, WalletView } from "../views.ts";
 import type { Call } from "./route.ts";
 
-export interface Named {
+export interface WalletParams {
   readonly name: string;
 }
 
 /** Served by the webserver that keeps the wallet. All require a key. */
-export const keyed = { at: ["wallet", "admin"], access: "spend", tag: "Wallets", ownerRule: "named" } as const;
+export const walletRouteDefaults = {
+  at: ["wallet", "admin"],
+  access: "spend",
+  tag: "Wallets",
+  ownerRule: "named",
+} as const;
 
-export const byName = schemas.object({ name: schemas.walletId });
+export const walletParamsSchema = schemas.object({ name: schemas.walletId });
 
-export function walletOf({ wallets }: Pick<WebBackend, "wallets">, { name }: Named): Wallet {
+export function walletOf({ wallets }: Pick<WebBackend, "wallets">, { name }: WalletParams): Wallet {
   const wallet = wallets.get(name);
   if (wallet === undefined) throw notFound(`wallet ${name}`);
   return wallet;
@@ -38,7 +43,7 @@ export function infoOf(wallet: Wallet, { backend, idOf }: Pick<Call, "backend" |
     pending,
     immature,
     // A wallet of imported descriptors has no words.
-    words_confirmed: fingerprint === undefined || backend.confirmedWords.has(fingerprint),
+    words_confirmed: fingerprint === undefined || backend.confirmedMnemonics.has(fingerprint),
   };
 }
 

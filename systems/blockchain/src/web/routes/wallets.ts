@@ -3,33 +3,40 @@ import type { HistoryEntry } from "../../wallet/types.ts";
 import { notFound } from "../failures.ts";
 import * as schemas from "../schemas.ts";
 import type { HistoryView, PageRequest } from "../views.ts";
+import { mnemonicOfWallet } from "./mnemonic.ts";
 import { pageOf, type Route, route } from "./route.ts";
-import { addressesOf, byName, infoOf, keyed, type Named, walletOf } from "./wallet-of.ts";
-import { wordsOf } from "./words.ts";
+import {
+  addressesOf,
+  infoOf,
+  type WalletParams,
+  walletOf,
+  walletParamsSchema,
+  walletRouteDefaults,
+} from "./wallet-of.ts";
 
 const MAX_UNLOCK_SECONDS = 86_400;
 
-interface CreateBody extends Named {
+interface CreateBody extends WalletParams {
   readonly mnemonic?: string;
   readonly passphrase?: string;
 }
 
 export const walletRoutes: readonly Route[] = [
   route({
-    ...keyed,
+    ...walletRouteDefaults,
     method: "GET",
     path: "/wallets",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "The node's wallets, and those of the other webservers behind the same address",
     ownerRule: undefined,
     answer: schemas.list(schemas.walletInfo),
     handle: (call) => call.withOthers(call.backend.wallets.loaded().map((wallet) => infoOf(wallet, call))),
   }),
   route<unknown, unknown, CreateBody>({
-    ...keyed,
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets",
-    bound: "scan",
+    requestClass: "scan",
     summary: "Makes a wallet, or restores one from its words",
     ownerRule: "new",
     body: schemas.object(
@@ -46,23 +53,23 @@ export const walletRoutes: readonly Route[] = [
     handle: async (call) => {
       const { backend, body } = call;
       const { name, mnemonic, passphrase } = body;
-      await call.once<Named>(async (remember) => {
+      await call.once<WalletParams>(async (remember) => {
         await backend.wallets.create(name, { mnemonic, passphrase });
         await remember({ name }, { wallet: name });
         return { name };
       });
       const wallet = walletOf(backend, { name });
-      const words = mnemonic === undefined ? await wordsOf(wallet, passphrase) : null;
+      const words = mnemonic === undefined ? await mnemonicOfWallet(wallet, passphrase) : null;
       // Whoever restores a wallet has its words.
-      if (mnemonic !== undefined) await backend.confirmedWords.add(wallet.info().fingerprint!);
+      if (mnemonic !== undefined) await backend.confirmedMnemonics.add(wallet.info().fingerprint!);
       return { ...infoOf(wallet, call), mnemonic: words };
     },
   }),
   route<{ readonly key: string }>({
-    ...keyed,
+    ...walletRouteDefaults,
     method: "GET",
     path: "/new-wallets/:key",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "The wallet that a request with this Idempotency-Key has made",
     ownerRule: "new",
     params: schemas.object({ key: { type: "string", minLength: 1, maxLength: 128 } }),
@@ -73,23 +80,23 @@ export const walletRoutes: readonly Route[] = [
       return infoOf(walletOf(call.backend, { name: made.wallet }), call);
     },
   }),
-  route<Named>({
-    ...keyed,
+  route<WalletParams>({
+    ...walletRouteDefaults,
     method: "GET",
     path: "/wallets/:name",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "One wallet, with its balance",
-    params: byName,
+    params: walletParamsSchema,
     answer: schemas.walletInfo,
     handle: (call) => infoOf(walletOf(call.backend, call.params), call),
   }),
-  route<Named, PageRequest>({
-    ...keyed,
+  route<WalletParams, PageRequest>({
+    ...walletRouteDefaults,
     method: "GET",
     path: "/wallets/:name/history",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "Its payments, the newest first",
-    params: byName,
+    params: walletParamsSchema,
     query: schemas.paging,
     answer: schemas.page(schemas.historyEntry),
     handle: ({ backend, params, query }) => {
@@ -98,25 +105,25 @@ export const walletRoutes: readonly Route[] = [
       return { items: entries.map(historyView), page, limit, total };
     },
   }),
-  route<Named, PageRequest>({
-    ...keyed,
+  route<WalletParams, PageRequest>({
+    ...walletRouteDefaults,
     method: "GET",
     path: "/wallets/:name/addresses",
-    bound: "wallet",
+    requestClass: "wallet",
     summary: "Its addresses, the newest first",
-    params: byName,
+    params: walletParamsSchema,
     query: schemas.paging,
     answer: schemas.page(schemas.walletAddress),
     handle: async ({ backend, params, query, signal }) =>
       pageOf((await addressesOf(walletOf(backend, params), signal)).reverse(), query),
   }),
-  route<Named, unknown, { label?: string; type?: "bech32" | "bech32m" }>({
-    ...keyed,
+  route<WalletParams, unknown, { label?: string; type?: "bech32" | "bech32m" }>({
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/addresses",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "A new address",
-    params: byName,
+    params: walletParamsSchema,
     body: schemas.object({ label: schemas.label, type: { type: "string", enum: ["bech32", "bech32m"] } }, [
       "label",
       "type",
@@ -127,11 +134,11 @@ export const walletRoutes: readonly Route[] = [
       address: await walletOf(backend, params).newAddress({ label: body.label, type: body.type }),
     }),
   }),
-  route<Named & { readonly address: string }, unknown, { label: string }>({
-    ...keyed,
+  route<WalletParams & { readonly address: string }, unknown, { label: string }>({
+    ...walletRouteDefaults,
     method: "PUT",
     path: "/wallets/:name/addresses/:address",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "Changes an address's label",
     params: schemas.object({ name: schemas.walletId, address: schemas.address }),
     body: schemas.object({ label: schemas.label }),
@@ -141,13 +148,13 @@ export const walletRoutes: readonly Route[] = [
       return { address: params.address, label: body.label };
     },
   }),
-  route<Named, unknown, { passphrase: string; seconds: number }>({
-    ...keyed,
+  route<WalletParams, unknown, { passphrase: string; seconds: number }>({
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/unlock",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "Lets it sign for a while",
-    params: byName,
+    params: walletParamsSchema,
     body: schemas.object({
       passphrase: schemas.passphrase,
       seconds: { type: "integer", minimum: 1, maximum: MAX_UNLOCK_SECONDS },
@@ -159,13 +166,13 @@ export const walletRoutes: readonly Route[] = [
       return infoOf(wallet, call);
     },
   }),
-  route<Named>({
-    ...keyed,
+  route<WalletParams>({
+    ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/lock",
-    bound: "ledger",
+    requestClass: "ledger",
     summary: "Forgets the passphrase now",
-    params: byName,
+    params: walletParamsSchema,
     answer: schemas.walletInfo,
     handle: (call) => {
       const wallet = walletOf(call.backend, call.params);

@@ -72,7 +72,7 @@ export function webserverClient(webservers: Pick<Webservers, "others"> | undefin
       } catch (cause) {
         throw ["GET", "HEAD"].includes(method) || neverArrived(cause)
           ? unavailable(pod, cause)
-          : unsure(pod, isRepeatable === true && headers["idempotency-key"] !== undefined, cause);
+          : unknownOutcome(pod, isRepeatable === true && headers["idempotency-key"] !== undefined, cause);
       }
     },
   };
@@ -90,7 +90,7 @@ export const unavailable = (pod: string, cause?: unknown): BlockchainError =>
     { cause },
   );
 
-const unsure = (pod: string, isRepeatable: boolean, cause: unknown): BlockchainError => {
+const unknownOutcome = (pod: string, isRepeatable: boolean, cause: unknown): BlockchainError => {
   const advice = isRepeatable
     ? "try again with the same Idempotency-Key, and it is not done twice"
     : "look at the wallet's history before you try again";

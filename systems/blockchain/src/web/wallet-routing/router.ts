@@ -4,7 +4,7 @@ import { pipeline } from "node:stream/promises";
 import { withTimeout } from "@coracle/base/async";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Wallets } from "../../wallet/api.ts";
-import { securityHeaders } from "../safety.ts";
+import { securityHeaders } from "../security-headers.ts";
 import type { WalletView } from "../views.ts";
 import { type ForwardOptions, unavailable, type WebserverClient, webserverClient } from "./client.ts";
 import { type OwnerRule, ownerPodOf, partsOf, qualified, urlAtOwner, type WalletRequest } from "./rules.ts";
@@ -15,7 +15,7 @@ const ANSWER_MS = 60_000;
 const SURVEY_MS = 3_000;
 
 /** A wallet as another webserver describes it, which may still have an older version during an update. */
-type OthersWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletView>;
+type RemoteWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletView>;
 
 export interface PassOptions extends Pick<ForwardOptions, "isRepeatable"> {
   readonly ownerRule: OwnerRule;
@@ -57,7 +57,10 @@ export function createWalletRouter(
   const [closing, ending] = [new AbortController(), new AbortController()];
 
   /** Asks all others. Only the owner must answer: the rest may be starting, or were just removed. */
-  const survey = async <T>(request: FastifyRequest, path: string): Promise<readonly (readonly [string, T])[]> => {
+  const askAllWebservers = async <T>(
+    request: FastifyRequest,
+    path: string,
+  ): Promise<readonly (readonly [string, T])[]> => {
     const pods = webservers.others().map(({ id }) => id);
     if (defaultOwner !== self && !pods.includes(defaultOwner)) throw unavailable(defaultOwner);
     const answers = pods.map(async (pod) => {
@@ -76,7 +79,7 @@ export function createWalletRouter(
   };
   const ownerOf = async (request: FastifyRequest, address: string): Promise<string | undefined> => {
     const path = `/api/v1/wallet/${encodeURIComponent(address)}`;
-    return (await survey<{ readonly mine: boolean }>(request, path)).find(([, { mine }]) => mine)?.[0];
+    return (await askAllWebservers<{ readonly mine: boolean }>(request, path)).find(([, { mine }]) => mine)?.[0];
   };
 
   return {
@@ -118,7 +121,7 @@ export function createWalletRouter(
     idOf: (name) => qualified(self, name),
     withOthers: async (request, own) => {
       if (sentByWebserver(request)) return own;
-      const others = await survey<readonly OthersWallet[]>(request, "/api/wallet/wallets");
+      const others = await askAllWebservers<readonly RemoteWallet[]>(request, "/api/wallet/wallets");
       const known = others.flatMap(([pod, list]) =>
         // An older version can't show the words, so don't have the page ask for them.
         list.map((wallet): WalletView => ({ words_confirmed: true, ...wallet, id: qualified(pod, wallet.name) })),

@@ -20,5 +20,5 @@ const entries = Array.from({ length: source.tip.height }, (_, i) => source.at(i 
 await chain.addHeaders(entries.map((entry) => source.header(entry)));
 if (chain.snapshot.isAwaited) await chain.snapshot.load(file);
 for (const entry of chain.missing(1000)) await chain.addBlock(await source.block(source.entry(entry.hash)));
-while (chain.snapshot.oldBlocks) await new Promise((resolve) => setTimeout(resolve, 5));
+while (chain.snapshot.backgroundValidation) await new Promise((resolve) => setTimeout(resolve, 5));
 process.kill(process.pid, "SIGKILL");

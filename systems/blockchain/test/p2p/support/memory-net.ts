@@ -1,6 +1,6 @@
 /** A network inside the process: hosts by address, connections as queues, and cuts between hosts. */
 import { P2pError } from "../../../src/p2p/errors.ts";
-import type { Transport, Wiring } from "../../../src/p2p/net/transport.ts";
+import type { Transport, TransportFactory } from "../../../src/p2p/net/transport.ts";
 
 type Accept = (transport: Transport) => void;
 
@@ -72,7 +72,7 @@ export class MemoryNet {
     return this.#links.size;
   }
 
-  wiring(own: string): Wiring {
+  transports(own: string): TransportFactory {
     return {
       listen: async (_host, port, accept) => {
         const key = `${own}:${port}`;

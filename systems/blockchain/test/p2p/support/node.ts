@@ -99,7 +99,7 @@ export class TestNodes {
       chain,
       filters,
       mempool: (await mempoolOf?.(chain)) ?? emptyMempool(),
-      wiring: this.net.wiring(host),
+      transports: this.net.transports(host),
       logger: silentLogger,
       host,
       port: PORT,

@@ -30,7 +30,7 @@ export class RawPeer {
   }
 
   static async dial(net: MemoryNet, from: string, to: string, protocol?: Protocol): Promise<RawPeer> {
-    const peer = new RawPeer(await net.wiring(from).dial(to, PORT, new AbortController().signal), protocol);
+    const peer = new RawPeer(await net.transports(from).dial(to, PORT, new AbortController().signal), protocol);
     void peer.#read();
     return peer;
   }

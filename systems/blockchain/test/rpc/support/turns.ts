@@ -1,11 +1,11 @@
 /** Shows with small inputs what large ones do. */
 import { onTestFinished, vi } from "vitest";
 import { limits } from "../../../src/limits/limits.ts";
-import { Turns } from "../../../src/turns.ts";
+import { TimeSlicer } from "../../../src/time-slices.ts";
 
 /** For this test, every slice ends at its first chance. */
 export function shortSlices(): void {
-  const spy = vi.spyOn(Turns.prototype, "isOver", "get").mockReturnValue(true);
+  const spy = vi.spyOn(TimeSlicer.prototype, "isOver", "get").mockReturnValue(true);
   onTestFinished(() => spy.mockRestore());
 }
 

@@ -5,14 +5,20 @@
 import { type Block, blockHash } from "../../../src/primitives/block.ts";
 import { hashKey } from "../../../src/primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, txid } from "../../../src/primitives/transaction.ts";
-import type { ChainEvent, Placed, PoolEvent, WalletChain, WalletPool } from "../../../src/wallet/ports.ts";
+import type {
+  ChainEvent,
+  ConfirmedTransaction,
+  PoolEvent,
+  WalletChain,
+  WalletPool,
+} from "../../../src/wallet/ports.ts";
 import { WalletError } from "../../../src/wallet-error.ts";
 
 export class TestChain implements WalletChain {
   readonly blocks: Block[] = [];
   readonly #listeners = new Set<(event: ChainEvent) => void>();
   #nonce = 0;
-  #indexed: { readonly tip: Block; readonly history: ReadonlyMap<string, Placed[]> } | undefined;
+  #indexed: { readonly tip: Block; readonly history: ReadonlyMap<string, ConfirmedTransaction[]> } | undefined;
 
   constructor() {
     this.blocks.push(this.#block([coinbase(Buffer.from([0x6a]), 0)]));
@@ -34,7 +40,7 @@ export class TestChain implements WalletChain {
     return this.blocks.flatMap(({ transactions }) => transactions).find((one) => txid(one).equals(id));
   }
 
-  async *historyOf(script: Buffer, fromHeight: number): AsyncGenerator<Placed> {
+  async *historyOf(script: Buffer, fromHeight: number): AsyncGenerator<ConfirmedTransaction> {
     for (const placed of this.#index().get(script.toString("latin1")) ?? [])
       if (placed.height >= fromHeight) yield placed;
   }
@@ -51,7 +57,7 @@ export class TestChain implements WalletChain {
   }
 
   /** The transactions of each script. Built again when the tip changes. */
-  #index(): ReadonlyMap<string, Placed[]> {
+  #index(): ReadonlyMap<string, ConfirmedTransaction[]> {
     const tip = this.blocks.at(-1)!;
     if (this.#indexed?.tip !== tip) this.#indexed = { tip, history: indexOf(this.blocks) };
     return this.#indexed.history;
@@ -108,8 +114,8 @@ function parentsFirst(transactions: readonly Transaction[]): readonly Transactio
   return [...sorted];
 }
 
-function indexOf(blocks: readonly Block[]): ReadonlyMap<string, Placed[]> {
-  const history = new Map<string, Placed[]>();
+function indexOf(blocks: readonly Block[]): ReadonlyMap<string, ConfirmedTransaction[]> {
+  const history = new Map<string, ConfirmedTransaction[]>();
   const scriptOf = new Map<string, string>();
   for (const [height, { header, transactions }] of blocks.entries())
     for (const [index, transaction] of transactions.entries()) {
@@ -198,7 +204,7 @@ export class TestPool implements WalletPool {
     return () => 0;
   }
 
-  crowding() {
+  chainLimitShare() {
     return 0;
   }
 

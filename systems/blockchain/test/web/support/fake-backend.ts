@@ -1,6 +1,6 @@
 /** A minimal node, for tests of the web server alone. */
 import { BlockchainError } from "../../../src/errors.ts";
-import { mapSteps } from "../../../src/turns.ts";
+import { mapSteps } from "../../../src/time-slices.ts";
 import type { Wallet, Wallets } from "../../../src/wallet/api.ts";
 import type { SendOptions } from "../../../src/wallet/types.ts";
 import type { NodeEvent, WebBackend } from "../../../src/web/backend.ts";
@@ -108,7 +108,7 @@ export function fakeBackend(height = 30, walletNames: readonly string[] = ["defa
     },
     peers: () => [],
     wallets,
-    confirmedWords: { has: () => true, add: async () => undefined },
+    confirmedMnemonics: { has: () => true, add: async () => undefined },
     broadcast: async () => {
       throw new BlockchainError("rejected", "bad-txns-inputs-missingorspent");
     },

@@ -1,6 +1,6 @@
 /** The routes of CometBFT's RPC about the node and its chain as a whole, such as `status` and `genesis`. */
 import { MezoError } from "../../errors.ts";
-import { type Environment, heightFrom, type NodeFacts, RPC_VERSION } from "../environment.ts";
+import { type Environment, heightFrom, type NodeInfo, RPC_VERSION } from "../environment.ts";
 import { base64, publicKeyJson, timeOf, validatorAddress } from "../format/encodings.ts";
 import { JsonText } from "./json-text.ts";
 
@@ -9,7 +9,7 @@ const CHUNK_BYTES = 16 << 20;
 /** All 0, because this chain uses none of CometBFT's protocols. */
 const PROTOCOLS = { p2p: "0", block: "0", app: "0" };
 
-const nodeInfo = ({ nodeId, listenAddress, chainId, moniker, hasIndex, rpcAddress }: NodeFacts) => ({
+const nodeInfo = ({ nodeId, listenAddress, chainId, moniker, hasIndex, rpcAddress }: NodeInfo) => ({
   protocol_version: PROTOCOLS,
   id: nodeId,
   listen_addr: listenAddress,

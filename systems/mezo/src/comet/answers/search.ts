@@ -6,7 +6,7 @@ import { fromHex } from "@coracle/evm";
 import { MezoError } from "../../errors.ts";
 import type { TxPosition } from "../block-index.ts";
 import type { Environment } from "../environment.ts";
-import { blockEvents, type Executed, eventsOf, hashOf, transactionJson } from "../format/transaction.ts";
+import { blockEvents, type ExecutedBlock, eventsOf, hashOf, transactionJson } from "../format/transaction.ts";
 import { isMatch, parseQuery, type Query, rangeOf, tagsOf } from "../query.ts";
 import type { Pause } from "../searches.ts";
 import { wholeBlock } from "./blocks.ts";
@@ -35,7 +35,7 @@ export async function searchTransactions(
   // case.
   const rest = named ? query.filter(({ tag, operator }) => operator !== "=" || !HASHES.includes(tag)) : query;
   const needsEvents = rest.some(({ tag }) => !tag.startsWith("tx."));
-  const matches = (executed: Executed, index: number): boolean => {
+  const matches = (executed: ExecutedBlock, index: number): boolean => {
     const transaction = executed.block.transactions[index];
     if (!transaction) return false;
     const names = { "tx.hash": hashOf(transaction), "tx.height": String(executed.block.header.number) };
@@ -96,7 +96,7 @@ async function scan<T>(
   query: Query,
   tag: string,
   pause: Pause,
-  find: (executed: Executed) => readonly T[],
+  find: (executed: ExecutedBlock) => readonly T[],
 ): Promise<readonly T[]> {
   const { height, firstHeight } = await blocks.status();
   const { first, last } = rangeOf(query, tag, { first: firstHeight, last: height });

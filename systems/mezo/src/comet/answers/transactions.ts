@@ -6,7 +6,7 @@ import { base64, sha256, upperHex } from "../format/encodings.ts";
 import { resultJson, transactionJson } from "../format/transaction.ts";
 import { pageSize } from "./paging.ts";
 
-interface Sent {
+interface BroadcastParams {
   readonly tx?: Uint8Array;
 }
 
@@ -26,18 +26,18 @@ async function check({ pool }: Environment, raw: Uint8Array) {
   }
 }
 
-export async function broadcastSync(environment: Environment, { tx = NOTHING }: Sent) {
+export async function broadcastSync(environment: Environment, { tx = NOTHING }: BroadcastParams) {
   const { code, log, codespace } = await check(environment, tx);
   return { code, data: "", log, codespace, hash: upperHex(sha256(tx)) };
 }
 
 /** Does not report whether the pool accepts the transaction. Callers that need to know use `broadcast_tx_sync`. */
-export async function broadcastAsync(environment: Environment, { tx = NOTHING }: Sent) {
+export async function broadcastAsync(environment: Environment, { tx = NOTHING }: BroadcastParams) {
   await check(environment, tx);
   return { code: 0, data: "", log: "", codespace: "", hash: upperHex(sha256(tx)) };
 }
 
-export async function broadcastCommit(environment: Environment, { tx = NOTHING }: Sent) {
+export async function broadcastCommit(environment: Environment, { tx = NOTHING }: BroadcastParams) {
   const hash = upperHex(sha256(tx));
   // Begin to watch before sending, because the next block may already contain the transaction.
   const included = inclusion(environment, hash);

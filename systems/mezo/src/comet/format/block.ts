@@ -3,7 +3,7 @@
  * blocks. They can tell from `version.block`, which is 0. Fields that do not exist here are empty.
  */
 import type { Commit, Evidence, Header, ValidatorSet, Vote } from "@coracle/bft";
-import type { Decided } from "../source.ts";
+import type { DecidedSummary } from "../source.ts";
 import { NO_TIME, timeOf, validatorAddress } from "./encodings.ts";
 import { inOrder } from "./validators.ts";
 
@@ -52,7 +52,7 @@ export function commitJson(commit: Commit | undefined, set: ValidatorSet) {
 }
 
 export const blockJson = (
-  { header, lastCommit, lastValidators, validators, evidence }: Decided,
+  { header, lastCommit, lastValidators, validators, evidence }: DecidedSummary,
   transactions: readonly string[],
   chainId: string,
 ) => ({
@@ -62,7 +62,11 @@ export const blockJson = (
   last_commit: commitJson(lastCommit, lastValidators),
 });
 
-export const metaJson = ({ header, commit, payloadBytes }: Decided, transactionCount: number, chainId: string) => ({
+export const metaJson = (
+  { header, commit, payloadBytes }: DecidedSummary,
+  transactionCount: number,
+  chainId: string,
+) => ({
   block_id: blockIdJson(commit.hash),
   block_size: String(payloadBytes),
   header: headerJson(header, chainId),

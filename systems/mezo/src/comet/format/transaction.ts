@@ -3,7 +3,7 @@ import { type Block, type Log, type Receipt, type Transaction, toChecksumAddress
 import { base64, sha256, upperHex } from "./encodings.ts";
 
 /** A block of the EVM with its receipts. */
-export interface Executed {
+export interface ExecutedBlock {
   readonly hash: Uint8Array;
   readonly block: Block;
   readonly receipts: readonly Receipt[];
@@ -22,7 +22,7 @@ const eventOf = (type: string, values: Readonly<Record<string, string>>): Event 
 /** CometBFT's hash of a transaction is the SHA-256 of its bytes. */
 export const hashOf = ({ encoded }: Pick<Transaction, "encoded">): string => upperHex(sha256(encoded));
 
-export function eventsOf({ hash, block, receipts }: Executed, index: number): readonly Event[] {
+export function eventsOf({ hash, block, receipts }: ExecutedBlock, index: number): readonly Event[] {
   const transaction = block.transactions[index] as Transaction;
   const receipt = receipts[index] as Receipt;
   const firstLog = receipts.slice(0, index).reduce((count, { logs }) => count + logs.length, 0);
@@ -69,7 +69,7 @@ const gasUsed = (receipts: readonly Receipt[], index: number): bigint =>
  * The code is 0 for every transaction in a block, as in mezod. The event attribute `ethereumTxFailed` tells whether the
  * EVM reverted it.
  */
-export const resultJson = (executed: Executed, index: number) => ({
+export const resultJson = (executed: ExecutedBlock, index: number) => ({
   code: 0,
   data: null,
   log: "",
@@ -80,7 +80,7 @@ export const resultJson = (executed: Executed, index: number) => ({
   codespace: "",
 });
 
-export function transactionJson(executed: Executed, index: number) {
+export function transactionJson(executed: ExecutedBlock, index: number) {
   const transaction = executed.block.transactions[index] as Transaction;
   return {
     hash: hashOf(transaction),
@@ -92,6 +92,6 @@ export function transactionJson(executed: Executed, index: number) {
 }
 
 /** The events of the block itself. */
-export const blockEvents = ({ block }: Executed): readonly Event[] => [
+export const blockEvents = ({ block }: ExecutedBlock): readonly Event[] => [
   eventOf("fee_market", { base_fee: String(block.header.baseFeePerGas ?? 0) }),
 ];

@@ -9,9 +9,9 @@ import { address, array, bool, bytes32, string, struct, uint8 } from "../abi.ts"
 import { addresses } from "../addresses.ts";
 import { event, type MethodCall, precompile, view, write } from "../precompile.ts";
 import { isEmpty } from "../storage.ts";
-import { mayJoin, mayLeave } from "./progress.ts";
-import type { Description, Register } from "./register.ts";
+import { mayJoin, mayLeave } from "./liveness.ts";
 import { PoolState, privileges } from "./state.ts";
+import type { Description, ValidatorList } from "./validator-list.ts";
 
 const description = struct({
   moniker: string,
@@ -70,7 +70,7 @@ function submit(call: MethodCall, publicKey: Hash, texts: Description): void {
   const size = Object.values(texts).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
   if (size > MAX_DESCRIPTION_BYTES)
     refuse(`the description has ${size} bytes; ${MAX_DESCRIPTION_BYTES} are allowed in all`);
-  const isIn = (register: Register) => register.has(call.caller) || register.operatorOf(publicKey) !== undefined;
+  const isIn = (register: ValidatorList) => register.has(call.caller) || register.operatorOf(publicKey) !== undefined;
   if (isIn(validators)) refuse("this account or key is a validator already");
   if (isIn(applications)) refuse("this account or key has applied already");
   applications.add({ operator: call.caller, publicKey, description: texts });
@@ -117,7 +117,7 @@ function changePrivilege(call: MethodCall, operators: readonly Address[], id: bi
   }
 }
 
-function entryOf(register: Register, operator: Address): [Hash, Description] {
+function entryOf(register: ValidatorList, operator: Address): [Hash, Description] {
   const found = register.get(operator) ?? refuse(`${toHex(operator)} is not there`);
   return [found.publicKey, found.description];
 }

@@ -4,8 +4,8 @@
  */
 import { type Address, type Hash, toHex, toWord } from "@coracle/evm";
 import { type Slots, Word, WordSet } from "../storage.ts";
-import { type Count, timeoutBlocksOf } from "./progress.ts";
-import { type Candidate, Register } from "./register.ts";
+import { timeoutBlocksOf, type ValidatorCount } from "./liveness.ts";
+import { type Candidate, ValidatorList } from "./validator-list.ts";
 
 /** Privileges by their id. */
 export const privileges: ReadonlyMap<bigint, string> = new Map([[1n, "bridge"]]);
@@ -16,7 +16,7 @@ export class PoolState {
   readonly maxValidators: Word;
   /** Changes with each block in which a validator joined or left. */
   readonly changes: Word;
-  readonly validators: Register;
+  readonly validators: ValidatorList;
   readonly #slots: Slots;
   readonly #cleanups: Word;
 
@@ -26,12 +26,12 @@ export class PoolState {
     this.nextOwner = new Word(slots, "next owner");
     this.maxValidators = new Word(slots, "most validators");
     this.changes = new Word(slots, "changes");
-    this.validators = new Register(slots, "validators");
+    this.validators = new ValidatorList(slots, "validators");
     this.#cleanups = new Word(slots, "cleanups");
   }
 
-  get applications(): Register {
-    return new Register(this.#slots, "applications", this.#cleanups.bytes);
+  get applications(): ValidatorList {
+    return new ValidatorList(this.#slots, "applications", this.#cleanups.bytes);
   }
 
   /**
@@ -78,7 +78,7 @@ export class PoolState {
     return last > 0n && height - last <= timeoutBlocksOf(this.validators.size);
   }
 
-  count(height: bigint): Count {
+  count(height: bigint): ValidatorCount {
     const operators = this.validators.operators();
     return { all: operators.length, working: operators.filter((operator) => this.isWorking(operator, height)).length };
   }

@@ -3,11 +3,11 @@ import { areEqual, type Bytes, concat, keccak256 } from "@coracle/evm";
 import {
   fingerprintOf,
   handoverDigest,
-  type Payer,
+  type PayoutContract,
   type SignatureScheme,
   withdrawalDigest,
 } from "../../../src/bridge/attestation.ts";
-import type { Job, Offer, Signed } from "../../../src/bridge/payout-chain.ts";
+import type { PayoutJob, Signed, TransactionTerms } from "../../../src/bridge/payout-chain.ts";
 import { type Signers, thresholdOf } from "../../../src/bridge/payout-report.ts";
 import type { Withdrawal } from "../../../src/precompiles/assets-bridge/state.ts";
 
@@ -31,7 +31,7 @@ export interface Lock {
   readonly to: string;
   readonly amount: bigint;
 }
-export type Transaction = Offer & { readonly job: Job };
+export type Transaction = TransactionTerms & { readonly job: PayoutJob };
 type InBlock<T> = T & { readonly block: number };
 
 /** The state after a block. */
@@ -47,7 +47,7 @@ export interface State {
 }
 
 export class Ethereum {
-  readonly payer: Payer;
+  readonly payoutContract: PayoutContract;
   readonly blocks: State[];
   /** Users' deposits and the sidecar's transactions that wait for a block. */
   deposits: Lock[] = [];
@@ -58,8 +58,8 @@ export class Ethereum {
   /** The ether of the sidecar's account. */
   balance = 10n ** 20n;
 
-  constructor(payer: Payer, accounts: readonly string[]) {
-    this.payer = payer;
+  constructor(payoutContract: PayoutContract, accounts: readonly string[]) {
+    this.payoutContract = payoutContract;
     const signers = { accounts, threshold: thresholdOf(accounts.length), asOf: 0n };
     this.blocks = [{ number: 0, baseFee: GWEI, locks: [], payouts: [], held: 0n, signers, transactions: [] }];
   }
@@ -101,13 +101,13 @@ export class Ethereum {
   }
 
   /** Returns undefined if the transaction fails. */
-  run(before: State, job: Job): State | undefined {
+  run(before: State, job: PayoutJob): State | undefined {
     if ("handover" in job) {
       const { accounts, asOf, signatures } = job.handover;
       const signers = { accounts, asOf, threshold: thresholdOf(accounts.length) };
-      const digest = handoverDigest(job.handover, this.payer);
+      const digest = handoverDigest(job.handover, this.payoutContract);
       const isSigned = [before.signers, signers].every((group) => hasSigned(group, digest, signatures));
-      const isAllowed = this.payer.mezoChainId !== undefined && asOf > before.signers.asOf;
+      const isAllowed = this.payoutContract.mezoChainId !== undefined && asOf > before.signers.asOf;
       return isSigned && isAllowed ? { ...before, signers } : undefined;
     }
     let state: State | undefined = before;
@@ -121,7 +121,7 @@ export class Ethereum {
     const { sequence, recipient, amount } = withdrawal;
     if (recipient[0] === BLOCKED || amount > state.held) return undefined;
     if (state.payouts.some((paid) => paid.sequence === sequence)) return undefined;
-    if (!hasSigned(state.signers, withdrawalDigest(withdrawal, this.payer), signatures)) return undefined;
+    if (!hasSigned(state.signers, withdrawalDigest(withdrawal, this.payoutContract), signatures)) return undefined;
     const paid = { ...withdrawal, block: state.number, fingerprint: fingerprintOf(keccak256(recipient), amount) };
     return { ...state, held: state.held - amount, payouts: [...state.payouts, paid] };
   }

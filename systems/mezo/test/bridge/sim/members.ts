@@ -1,11 +1,11 @@
 /** The product's sidecar and the bridge of a validator, put together as in sidecar.ts and node/bridge.ts. */
 import { fromHex } from "@coracle/evm";
-import { Binding, type IdentityRecord } from "../../../src/bridge/binding.ts";
 import type { Lock } from "../../../src/bridge/client.ts";
 import { depositsOf } from "../../../src/bridge/deposits.ts";
-import { Follower } from "../../../src/bridge/follower.ts";
+import { IdentityPin, type IdentityRecord } from "../../../src/bridge/identity-pin.ts";
+import { LockFollower } from "../../../src/bridge/lock-follower.ts";
 import { LockWatch } from "../../../src/bridge/lock-watch.ts";
-import { Overview } from "../../../src/bridge/overview.ts";
+import { BridgeOverview } from "../../../src/bridge/overview.ts";
 import { Payouts } from "../../../src/bridge/payouts.ts";
 import { WithdrawalWatch } from "../../../src/bridge/withdrawal-watch.ts";
 import type { Withdrawal } from "../../../src/precompiles/assets-bridge/state.ts";
@@ -57,7 +57,7 @@ export type Sidecar = ReturnType<typeof startSidecar>;
 
 export function startSidecar(connect: () => Provider, now: () => number) {
   const [node, chain] = [connect(), connect()];
-  const follower = new Follower({ node, bridge: BRIDGE, network: "developer", batchSize: 16, logger, now });
+  const follower = new LockFollower({ node, bridge: BRIDGE, network: "developer", batchSize: 16, logger, now });
   const chainId = () => follower.identity?.chainId;
   const payouts = new Payouts({ chain, chainId, logger, scheme, now, maxFee: MAX_FEE, intervalMs: 1 });
   const follow = loopOf(() => follower.step(signal).catch(() => undefined));
@@ -80,7 +80,7 @@ export function startValidator(
   const pool = () => ({ ...world.mezo, chainId: MEZO_ID, time: BigInt(world.nowMs / 1000) });
   const locks: LockWatch = new LockWatch({
     sidecar: { locksFrom: async () => [], report: (...range) => world.sidecar.deposits.report(...range) },
-    binding: new Binding({
+    identityPin: new IdentityPin({
       record,
       named: () => ({ chainId: Number(ETHEREUM_ID), token: TOKEN }),
       isUsed: () => tip() > 0n,
@@ -92,7 +92,10 @@ export function startValidator(
   const payouts = () => locks.requireOwnEthereum().then(() => world.sidecar.payouts);
   const watch = new WithdrawalWatch({
     sidecar: {
-      payer: async () => ({ ...(await (await payouts()).terms()), ...(world.isSidecarOld && { bridge: undefined }) }),
+      payoutContract: async () => ({
+        ...(await (await payouts()).terms()),
+        ...(world.isSidecarOld && { bridge: undefined }),
+      }),
       attest: async (withdrawal, signature) => (await payouts()).offer(withdrawal, signature),
       async payouts(request) {
         const report = world.isSidecarOld ? undefined : (await payouts()).exchange(request);
@@ -118,6 +121,6 @@ export function startValidator(
     const groups = { privileged: privileged.length, others: validators.length - privileged.length };
     return { tip: tip(), minted: sumOf(credits), burnt: sumOf(withdrawals), isInPaused: false, ...groups };
   };
-  const overview = new Overview({ chain, locks, withdrawals: watch, now });
+  const overview = new BridgeOverview({ chain, locks, withdrawals: watch, now });
   return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.ask()), loopOf(() => watch.offer())] };
 }

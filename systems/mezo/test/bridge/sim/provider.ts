@@ -5,7 +5,13 @@ import { inputOf } from "../../../src/bridge/contract-client.ts";
 import type { EthereumNode } from "../../../src/bridge/ethereum-node.ts";
 import { LogRanges, quantity } from "../../../src/bridge/log-ranges.ts";
 import { ASSETS_LOCKED } from "../../../src/bridge/logs.ts";
-import { type Job, type Offer, PAID_TO_SOMEBODY, type PayoutChain, UNPAID } from "../../../src/bridge/payout-chain.ts";
+import {
+  PAID_TO_SOMEBODY,
+  type PayoutChain,
+  type PayoutJob,
+  type TransactionTerms,
+  UNPAID,
+} from "../../../src/bridge/payout-chain.ts";
 import { MezoError } from "../../../src/errors.ts";
 import { BRIDGE, ETHEREUM_ID, type Ethereum, FINALITY, type State, TOKEN } from "./ethereum.ts";
 
@@ -21,7 +27,7 @@ export interface Conditions {
   /** Logs before this block are deleted. Requests for them are refused, or answered without them. */
   pruned?: { readonly before: number; readonly isRefused: boolean } | undefined;
   /** Called with each transaction before the pool takes it. */
-  onSend(job: Job, offer: Offer): void;
+  onSend(job: PayoutJob, offer: TransactionTerms): void;
 }
 
 const SEQUENCE = inputOf(bitcoinBridge(BRIDGE), "sequence", []);
@@ -58,7 +64,7 @@ function logsOf(view: View, { fromBlock, toBlock, topics }, { maxBlocks, pruned 
 }
 
 const METHODS = {
-  eth_chainId: ({ ethereum }: View) => quantity(Number(ethereum.payer.chainId)),
+  eth_chainId: ({ ethereum }: View) => quantity(Number(ethereum.payoutContract.chainId)),
   eth_getCode: () => "0x60",
   eth_getBlockByNumber: (view: View, [tag]) => ({ number: quantity(stateAt(view, tag).number), hash: word(1) }),
   eth_call(view: View, [{ to, data }, block]) {
@@ -97,7 +103,7 @@ export class Provider implements EthereumNode, PayoutChain {
     if (random.chance(conditions.slow) && !this.#isClosed) await new Promise<void>((go) => this.#delayed.push(go));
     if (this.#isClosed || random.chance(conditions.lost)) throw LOST;
     const ethereum = this.#stranger ?? conditions.ethereum;
-    this.#stranger = ethereum.payer.chainId === ETHEREUM_ID || namesChain ? undefined : ethereum;
+    this.#stranger = ethereum.payoutContract.chainId === ETHEREUM_ID || namesChain ? undefined : ethereum;
     const lag = random.chance(conditions.lagging) ? 1 + random.int(8) : 0;
     const result = answer({ ethereum, head: Math.max(0, ethereum.head.number - lag) });
     // The request has had its effect.
@@ -112,12 +118,12 @@ export class Provider implements EthereumNode, PayoutChain {
 
   read: PayoutChain["read"] = (block, numbers, accounts) =>
     this.#answer((view) => {
-      const [{ payer }, { held, signers, payouts }] = [view.ethereum, stateAt(view, block)];
-      const isFirst = payer.mezoChainId === undefined;
+      const [{ payoutContract }, { held, signers, payouts }] = [view.ethereum, stateAt(view, block)];
+      const isFirst = payoutContract.mezoChainId === undefined;
       const paid = new Map(payouts.map((one) => [one.sequence, isFirst ? PAID_TO_SOMEBODY : one.fingerprint]));
       const known = signers.accounts.filter((account) => !isFirst || accounts.includes(account));
       const found = numbers.map((number) => paid.get(number) ?? UNPAID);
-      return { payer, held, signers: { ...signers, accounts: known }, payouts: found };
+      return { payoutContract, held, signers: { ...signers, accounts: known }, payouts: found };
     }, true);
 
   async logs(floor: number, to: number) {
@@ -144,11 +150,11 @@ export class Provider implements EthereumNode, PayoutChain {
   /** The suggestion is often too low. */
   tip = () => this.#answer(() => 10n ** 9n);
 
-  gas = (job: Job) =>
+  gas = (job: PayoutJob) =>
     this.#answer((view) => (view.ethereum.run(stateAt(view, "latest"), job) ? 100_000n : refuse("execution reverted")));
 
   /** The rules are geth's. */
-  send = (job: Job, offer: Offer) =>
+  send = (job: PayoutJob, offer: TransactionTerms) =>
     this.#answer(({ ethereum }) => {
       const old = ethereum.pool.get(offer.nonce);
       if (offer.nonce < ethereum.head.transactions.length) refuse("nonce too low");

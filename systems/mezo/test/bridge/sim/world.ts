@@ -10,7 +10,7 @@ import type { Random } from "@coracle/sim";
 import { agreedLocks } from "../../../src/bridge/agreement.ts";
 import { encodeExtension } from "../../../src/bridge/extension.ts";
 import type { EthereumIdentity } from "../../../src/bridge/identity.ts";
-import type { Job, Offer } from "../../../src/bridge/payout-chain.ts";
+import type { PayoutJob, TransactionTerms } from "../../../src/bridge/payout-chain.ts";
 import type { Withdrawal } from "../../../src/precompiles/assets-bridge/state.ts";
 import { BLOCKED, BRIDGE, ETHEREUM_ID, Ethereum, FINALITY, GWEI, scheme, TOKEN } from "./ethereum.ts";
 import {
@@ -67,9 +67,9 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     const founders = ACCOUNTS.slice(0, count);
     const version = isFirstVersion ? {} : { mezoChainId: MEZO_ID };
     this.#keyless = isFirstVersion && count >= 4 && random.chance(0.5) ? founders[0] : undefined;
-    const payer = { chainId: ETHEREUM_ID, token: fromHex(TOKEN), bridge: fromHex(BRIDGE), ...version };
-    const ethereum = new Ethereum(payer, founders);
-    const onSend = (job: Job, offer: Offer) => this.#checkSent(job, offer);
+    const payoutContract = { chainId: ETHEREUM_ID, token: fromHex(TOKEN), bridge: fromHex(BRIDGE), ...version };
+    const ethereum = new Ethereum(payoutContract, founders);
+    const onSend = (job: PayoutJob, offer: TransactionTerms) => this.#checkSent(job, offer);
     this.ethereum = ethereum;
     this.#conditions = { ethereum, lost: 0, slow: 0, lagging: 0, maxBlocks: Number.POSITIVE_INFINITY, onSend };
     this.mezo = { credits: [], withdrawals: [], offset: 0n, validators: founders, privileged: founders };
@@ -118,7 +118,7 @@ export class MezoWorld implements BridgeWorld, Surroundings {
       return () => void [this.#down.delete(account), this.#nodes.has(account) && this.start(account)];
     },
     older: () => {
-      this.isSidecarOld = this.ethereum.payer.mezoChainId === undefined;
+      this.isSidecarOld = this.ethereum.payoutContract.mezoChainId === undefined;
       return () => void Object.assign(this, { isSidecarOld: false });
     },
     flood: (random) => void (random.chance(0.05) && Array.from({ length: 55 }, () => this.burn(1n, BLOCKED))),
@@ -206,7 +206,7 @@ export class MezoWorld implements BridgeWorld, Surroundings {
   /** Call this at the end. A contract of the second version must come to have the pool's signers. */
   async checkSigners(): Promise<void> {
     const isBehind = () => this.ethereum.head.signers.accounts.join() !== this.mezo.privileged.join();
-    if (this.ethereum.payer.mezoChainId === undefined) return;
+    if (this.ethereum.payoutContract.mezoChainId === undefined) return;
     for (let step = 0; step < 100 && isBehind(); step++) await this.step(this.#random);
     if (isBehind()) this.breaches.add("the contract's signers have not followed the pool");
   }
@@ -230,7 +230,7 @@ export class MezoWorld implements BridgeWorld, Surroundings {
       this.breaches.add(`withdrawal ${withdrawal.sequence} is shown as paid, and has no final payout`);
   }
 
-  #checkSent(job: Job, { nonce, maxFee }: Offer): void {
+  #checkSent(job: PayoutJob, { nonce, maxFee }: TransactionTerms): void {
     if (maxFee > MAX_FEE) this.breaches.add("a fee is above the ceiling");
     // After a fork, the pool has transactions that had been in blocks.
     if (this.#hasForked || this.#hasBeenWrong || !("payouts" in job)) return;
@@ -256,8 +256,8 @@ export class MezoWorld implements BridgeWorld, Surroundings {
 
   /** It has the same contracts, with more deposits and with other payouts under the same numbers. */
   #otherEthereum(random: Random): Ethereum {
-    const { payer, head } = this.ethereum;
-    const other = new Ethereum({ ...payer, chainId: ETHEREUM_ID + 1n }, head.signers.accounts);
+    const { payoutContract, head } = this.ethereum;
+    const other = new Ethereum({ ...payoutContract, chainId: ETHEREUM_ID + 1n }, head.signers.accounts);
     const { length } = this.mezo.withdrawals;
     const payout = { recipient: this.#recipient(0), amount: 1n, fingerprint: 2n };
     while (other.head.number < head.number) {

@@ -1,21 +1,21 @@
 /** Serves HTTP requests on etcd's port that are not gRPC: calls as JSON, and a few pages. */
 import type { RequestGuard } from "@coracle/pod";
-import type { Client } from "../../auth/caller.ts";
+import type { ClientConnection } from "../../auth/caller.ts";
 import { grpc } from "../../refusals.ts";
-import type { OwnContext } from "../context.ts";
+import type { MemberContext } from "../context.ts";
 import type { Methods } from "../grpc.ts";
 import type { ServerCall } from "../http2/call.ts";
 import type { Exchange, HttpHeaders } from "../http2/exchange.ts";
-import { refusalText, statusFor } from "./answers.ts";
 import { JsonCall } from "./json-call.ts";
 import { pageAt } from "./pages.ts";
 import { methodAt } from "./paths.ts";
+import { errorJson, httpStatusFor } from "./responses.ts";
 
 export interface GatewayOptions {
-  readonly context: OwnContext;
+  readonly context: MemberContext;
   readonly methods: Methods;
   /** Passes a call to its method. */
-  readonly open: (call: ServerCall, client: Client) => void;
+  readonly open: (call: ServerCall, client: ClientConnection) => void;
   /** Keeps web pages of other sites out. */
   readonly guard: RequestGuard;
   /** Limit for one message. The same message may be longer as JSON. */
@@ -29,18 +29,18 @@ const jsonType = { "content-type": "application/json" };
 const textType = { "content-type": "text/plain; charset=utf-8" };
 
 /** `client` is what is known about the exchange's connection. */
-export function gateway(options: GatewayOptions): (exchange: Exchange, client: Client) => void {
+export function gateway(options: GatewayOptions): (exchange: Exchange, client: ClientConnection) => void {
   const { context, guard, methods } = options;
   const limits = { maxBytes: jsonBytes(options.maxMessageBytes), onFault: context.onFault };
 
-  function call(exchange: Exchange, client: Client, path: string): void {
+  function call(exchange: Exchange, client: ClientConnection, path: string): void {
     const method = methods.get(path);
     if (method === undefined) refuse(exchange, grpc.notFound, "Not Found");
     else if (exchange.method !== "POST") refuse(exchange, grpc.unimplemented, "Method Not Allowed");
     else {
-      const made = new JsonCall(exchange, path, method, limits);
-      exchange.handler = made;
-      options.open(made, client);
+      const jsonCall = new JsonCall(exchange, path, method, limits);
+      exchange.handler = jsonCall;
+      options.open(jsonCall, client);
     }
   }
 
@@ -66,7 +66,7 @@ export function gateway(options: GatewayOptions): (exchange: Exchange, client: C
 }
 
 const refuse = (exchange: Exchange, code: number, message: string): void =>
-  respond(exchange, statusFor(code), refusalText(code, message), jsonType);
+  respond(exchange, httpStatusFor(code), errorJson(code, message), jsonType);
 
 function respond(exchange: Exchange, status: number, text: string, headers: HttpHeaders = textType): void {
   const body = Buffer.from(text);

@@ -2,19 +2,19 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { refuse } from "../../refusals.ts";
-import { Account, type Budget } from "../http2/budget.ts";
+import { ConnectionBudget, type MemoryBudget } from "../http2/budget.ts";
 import type { LimitedConnection } from "../http2/connection-limiter.ts";
 import type { Exchange, ExchangeHandler, HttpHeaders } from "../http2/exchange.ts";
 import type { Http2Limits } from "../http2/limits.ts";
 
 const POLL_MS = 1000;
 
-export class Http1 {
+export class Http1Server {
   readonly #server: Server;
-  readonly #budget: Budget;
-  readonly #visitors = new WeakMap<Duplex, Visitor>();
+  readonly #budget: MemoryBudget;
+  readonly #visitors = new WeakMap<Duplex, Http1Connection>();
 
-  constructor(limits: Http2Limits, budget: Budget) {
+  constructor(limits: Http2Limits, budget: MemoryBudget) {
     this.#budget = budget;
     const { greetingMs, maxHeaderBytes } = limits;
     this.#server = createServer(
@@ -36,14 +36,14 @@ export class Http1 {
 
   /** `first` was already read from the socket. */
   take(socket: Duplex, first: Buffer, open: (exchange: Exchange) => void): LimitedConnection {
-    const visitor = new Visitor(socket, new Account(this.#budget), open);
-    this.#visitors.set(socket, visitor);
+    const connection = new Http1Connection(socket, new ConnectionBudget(this.#budget), open);
+    this.#visitors.set(socket, connection);
     socket.pause();
     socket.unshift(first);
     this.#server.emit("connection", socket);
     // Resume in the next turn. In this one, the server would miss the bytes that were put back.
     process.nextTick(() => socket.resume());
-    return visitor;
+    return connection;
   }
 
   stop(): void {
@@ -57,15 +57,15 @@ function refuseBroken(socket: Duplex): void {
 }
 
 /** One connection. */
-class Visitor implements LimitedConnection {
+class Http1Connection implements LimitedConnection {
   movedBytes = 0;
-  readonly account: Account;
+  readonly account: ConnectionBudget;
   readonly #socket: Duplex;
   readonly #open: (exchange: Exchange) => void;
   #underWay = 0;
   isLeaving = false;
 
-  constructor(socket: Duplex, account: Account, open: (exchange: Exchange) => void) {
+  constructor(socket: Duplex, account: ConnectionBudget, open: (exchange: Exchange) => void) {
     this.#socket = socket;
     this.account = account;
     this.#open = open;
@@ -106,19 +106,19 @@ class Http1Exchange implements Exchange {
   handler: ExchangeHandler | undefined;
   isClosed = false;
   readonly #response: ServerResponse;
-  readonly #visitor: Visitor;
+  readonly #visitor: Http1Connection;
   #reservedBytes = 0;
   /** Bytes that are written but not yet taken by the client. */
   #waitingBytes = 0;
 
-  constructor(request: IncomingMessage, response: ServerResponse, visitor: Visitor) {
+  constructor(request: IncomingMessage, response: ServerResponse, connection: Http1Connection) {
     this.method = request.method ?? "";
     this.target = request.url ?? "/";
     this.headers = new Map(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
     this.#response = response;
-    this.#visitor = visitor;
+    this.#visitor = connection;
     request.on("data", (bytes: Buffer) => {
-      visitor.movedBytes += bytes.length;
+      connection.movedBytes += bytes.length;
       if (!this.isClosed) this.handler?.data(bytes);
     });
     request.on("end", () => {

@@ -7,10 +7,10 @@ import { grpc, refusals } from "../../refusals.ts";
 import { type Method, refuseCall } from "../grpc.ts";
 import type { CallHandler, ServerCall } from "../http2/call.ts";
 import type { Exchange, ExchangeHandler } from "../http2/exchange.ts";
-import type { Long } from "../long.ts";
-import { Spool } from "../spool.ts";
-import { brokenText, piecesOf, refusalText, statusFor, textOf } from "./answers.ts";
-import { JsonValues } from "./values.ts";
+import type { LargeResponse } from "../large-response.ts";
+import { ResponseQueue } from "../response-queue.ts";
+import { JsonSplitter } from "./json-splitter.ts";
+import { errorJson, httpStatusFor, jsonChunksOf, messageJson, streamErrorJson } from "./responses.ts";
 
 const type = { "content-type": "application/json" };
 /**
@@ -26,14 +26,14 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   outcome: number = grpc.canceled;
   readonly #exchange: Exchange;
   readonly #method: Method;
-  readonly #values: JsonValues;
+  readonly #values: JsonSplitter;
   readonly #isUnary: boolean;
   readonly #onFault: (error: unknown) => void;
   #hasAsked = false;
   #hasBegun = false;
   #isOver = false;
   /** Made with the first long answer. */
-  #spool: Spool | undefined;
+  #responseQueue: ResponseQueue | undefined;
 
   /** `path` is the method's path in gRPC. */
   constructor(
@@ -47,7 +47,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     this.#method = method;
     this.#onFault = onFault;
     this.headers = exchange.headers;
-    this.#values = new JsonValues(maxBytes);
+    this.#values = new JsonSplitter(maxBytes);
     this.#isUnary = !("open" in method);
   }
 
@@ -91,13 +91,13 @@ export class JsonCall implements ServerCall, ExchangeHandler {
 
   closed(): void {
     this.#isOver = true;
-    this.#spool?.close();
+    this.#responseQueue?.close();
     this.handler?.closed();
   }
 
   drained(): void {
-    if (this.#spool === undefined) this.handler?.drained?.();
-    else this.#spool.drained();
+    if (this.#responseQueue === undefined) this.handler?.drained?.();
+    else this.#responseQueue.drained();
   }
 
   work(): void {
@@ -115,19 +115,19 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   /** Sends one of several answers, as a line. */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed) return true;
-    const line = Buffer.from(`{"result":${textOf(this.#method.answer, Buffer.concat(parts))}}\n`);
-    return this.#spool?.isBusy === true ? this.#spool.addBytes([line]) : this.#write(line);
+    const line = Buffer.from(`{"result":${messageJson(this.#method.answer, Buffer.concat(parts))}}\n`);
+    return this.#responseQueue?.isBusy === true ? this.#responseQueue.addBytes([line]) : this.#write(line);
   }
 
-  sendLong(long: Long): boolean {
+  sendLong(large: LargeResponse): boolean {
     if (this.isClosed) return true;
-    this.#spool ??= new Spool({
+    this.#responseQueue ??= new ResponseQueue({
       write: (bytes) => this.#write(bytes),
       keep: (bytes) => this.#exchange.keep(bytes),
       drained: () => this.handler?.drained?.(),
       fail: (error) => refuseCall(this, error, this.#onFault),
     });
-    return this.#spool.add(piecesOf(long, !this.#isUnary), long.hold);
+    return this.#responseQueue.add(jsonChunksOf(large, !this.#isUnary), large.pinRevisions);
   }
 
   respond(message: Buffer): void {
@@ -142,22 +142,22 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     }
     this.#exchange.worked();
     this.outcome = grpc.ok;
-    this.#finish(200, textOf(this.#method.answer, message));
+    this.#finish(200, messageJson(this.#method.answer, message));
   }
 
   end(code: number, message: string): void {
-    if (this.#spool?.isBusy === true) this.#spool.after(() => this.#endNow(code, message));
+    if (this.#responseQueue?.isBusy === true) this.#responseQueue.after(() => this.#endNow(code, message));
     else this.#endNow(code, message);
   }
 
   #endNow(code: number, message: string): void {
     if (this.isClosed) return;
     this.outcome = code;
-    if (!this.#hasBegun && code !== grpc.ok) this.#finish(statusFor(code), refusalText(code, message));
+    if (!this.#hasBegun && code !== grpc.ok) this.#finish(httpStatusFor(code), errorJson(code, message));
     else {
       this.#begin(200);
       this.#isOver = true;
-      this.#exchange.end(code === grpc.ok ? undefined : Buffer.from(`${brokenText(code, message)}\n`));
+      this.#exchange.end(code === grpc.ok ? undefined : Buffer.from(`${streamErrorJson(code, message)}\n`));
     }
   }
 

@@ -1,7 +1,7 @@
 /** The pages that etcd serves over HTTP besides its gateway: versions, health and metrics. */
 import { messageOf } from "../../errors.ts";
 import { alarmTypes } from "../../proto/maintenance.ts";
-import type { OwnContext } from "../context.ts";
+import type { MemberContext } from "../context.ts";
 import { API_VERSION, CLUSTER_VERSION } from "../version.ts";
 
 export interface Page {
@@ -11,7 +11,7 @@ export interface Page {
 }
 
 /** Resolves with undefined if all is well. */
-type Check = (context: OwnContext) => Promise<string | undefined>;
+type Check = (context: MemberContext) => Promise<string | undefined>;
 
 const json = (value: object, status = 200): Page => ({
   status,
@@ -40,7 +40,7 @@ const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   "/readyz": { data_corruption: isIntact, serializable_read: reads(true), linearizable_read: reads(false) },
 };
 
-async function probe(checks: readonly (readonly [string, Check])[], context: OwnContext, isVerbose: boolean) {
+async function probe(checks: readonly (readonly [string, Check])[], context: MemberContext, isVerbose: boolean) {
   const found = await Promise.all(checks.map(async ([name, check]) => ({ name, reason: await check(context) })));
   const lines = found.map(({ name, reason }) =>
     reason === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${reason}\n`,
@@ -49,7 +49,7 @@ async function probe(checks: readonly (readonly [string, Check])[], context: Own
   return plain(`${isVerbose ? lines.join("") : ""}ok\n`);
 }
 
-async function health(context: OwnContext, query: URLSearchParams): Promise<Page> {
+async function health(context: MemberContext, query: URLSearchParams): Promise<Page> {
   const excluded = query.getAll("exclude");
   const serializable = query.get("serializable") === "true";
   const names = context.kv.alarms().map(({ alarm }) => alarmTypes[alarm]?.toUpperCase() ?? "UNKNOWN");
@@ -65,7 +65,7 @@ async function health(context: OwnContext, query: URLSearchParams): Promise<Page
 }
 
 /** Returns undefined if there is no such page. */
-export async function pageAt(path: string, query: URLSearchParams, context: OwnContext): Promise<Page | undefined> {
+export async function pageAt(path: string, query: URLSearchParams, context: MemberContext): Promise<Page | undefined> {
   if (path === "/version") return json({ etcdserver: API_VERSION, etcdcluster: CLUSTER_VERSION });
   if (path === "/health") return health(context, query);
   if (path === "/metrics") return { status: 200, type: "text/plain; version=0.0.4", text: await context.metrics() };

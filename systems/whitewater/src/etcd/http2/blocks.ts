@@ -1,5 +1,5 @@
 /** Collects header blocks. One may come in several frames, but no other frames may come between them. */
-import { Fault } from "./fault.ts";
+import { ConnectionError } from "./connection-error.ts";
 import { flag, frameType, http2Error } from "./frames.ts";
 
 export interface HeaderBlock {
@@ -21,8 +21,8 @@ export class HeaderBlocks {
   /** Throws Fault if another frame arrives in the middle of a block. */
   checkOrder(type: number, stream: number): void {
     const expectsMore = this.#open !== undefined;
-    if (expectsMore !== (type === frameType.continuation)) throw new Fault(http2Error.protocol);
-    if (expectsMore && stream !== this.#open?.stream) throw new Fault(http2Error.protocol);
+    if (expectsMore !== (type === frameType.continuation)) throw new ConnectionError(http2Error.protocol);
+    if (expectsMore && stream !== this.#open?.stream) throw new ConnectionError(http2Error.protocol);
   }
 
   /**
@@ -34,7 +34,7 @@ export class HeaderBlocks {
     const block = this.#open!;
     if (type === frameType.continuation) block.parts.push(payload);
     block.size += payload.length;
-    if (block.size > this.#maxBytes || block.parts.length > MAX_PARTS) throw new Fault(http2Error.calm);
+    if (block.size > this.#maxBytes || block.parts.length > MAX_PARTS) throw new ConnectionError(http2Error.calm);
     if ((flags & flag.endHeaders) === 0) return undefined;
     this.#open = undefined;
     const { parts } = block;
@@ -42,7 +42,7 @@ export class HeaderBlocks {
   }
 
   #begin(flags: number, stream: number, payload: Buffer): void {
-    if (stream % 2 === 0) throw new Fault(http2Error.protocol);
+    if (stream % 2 === 0) throw new ConnectionError(http2Error.protocol);
     const content = unpadded(flags, payload);
     this.#open = { stream, flags, parts: [(flags & flag.priority) === 0 ? content : content.subarray(5)], size: 0 };
   }
@@ -51,6 +51,6 @@ export class HeaderBlocks {
 export function unpadded(flags: number, payload: Buffer): Buffer {
   if ((flags & flag.padded) === 0) return payload;
   const padding = payload[0] ?? 0;
-  if (padding >= payload.length) throw new Fault(http2Error.protocol);
+  if (padding >= payload.length) throw new ConnectionError(http2Error.protocol);
   return payload.subarray(1, payload.length - padding);
 }

@@ -3,7 +3,7 @@
  * connections share one budget, and each may hold as much as it leaves to all others. So a single client gets half of
  * it. Several greedy ones get less each, and never everything, so a client that needs little is still served.
  */
-export class Budget {
+export class MemoryBudget {
   usedBytes = 0;
   readonly maxBytes: number;
 
@@ -13,11 +13,11 @@ export class Budget {
 }
 
 /** One connection's share. Whoever keeps bytes must give them back, even after the connection has ended. */
-export class Account {
+export class ConnectionBudget {
   usedBytes = 0;
-  readonly #budget: Budget;
+  readonly #budget: MemoryBudget;
 
-  constructor(budget: Budget) {
+  constructor(budget: MemoryBudget) {
     this.#budget = budget;
   }
 

@@ -1,17 +1,16 @@
 /**
- * One gRPC call: messages in both directions, and a status at the end. `carrier` is its HTTP/2 connection, and `keep`
- * counts buffered bytes against that connection's limit. A `Long` is an answer too large to be encoded at once.
+ * One gRPC call: messages in both directions, and a status at the end.
  */
 
-import { measure, PAUSE, type Pieces } from "../../proto/pieces.ts";
+import { type Chunks, measure, PAUSE } from "../../proto/chunked.ts";
 import { refusals, refuse } from "../../refusals.ts";
-import type { Long } from "../long.ts";
-import { Spool } from "../spool.ts";
+import type { LargeResponse } from "../large-response.ts";
+import { ResponseQueue } from "../response-queue.ts";
 import { statusOf } from "../status.ts";
 import { flag, frameType, HEAD_BYTES, writeHead } from "./frames.ts";
-import { Gathered } from "./gathered.ts";
-import { opening, trailers } from "./replies.ts";
-import { Stream, type StreamHandler, totalOf } from "./stream.ts";
+import { GrowingBuffer } from "./growing-buffer.ts";
+import { responseHeaders, trailers } from "./replies.ts";
+import { Stream, type StreamHandler, totalLength } from "./stream.ts";
 
 export interface CallHandler extends StreamHandler {
   message(body: Buffer): void;
@@ -23,11 +22,11 @@ const MAX_ANSWER_BYTES = 2 ** 31 - 1;
 
 export class Call extends Stream<CallHandler> {
   /** Bytes of a message that is not complete yet. */
-  readonly #gathered = new Gathered();
+  readonly #buffered = new GrowingBuffer();
   /** Bytes needed before anything can be decoded: a prefix, or the message that it announced. */
   #needed = PREFIX_BYTES;
   /** Made with the first long message. */
-  #spool: Spool | undefined;
+  #responseQueue: ResponseQueue | undefined;
 
   get path(): string {
     return this.headers.get(":path") ?? "";
@@ -35,21 +34,21 @@ export class Call extends Stream<CallHandler> {
 
   receive(bytes: Buffer): void {
     let rest = bytes;
-    if (this.#gathered.length > 0) {
-      this.#gather(bytes);
-      if (this.#gathered.length < this.#needed) return;
-      this.carrier.keep(-this.#gathered.sizeBytes);
-      rest = this.#gathered.take();
+    if (this.#buffered.length > 0) {
+      this.#buffer(bytes);
+      if (this.#buffered.length < this.#needed) return;
+      this.connection.keep(-this.#buffered.sizeBytes);
+      rest = this.#buffered.take();
     }
     while (rest.length >= this.#needed && !this.isClosed) rest = this.#take(rest);
-    if (rest.length > 0 && !this.isClosed) this.#gather(rest);
+    if (rest.length > 0 && !this.isClosed) this.#buffer(rest);
   }
 
-  #gather(bytes: Buffer): void {
-    const before = this.#gathered.sizeBytes;
-    this.#gathered.add(bytes, this.#needed);
-    this.carrier.keep(this.#gathered.sizeBytes - before);
-    if (!this.carrier.hasRoomFor(0)) this.#refuseMore();
+  #buffer(bytes: Buffer): void {
+    const before = this.#buffered.sizeBytes;
+    this.#buffered.add(bytes, this.#needed);
+    this.connection.keep(this.#buffered.sizeBytes - before);
+    if (!this.connection.hasRoomFor(0)) this.#refuseMore();
   }
 
   #refuseMore(): void {
@@ -64,7 +63,7 @@ export class Call extends Stream<CallHandler> {
     if (this.#needed === PREFIX_BYTES) {
       const length = bytes.readUInt32BE(1);
       if (bytes[0] !== 0) this.end(12, "grpc: Decompressor is not installed for the message's encoding");
-      else if (length > this.carrier.limits.maxMessageBytes) this.#tooLarge(length);
+      else if (length > this.connection.limits.maxMessageBytes) this.#tooLarge(length);
       else this.#needed = PREFIX_BYTES + length;
       if (this.#needed > PREFIX_BYTES) return bytes;
     }
@@ -75,27 +74,29 @@ export class Call extends Stream<CallHandler> {
   }
 
   protected override inputEnded(): void {
-    if (this.#gathered.length > 0) this.end(13, "grpc: a message that ends too early");
+    if (this.#buffered.length > 0) this.end(13, "grpc: a message that ends too early");
     else super.inputEnded();
   }
 
   /**
-   * Sends a message, which may consist of parts. Returns false if it was queued but no more should be sent until `drained`.
+   * Sends a message, which may consist of parts. Returns false if it was queued but no more should be sent until
+   * `drained`.
    */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed || this.last !== undefined) return true;
-    if (this.#spool?.isBusy === true) return this.#spool.addBytes([prefixOf(totalOf(parts)), ...parts]);
+    if (this.#responseQueue?.isBusy === true)
+      return this.#responseQueue.addBytes([prefixOf(totalLength(parts)), ...parts]);
     this.#open();
-    const size = PREFIX_BYTES + totalOf(parts);
+    const size = PREFIX_BYTES + totalLength(parts);
     if (this.canSendNow(size)) this.sendNow(framed(this.id, parts, size), size);
-    else for (const part of [prefixOf(totalOf(parts)), ...parts]) this.enqueue(part);
+    else for (const part of [prefixOf(totalLength(parts)), ...parts]) this.enqueue(part);
     return this.hasRoom();
   }
 
   /** Like `send`. */
-  sendLong(long: Long): boolean {
+  sendLong(large: LargeResponse): boolean {
     if (this.isClosed || this.last !== undefined) return true;
-    this.#spool ??= new Spool({
+    this.#responseQueue ??= new ResponseQueue({
       write: (bytes) => {
         this.#open();
         this.enqueue(bytes);
@@ -105,17 +106,17 @@ export class Call extends Stream<CallHandler> {
       drained: () => super.drained(),
       fail: (error) => this.end(statusOf(error).code, statusOf(error).message),
     });
-    return this.#spool.add(piecesOf(long), long.hold);
+    return this.#responseQueue.add(piecesOf(large), large.pinRevisions);
   }
 
   #open(): void {
-    if (!this.hasOpened) this.carrier.write(opening(this.id));
+    if (!this.hasOpened) this.connection.write(responseHeaders(this.id));
     this.hasOpened = true;
   }
 
   protected override drained(): void {
-    if (this.#spool === undefined) super.drained();
-    else this.#spool.drained();
+    if (this.#responseQueue === undefined) super.drained();
+    else this.#responseQueue.drained();
   }
 
   /** Sends the only answer of a unary call, in one piece if the windows allow it. */
@@ -127,12 +128,12 @@ export class Call extends Stream<CallHandler> {
       return;
     }
     this.outcome = 0;
-    this.sendNow(whole(this.id, message), size);
+    this.sendNow(unaryResponse(this.id, message), size);
     this.close();
   }
 
   #respondInParts(message: Buffer): void {
-    if (!this.carrier.hasRoomFor(message.length)) {
+    if (!this.connection.hasRoomFor(message.length)) {
       this.#refuseMore();
       return;
     }
@@ -141,7 +142,7 @@ export class Call extends Stream<CallHandler> {
   }
 
   end(status: number, message: string): void {
-    if (this.#spool?.isBusy === true) this.#spool.after(() => this.#endNow(status, message));
+    if (this.#responseQueue?.isBusy === true) this.#responseQueue.after(() => this.#endNow(status, message));
     else this.#endNow(status, message);
   }
 
@@ -154,14 +155,14 @@ export class Call extends Stream<CallHandler> {
   }
 
   protected override release(): void {
-    this.carrier.keep(-this.#gathered.sizeBytes);
-    this.#gathered.take();
-    this.#spool?.close();
+    this.connection.keep(-this.#buffered.sizeBytes);
+    this.#buffered.take();
+    this.#responseQueue?.close();
     super.release();
   }
 
   #tooLarge(length: number): void {
-    const { maxMessageBytes } = this.carrier.limits;
+    const { maxMessageBytes } = this.connection.limits;
     this.end(8, `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`);
   }
 }
@@ -180,7 +181,7 @@ function framed(stream: number, parts: readonly Buffer[], size: number): Buffer 
   return made;
 }
 
-function* piecesOf({ type, messages }: Long): Pieces {
+function* piecesOf({ type, messages }: LargeResponse): Chunks {
   for (const draft of messages) {
     if (draft === undefined) {
       yield PAUSE;
@@ -200,8 +201,8 @@ function prefixOf(length: number): Buffer {
 }
 
 /** Headers, message and trailers of a success in one buffer. This is most of what a server sends. */
-function whole(stream: number, message: Buffer): Buffer {
-  const head = opening(stream);
+function unaryResponse(stream: number, message: Buffer): Buffer {
+  const head = responseHeaders(stream);
   const tail = trailers(stream, 0, "", false);
   const size = PREFIX_BYTES + message.length;
   const made = Buffer.allocUnsafe(head.length + HEAD_BYTES + size + tail.length);

@@ -1,5 +1,5 @@
 /** Decides which client connections to close if there are too many, or if their buffers take too much memory. */
-import type { Budget } from "./budget.ts";
+import type { MemoryBudget } from "./budget.ts";
 
 /** A client's connection, whatever protocol it uses. */
 export interface LimitedConnection {
@@ -40,11 +40,11 @@ const LARGE_BYTES = 64 * 1024;
  */
 export class ConnectionLimiter {
   readonly #connections: ReadonlySet<LimitedConnection>;
-  readonly #budget: Budget;
+  readonly #budget: MemoryBudget;
   readonly #timer: NodeJS.Timeout;
   #seen = new Map<LimitedConnection, number>();
 
-  constructor(connections: ReadonlySet<LimitedConnection>, budget: Budget) {
+  constructor(connections: ReadonlySet<LimitedConnection>, budget: MemoryBudget) {
     this.#connections = connections;
     this.#budget = budget;
     this.#timer = setInterval(() => this.check(), POLL_MS).unref();

@@ -3,15 +3,16 @@
  *
  * Written for speed, because Node's own module takes more time per call than the store, Raft and the disk together.
  * There is no object per frame, a unary answer is one buffer, and all answers of a turn are sent with one write. There
- * are limits on what a client can make us keep (`Account`), and on how much useless work it can cause (`Allowance`).
+ * are limits on what a client can make us keep (`ConnectionBudget`), and on how much useless work it can cause
+ * (`ControlFrameLimiter`).
  */
 import type { Duplex } from "node:stream";
-import { Allowance } from "./allowance.ts";
 import { type HeaderBlock, HeaderBlocks, unpadded } from "./blocks.ts";
-import { Account, type Budget } from "./budget.ts";
+import { ConnectionBudget, type MemoryBudget } from "./budget.ts";
 import { Call, endsStream } from "./call.ts";
+import { ConnectionError } from "./connection-error.ts";
 import type { LimitedConnection } from "./connection-limiter.ts";
-import { Fault } from "./fault.ts";
+import { ControlFrameLimiter } from "./control-frame-limiter.ts";
 import {
   DEFAULT_WINDOW,
   FRAME_BYTES,
@@ -27,18 +28,18 @@ import {
 import { HpackDecoder } from "./hpack.ts";
 import { HpackError } from "./hpack-error.ts";
 import type { Http2Limits } from "./limits.ts";
-import { Outbox } from "./outbox.ts";
 import { plainReply } from "./replies.ts";
-import { CALL_WINDOW, CONNECTION_WINDOW, greeting, initialWindowOf } from "./settings.ts";
-import type { Carrier, Stream } from "./stream.ts";
+import { CALL_WINDOW, CONNECTION_WINDOW, initialWindowOf, serverPreface } from "./settings.ts";
+import type { Stream, StreamConnection } from "./stream.ts";
 import { WebStream } from "./web-stream.ts";
+import { WriteBatcher } from "./write-batcher.ts";
 
 /** Handles the requests that clients begin. */
-export interface Openers {
+export interface RequestHandlers {
   call(call: Call): void;
   /** An HTTP request that is not a gRPC call. */
   web(exchange: WebStream): void;
-  readonly tally: { receivedBytes: number; sentBytes: number };
+  readonly callStats: { receivedBytes: number; sentBytes: number };
 }
 
 /** In idle frames: this walks every open call, so it costs more of the allowance than one frame. */
@@ -46,50 +47,50 @@ const WINDOW_CHANGE_PRICE = 10;
 /** How long a client has to notice the end before it is disconnected. */
 const PARTING_MS = 1000;
 
-export class Connection implements Carrier, LimitedConnection {
+export class Connection implements StreamConnection, LimitedConnection {
   readonly limits: Http2Limits;
   sendWindow = DEFAULT_WINDOW;
   /** Bytes of messages, in both directions. */
   movedBytes = 0;
   readonly #socket: Duplex;
-  readonly #open: Openers;
+  readonly #open: RequestHandlers;
   readonly #calls = new Map<number, Stream>();
   /** Calls that have data to send, but no window left on the connection. */
   readonly #waiting = new Set<Stream>();
   readonly #hpack = new HpackDecoder();
   readonly #blocks: HeaderBlocks;
-  readonly #outbox: Outbox;
+  readonly #writeBatcher: WriteBatcher;
   #initialWindow = DEFAULT_WINDOW;
   #unacknowledged = 0;
   #lastStream = 0;
-  readonly #account: Account;
-  readonly #allowance = new Allowance();
+  readonly #account: ConnectionBudget;
+  readonly #allowance = new ControlFrameLimiter();
   /** Number of calls that were cancelled while work on them was under way. */
   #lingering = 0;
   /** Whether a call was told to wait until there is room. */
   #hasWaiting = false;
   #rest: Buffer | undefined;
   #isGreeted = false;
-  readonly #silence: NodeJS.Timeout;
+  readonly #idleTimer: NodeJS.Timeout;
   #isOver = false;
   #isDraining = false;
 
-  constructor(socket: Duplex, limits: Http2Limits, budget: Budget, open: Openers) {
+  constructor(socket: Duplex, limits: Http2Limits, budget: MemoryBudget, open: RequestHandlers) {
     this.#socket = socket;
     this.limits = limits;
     this.#open = open;
     this.#blocks = new HeaderBlocks(limits.maxHeaderBytes);
-    this.#account = new Account(budget);
+    this.#account = new ConnectionBudget(budget);
     const keep = (bytes: number): void => this.keep(bytes);
-    this.#outbox = new Outbox(socket, limits.maxUnsentBytes, keep, () => this.#emptied());
-    this.#silence = setTimeout(() => socket.destroy(), limits.greetingMs).unref();
+    this.#writeBatcher = new WriteBatcher(socket, limits.maxUnsentBytes, keep, () => this.#onDrained());
+    this.#idleTimer = setTimeout(() => socket.destroy(), limits.greetingMs).unref();
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", () => socket.destroy());
     socket.on("close", () => this.#closed());
   }
 
   get isCongested(): boolean {
-    const isCongested = this.#outbox.unsentBytes > this.limits.maxQueuedBytes;
+    const isCongested = this.#writeBatcher.unsentBytes > this.limits.maxQueuedBytes;
     this.#hasWaiting ||= isCongested;
     return isCongested;
   }
@@ -115,15 +116,15 @@ export class Connection implements Carrier, LimitedConnection {
   }
 
   write(bytes: Buffer): void {
-    this.#outbox.push(bytes);
+    this.#writeBatcher.push(bytes);
   }
 
   answer(...parts: readonly Buffer[]): void {
     this.#allowance.earn();
     for (const part of parts) {
       this.movedBytes += part.length;
-      this.#open.tally.sentBytes += part.length;
-      this.#outbox.push(part);
+      this.#open.callStats.sentBytes += part.length;
+      this.#writeBatcher.push(part);
     }
   }
 
@@ -153,11 +154,11 @@ export class Connection implements Carrier, LimitedConnection {
 
   #endIfIdle(): void {
     if (!this.#isDraining || this.#calls.size > 0) return;
-    this.#outbox.flush();
+    this.#writeBatcher.flush();
     this.#socket.end();
   }
 
-  #emptied(): void {
+  #onDrained(): void {
     if (!this.#hasWaiting) return;
     this.#hasWaiting = false;
     for (const call of [...this.#calls.values()]) call.pump();
@@ -165,8 +166,8 @@ export class Connection implements Carrier, LimitedConnection {
 
   #closed(): void {
     this.#isOver = true;
-    clearTimeout(this.#silence);
-    this.#outbox.close();
+    clearTimeout(this.#idleTimer);
+    this.#writeBatcher.close();
     for (const call of [...this.#calls.values()]) call.abandon();
     this.#calls.clear();
     this.#waiting.clear();
@@ -177,7 +178,7 @@ export class Connection implements Carrier, LimitedConnection {
     try {
       this.#read(this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk]));
     } catch (error) {
-      if (error instanceof Fault) this.#fail(error.code);
+      if (error instanceof ConnectionError) this.#fail(error.code);
       else if (error instanceof HpackError) this.#fail(http2Error.compression);
       else throw error;
     }
@@ -188,17 +189,17 @@ export class Connection implements Carrier, LimitedConnection {
     this.#rest = undefined;
     if (!this.#isGreeted) {
       const start = input.subarray(0, preface.length);
-      if (!preface.subarray(0, start.length).equals(start)) throw new Fault(http2Error.protocol);
+      if (!preface.subarray(0, start.length).equals(start)) throw new ConnectionError(http2Error.protocol);
       if (start.length === preface.length) {
         at = preface.length;
         this.#isGreeted = true;
-        clearTimeout(this.#silence);
-        this.write(greeting(this.limits));
+        clearTimeout(this.#idleTimer);
+        this.write(serverPreface(this.limits));
       }
     }
     while (this.#isGreeted && !this.#isOver && input.length - at >= HEAD_BYTES) {
       const length = input.readUIntBE(at, 3);
-      if (length > FRAME_BYTES) throw new Fault(http2Error.frameSize);
+      if (length > FRAME_BYTES) throw new ConnectionError(http2Error.frameSize);
       const stop = at + HEAD_BYTES + length;
       if (stop > input.length) break;
       const stream = input.readUInt32BE(at + 5) & 0x7fffffff;
@@ -218,7 +219,7 @@ export class Connection implements Carrier, LimitedConnection {
     else if (type === frameType.reset) this.#resetByClient(stream, payload);
     else if (type === frameType.settings) this.#settings(flags, stream, payload);
     else if (type === frameType.ping) this.#ping(flags, payload);
-    else if (type === frameType.push) throw new Fault(http2Error.protocol);
+    else if (type === frameType.push) throw new ConnectionError(http2Error.protocol);
     else {
       this.#allowance.spend();
       if (type === frameType.goaway) this.#isDraining = true;
@@ -226,12 +227,12 @@ export class Connection implements Carrier, LimitedConnection {
   }
 
   #data(flags: number, stream: number, payload: Buffer): void {
-    if (stream === 0 || stream > this.#lastStream) throw new Fault(http2Error.protocol);
+    if (stream === 0 || stream > this.#lastStream) throw new ConnectionError(http2Error.protocol);
     const call = this.#calls.get(stream);
-    if (call?.isEndedByClient === true) throw new Fault(http2Error.streamClosed);
+    if (call?.isEndedByClient === true) throw new ConnectionError(http2Error.streamClosed);
     const content = unpadded(flags, payload);
     this.movedBytes += content.length;
-    this.#open.tally.receivedBytes += content.length;
+    this.#open.callStats.receivedBytes += content.length;
     if (content.length > 0) call?.receive(content);
     else if (!endsStream(flags)) this.#allowance.spend();
     this.#acknowledge(call, payload.length);
@@ -250,7 +251,7 @@ export class Connection implements Carrier, LimitedConnection {
     }
     if (call === undefined || call.isClosed) return;
     call.unacknowledged += bytes;
-    if (call.unacknowledged > CALL_WINDOW) throw new Fault(http2Error.flowControl);
+    if (call.unacknowledged > CALL_WINDOW) throw new ConnectionError(http2Error.flowControl);
     if (call.unacknowledged < CALL_WINDOW / 2) return;
     this.write(numberFrame(frameType.windowUpdate, call.id, call.unacknowledged));
     call.unacknowledged = 0;
@@ -259,7 +260,7 @@ export class Connection implements Carrier, LimitedConnection {
   #headers({ stream, flags, bytes }: HeaderBlock): void {
     const { headers, isTooLarge } = this.#hpack.decode(bytes, this.limits.maxHeaderBytes);
     if (stream > this.#lastStream) this.#begin(stream, flags, headers, isTooLarge);
-    else if (!endsStream(flags)) throw new Fault(http2Error.protocol);
+    else if (!endsStream(flags)) throw new ConnectionError(http2Error.protocol);
     // A client's trailers end its side of the call. Their content is ignored.
     else this.#calls.get(stream)?.endedByClient();
   }
@@ -284,17 +285,17 @@ export class Connection implements Carrier, LimitedConnection {
   #opened(id: number, headers: ReadonlyMap<string, string>, isEndedByClient: boolean): Stream {
     if (isGrpc(headers)) {
       const call = new Call(id, headers, this, this.#initialWindow);
-      this.#enter(call, isEndedByClient);
+      this.#register(call, isEndedByClient);
       this.#open.call(call);
       return call;
     }
     const exchange = new WebStream(id, headers, this, this.#initialWindow);
-    this.#enter(exchange, isEndedByClient);
+    this.#register(exchange, isEndedByClient);
     this.#open.web(exchange);
     return exchange;
   }
 
-  #enter(call: Stream, isEndedByClient: boolean): void {
+  #register(call: Stream, isEndedByClient: boolean): void {
     this.#calls.set(call.id, call);
     call.isEndedByClient = isEndedByClient;
   }
@@ -302,14 +303,14 @@ export class Connection implements Carrier, LimitedConnection {
   #windowUpdate(stream: number, payload: Buffer): void {
     this.#allowance.spend();
     const increment = numberIn(payload) & 0x7fffffff;
-    if (increment === 0) throw new Fault(http2Error.protocol);
-    if (stream === 0) this.#widen(increment);
+    if (increment === 0) throw new ConnectionError(http2Error.protocol);
+    if (stream === 0) this.#growWindow(increment);
     else this.#widenCall(this.#calls.get(stream), increment);
   }
 
-  #widen(increment: number): void {
+  #growWindow(increment: number): void {
     this.sendWindow += increment;
-    if (this.sendWindow > MAX_WINDOW) throw new Fault(http2Error.flowControl);
+    if (this.sendWindow > MAX_WINDOW) throw new ConnectionError(http2Error.flowControl);
     // Stop when the window is used up. Each call costs more than the client's frame, which may widen the window by only
     // one byte. Stop too when nothing can be sent: each call would begin to wait again, and this loop would never end.
     for (const call of this.#waiting) {
@@ -322,13 +323,13 @@ export class Connection implements Carrier, LimitedConnection {
   #widenCall(call: Stream | undefined, increment: number): void {
     if (call === undefined) return;
     call.sendWindow += increment;
-    if (call.sendWindow > MAX_WINDOW) throw new Fault(http2Error.flowControl);
+    if (call.sendWindow > MAX_WINDOW) throw new ConnectionError(http2Error.flowControl);
     call.pump();
   }
 
   #resetByClient(stream: number, payload: Buffer): void {
     numberIn(payload);
-    if (stream === 0 || stream > this.#lastStream) throw new Fault(http2Error.protocol);
+    if (stream === 0 || stream > this.#lastStream) throw new ConnectionError(http2Error.protocol);
     const call = this.#calls.get(stream);
     // Cancelling a stream that was already answered is free: etcd's clients do that for each lease that they renew
     // once.
@@ -341,16 +342,16 @@ export class Connection implements Carrier, LimitedConnection {
   }
 
   #settings(flags: number, stream: number, payload: Buffer): void {
-    if (stream !== 0) throw new Fault(http2Error.protocol);
+    if (stream !== 0) throw new ConnectionError(http2Error.protocol);
     this.#allowance.spend();
     if ((flags & flag.ack) !== 0) return;
-    if (payload.length % 6 !== 0) throw new Fault(http2Error.frameSize);
+    if (payload.length % 6 !== 0) throw new ConnectionError(http2Error.frameSize);
     this.#setInitialWindow(initialWindowOf(payload) ?? this.#initialWindow);
     this.write(frame(frameType.settings, flag.ack, 0, Buffer.alloc(0)));
   }
 
   #setInitialWindow(size: number): void {
-    if (size > MAX_WINDOW) throw new Fault(http2Error.flowControl);
+    if (size > MAX_WINDOW) throw new ConnectionError(http2Error.flowControl);
     const change = size - this.#initialWindow;
     this.#initialWindow = size;
     if (change === 0) return;
@@ -362,7 +363,7 @@ export class Connection implements Carrier, LimitedConnection {
   }
 
   #ping(flags: number, payload: Buffer): void {
-    if (payload.length !== 8) throw new Fault(http2Error.frameSize);
+    if (payload.length !== 8) throw new ConnectionError(http2Error.frameSize);
     this.#allowance.spend();
     if ((flags & flag.ack) === 0) this.write(frame(frameType.ping, flag.ack, 0, payload));
   }
@@ -376,11 +377,11 @@ export class Connection implements Carrier, LimitedConnection {
 
   #fail(code: number): void {
     this.#goaway(code);
-    this.#part();
+    this.#closeGracefully();
   }
 
-  #part(): void {
-    this.#outbox.flush();
+  #closeGracefully(): void {
+    this.#writeBatcher.flush();
     this.#closed();
     this.#socket.end();
     setTimeout(() => this.#socket.destroy(), PARTING_MS).unref();
@@ -391,6 +392,6 @@ const isGrpc = (headers: ReadonlyMap<string, string>): boolean =>
   headers.get(":method") === "POST" && headers.get("content-type")?.startsWith("application/grpc") === true;
 
 function numberIn(payload: Buffer): number {
-  if (payload.length !== 4) throw new Fault(http2Error.frameSize);
+  if (payload.length !== 4) throw new ConnectionError(http2Error.frameSize);
   return payload.readUInt32BE();
 }

@@ -14,7 +14,7 @@ const END = 256;
 const zero: number[] = [0];
 const one: number[] = [0];
 
-function plant(): void {
+function buildTree(): void {
   const symbols = Array.from(LENGTHS, (digit, symbol) => ({ symbol, length: Number.parseInt(digit, 36) }));
   symbols.sort((a, b) => a.length - b.length || a.symbol - b.symbol);
   let code = 0;
@@ -41,7 +41,7 @@ function insert(code: number, length: number, symbol: number): void {
   (code & 1 ? one : zero)[node] = ~symbol;
 }
 
-plant();
+buildTree();
 
 /**
  * Throws HpackError if the input is not valid: the padding must be ones, fewer than eight, and the end symbol must not

@@ -12,27 +12,27 @@ const successBlock = frame(
   encodeHeaders([["grpc-status", "0"]]),
 );
 
-const addressed = (block: Buffer, stream: number): Buffer => {
+const withStreamId = (block: Buffer, stream: number): Buffer => {
   const copy = Buffer.from(block);
   copy.writeUInt32BE(stream, 5);
   return copy;
 };
 
-export const opening = (stream: number): Buffer => addressed(openingBlock, stream);
+export const responseHeaders = (stream: number): Buffer => withStreamId(openingBlock, stream);
 
 /** `isOnly`: nothing was sent before them. */
 export function trailers(stream: number, code: number, message: string, isOnly: boolean): Buffer {
-  if (code === 0 && !isOnly) return addressed(successBlock, stream);
+  if (code === 0 && !isOnly) return withStreamId(successBlock, stream);
   const headers = [
     ...(isOnly ? [status, kind] : []),
     ["grpc-status", String(code)] as const,
-    ...(message === "" ? [] : [["grpc-message", percent(message)] as const]),
+    ...(message === "" ? [] : [["grpc-message", percentEncode(message)] as const]),
   ];
   return frame(frameType.headers, flag.endHeaders | flag.endStream, stream, encodeHeaders(headers));
 }
 
 /** gRPC's percent-encoding of a status message. A long message is truncated. */
-function percent(message: string): string {
+function percentEncode(message: string): string {
   return Array.from(Buffer.from(message.slice(0, 1000)), (byte) =>
     byte >= 0x20 && byte <= 0x7e && byte !== 0x25
       ? String.fromCharCode(byte)

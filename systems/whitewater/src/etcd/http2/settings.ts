@@ -6,7 +6,7 @@ import type { Http2Limits } from "./limits.ts";
 export const CALL_WINDOW: number = 1024 * 1024;
 export const CONNECTION_WINDOW: number = 8 * 1024 * 1024;
 
-export function greeting(limits: Http2Limits): Buffer {
+export function serverPreface(limits: Http2Limits): Buffer {
   const rows = [
     [setting.maxStreams, limits.maxStreams],
     [setting.initialWindow, CALL_WINDOW],

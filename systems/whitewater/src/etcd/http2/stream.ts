@@ -1,13 +1,13 @@
 /**
  * One HTTP/2 stream: a request and its response, whatever they contain. Handles flow-control windows, buffered data,
- * and the end of the stream. Its `Carrier` is the connection that it runs on.
+ * and the end of the stream.
  */
 import { grpc, refuse } from "../../refusals.ts";
 import { FRAME_BYTES, frameType, HEAD_BYTES, writeHead } from "./frames.ts";
 import type { Http2Limits } from "./limits.ts";
 
 /** What a stream needs of its connection. */
-export interface Carrier {
+export interface StreamConnection {
   readonly limits: Http2Limits;
   sendWindow: number;
   /** Whether the client must read before more is sent. */
@@ -50,7 +50,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   isClosed = false;
   /** The gRPC code with which it ends. */
   outcome: number = grpc.canceled;
-  protected readonly carrier: Carrier;
+  protected readonly connection: StreamConnection;
   protected hasOpened = false;
   /** The frame that ends the answer, once it is known. */
   protected last: Buffer | undefined;
@@ -64,14 +64,14 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   #queuedBytes = 0;
   #wantsDrain = false;
 
-  constructor(id: number, headers: ReadonlyMap<string, string>, carrier: Carrier, sendWindow: number) {
+  constructor(id: number, headers: ReadonlyMap<string, string>, connection: StreamConnection, sendWindow: number) {
     this.id = id;
     this.headers = headers;
-    this.carrier = carrier;
+    this.connection = connection;
     this.sendWindow = sendWindow;
     this.#priceBytes = PRICE_BYTES;
     for (const [name, value] of headers) this.#priceBytes += name.length + value.length;
-    carrier.keep(this.#priceBytes);
+    connection.keep(this.#priceBytes);
   }
 
   /** Whether anything was sent for it. */
@@ -98,23 +98,23 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
 
   /** Throws WhitewaterError `answers-unread`. */
   reserve(bytes: number): void {
-    if (!this.carrier.hasRoomFor(bytes)) throw refuse("answers-unread");
+    if (!this.connection.hasRoomFor(bytes)) throw refuse("answers-unread");
     this.#reservedBytes += bytes;
-    this.carrier.keep(bytes);
+    this.connection.keep(bytes);
   }
 
   /** Reports that this many more bytes wait for the client elsewhere, or fewer if negative. */
   keep(bytes: number): void {
-    this.carrier.keep(bytes);
+    this.connection.keep(bytes);
   }
 
   worked(): void {
     this.#isWorking = false;
-    this.carrier.keep(-this.#reservedBytes);
+    this.connection.keep(-this.#reservedBytes);
     this.#reservedBytes = 0;
     if (!this.isClosed) return;
-    this.carrier.keep(-this.#priceBytes);
-    if (this.#isLingering) this.carrier.linger(-1);
+    this.connection.keep(-this.#priceBytes);
+    if (this.#isLingering) this.connection.linger(-1);
   }
 
   /** Called when the connection is gone, or when the client cancelled the stream. */
@@ -123,27 +123,27 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.isClosed = true;
     this.release();
     this.#isLingering = this.#isWorking;
-    if (this.#isLingering) this.carrier.linger(1);
+    if (this.#isLingering) this.connection.linger(1);
     this.handler?.closed();
   }
 
   /** Sends as much as the windows allow. */
   pump(): void {
-    const { carrier } = this;
-    while (this.#queue.length > 0 && this.sendWindow > 0 && carrier.sendWindow > 0 && !carrier.isCongested)
+    const { connection } = this;
+    while (this.#queue.length > 0 && this.sendWindow > 0 && connection.sendWindow > 0 && !connection.isCongested)
       this.#sendPart();
     if (this.#queue.length > 0) {
-      if (this.sendWindow > 0) carrier.waitForWindow(this);
+      if (this.sendWindow > 0) connection.waitForWindow(this);
       return;
     }
     if (this.last !== undefined) {
-      this.carrier.write(this.last);
+      this.connection.write(this.last);
       this.close();
     } else this.#notifyDrained();
   }
 
   #notifyDrained(): void {
-    if (!this.#wantsDrain || this.#queue.length > 0 || this.carrier.isCongested) return;
+    if (!this.#wantsDrain || this.#queue.length > 0 || this.connection.isCongested) return;
     this.#wantsDrain = false;
     this.drained();
   }
@@ -154,59 +154,59 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
 
   /** Whether this many bytes may be sent now, in one frame and before anything else of this stream. */
   protected canSendNow(bytes: number): boolean {
-    const { carrier } = this;
-    const isWithinWindows = bytes <= this.sendWindow && bytes <= carrier.sendWindow;
-    return isWithinWindows && bytes <= FRAME_BYTES && this.#queue.length === 0 && !carrier.isCongested;
+    const { connection } = this;
+    const isWithinWindows = bytes <= this.sendWindow && bytes <= connection.sendWindow;
+    return isWithinWindows && bytes <= FRAME_BYTES && this.#queue.length === 0 && !connection.isCongested;
   }
 
   /** `frame` has so many bytes of data. */
   protected sendNow(frame: Buffer, bytes: number): void {
     this.sendWindow -= bytes;
-    this.carrier.sendWindow -= bytes;
-    this.carrier.answer(frame);
+    this.connection.sendWindow -= bytes;
+    this.connection.answer(frame);
   }
 
   /** Queues data. The answer's headers must have been sent before. */
   protected enqueue(bytes: Buffer): void {
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
-    this.carrier.keep(bytes.length);
+    this.connection.keep(bytes.length);
     this.pump();
   }
 
   /** Whether more may be sent at once. If not, `drained` is called later. */
   protected hasRoom(): boolean {
-    const isFull = this.#queuedBytes > this.carrier.limits.maxQueuedBytes || this.carrier.isCongested;
+    const isFull = this.#queuedBytes > this.connection.limits.maxQueuedBytes || this.connection.isCongested;
     this.#wantsDrain ||= isFull;
     return !isFull;
   }
 
   #sendPart(): void {
     const first = this.#queue[0]!;
-    const size = Math.min(first.length, FRAME_BYTES, this.sendWindow, this.carrier.sendWindow);
+    const size = Math.min(first.length, FRAME_BYTES, this.sendWindow, this.connection.sendWindow);
     const head = Buffer.allocUnsafe(HEAD_BYTES);
     writeHead(head, size, frameType.data, 0, this.id);
     this.sendWindow -= size;
-    this.carrier.sendWindow -= size;
+    this.connection.sendWindow -= size;
     this.#queuedBytes -= size;
-    this.carrier.keep(-size);
+    this.connection.keep(-size);
     if (size === first.length) this.#queue.shift();
     else this.#queue[0] = first.subarray(size);
-    this.carrier.answer(head, first.subarray(0, size));
+    this.connection.answer(head, first.subarray(0, size));
   }
 
   protected close(): void {
     this.isClosed = true;
     this.release();
-    this.carrier.finished(this);
+    this.connection.finished(this);
     this.handler?.closed();
   }
 
   protected release(): void {
-    this.carrier.keep(-this.#queuedBytes - (this.#isWorking ? 0 : this.#priceBytes));
+    this.connection.keep(-this.#queuedBytes - (this.#isWorking ? 0 : this.#priceBytes));
     this.#queue.length = 0;
     this.#queuedBytes = 0;
   }
 }
 
-export const totalOf = (parts: readonly Buffer[]): number => parts.reduce((sum, { length }) => sum + length, 0);
+export const totalLength = (parts: readonly Buffer[]): number => parts.reduce((sum, { length }) => sum + length, 0);

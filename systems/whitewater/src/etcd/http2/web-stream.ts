@@ -21,7 +21,7 @@ export class WebStream extends Stream<ExchangeHandler> implements Exchange {
     if (this.isClosed || this.hasOpened) return;
     this.hasOpened = true;
     const block = encodeHeaders([[":status", String(status)], ...Object.entries(headers)]);
-    this.carrier.write(frame(frameType.headers, flag.endHeaders, this.id, block));
+    this.connection.write(frame(frameType.headers, flag.endHeaders, this.id, block));
   }
 
   write(bytes: Buffer): boolean {

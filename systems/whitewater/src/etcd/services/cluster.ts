@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { isIP } from "node:net";
 import { type MemberChange, RaftError } from "@coracle/raft";
 import { WhitewaterError } from "../../errors.ts";
-import { failureOf } from "../../kv/failure.ts";
+import { toClientError } from "../../kv/failure.ts";
 import * as messages from "../../proto/cluster.ts";
 import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
@@ -98,9 +98,9 @@ function changeFailure(cause: unknown, { kind }: MemberChange): unknown {
     return kind === "remove"
       ? refuse("member-not-enough-started", { cause })
       : new WhitewaterError("member-exists", `whitewater: ${cause.message}`, { cause });
-  return failureOf(cause);
+  return toClientError(cause);
 }
 
 function rethrow(cause: unknown): never {
-  throw failureOf(cause);
+  throw toClientError(cause);
 }

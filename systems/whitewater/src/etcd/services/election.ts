@@ -8,8 +8,8 @@ import * as messages from "../../proto/concurrency.ts";
 import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, type Streaming, unary } from "../grpc.ts";
-import { change, first, ifMine, join, prefixOf, wait } from "./queue.ts";
-import { served } from "./served.ts";
+import { changeIfOwner, firstInQueue, joinQueue, prefixOf, waitForEvent, waitUntilFirst } from "./queue.ts";
+import { serverStream } from "./server-stream.ts";
 
 type LeaderKey = ReturnType<typeof messages.leaderKey.decode>;
 
@@ -19,7 +19,7 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
   /** Sets the leader's value. Throws if the caller is not the leader that it claims to be. */
   async function asLeader(leader: LeaderKey | undefined, value: Uint8Array) {
     if (leader === undefined) throw refuse("no-leader-key");
-    const { succeeded, header: at } = await ifMine(kv, leader, value);
+    const { succeeded, header: at } = await changeIfOwner(kv, leader, value);
     if (!succeeded) throw refuse("not-election-leader");
     return { header: header(at.revision) };
   }
@@ -29,11 +29,11 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
       "/v3electionpb.Election/Campaign",
       unary(messages.campaignRequest, messages.campaignResponse, async ({ name, lease, value }, _, asking) => {
         const signal = asking.signal();
-        const entry = await join(kv, name, lease, value);
+        const entry = await joinQueue(kv, name, lease, value);
         const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
         if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0)
           await asLeader(leader, value);
-        await wait(kv, name, entry, signal);
+        await waitUntilFirst(kv, name, entry, signal);
         return { header: header(entry.header.revision), leader };
       }),
     ],
@@ -44,7 +44,7 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
     [
       "/v3electionpb.Election/Leader",
       unary(messages.leaderRequest, messages.leaderResponse, async ({ name }) => {
-        const { holder, header: at } = await first(kv, name);
+        const { holder, header: at } = await firstInQueue(kv, name);
         if (holder === undefined) throw refuse("no-election-leader");
         return { header: header(at.revision), kv: holder };
       }),
@@ -54,7 +54,7 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
       "/v3electionpb.Election/Resign",
       unary(messages.resignRequest, messages.resignResponse, async ({ leader }) => {
         if (leader === undefined) throw refuse("no-leader-key");
-        const { header: at } = await ifMine(kv, leader);
+        const { header: at } = await changeIfOwner(kv, leader);
         return { header: header(at.revision) };
       }),
     ],
@@ -63,7 +63,7 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
 
 /** Reports every leader, and every value that it proclaims, in order. */
 const observe = ({ kv, header, onFault }: EtcdContext): Streaming =>
-  served(messages.leaderRequest, messages.leaderResponse, onFault, async function* ({ name }, signal) {
+  serverStream(messages.leaderRequest, messages.leaderResponse, onFault, async function* ({ name }, signal) {
     for await (const { leader, revision } of leaders(kv, name, signal))
       yield messages.leaderResponse.encode({ header: header(revision), kv: leader });
   });
@@ -76,14 +76,14 @@ async function* leaders(
 ): AsyncGenerator<{ leader: KeyValue; revision: number }> {
   const prefix = prefixOf(name);
   for (;;) {
-    const { holder, header } = await first(kv, name, signal);
+    const { holder, header } = await firstInQueue(kv, name, signal);
     if (holder === undefined) {
-      await change(kv, prefix, prefixEnd(prefix), header.revision + 1, signal, ({ type }) => type === "put");
+      await waitForEvent(kv, prefix, prefixEnd(prefix), header.revision + 1, signal, ({ type }) => type === "put");
       continue;
     }
     yield { leader: holder, revision: header.revision };
     for (let from = header.revision + 1; ; ) {
-      const { type, kv: next } = await change(kv, holder.key, "", from, signal, () => true);
+      const { type, kv: next } = await waitForEvent(kv, holder.key, "", from, signal, () => true);
       if (type === "delete") break;
       yield { leader: next, revision: next.modRevision };
       from = next.modRevision + 1;

@@ -12,17 +12,17 @@ import {
   txnResponse,
 } from "../../proto/kv.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, unary, unaryLong } from "../grpc.ts";
-import { deletionAnswer, rangeAnswer, txnAnswer } from "./answers.ts";
+import { type Method, unary, unaryLarge } from "../grpc.ts";
 import { rangeStream } from "./range-stream.ts";
+import { encodeDeletion, encodeRange, encodeTxn } from "./responses.ts";
 
 export const kvMethods = (context: EtcdContext): readonly (readonly [string, Method])[] => {
   const { kv, header } = context;
   return [
     [
       "/etcdserverpb.KV/Range",
-      unaryLong(rangeRequest, rangeResponse, async (request, encoded) =>
-        rangeAnswer(context, await kv.range(request, undefined, encoded)),
+      unaryLarge(rangeRequest, rangeResponse, async (request, encoded) =>
+        encodeRange(context, await kv.range(request, undefined, encoded)),
       ),
     ],
     ["/etcdserverpb.KV/RangeStream", rangeStream(context)],
@@ -35,14 +35,14 @@ export const kvMethods = (context: EtcdContext): readonly (readonly [string, Met
     ],
     [
       "/etcdserverpb.KV/DeleteRange",
-      unaryLong(deleteRangeRequest, deleteRangeResponse, async (request, encoded) =>
-        deletionAnswer(context, await kv.deleteRange(request, undefined, encoded)),
+      unaryLarge(deleteRangeRequest, deleteRangeResponse, async (request, encoded) =>
+        encodeDeletion(context, await kv.deleteRange(request, undefined, encoded)),
       ),
     ],
     [
       "/etcdserverpb.KV/Txn",
-      unaryLong(txnRequest, txnResponse, async (request, encoded) =>
-        txnAnswer(context, await kv.txn(request, undefined, encoded)),
+      unaryLarge(txnRequest, txnResponse, async (request, encoded) =>
+        encodeTxn(context, await kv.txn(request, undefined, encoded)),
       ),
     ],
     [

@@ -10,7 +10,7 @@ import type { CallHandler, ServerCall } from "../http2/call.ts";
 /** The metadata with which etcd's clients ask for this. */
 const METADATA = "hasleader";
 
-export const guarded = (context: EtcdContext, streaming: Streaming): Streaming => ({
+export const requiringLeader = (context: EtcdContext, streaming: Streaming): Streaming => ({
   ...streaming,
   open(call) {
     const handler = streaming.open(call);

@@ -1,5 +1,6 @@
 /** etcd's gRPC service for granting, renewing and revoking leases (etcdserverpb.Lease). */
-import { failureOf } from "../../kv/failure.ts";
+import { toClientError } from "../../kv/failure.ts";
+import { mapLazily } from "../../proto/chunked.ts";
 import {
   leaseGrantRequest,
   leaseGrantResponse,
@@ -12,12 +13,11 @@ import {
   leaseTimeToLiveRequest,
   leaseTimeToLiveResponse,
 } from "../../proto/lease.ts";
-import { mapped } from "../../proto/pieces.ts";
 import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, refuseCall, type Streaming, streaming, unary, unaryLong } from "../grpc.ts";
-import { Long } from "../long.ts";
-import { guarded } from "./leader-guard.ts";
+import { type Method, refuseCall, type Streaming, streaming, unary, unaryLarge } from "../grpc.ts";
+import { LargeResponse } from "../large-response.ts";
+import { requiringLeader } from "./leader-guard.ts";
 
 /** How many renewals of one stream may wait for the log. A client sends one per lease every few seconds. */
 const MAX_PENDING = 10_000;
@@ -39,22 +39,22 @@ export function leaseMethods(context: EtcdContext): readonly (readonly [string, 
         return { header: header(at.revision) };
       }),
     ],
-    ["/etcdserverpb.Lease/LeaseKeepAlive", guarded(context, keepAlive(context))],
+    ["/etcdserverpb.Lease/LeaseKeepAlive", requiringLeader(context, keepAlive(context))],
     [
       "/etcdserverpb.Lease/LeaseTimeToLive",
-      unaryLong(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
+      unaryLarge(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
         const { ttl, grantedTtl, keys, header: at } = await kv.leaseTimeToLive(id, withKeys);
         const draft = { header: header(at.revision), id, ttl, grantedTtl, keys };
         if (!withKeys) return leaseTimeToLiveResponse.encode(draft);
-        return Long.of(leaseTimeToLiveResponse, [draft], kv, keys.length);
+        return LargeResponse.of(leaseTimeToLiveResponse, [draft], kv, keys.length);
       }),
     ],
     [
       "/etcdserverpb.Lease/LeaseLeases",
-      unaryLong(leaseLeasesRequest, leaseLeasesResponse, async () => {
+      unaryLarge(leaseLeasesRequest, leaseLeasesResponse, async () => {
         const { ids, header: at } = await kv.leases();
-        const draft = { header: header(at.revision), leases: mapped(ids, (id) => ({ id })) };
-        return Long.of(leaseLeasesResponse, [draft], kv, ids.length);
+        const draft = { header: header(at.revision), leases: mapLazily(ids, (id) => ({ id })) };
+        return LargeResponse.of(leaseLeasesResponse, [draft], kv, ids.length);
       }),
     ],
   ];
@@ -80,7 +80,7 @@ const keepAlive = ({ kv, header, onFault }: EtcdContext): Streaming =>
         }
         pending++;
         renew(body)
-          .catch((error: unknown) => refuseCall(call, failureOf(error), onFault))
+          .catch((error: unknown) => refuseCall(call, toClientError(error), onFault))
           .finally(() => {
             pending--;
             finish();

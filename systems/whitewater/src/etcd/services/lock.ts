@@ -7,15 +7,15 @@ import { noBytes } from "../../proto/fields.ts";
 import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, unary } from "../grpc.ts";
-import { join, wait } from "./queue.ts";
+import { joinQueue, waitUntilFirst } from "./queue.ts";
 
 export const lockMethods = ({ kv, header }: EtcdContext): readonly (readonly [string, Method])[] => [
   [
     "/v3lockpb.Lock/Lock",
     unary(lockRequest, lockResponse, async ({ name, lease }, _, asking) => {
       const signal = asking.signal();
-      const entry = await join(kv, name, lease, noBytes);
-      await wait(kv, name, entry, signal);
+      const entry = await joinQueue(kv, name, lease, noBytes);
+      await waitUntilFirst(kv, name, entry, signal);
       // The lease may have expired during the wait, and the key with it.
       const { kvs, header: at } = await kv.range({ key: entry.key }, signal);
       if (kvs.length === 0) throw refuse("session-expired");

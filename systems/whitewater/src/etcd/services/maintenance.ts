@@ -1,11 +1,11 @@
 /** etcd's gRPC service for status, alarms, hashes and snapshots (etcdserverpb.Maintenance). */
-import { failureOf } from "../../kv/failure.ts";
+import { toClientError } from "../../kv/failure.ts";
 import * as messages from "../../proto/maintenance.ts";
 import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
 import { type Method, type Streaming, unary } from "../grpc.ts";
 import { API_VERSION, CLUSTER_VERSION } from "../version.ts";
-import { served } from "./served.ts";
+import { serverStream } from "./server-stream.ts";
 
 const alarmNames = ["NONE", "NOSPACE", "CORRUPT"] as const;
 
@@ -50,7 +50,7 @@ export function maintenanceMethods(context: EtcdContext): readonly (readonly [st
         // As in etcd, succeeds if the target already leads.
         if (target.id === id) return { header: header() };
         await raft.transferLeadership(target.id).catch((error: unknown) => {
-          throw failureOf(error);
+          throw toClientError(error);
         });
         return { header: header() };
       }),
@@ -97,7 +97,7 @@ function status({ kv, raft, header }: EtcdContext) {
 }
 
 const snapshot = ({ kv, header, onFault }: EtcdContext): Streaming =>
-  served(messages.snapshotRequest, messages.snapshotResponse, onFault, async function* () {
+  serverStream(messages.snapshotRequest, messages.snapshotResponse, onFault, async function* () {
     const { chunks, sizeBytes } = kv.snapshot();
     let remainingBytes = sizeBytes;
     for await (const blob of chunks) {

@@ -28,7 +28,7 @@ export const prefixOf = (name: string): string => `${name}/`;
 const below = (prefix: string) => ({ key: prefix, rangeEnd: prefixEnd(prefix) });
 
 /** Joins the queue. A participant that is already in it with the same lease keeps its place. */
-export async function join(
+export async function joinQueue(
   kv: Kv,
   name: string,
   wanted: bigint,
@@ -46,14 +46,19 @@ export async function join(
 }
 
 /** Resolves once there is no older key. If the caller stops waiting, it leaves the queue. */
-export async function wait(kv: Kv, name: string, { key, revision }: QueueEntry, signal: AbortSignal): Promise<void> {
+export async function waitUntilFirst(
+  kv: Kv,
+  name: string,
+  { key, revision }: QueueEntry,
+  signal: AbortSignal,
+): Promise<void> {
   const older = { ...below(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
   try {
     for (;;) {
       const { kvs, header } = await kv.range(older, signal);
       const next = kvs[0];
       if (next === undefined) return;
-      await change(kv, next.key, "", header.revision + 1, signal, ({ type }) => type === "delete");
+      await waitForEvent(kv, next.key, "", header.revision + 1, signal, ({ type }) => type === "delete");
     }
   } catch (error) {
     // If this fails, the key disappears with its lease.
@@ -63,13 +68,13 @@ export async function wait(kv: Kv, name: string, { key, revision }: QueueEntry, 
 }
 
 /** Returns the first key in the queue. */
-export async function first(kv: Kv, name: string, signal?: AbortSignal) {
+export async function firstInQueue(kv: Kv, name: string, signal?: AbortSignal) {
   const { kvs, header } = await kv.range({ ...below(prefixOf(name)), ...oldestFirst }, signal);
   return { holder: kvs[0], header };
 }
 
 /** Changes or deletes the key if it is still the one that was created at `rev`. */
-export async function ifMine(
+export async function changeIfOwner(
   kv: Kv,
   { key, rev, lease }: { readonly key: string; readonly rev: number; readonly lease: bigint },
   value?: Uint8Array,
@@ -79,7 +84,7 @@ export async function ifMine(
 }
 
 /** Resolves with the first event from `startRevision` on for which `isWanted` returns true. */
-export function change(
+export function waitForEvent(
   kv: Kv,
   key: string,
   rangeEnd: string,

@@ -8,10 +8,10 @@ import { type RangeRequest, rangeRequest, rangeStreamResponse } from "../../prot
 import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import type { Streaming } from "../grpc.ts";
-import { served } from "./served.ts";
+import { serverStream } from "./server-stream.ts";
 
 export const rangeStream = ({ kv, header, onFault }: EtcdContext): Streaming =>
-  served(rangeRequest, rangeStreamResponse, onFault, (request, signal) => parts(kv, header, request, signal));
+  serverStream(rangeRequest, rangeStreamResponse, onFault, (request, signal) => parts(kv, header, request, signal));
 
 async function* parts(
   kv: Kv,

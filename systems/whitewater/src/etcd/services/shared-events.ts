@@ -4,7 +4,7 @@
  */
 import type { WatchEvent } from "../../kv/types.ts";
 import { watchResponse } from "../../proto/watch.ts";
-import { SHORT_BYTES, SHORT_ROWS } from "../long.ts";
+import { MAX_SMALL_BYTES, MAX_SMALL_ROWS } from "../large-response.ts";
 import { sizeOfEvent } from "./fragments.ts";
 
 export type EventDraft = NonNullable<Parameters<typeof watchResponse.encode>[0]["events"]>[number];
@@ -16,7 +16,7 @@ export class SharedEvents {
 
   /** `fragmentBytes` is the size above which an answer may have to be split. */
   constructor(fragmentBytes: number) {
-    this.#maxBytes = Math.min(SHORT_BYTES, fragmentBytes);
+    this.#maxBytes = Math.min(MAX_SMALL_BYTES, fragmentBytes);
   }
 
   /** Returns an answer that has only the events. Undefined if they are long. */
@@ -29,7 +29,7 @@ export class SharedEvents {
   }
 
   #isShort(events: readonly WatchEvent[]): boolean {
-    if (events.length > SHORT_ROWS) return false;
+    if (events.length > MAX_SMALL_ROWS) return false;
     let bytes = 0;
     for (const event of events) {
       bytes += sizeOfEvent(event);

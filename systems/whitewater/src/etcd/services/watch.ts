@@ -1,19 +1,19 @@
 /** etcdserverpb.Watch: many watches on one stream. */
 import { WhitewaterError } from "../../errors.ts";
 import type { WatchEvent, Watcher } from "../../kv/types.ts";
-import { type List, mapped } from "../../proto/pieces.ts";
+import { type LazyList, mapLazily } from "../../proto/chunked.ts";
 import { watchRequest, watchResponse } from "../../proto/watch.ts";
 import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, reasonOf, streaming } from "../grpc.ts";
+import { goErrorText, type Method, streaming } from "../grpc.ts";
 import type { CallHandler, ServerCall } from "../http2/call.ts";
-import { Long } from "../long.ts";
+import { LargeResponse } from "../large-response.ts";
 import { fragmentsOf } from "./fragments.ts";
-import { guarded } from "./leader-guard.ts";
+import { requiringLeader } from "./leader-guard.ts";
 import { eventDraft, SharedEvents } from "./shared-events.ts";
 
 type Response = Parameters<typeof watchResponse.encode>[0];
-type Create = NonNullable<ReturnType<typeof watchRequest.decode>["createRequest"]>;
+type CreateRequest = NonNullable<ReturnType<typeof watchRequest.decode>["createRequest"]>;
 
 /** The id in answers that are about no watch, or about all. */
 const NO_WATCH = -1n;
@@ -22,7 +22,7 @@ const WATCH_BYTES = 2560;
 const PROGRESS_RETRY_MS = 50;
 const filter = { noPut: 0, noDelete: 1 } as const;
 
-interface Open {
+interface OpenWatch {
   readonly watcher: Watcher;
   readonly isFragmented: boolean;
   readonly wantsProgress: boolean;
@@ -34,7 +34,7 @@ class WatchStream implements CallHandler {
   readonly #context: EtcdContext;
   readonly #call: ServerCall;
   readonly #shared: SharedEvents;
-  readonly #watches = new Map<bigint, Open>();
+  readonly #watches = new Map<bigint, OpenWatch>();
   /** Ids of watches that ended because of a compaction. As in etcd, each stays taken until the client cancels it. */
   readonly #compacted = new Set<bigint>();
   #nextId = 0n;
@@ -77,7 +77,7 @@ class WatchStream implements CallHandler {
     return this.#call.send(watchResponse.encode({ header: this.#context.header(), ...response }));
   }
 
-  #create(request: Create): void {
+  #create(request: CreateRequest): void {
     const cancelReason = this.#refusalOf(request);
     if (cancelReason !== undefined) {
       this.#send({ watchId: NO_WATCH, created: true, canceled: true, cancelReason });
@@ -89,7 +89,7 @@ class WatchStream implements CallHandler {
     if (request.progressNotify) this.#progress ??= this.#startProgress();
   }
 
-  #refusalOf(request: Create): string | undefined {
+  #refusalOf(request: CreateRequest): string | undefined {
     if (request.startRevision < 0) return "etcdserver: mvcc: required revision has been compacted";
     const refusal = this.#refusalToRead(request);
     if (refusal !== undefined) return refusal;
@@ -101,12 +101,12 @@ class WatchStream implements CallHandler {
     return count >= this.#context.maxWatches ? "etcdserver: too many requests" : undefined;
   }
 
-  #refusalToRead(request: Create): string | undefined {
+  #refusalToRead(request: CreateRequest): string | undefined {
     try {
       this.#context.kv.checkWatch(rangeOf(request));
       return undefined;
     } catch (error) {
-      return reasonOf(error);
+      return goErrorText(error);
     }
   }
 
@@ -114,7 +114,7 @@ class WatchStream implements CallHandler {
     return this.#watches.has(watchId) || this.#compacted.has(watchId);
   }
 
-  #begin(watchId: bigint, request: Create): Open {
+  #begin(watchId: bigint, request: CreateRequest): OpenWatch {
     const { startRevision, prevKv, filters } = request;
     const options = {
       ...rangeOf(request),
@@ -133,7 +133,7 @@ class WatchStream implements CallHandler {
       },
       refused: (error) => {
         this.#watches.delete(watchId);
-        this.#send({ watchId, canceled: true, cancelReason: reasonOf(error) });
+        this.#send({ watchId, canceled: true, cancelReason: goErrorText(error) });
       },
     });
     return {
@@ -150,15 +150,15 @@ class WatchStream implements CallHandler {
     return this.#call.send(encoded, watchResponse.encode(this.#headOf(watchId, revision)));
   }
 
-  #manyEvents(watchId: bigint, events: List<WatchEvent>, revision: number): boolean {
+  #manyEvents(watchId: bigint, events: LazyList<WatchEvent>, revision: number): boolean {
     const { kv, maxRequestBytes } = this.#context;
     const head = this.#headOf(watchId, revision);
-    const drafts = mapped(events, eventDraft);
+    const drafts = mapLazily(events, eventDraft);
     const messages =
       this.#watches.get(watchId)?.isFragmented === true
-        ? mapped(fragmentsOf(drafts, maxRequestBytes), (fragment) => ({ ...head, ...fragment }))
+        ? mapLazily(fragmentsOf(drafts, maxRequestBytes), (fragment) => ({ ...head, ...fragment }))
         : [{ ...head, events: drafts }];
-    return this.#call.sendLong(Long.of(watchResponse, messages, kv, 0));
+    return this.#call.sendLong(LargeResponse.of(watchResponse, messages, kv, 0));
   }
 
   /** Also notes that events are sent. */
@@ -204,12 +204,12 @@ class WatchStream implements CallHandler {
 }
 
 /** An empty key stands for the smallest one. */
-const rangeOf = ({ key, rangeEnd }: Create) => ({ key: key === "" ? "\0" : key, rangeEnd });
+const rangeOf = ({ key, rangeEnd }: CreateRequest) => ({ key: key === "" ? "\0" : key, rangeEnd });
 
-const isEmpty = ({ key, rangeEnd }: Create): boolean => rangeEnd !== "" && rangeEnd !== "\0" && rangeEnd <= key;
+const isEmpty = ({ key, rangeEnd }: CreateRequest): boolean => rangeEnd !== "" && rangeEnd !== "\0" && rangeEnd <= key;
 
 export const watchMethods = (context: EtcdContext): readonly (readonly [string, Method])[] => {
   const shared = new SharedEvents(context.maxRequestBytes);
   const watch = streaming(watchRequest, watchResponse, (call) => new WatchStream(context, call, shared));
-  return [["/etcdserverpb.Watch/Watch", guarded(context, watch)]];
+  return [["/etcdserverpb.Watch/Watch", requiringLeader(context, watch)]];
 };

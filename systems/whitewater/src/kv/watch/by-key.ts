@@ -3,20 +3,20 @@
  * Only watches of other ranges are checked one by one.
  */
 import { prefixEnd } from "../keys.ts";
-import type { Watching } from "./watching.ts";
+import type { WatchState } from "./watch-state.ts";
 
 export class WatchesByKey {
-  readonly #single = new Map<string, Set<Watching>>();
-  readonly #prefixes = new Map<string, Set<Watching>>();
+  readonly #single = new Map<string, Set<WatchState>>();
+  readonly #prefixes = new Map<string, Set<WatchState>>();
   /** Number of watched prefixes of each length. */
   readonly #lengths = new Map<number, number>();
-  readonly #others = new Set<Watching>();
+  readonly #others = new Set<WatchState>();
 
   get isEmpty(): boolean {
     return this.#single.size + this.#prefixes.size + this.#others.size === 0;
   }
 
-  add(watching: Watching): void {
+  add(watching: WatchState): void {
     if (watching.isSingle) group(this.#single, watching.key).add(watching);
     else if (!isPrefix(watching)) this.#others.add(watching);
     else {
@@ -26,14 +26,14 @@ export class WatchesByKey {
     }
   }
 
-  remove(watching: Watching): void {
+  remove(watching: WatchState): void {
     this.#others.delete(watching);
     if (watching.isSingle) leave(this.#single, watching);
     else if (leave(this.#prefixes, watching)) this.#forget(watching.key.length);
   }
 
   /** Returns how many prefixes and ranges it had to try. */
-  visit(key: string, found: (watching: Watching) => void): number {
+  visit(key: string, found: (watching: WatchState) => void): number {
     for (const watching of this.#single.get(key) ?? []) found(watching);
     for (const length of this.#lengths.keys()) {
       if (length > key.length) continue;
@@ -50,18 +50,18 @@ export class WatchesByKey {
   }
 }
 
-const isPrefix = ({ key, end }: Watching): boolean => end !== undefined && key !== "" && prefixEnd(key) === end;
+const isPrefix = ({ key, end }: WatchState): boolean => end !== undefined && key !== "" && prefixEnd(key) === end;
 
-function group(groups: Map<string, Set<Watching>>, key: string): Set<Watching> {
+function group(groups: Map<string, Set<WatchState>>, key: string): Set<WatchState> {
   const known = groups.get(key);
   if (known !== undefined) return known;
-  const made = new Set<Watching>();
+  const made = new Set<WatchState>();
   groups.set(key, made);
   return made;
 }
 
 /** Returns true if that was the last watch of the key. */
-function leave(groups: Map<string, Set<Watching>>, watching: Watching): boolean {
+function leave(groups: Map<string, Set<WatchState>>, watching: WatchState): boolean {
   const known = groups.get(watching.key);
   if (known === undefined || !known.delete(watching) || known.size > 0) return false;
   groups.delete(watching.key);

@@ -3,15 +3,15 @@
  * the past, or whose reader was slow, read the store's history in limited steps until they are up to date. Nothing is
  * queued for a slow reader: the history is the queue.
  */
-import type { List } from "../../proto/pieces.ts";
+import type { LazyList } from "../../proto/chunked.ts";
 import type { Changes } from "../../store/history.ts";
-import { BYTES_PER_KEY, inTurns, STEP_KEYS, type Steps } from "../../store/steps.ts";
+import { BYTES_PER_KEY, runInSlices, STEP_KEYS, type Steps } from "../../store/steps.ts";
 import type { Store } from "../../store/types.ts";
 import type { KeyVersion } from "../../store/version.ts";
 import type { WatchEvent, Watcher, WatchOptions, WatchSink } from "../types.ts";
 import { WatchesByKey } from "./by-key.ts";
 import { LARGE_CHANGES, LargeRevision } from "./large-revision.ts";
-import { Change, Watching } from "./watching.ts";
+import { Change, WatchState } from "./watch-state.ts";
 
 /** How many changes are read for one watch before the next one gets its turn. */
 const HISTORY_PER_STEP = 1000;
@@ -20,20 +20,20 @@ const MAX_COLLECTED = 1_000_000;
 /** So many ranges are tried in the time that one key takes. */
 const TRIES_PER_KEY = 32;
 
-type Watched = Pick<Store, "revision" | "compactRevision" | "history" | "isLoading">;
+type WatchedStore = Pick<Store, "revision" | "compactRevision" | "history" | "isLoading">;
 
 export class WatchHub {
-  readonly #store: Watched;
-  readonly #all = new Set<Watching>();
+  readonly #store: WatchedStore;
+  readonly #all = new Set<WatchState>();
   readonly #current = new WatchesByKey();
-  readonly #behind = new Set<Watching>();
+  readonly #behind = new Set<WatchState>();
   #isCatchingUp = false;
   #large: WeakRef<LargeRevision> | undefined;
   #keyBytes = 0;
   /** Changes that some watches have not been told of yet. */
-  readonly #untold: (readonly KeyVersion[])[] = [];
+  readonly #pendingNotifications: (readonly KeyVersion[])[] = [];
 
-  constructor(store: Watched) {
+  constructor(store: WatchedStore) {
     this.#store = store;
   }
 
@@ -48,7 +48,7 @@ export class WatchHub {
   watch(options: WatchOptions, sink: WatchSink): Watcher {
     const { startRevision = 0 } = options;
     const { revision } = this.#store;
-    const watching = new Watching(options, startRevision > 0 ? startRevision : revision + 1, sink);
+    const watching = new WatchState(options, startRevision > 0 ? startRevision : revision + 1, sink);
     this.#all.add(watching);
     this.#keyBytes += keyBytesOf(watching);
     if (watching.next <= revision) this.#fallBehind(watching);
@@ -57,15 +57,15 @@ export class WatchHub {
       resume: () => {
         if (watching.state === "paused") this.#fallBehind(watching);
       },
-      isCurrent: () => watching.state === "current" && this.#untold.length === 0,
+      isCurrent: () => watching.state === "current" && this.#pendingNotifications.length === 0,
       cancel: () => this.#end(watching),
     };
   }
 
   changed(versions: readonly KeyVersion[]): void {
-    if (this.#current.isEmpty && this.#untold.length === 0) return;
-    this.#untold.push(versions);
-    if (this.#untold.length === 1) void inTurns(this.#notifyAll());
+    if (this.#current.isEmpty && this.#pendingNotifications.length === 0) return;
+    this.#pendingNotifications.push(versions);
+    if (this.#pendingNotifications.length === 1) void runInSlices(this.#notifyAll());
   }
 
   /** Call this when the state was replaced. Every watch continues from where it was, or is told that it can't. */
@@ -77,32 +77,32 @@ export class WatchHub {
     for (const watching of [...this.#all]) this.#end(watching);
   }
 
-  #end(watching: Watching): void {
+  #end(watching: WatchState): void {
     if (watching.state === "current") this.#current.remove(watching);
     watching.state = "ended";
     this.#behind.delete(watching);
     if (this.#all.delete(watching)) this.#keyBytes -= keyBytesOf(watching);
   }
 
-  #keepUp(watching: Watching): void {
+  #keepUp(watching: WatchState): void {
     watching.state = "current";
     this.#current.add(watching);
   }
 
-  #fallBehind(watching: Watching): void {
+  #fallBehind(watching: WatchState): void {
     if (watching.state === "current") this.#current.remove(watching);
     watching.state = "behind";
     this.#behind.add(watching);
     if (this.#isCatchingUp) return;
     this.#isCatchingUp = true;
-    setImmediate(() => void inTurns(this.#catchUp()));
+    setImmediate(() => void runInSlices(this.#catchUp()));
   }
 
-  #send(watching: Watching, events: readonly WatchEvent[]): void {
+  #send(watching: WatchState, events: readonly WatchEvent[]): void {
     if (events.length > 0 && !watching.sink.events(events, this.#store.revision)) this.#pause(watching);
   }
 
-  #pause(watching: Watching): void {
+  #pause(watching: WatchState): void {
     if (watching.state === "ended") return;
     if (watching.state === "current") this.#current.remove(watching);
     this.#behind.delete(watching);
@@ -118,7 +118,7 @@ export class WatchHub {
     this.#isCatchingUp = false;
   }
 
-  *#step(watching: Watching): Steps<void> {
+  *#step(watching: WatchState): Steps<void> {
     const { compactRevision, revision } = this.#store;
     if (watching.next < compactRevision) {
       this.#end(watching);
@@ -139,7 +139,7 @@ export class WatchHub {
   }
 
   /** The watch stays behind, and goes on after that revision. */
-  *#sendLarge(watching: Watching, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
+  *#sendLarge(watching: WatchState, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
     const known = this.#large?.deref();
     const large = known?.revision === revision ? known : yield* LargeRevision.of(revision, blocks);
     this.#large = new WeakRef(large);
@@ -158,14 +158,18 @@ export class WatchHub {
    * very many keys, and very many clients may watch one key.
    */
   *#notifyAll(): Steps<void> {
-    for (let versions = this.#untold[0]; versions !== undefined; versions = this.#untold[0]) {
+    for (
+      let versions = this.#pendingNotifications[0];
+      versions !== undefined;
+      versions = this.#pendingNotifications[0]
+    ) {
       yield* this.#notify(versions);
-      this.#untold.shift();
+      this.#pendingNotifications.shift();
     }
   }
 
   *#notify(versions: readonly KeyVersion[]): Steps<void> {
-    const touched = new Set<Watching>();
+    const touched = new Set<WatchState>();
     let done = 0;
     let room = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
     for (const version of versions) {
@@ -204,7 +208,7 @@ export class WatchHub {
   }
 }
 
-function eventsFor(watching: Watching, versions: readonly KeyVersion[], compactRevision: number): WatchEvent[] {
+function eventsFor(watching: WatchState, versions: readonly KeyVersion[], compactRevision: number): WatchEvent[] {
   const events: WatchEvent[] = [];
   for (const version of versions) {
     if (!watching.covers(version.key) || version.isDeadAt(compactRevision)) continue;
@@ -214,7 +218,7 @@ function eventsFor(watching: Watching, versions: readonly KeyVersion[], compactR
   return events;
 }
 
-function* firstOf(events: List<WatchEvent>, count: number): Steps<WatchEvent[]> {
+function* firstOf(events: LazyList<WatchEvent>, count: number): Steps<WatchEvent[]> {
   const first: WatchEvent[] = [];
   let seen = 0;
   for (const event of events) {
@@ -230,4 +234,4 @@ function bytesOf(events: readonly WatchEvent[]): number {
   return bytes;
 }
 
-const keyBytesOf = ({ key, end = "" }: Watching): number => key.length + end.length;
+const keyBytesOf = ({ key, end = "" }: WatchState): number => key.length + end.length;

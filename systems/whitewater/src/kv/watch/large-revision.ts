@@ -2,12 +2,12 @@
  * A revision with very many changes, such as the deletion of all keys. An event for each change and each watch would
  * take more memory than the store. So all watches share one list of the changes, and events are made as they are sent.
  */
-import type { List } from "../../proto/pieces.ts";
+import type { LazyList } from "../../proto/chunked.ts";
 import type { Block } from "../../store/history.ts";
 import type { Steps } from "../../store/steps.ts";
 import type { KeyVersion } from "../../store/version.ts";
 import type { WatchEvent } from "../types.ts";
-import { Change, type Watching } from "./watching.ts";
+import { Change, type WatchState } from "./watch-state.ts";
 
 /** More changes than this make a revision large. */
 export const LARGE_CHANGES = 4096;
@@ -37,7 +37,7 @@ export class LargeRevision {
     return new LargeRevision(revision, parts);
   }
 
-  eventsFor(watching: Watching, compactRevision: number): List<WatchEvent> {
+  eventsFor(watching: WatchState, compactRevision: number): LazyList<WatchEvent> {
     const parts = this.#parts;
     return {
       *[Symbol.iterator]() {

@@ -1,0 +1,64 @@
+/**
+ * Checks a simulated bridge's two invariants: it is solvent, and every transfer ends exactly once. Each check returns
+ * what is wrong.
+ */
+import { audit, type Books } from "../audit.ts";
+import { btc } from "../text.ts";
+import { type Direction, hasEnded, type TransferState } from "../transfer.ts";
+import type { BridgeWorld } from "./world.ts";
+
+/** What must hold at every moment: no transfer ends twice or wrongly, and only faults cause a shortfall. */
+export function checkSafety(world: BridgeWorld): readonly string[] {
+  const { isClean, differences, shortfall } = audit(world.books());
+  if (isClean) return [];
+  const losses = world.losses?.() ?? [];
+  const excess = losses.reduce((rest, { amount }) => rest - amount, BigInt(shortfall));
+  return [
+    ...differences
+      .filter(({ direction, id }) => !losses.some((loss) => loss.direction === direction && loss.id === id))
+      .map(({ direction, id, problem }) => `${direction} ${id} ${problem}`),
+    ...(excess > 0n ? [`the bridge lacks ${btc(excess)} by its own fault`] : []),
+  ];
+}
+
+/**
+ * What must hold once the chains have behaved for a while: all transfers have ended, and the bridge tells the truth.
+ */
+export async function checkEnds(world: BridgeWorld): Promise<readonly string[]> {
+  const books = world.books();
+  const problems: string[] = [];
+  let hopeless = 0;
+  for (const { direction, id, end } of transfersIn(books)) {
+    const isHopeless = end === undefined && (world.isHopeless?.(direction, id) ?? false);
+    const reported = await world.transfer(direction, id);
+    const name = `${direction} ${id}`;
+    if (isHopeless) hopeless++;
+    if (!end && !isHopeless)
+      problems.push(`${name} has not ended: ${reported?.state}, waits for ${reported?.waitsFor}`);
+    else if (reported?.state !== (end ?? "stuck"))
+      problems.push(`${name} is ${end ?? "stuck"}, not ${reported?.state}`);
+    else if (!hasEnded(reported) && !reported.waitsFor) problems.push(`${name} does not say what it waits for`);
+  }
+  if (problems.length > 0) return problems;
+  const { waiting, shortfall } = await world.health();
+  const lacking = audit(books).shortfall;
+  if (waiting > hopeless) problems.push(`the bridge reports ${waiting} waiting transfers, not ${hopeless}`);
+  if (shortfall !== lacking) problems.push(`the bridge reports a shortfall of ${shortfall}, not ${lacking}`);
+  return problems;
+}
+
+interface KnownTransfer {
+  readonly direction: Direction;
+  readonly id: string;
+  readonly end: TransferState | undefined;
+}
+
+function transfersIn({ deposits, credits, withdrawals, payouts, returns }: Books): readonly KnownTransfer[] {
+  const ends = (state: TransferState, entries: Books["credits"]) => entries.map(({ id }) => [id, state] as const);
+  const inward = new Map(ends("credited", credits));
+  const outward = new Map([...ends("paid", payouts), ...ends("returned", returns)]);
+  return [
+    ...deposits.map(({ id }) => ({ direction: "deposit" as const, id, end: inward.get(id) })),
+    ...withdrawals.map(({ id }) => ({ direction: "withdrawal" as const, id, end: outward.get(id) })),
+  ];
+}

@@ -1,0 +1,38 @@
+import { fromHex } from "../bytes/hex.ts";
+import { EvmError } from "../errors.ts";
+import { type GenesisAllocation, genesisChanges } from "../state/genesis.ts";
+import type { StateStore } from "../state/store.ts";
+import type { BlockId } from "../state/versions.ts";
+import { EMPTY_ROOT } from "../trie/node.ts";
+import type { Hash } from "../types.ts";
+import type { ExportedState, Genesis } from "./genesis.ts";
+
+export interface GenesisState {
+  readonly root: Hash;
+  readonly keep: (states: StateStore, block: BlockId) => void;
+}
+
+/**
+ * Returns the state with which a chain begins. `states` must be empty. It need not be the store that keeps the state.
+ */
+export const genesisState = (genesis: Genesis, states: StateStore): GenesisState =>
+  genesis.state ? stateFromExport(genesis.state) : stateFromAlloc(genesis, states);
+
+function stateFromAlloc({ alloc }: Genesis, states: StateStore): GenesisState {
+  const draft = states.draft(EMPTY_ROOT, genesisChanges(alloc as GenesisAllocation));
+  return { root: draft.root, keep: (states, block) => void states.keep(draft, block) };
+}
+
+function stateFromExport({ root: name, chunks }: ExportedState): GenesisState {
+  const root = fromHex(name, 32);
+  const keep: GenesisState["keep"] = (states, block) => {
+    const restore = states.restore(root, block);
+    for (const chunk of chunks) restore.add(Buffer.from(chunk, "base64"));
+    if (!restore.isComplete)
+      throw new EvmError(
+        "invalid-genesis",
+        "The state in the genesis file ends too early. Was the file copied completely?",
+      );
+  };
+  return { root, keep };
+}

@@ -1,0 +1,40 @@
+import { setTimeout as wait } from "node:timers/promises";
+import { createSerialQueue } from "@coracle/base/async";
+
+export interface TimeThrottleOptions {
+  /** The share of the thread's time, more than 0 and at most 1. */
+  readonly part: number;
+  readonly now: () => number;
+  readonly wait?: (ms: number) => Promise<unknown>;
+}
+
+/**
+ * Limits the time that callers may use on a thread that has more important work. After a long piece of work, the next
+ * callers wait until the average is back within the limit.
+ */
+export class TimeThrottle {
+  readonly #options: TimeThrottleOptions;
+  #freeAt = 0;
+  readonly #inTurn = createSerialQueue();
+
+  constructor(options: TimeThrottleOptions) {
+    this.#options = options;
+  }
+
+  /** Runs `work` when it is its turn. */
+  run<T>(work: () => T): Promise<T> {
+    return this.#inTurn(() => this.#next(work));
+  }
+
+  async #next<T>(work: () => T): Promise<T> {
+    const { part, now, wait: pause = wait } = this.#options;
+    const start = now();
+    if (start < this.#freeAt) await pause(this.#freeAt - start);
+    const begin = now();
+    try {
+      return work();
+    } finally {
+      this.#freeAt = now() + (now() - begin) * (1 / part - 1);
+    }
+  }
+}

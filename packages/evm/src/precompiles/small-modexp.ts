@@ -1,0 +1,95 @@
+/**
+ * Modular powers for moduli of up to 256 bits, in WebAssembly (`assembly/power.ts`). For the shortest ones,
+ * JavaScript's bigints take ten times as long.
+ */
+
+import type { Bytes } from "../types.ts";
+import { instantiateModule } from "../wasm/module.ts";
+
+interface Ring {
+  readonly memory: { readonly buffer: ArrayBuffer };
+  modulusPlace(): number;
+  resultPlace(): number;
+  powersPlace(): number;
+  exponentPlace(): number;
+  begin(limbs: number, isOdd: boolean, highest: bigint): void;
+  step(bytes: number): void;
+  end(): void;
+}
+
+interface Task {
+  /** The modulus. 0 means 2^`bits`. */
+  readonly modulus: bigint;
+  readonly bits: number;
+  readonly one: bigint;
+  readonly base: bigint;
+  readonly exponent: Bytes;
+}
+
+let ring: Ring | undefined;
+
+/**
+ * The module has room for this many bytes of the exponent. Short calls also allow Node.js to optimize the function,
+ * which it can do only between two calls.
+ */
+const BYTES_PER_STEP = 1024;
+const LIMB_BITS = 64;
+
+export const isSmallModulus = (modulus: bigint): boolean => modulus >> 256n === 0n;
+
+/** `modulus` must be above 0 and have at most 256 bits. */
+export function smallModexp(base: bigint, exponent: Bytes, modulus: bigint): bigint {
+  const twos = trailingZeros(modulus);
+  const odd = modulus >> BigInt(twos);
+  const inOdd = odd === 1n ? 0n : oddPower(base % odd, exponent, odd);
+  if (twos === 0) return inOdd;
+  const inBinary = run({ modulus: 0n, bits: twos, one: 1n, base: BigInt.asUintN(twos, base), exponent });
+  // Combine the results modulo the odd part and modulo 2^twos (Chinese remainder theorem).
+  return inOdd + odd * BigInt.asUintN(twos, (inBinary - inOdd) * inverseOf(odd, twos));
+}
+
+function oddPower(base: bigint, exponent: Bytes, modulus: bigint): bigint {
+  const bits = bitLength(modulus);
+  const shift = BigInt(limbsFor(bits) * LIMB_BITS);
+  return run({ modulus, bits, one: (1n << shift) % modulus, base: (base << shift) % modulus, exponent });
+}
+
+function run({ modulus, bits, one, base, exponent }: Task): bigint {
+  ring ??= instantiateModule("power.wasm") as Ring;
+  const { buffer } = ring.memory;
+  const limbs = limbsFor(bits);
+  write(buffer, ring.modulusPlace(), modulus);
+  write(buffer, ring.powersPlace(), one);
+  write(buffer, ring.powersPlace() + 32, base);
+  ring.begin(limbs, modulus !== 0n, (1n << BigInt(bits - (limbs - 1) * LIMB_BITS)) - 1n);
+  for (let at = 0; at < exponent.length; at += BYTES_PER_STEP) {
+    const part = exponent.subarray(at, at + BYTES_PER_STEP);
+    new Uint8Array(buffer, ring.exponentPlace(), part.length).set(part);
+    ring.step(part.length);
+  }
+  ring.end();
+  const words = new BigUint64Array(buffer, ring.resultPlace(), limbs);
+  return words.reduceRight((sum, word) => (sum << 64n) | word, 0n);
+}
+
+function write(buffer: ArrayBuffer, pointer: number, value: bigint): void {
+  const words = new BigUint64Array(buffer, pointer, 4);
+  for (let i = 0; i < 4; i++) words[i] = value >> BigInt(i * LIMB_BITS);
+}
+
+const limbsFor = (bits: number): number => Math.ceil(bits / LIMB_BITS);
+const bitLength = (value: bigint): number => {
+  const digits = value.toString(16);
+  return digits.length * 4 + 28 - Math.clz32(Number.parseInt(digits[0] as string, 16));
+};
+
+function trailingZeros(value: bigint): number {
+  return bitLength(value & -value) - 1;
+}
+
+/** Returns the inverse of an odd number modulo 2^bits. Each step doubles the number of correct bits. */
+function inverseOf(odd: bigint, bits: number): bigint {
+  let inverse = odd;
+  for (let right = 3; right < bits; right *= 2) inverse = BigInt.asUintN(bits, inverse * (2n - odd * inverse));
+  return inverse;
+}

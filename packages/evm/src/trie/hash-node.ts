@@ -1,0 +1,70 @@
+/**
+ * Encodes and hashes ("seals") the nodes of a Merkle-Patricia trie, in WebAssembly. The result is a node's reference,
+ * by which its parent names it.
+ */
+import { EvmError } from "../errors.ts";
+import type { Bytes } from "../types.ts";
+import { instantiateModule } from "../wasm/module.ts";
+import { type Branch, StoredNode } from "./subtree.ts";
+
+/** The exports of `assembly/nodes.ts`, which documents them. */
+interface Nodes
+  extends Readonly<Record<`${"key" | "value" | "children" | "row" | "others" | "references"}At`, WasmGlobal>> {
+  readonly memory: { readonly buffer: ArrayBuffer };
+  leaf(to: number, depth: number, size: number): void;
+  branch(to: number, pathLength: number): number;
+}
+interface WasmGlobal {
+  readonly value: number;
+}
+
+const { memory, leaf, branch, ...globals } = instantiateModule("nodes.wasm") as Nodes;
+const bytes = Buffer.from(memory.buffer);
+const keyAt = globals.keyAt.value;
+const valueAt = globals.valueAt.value;
+const rowAt = globals.rowAt.value;
+const othersAt = globals.othersAt.value;
+const children = new Uint32Array(memory.buffer, globals.childrenAt.value, 16);
+
+/** Where to write references. They stay there until the branch above them has its own. */
+export const firstReference = globals.referencesAt.value;
+/** The size of the longest reference: a hash and a leaf's key. */
+export const REFERENCE_BYTES = 65;
+
+/** The longest values are those of accounts, with about 110 bytes. */
+const MAX_VALUE_BYTES = 128;
+
+/** Writes a leaf's reference to `to`. Throws `malformed` if the value is longer than any account or slot. */
+export function hashLeaf(to: number, key: string, depth: number, value: Bytes): StoredNode {
+  if (value.length > MAX_VALUE_BYTES)
+    throw new EvmError(
+      "malformed",
+      `A state has no values of ${value.length} bytes, only of up to ${MAX_VALUE_BYTES}.`,
+    );
+  bytes.write(key, keyAt, "hex");
+  bytes.set(value, valueAt);
+  leaf(to, depth, value.length);
+  return new StoredNode(bytes, to, true);
+}
+
+/** Writes a branch's reference to `to`. All its children must be stored. Also returns its row. */
+export function hashBranch(to: number, { path, children: nodes }: Branch): { node: StoredNode; row: Bytes } {
+  let other: Buffer | undefined;
+  let otherAt = othersAt;
+  let next = othersAt;
+  for (let digit = 0; digit < 16; digit++) {
+    const child = nodes[digit] as StoredNode | undefined;
+    if (child && child.bytes !== bytes && child.bytes !== other) {
+      other = child.bytes;
+      otherAt = next;
+      bytes.set(other, otherAt);
+      next += other.length;
+    }
+    children[digit] = child ? 2 * (child.at + (child.bytes === bytes ? 0 : otherAt)) + (child.isLeaf ? 1 : 0) : 0;
+  }
+  if (path) bytes.write(path, rowAt + 1, "latin1");
+  const size = branch(to, path.length);
+  const row = Buffer.allocUnsafe(size);
+  bytes.copy(row, 0, rowAt, rowAt + size);
+  return { node: new StoredNode(bytes, to, false), row };
+}

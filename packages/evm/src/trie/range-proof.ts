@@ -1,0 +1,60 @@
+/**
+ * Verifies range proofs of a Merkle-Patricia trie, for snapshots. A part of the trie goes from the first key up to
+ * `key`, and must contain all entries of the whole trie in that range and no others. The references to the left of the
+ * path to `key` cover everything before it. A proof for `key` shows what these references are in the whole trie.
+ */
+import { areEqual, compare } from "../bytes/bytes.ts";
+import { EvmError } from "../errors.ts";
+import { asRlpBytes, decodeRlp, splitRlpList } from "../rlp/decode.ts";
+import type { Bytes, Hash } from "../types.ts";
+import { digitAt, NO_NODE, referenceTo, rootFrom } from "./node.ts";
+import { prove } from "./read.ts";
+import type { TrieRows } from "./subtree.ts";
+
+/** Throws `malformed` if the proof does not show that the part is complete and correct. `part` must contain the key. */
+export function verifyRangeProof(
+  part: TrieRows,
+  partRoot: Hash,
+  key: string,
+  proof: readonly Bytes[],
+  root: Hash,
+): void {
+  const held = wayTo(key, prove(part, key), partRoot);
+  const proven = wayTo(key, proof, root);
+  if (held.length !== proven.length || held.some((item, index) => compare(item, proven[index] as Bytes) !== 0))
+    throw new EvmError("malformed", "These entries are not those of the state that was asked for.");
+}
+
+const wrongProof = (): EvmError =>
+  new EvmError("malformed", "A proof does not lead from the state's root to its entry.");
+
+/**
+ * Returns the leaf's value and, for each branch on the path that has children to the left of it, the depth and their
+ * references.
+ */
+function wayTo(key: string, proof: readonly Bytes[], root: Hash): readonly Bytes[] {
+  const way: Bytes[] = [];
+  const nodes = [...proof];
+  let node = nodes.shift();
+  if (!node || !areEqual(rootFrom(referenceTo(node)), root)) throw wrongProof();
+  for (let depth = 0; ; ) {
+    const items = splitRlpList(node);
+    let next: Bytes;
+    if (items.length === 17) {
+      const digit = digitAt(key, depth);
+      const left = items.slice(0, digit);
+      if (left.some((reference) => !areEqual(reference, NO_NODE))) way.push(Uint8Array.of(depth), ...left);
+      next = items[digit] as Bytes;
+      depth++;
+    } else {
+      const path = Buffer.from(asRlpBytes(decodeRlp(items[0] as Bytes))).toString("hex");
+      const digits = path.slice(Number.parseInt(path[0] as string, 16) % 2 ? 1 : 2);
+      if (!key.startsWith(digits, depth)) throw wrongProof();
+      next = items[1] as Bytes;
+      depth += digits.length;
+      if (depth === key.length && nodes.length === 0) return [...way, next];
+    }
+    node = next[0] === 0xa0 ? nodes.shift() : next;
+    if (!node || depth >= key.length || !areEqual(referenceTo(node), next)) throw wrongProof();
+  }
+}

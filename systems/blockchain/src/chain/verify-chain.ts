@@ -1,0 +1,127 @@
+/**
+ * Verifies stored data: the newest blocks, their undo data, and their effect on the UTXO set. The levels are those of
+ * Bitcoin Core's `verifychain`.
+ */
+import type { Logger } from "@coracle/pod";
+import { BlockchainError } from "../errors.ts";
+import { limits } from "../limits/limits.ts";
+import { type Block, hashTransactions } from "../primitives/block.ts";
+import { inSlices, runToEnd, TimeSlicer } from "../time-slices.ts";
+import { disconnectChanges } from "./coins/changes.ts";
+import type { CoinSet } from "./coins/coin-set.ts";
+import type { Listeners } from "./listeners.ts";
+import type { Rules } from "./rules.ts";
+import type { SerialQueue } from "./serial-queue.ts";
+import type { ChainStore } from "./store/chain-store.ts";
+import type { Entry } from "./tree/entry.ts";
+import type { HeaderTree } from "./tree/tree.ts";
+import type { ChainEvent, Coin, VerifyOptions } from "./types.ts";
+
+export interface VerifyContext {
+  readonly tree: HeaderTree;
+  readonly store: ChainStore;
+  readonly coins: CoinSet;
+  readonly rules: Rules;
+  readonly serial: SerialQueue;
+  readonly events: Listeners<readonly [ChainEvent]>;
+  readonly logger: Logger;
+}
+
+/** The coins as they were after the block that is checked next, where they may differ from those at the tip. */
+type RewoundCoins = Map<string, Coin | undefined>;
+
+/**
+ * Returns the first fault, or undefined. Ends where blocks are missing that were pruned, or that are older than a
+ * snapshot. Each block has a turn of its own, so the tip may move meanwhile. Rejects with the signal's reason.
+ */
+export async function verifyChain(
+  parts: VerifyContext,
+  { level, blocks, signal }: VerifyOptions,
+): Promise<string | undefined> {
+  const { tree, serial, events, logger } = parts;
+  const undone: RewoundCoins = new Map();
+  const check = async (entry: Entry, parent: Entry): Promise<string | undefined> => {
+    if (undone.size > limits.coins) return `the coins after block ${entry.height} are too many to check at once`;
+    const fault = await inspectBlock(parts, entry, parent, level, undone).catch(faultOf);
+    return fault && `block ${entry.height}: ${fault}`;
+  };
+  const onMove = (event: ChainEvent): void => {
+    if (level >= 3 && undone.size <= limits.coins) noteMove(undone, event);
+  };
+  const [tip, stop] = await serial.run(async () => [tree.tip, events.add(onMove)] as const);
+  try {
+    let entry = tip;
+    const isStored = (): boolean => entry.hasBlock && entry !== tree.assumed;
+    for (let left = blocks; entry.parent && left > 0 && isStored(); entry = entry.parent, left--) {
+      signal?.throwIfAborted();
+      const fault = await serial.run(async () => (isStored() ? check(entry, entry.parent as Entry) : undefined));
+      if (fault === undefined) continue;
+      logger.error("the stored chain has a fault", { fault });
+      return fault;
+    }
+    return undefined;
+  } finally {
+    stop();
+  }
+}
+
+/** Keeps the coins as they were before the tip moved. */
+function noteMove(undone: RewoundCoins, { kind, block, height, spent }: ChainEvent): void {
+  for (const [key, { before, after }] of runToEnd(disconnectChanges(block, height, spent)))
+    if (!undone.has(key)) undone.set(key, kind === "connected" ? after : before);
+}
+
+/** Blocks that can't be read are what this looks for. */
+function faultOf(error: unknown): string {
+  if (error instanceof BlockchainError && error.code === "damaged") return error.message;
+  throw error;
+}
+
+async function inspectBlock(
+  { store, coins, rules }: VerifyContext,
+  entry: Entry,
+  parent: Entry,
+  level: number,
+  undone: RewoundCoins,
+): Promise<string | undefined> {
+  const slicer = new TimeSlicer();
+  const block = await store.block(entry);
+  if (!block) return "it is missing";
+  if (level >= 1) await inSlices(hashTransactions(block));
+  if (slicer.isOver) await slicer.next();
+  const alone = level >= 1 ? rules.checkBlock(block, parent) : undefined;
+  if (alone) return alone.reason;
+  if (level < 2) return undefined;
+  const spent = await store.spent(entry);
+  if (!spent) return "the data that undoes it is missing";
+  const wrong = level >= 3 ? await undo(coins, block, entry.height, spent, undone) : undefined;
+  if (slicer.isOver) await slicer.next();
+  return wrong ?? (level >= 4 ? (await rules.checkInputs(block, parent, spent))?.reason : undefined);
+}
+
+/** Undoes the block in memory. */
+async function undo(
+  coins: CoinSet,
+  block: Block,
+  height: number,
+  spent: readonly (readonly Coin[])[],
+  undone: RewoundCoins,
+): Promise<string | undefined> {
+  const changes = await inSlices(disconnectChanges(block, height, spent));
+  const stored = await coins.load([...changes.keys()].filter((key) => !undone.has(key)));
+  for (const [key, { before, after }] of changes) {
+    const now = undone.has(key) ? undone.get(key) : stored.get(key);
+    if (!isSame(now, before)) return "the coins do not match it";
+    undone.set(key, after);
+  }
+  return undefined;
+}
+
+const isSame = (a: Coin | undefined, b: Coin | undefined): boolean =>
+  a === b ||
+  (a !== undefined &&
+    b !== undefined &&
+    a.value === b.value &&
+    a.height === b.height &&
+    a.isCoinbase === b.isCoinbase &&
+    a.script.equals(b.script));

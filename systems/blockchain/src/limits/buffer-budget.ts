@@ -1,0 +1,58 @@
+/**
+ * Counts the bytes of requests and answers that a server holds for its clients. When they are too many, the client that
+ * has kept the server waiting for the longest time is disconnected. So slow clients can neither fill the memory nor
+ * keep others out.
+ */
+
+/** The bytes of one request and its answer. */
+export interface BufferReservation {
+  /** Counts more bytes, or fewer. Returns false if all holdings together are too large even without slow clients. */
+  add(bytes: number): boolean;
+  /** From now on the server waits for the client to send or read. With undefined, it no longer does. */
+  waitForClient(disconnect: (() => void) | undefined): void;
+  /** Idempotent. */
+  release(): void;
+}
+
+export class BufferBudget {
+  readonly #maxBytes: number;
+  #bytes = 0;
+  /** Those that wait for their clients, the oldest first. */
+  readonly #slow = new Map<BufferReservation, () => void>();
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  open(): BufferReservation {
+    let own: number | undefined = 0;
+    const reservation: BufferReservation = {
+      add: (bytes) => {
+        if (own === undefined) return false;
+        own += bytes;
+        this.#bytes += bytes;
+        return this.#makeRoom(reservation);
+      },
+      waitForClient: (disconnect) => {
+        if (disconnect && own !== undefined) this.#slow.set(reservation, disconnect);
+        else this.#slow.delete(reservation);
+      },
+      release: () => {
+        this.#bytes -= own ?? 0;
+        own = undefined;
+        this.#slow.delete(reservation);
+      },
+    };
+    return reservation;
+  }
+
+  #makeRoom(growing: BufferReservation): boolean {
+    for (const [reservation, disconnect] of this.#slow) {
+      if (this.#bytes <= this.#maxBytes) break;
+      if (reservation === growing) continue;
+      reservation.release();
+      disconnect();
+    }
+    return this.#bytes <= this.#maxBytes;
+  }
+}

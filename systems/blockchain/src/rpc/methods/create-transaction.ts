@@ -1,0 +1,121 @@
+/** JSON-RPC methods that create raw transactions and PSBTs from given inputs and outputs, without a wallet. */
+import { scriptOfAddress } from "../../address/address.ts";
+import { AddressError } from "../../address/errors.ts";
+import type { AddressPrefixes } from "../../address/prefixes.ts";
+import {
+  encodeTransaction,
+  type OutPoint,
+  type Transaction,
+  type TxInput,
+  type TxOutput,
+} from "../../primitives/transaction.ts";
+import { createPsbt, formatPsbt } from "../../psbt/psbt.ts";
+import { op } from "../../script/opcodes.ts";
+import { pushOf } from "../../script/parse.ts";
+import { inSlices, mapSteps, type Steps } from "../../time-slices.ts";
+import { type RpcMethod, rpc } from "../context.ts";
+import { RpcError } from "../errors.ts";
+import { param, type ValuesOf, withDefault } from "../method.ts";
+import { isObject, satoshis } from "../values.ts";
+
+const FINAL = 0xffffffff;
+/**
+ * BIP 125: the highest sequence number with which a transaction may be replaced. The next number only enables the lock
+ * time.
+ */
+const REPLACEABLE = 0xfffffffd;
+const LOCKED = 0xfffffffe;
+
+/** A million bytes, divided by the 31 of the smallest usual output. */
+const MAX_OUTPUTS = 32_258;
+
+const parameters = {
+  inputs: param.list("what to spend", param.object("txid, vout and maybe sequence")),
+  outputs: param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such"),
+  locktime: withDefault(param.integer("height or time before which it is in no block", 0, FINAL), 0),
+  replaceable: withDefault(param.boolean("may be replaced (BIP 125)"), true),
+  version: withDefault(param.integer("its version", 1, 3), 2),
+};
+
+/** Reads an object with `txid` and `vout`. Throws RpcError. */
+export function outpointOf({ txid, vout }: Readonly<Record<string, unknown>>): OutPoint {
+  const hash = param.hash("").read(txid, "txid");
+  if (typeof vout !== "number") throw new RpcError("invalidParameter", "Invalid parameter, missing vout key");
+  const index = param.integer("").read(vout, "vout");
+  if (index < 0) throw new RpcError("invalidParameter", "Invalid parameter, vout cannot be negative");
+  return { hash, index };
+}
+
+export function inputOf(given: Readonly<Record<string, unknown>>, fallback: number): TxInput {
+  const { sequence = fallback } = given;
+  if (typeof sequence !== "number" || !Number.isInteger(sequence) || sequence < 0 || sequence > FINAL)
+    throw new RpcError("invalidParameter", "Invalid parameter, sequence number is out of range");
+  return { prevout: outpointOf(given), script: Buffer.alloc(0), sequence, witness: [] };
+}
+
+export function* outputsOf(given: unknown, prefixes: AddressPrefixes): Steps<TxOutput[]> {
+  const names = Array.isArray(given) ? given : Object.keys(isObject(given) ? given : notPairs());
+  if (names.length > MAX_OUTPUTS)
+    throw new RpcError(
+      "invalidParameter",
+      `Invalid parameter, no block has room for more than ${MAX_OUTPUTS} payments`,
+    );
+  const known = new Set<string>();
+  return yield* mapSteps(
+    Array.isArray(given) ? given.map(pairOf) : Object.entries(given as object),
+    ([name, value]) => {
+      const output = name === "data" ? dataOutput(value) : payment(name, value, prefixes);
+      const before = known.size;
+      if (known.add(name === "data" ? name : output.script.toString("hex")).size > before) return output;
+      const what = name === "data" ? "duplicate key" : "duplicated address";
+      throw new RpcError("invalidParameter", `Invalid parameter, ${what}: ${name}`);
+    },
+  );
+}
+
+const notPairs = (): never => {
+  throw new RpcError("invalidParameter", "Invalid parameter, outputs are pairs of an address and an amount");
+};
+
+function pairOf(one: unknown): readonly [name: string, value: unknown] {
+  const [pair, another] = isObject(one) ? Object.entries(one) : [];
+  return pair && !another ? pair : notPairs();
+}
+
+const dataOutput = (value: unknown): TxOutput => {
+  const data = param.hex("", "invalidParameter").read(value, "Data");
+  return { value: 0, script: Buffer.concat([Buffer.of(op.OP_RETURN), pushOf(data)]) };
+};
+
+function payment(address: string, amount: unknown, prefixes: AddressPrefixes): TxOutput {
+  try {
+    const script = scriptOfAddress(address, prefixes);
+    return { value: satoshis(param.amount("").read(amount, "Amount")), script };
+  } catch (cause) {
+    if (!(cause instanceof AddressError)) throw cause;
+    throw new RpcError("invalidAddressOrKey", `Invalid Bitcoin address: ${address}`, { cause });
+  }
+}
+
+function* make(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): Steps<Transaction> {
+  const { inputs, outputs, locktime: lockTime, replaceable, version } = values;
+  const fallback = replaceable ? REPLACEABLE : lockTime > 0 ? LOCKED : FINAL;
+  const made = yield* mapSteps(inputs, (one) => inputOf(one, fallback));
+  if (replaceable && made.length > 0 && made.every(({ sequence }) => sequence > REPLACEABLE))
+    throw new RpcError(
+      "invalidParameter",
+      "Invalid parameter combination: Sequence number(s) contradict replaceable option",
+    );
+  return { version, inputs: made, outputs: yield* outputsOf(outputs, prefixes), lockTime };
+}
+
+const CATEGORY = "Rawtransactions";
+
+export const createTransactionMethods: readonly RpcMethod[] = [
+  rpc("createrawtransaction", CATEGORY, "an unsigned transaction", parameters, async ({ chain }, values, { signal }) =>
+    encodeTransaction(await inSlices(make(values, chain.network), signal)).toString("hex"),
+  ),
+  rpc("createpsbt", CATEGORY, "an unsigned transaction as PSBT", parameters, async ({ chain }, values, { signal }) =>
+    formatPsbt(createPsbt(await inSlices(make(values, chain.network), signal))),
+  ),
+];

@@ -1,0 +1,34 @@
+/** The interfaces that signing a script needs: keys, signatures, and checks of the transaction's lock times. */
+import type { KeyStore } from "../descriptors/key-store.ts";
+import type { Satisfier } from "./miniscript.ts";
+import type { SignatureData } from "./signature-data.ts";
+
+/** Makes signatures of one input. Returns undefined for keys that it doesn't have. */
+export interface SignatureCreator {
+  /** Replaces the transaction's own times. */
+  readonly times?: LockTimeChecker;
+  ecdsa(publicKey: Buffer, scriptCode: Buffer, isWitness: boolean): Buffer | undefined;
+  /** For the key path, `key` is the internal key, and `root` that of its scripts. `leafHash` names the script path. */
+  schnorr(key: Buffer, path: { readonly root?: Buffer | undefined; readonly leafHash?: Buffer }): Buffer | undefined;
+}
+
+/** Tells whether a transaction is late enough for scripts that ask for a time. */
+export interface LockTimeChecker {
+  checkLockTime(lockTime: number): boolean;
+  checkSequence(sequence: number): boolean;
+}
+
+export interface SigningContext {
+  readonly store: KeyStore;
+  readonly make: SignatureCreator;
+  readonly found: SignatureData;
+  /** Without it, scripts that ask for a time are not solved. */
+  readonly times?: LockTimeChecker | undefined;
+}
+
+export const satisfierOf = ({ found, times }: SigningContext, sign: Satisfier["sign"]): Satisfier => ({
+  sign,
+  preimage: (kind, hash) => found.preimages.get(`${kind} ${hash.toString("hex")}`),
+  isAfter: (lockTime) => times?.checkLockTime(lockTime) ?? false,
+  isOlder: (sequence) => times?.checkSequence(sequence) ?? false,
+});

@@ -1,0 +1,299 @@
+/**
+ * A wallet's key pool: all its scripts, by descriptor ("branch"), to recognise payments to it. A ranged descriptor is
+ * derived up to the gap limit beyond the last address that was handed out or paid. So the wallet also sees payments to
+ * addresses that a copy of it handed out.
+ */
+
+import type { Descriptor } from "../../descriptors/descriptor.ts";
+import { keysOf } from "../../descriptors/expression.ts";
+import type { Expansion } from "../../descriptors/scripts.ts";
+import { limits } from "../../limits/limits.ts";
+import { isPayToScriptHash } from "../../script/programs.ts";
+import { xOnly } from "../../signing/taproot-keys.ts";
+import { inSlices, runToEnd, type Steps } from "../../time-slices.ts";
+import { WalletError } from "../../wallet-error.ts";
+import type { AddressType } from "../types.ts";
+import type { AccountBranch } from "./account.ts";
+import { isHardened } from "./hardened.ts";
+
+/** BIP 44 requires at least 20. A shop needs more, since it hands out many addresses that are never paid. */
+export const GAP_LIMIT = 100;
+
+export interface BranchOptions {
+  /** Without private keys. */
+  readonly descriptor: Descriptor;
+  /** The descriptor as text, with its checksum. No two branches of a wallet have the same. */
+  readonly text: string;
+  /** Undefined for an imported descriptor. */
+  readonly account?: AccountBranch | undefined;
+  /** Whether new addresses of its type come from here. */
+  readonly isActive: boolean;
+  /** Whether its scripts are for change. */
+  readonly isChange: boolean;
+  /** The height from which the chain is searched for its scripts. */
+  readonly birthday: number;
+  /** In seconds since 1970, as the user gave it. */
+  readonly timestamp?: number | undefined;
+  /** The first index, and the first index after all that were handed out or paid. */
+  readonly start?: number | undefined;
+  readonly next: number;
+  /** The first index that need not be watched, unless later payments demand it. */
+  readonly end?: number | undefined;
+  /** How many addresses to watch after the last used one. */
+  readonly lookAhead: number;
+}
+
+export interface Branch extends Readonly<Omit<BranchOptions, "isActive" | "birthday" | "next" | "lookAhead">> {
+  isActive: boolean;
+  birthday: number;
+  next: number;
+  lookAhead: number;
+  readonly start: number;
+  /** The first index that has not been derived. */
+  end: number;
+  /** In ascending order of their indexes. */
+  readonly scripts: OwnedScript[];
+}
+
+export interface OwnedScript {
+  readonly branch: Branch;
+  readonly index: number;
+  readonly script: Buffer;
+  /** The only key. Undefined if there are none or several. */
+  readonly publicKey: Buffer | undefined;
+}
+
+const sameType = (a: Branch, b: Branch): boolean => a.descriptor.outputType === b.descriptor.outputType;
+
+const unused = (options: BranchOptions): Branch => {
+  const start = options.start ?? 0;
+  return { ...options, start, end: start, scripts: [] };
+};
+
+const endOf = ({ end = 0, next, lookAhead }: BranchOptions): number => Math.max(end, next + lookAhead);
+/** BIP 32 has no further indexes without the private key. */
+const LAST_END = 2 ** 31;
+
+const keyCount = ({ descriptor, start = 0 }: BranchOptions, end: number): number =>
+  (descriptor.isRange ? end - start : 1) * Math.max(1, keysOf(descriptor.expression).length);
+
+const scriptKey = (script: Buffer): string => script.toString("latin1");
+
+export class KeyPool {
+  readonly #branches: Branch[] = [];
+  readonly #byScript = new Map<string, OwnedScript>();
+  readonly #byKey = new Map<string, OwnedScript[]>();
+  /** The lengths of all our scripts. Most scripts of a block can be told by that alone. */
+  readonly #lengths = new Set<number>();
+  #size = 0;
+
+  constructor(branches: readonly BranchOptions[] = []) {
+    for (const branch of branches) this.add(branch);
+  }
+
+  get branches(): readonly Branch[] {
+    return this.#branches;
+  }
+
+  /** The number of scripts. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Replaces the branch with the same descriptor, if there is one. */
+  add(options: BranchOptions): Branch {
+    const branch = unused(options);
+    this.#derive(branch, endOf(options));
+    this.#put(branch);
+    return branch;
+  }
+
+  /** As `add`, but lets other work go on while it derives a long range. */
+  async addSlowly(options: BranchOptions): Promise<Branch> {
+    const branch = unused(options);
+    await inSlices(this.#deriving(branch, endOf(options)));
+    this.#put(branch);
+    return branch;
+  }
+
+  /** Forgets a branch. */
+  remove(branch: Branch): void {
+    this.#branches.splice(this.#branches.indexOf(branch), 1);
+    this.#forget(branch);
+  }
+
+  #forget(branch: Branch): void {
+    this.#size -= branch.scripts.length;
+    const lost = branch.scripts.filter(({ script }) => this.#byScript.get(scriptKey(script))?.branch === branch);
+    for (const { script } of lost) this.#byScript.delete(scriptKey(script));
+    // Other descriptors may have some of the same scripts.
+    for (const { scripts } of lost.length > 0 ? this.#branches : [])
+      for (const owned of scripts)
+        if (!this.#byScript.has(scriptKey(owned.script))) this.#byScript.set(scriptKey(owned.script), owned);
+    const single = branch.scripts.flatMap(({ publicKey }) => (publicKey ? xOnly(publicKey).toString("latin1") : []));
+    for (const key of single.length === branch.scripts.length ? single : [...this.#byKey.keys()]) {
+      const others = (this.#byKey.get(key) ?? []).filter((owned) => owned.branch !== branch);
+      if (others.length > 0) this.#byKey.set(key, others);
+      else this.#byKey.delete(key);
+    }
+  }
+
+  #put(branch: Branch): void {
+    const at = this.#branches.findIndex(({ text }) => text === branch.text);
+    if (at < 0) return void this.#branches.push(branch);
+    const replaced = this.#branches[at]!;
+    this.#branches[at] = branch;
+    this.#forget(replaced);
+  }
+
+  find(text: string): Branch | undefined {
+    return this.#branches.find((branch) => branch.text === text);
+  }
+
+  /** The branch from which new addresses of this type come. Imported ones take precedence over accounts. */
+  active(type: AddressType, isChange: boolean): Branch | undefined {
+    const fitting = this.#branches.filter(
+      (branch) => branch.isActive && branch.isChange === isChange && branch.descriptor.outputType === type,
+    );
+    return fitting.find(({ account }) => !account) ?? fitting[0];
+  }
+
+  /** Has new addresses of this branch's type come from it, and no longer from another imported descriptor. */
+  activate(branch: Branch): void {
+    for (const other of this.#branches)
+      if (!other.account && other.isChange === branch.isChange && sameType(other, branch)) other.isActive = false;
+    branch.isActive = true;
+  }
+
+  /** The owner of a scriptPubKey, if it is ours. */
+  ownerOf(script: Buffer): OwnedScript | undefined {
+    return this.#lengths.has(script.length) ? this.#byScript.get(scriptKey(script)) : undefined;
+  }
+
+  /** What uses a public key of ours. Accepts compressed keys, and the 32-byte keys of taproot. */
+  ownersOfKey(publicKey: Buffer): readonly OwnedScript[] {
+    return this.#byKey.get(xOnly(publicKey).toString("latin1")) ?? [];
+  }
+
+  /**
+   * What `handOut` would return next. Throws `no-addresses` if that takes private keys and the wallet is locked, and
+   * `bad-file` if somebody exchanged the key in the file.
+   */
+  peek({ scripts, next, start, descriptor }: Branch): OwnedScript {
+    const owned = scripts[next - start];
+    if (!owned) throw new WalletError("no-addresses", "Error: Keypool ran out, please call keypoolrefill first");
+    if (!isHardened(descriptor) || descriptor.isGenuine(next)) return owned;
+    throw new WalletError(
+      "bad-file",
+      "The wallet's next address does not belong to its private keys: the file was altered. Restore the wallet from a backup.",
+    );
+  }
+
+  /** The next unused script of a branch. It is never handed out again. */
+  handOut(branch: Branch): OwnedScript {
+    const owned = this.peek(branch);
+    this.markUsed(owned);
+    return owned;
+  }
+
+  /** Records that a script was handed out or paid. Returns whether this was new, in which case scripts were added. */
+  markUsed({ branch, index }: Pick<OwnedScript, "branch" | "index">): boolean {
+    if (index < branch.next) return false;
+    branch.next = index + 1;
+    this.#derive(branch, branch.next + branch.lookAhead);
+    return true;
+  }
+
+  /** Watches at least this many addresses after the last used one of each active branch. Throws `bad-argument`. */
+  *extendLookAhead(count: number): Steps<void> {
+    const active = this.#branches.filter(({ isActive }) => isActive);
+    this.requireRoom(active.map((branch) => ({ ...branch, lookAhead: count })));
+    for (const branch of active) {
+      yield* this.#deriving(branch, branch.next + count);
+      branch.lookAhead = Math.max(branch.lookAhead, count);
+    }
+  }
+
+  /** As `markUsed`, for an index that may lie far ahead. */
+  *skipTo(branch: Branch, next: number): Steps<void> {
+    yield* this.#deriving(branch, next + branch.lookAhead);
+    this.markUsed({ branch, index: next - 1 });
+  }
+
+  /**
+   * Throws `bad-argument` if the wallet would have too many keys with these branches, which are new or wider. All keys
+   * stay in memory and are derived again at each start, so a wallet with too many could never be loaded again.
+   */
+  requireRoom(wanted: readonly BranchOptions[]): void {
+    const keys = new Map(this.#branches.map((branch) => [branch.text, keyCount(branch, branch.end)]));
+    const sum = (): number => [...keys.values()].reduce((all, count) => all + count, 0);
+    const before = sum();
+    for (const branch of wanted)
+      keys.set(branch.text, Math.max(keys.get(branch.text) ?? 0, keyCount(branch, endOf(branch))));
+    if (sum() <= Math.max(before, limits.watchedKeys)) return;
+    throw new WalletError(
+      "bad-argument",
+      `A wallet watches at most ${limits.watchedKeys} keys, and would have ${sum()}. Choose a smaller range, or give the node more memory`,
+    );
+  }
+
+  /** All scripts that were handed out or paid. */
+  *handedOut(): Iterable<OwnedScript> {
+    for (const { scripts, next } of this.#branches)
+      for (const owned of scripts) {
+        if (owned.index >= next) break;
+        yield owned;
+      }
+  }
+
+  /** Derives what is missing, after a locked wallet was unlocked. */
+  refill(): void {
+    for (const branch of this.#branches) this.#derive(branch, branch.next + branch.lookAhead);
+  }
+
+  /**
+   * Derives the scripts below `end`. A descriptor without a range has only those of index 0. Ends earlier where that
+   * takes private keys and the wallet is locked.
+   */
+  #derive(branch: Branch, end: number): void {
+    runToEnd(this.#deriving(branch, end));
+  }
+
+  *#deriving(branch: Branch, end: number): Steps<void> {
+    const last = branch.descriptor.isRange ? Math.min(end, LAST_END) : 1;
+    while (branch.end < last) {
+      const expansion = branch.descriptor.expand(branch.end);
+      if (!expansion) return;
+      const { scripts, keys } = expansion;
+      const publicKey = keys.length === 1 ? keys[0]!.publicKey : undefined;
+      for (const script of scripts) {
+        const owned = { branch, index: branch.end, script, publicKey };
+        branch.scripts.push(owned);
+        this.#size += 1;
+        this.#lengths.add(script.length);
+        this.#byScript.set(scriptKey(script), owned);
+      }
+      for (const { publicKey: key } of keys) this.#addKey(xOnly(key).toString("latin1"), branch.scripts.at(-1)!);
+      branch.end++;
+      yield;
+    }
+  }
+
+  #addKey(key: string, owned: OwnedScript): void {
+    const known = this.#byKey.get(key);
+    if (known) known.push(owned);
+    else this.#byKey.set(key, [owned]);
+  }
+}
+
+/** What it takes to spend an output, except for private keys. Undefined if nobody knows it. */
+export function solutionOf({ branch, index, script }: OwnedScript): Expansion | undefined {
+  if (!branch.descriptor.isSolvable) return undefined;
+  const expansion = expansionOf(branch, index);
+  // `combo()` has a script with a redeem script beside others without one.
+  return isPayToScriptHash(script) ? expansion : { ...expansion, redeemScript: undefined };
+}
+
+/** The scripts and keys of a branch at an index that it has derived. */
+export const expansionOf = ({ descriptor }: Pick<Branch, "descriptor">, index: number): Expansion =>
+  descriptor.expand(index)!;

@@ -1,0 +1,311 @@
+/**
+ * Keeps a wallet's ledger (its transactions and coins) in sync with the chain and the mempool.
+ *
+ * The history is not stored. It is read from the chain's script index whenever a wallet is loaded. So a restarted
+ * wallet, a rescanned one and one that was always running show the same.
+ *
+ * Blocks may come and go during a scan. Their events are held back and applied afterwards. This gives the right result
+ * whenever each script's history was read: connecting a known block changes nothing, nor does disconnecting an unknown
+ * one, and there is an event for every block that changed after the scan began. The old ledger gets the events at once,
+ * since it stays in use if a rescan fails.
+ */
+import { hashKey } from "../primitives/hash.ts";
+import { type Transaction, txid } from "../primitives/transaction.ts";
+import { inSlices, type Steps, sortSteps, TimeSlicer } from "../time-slices.ts";
+import { WalletError } from "../wallet-error.ts";
+import { conflictsOf } from "./conflicts.ts";
+import type { Branch, KeyPool } from "./keys/key-pool.ts";
+import { Ledger, type TxChange } from "./ledger/ledger.ts";
+import { noNote, type TxNote, type WalletTx } from "./ledger/wallet-tx.ts";
+import type { ChainEvent, ConfirmedTransaction, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
+import type { Scan } from "./types.ts";
+
+/** What the wallet file remembers about a transaction that is in no block. */
+export interface UnconfirmedRecord {
+  readonly transaction: Transaction;
+  readonly received: number;
+  readonly abandoned: boolean;
+}
+
+export interface LedgerSyncOptions {
+  readonly chain: WalletChain;
+  readonly pool: WalletPool;
+  readonly keyPool: KeyPool;
+  readonly now: () => number;
+  readonly onChange: (change: TxChange) => void;
+}
+
+/** Blocks in which to look for payments from before the wallet's birthdays. Default of `last`: the tip. */
+export interface HeightRange {
+  readonly first: number;
+  readonly last?: number | undefined;
+}
+
+type QueuedEvent =
+  | { readonly of: "chain"; readonly event: ChainEvent }
+  | { readonly of: "pool"; readonly event: PoolEvent };
+
+/**
+ * The most events to hold back during a scan. If there are more, the scan starts again, so that memory stays limited.
+ */
+const MAX_QUEUED = 2_000;
+const MAX_SCANS = 10;
+
+export class LedgerSync {
+  readonly #options: LedgerSyncOptions;
+  #ledger: Ledger;
+  #height: number;
+  #queued: QueuedEvent[] | undefined;
+  readonly #stops: (() => void)[] = [];
+  #stopped = false;
+  #ready = false;
+  #scan: Scan | undefined;
+  /** Payments that were taken back during the scan, which still remembers them. */
+  readonly #takenBack = new Set<string>();
+  #aborted = false;
+
+  constructor(options: LedgerSyncOptions) {
+    this.#options = options;
+    this.#ledger = this.#newLedger();
+    this.#height = options.chain.tip().height;
+  }
+
+  get ledger(): Ledger {
+    return this.#ledger;
+  }
+
+  /** The height of the last block that was processed. */
+  get height(): number {
+    return this.#height;
+  }
+
+  get scanning(): boolean {
+    return this.#queued !== undefined;
+  }
+
+  get scan(): Scan | undefined {
+    return this.#scan;
+  }
+
+  /** Whether the history has been read at least once. */
+  get ready(): boolean {
+    return this.#ready;
+  }
+
+  /** Starts to follow the chain. Resolves once the history has been read, for each script from its birthday on. */
+  async start(remembered: readonly UnconfirmedRecord[], notes: ReadonlyMap<string, TxNote>): Promise<void> {
+    this.#queued = [];
+    this.#stops.push(
+      this.#options.chain.subscribe((event) => this.#onEvent({ of: "chain", event: essentialFields(event) })),
+      this.#options.pool.subscribe((event) => this.#onEvent({ of: "pool", event })),
+    );
+    await this.#scanAll({ first: Number.POSITIVE_INFINITY }, remembered, notes);
+  }
+
+  /**
+   * Reads the history again, for each descriptor from its birthday on or from `first`, if that is lower. Reads it from
+   * `first` only for descriptors that were paid there, up to `last`. Rejects with `aborted` after `abort`, and then
+   * changes nothing.
+   */
+  async rescan({ first, last }: HeightRange = { first: Number.POSITIVE_INFINITY }): Promise<void> {
+    this.requireIdle();
+    this.#queued = [];
+    await this.#scanAll({ first, last }, unconfirmedRecordsOf(this.#ledger), notesOf(this.#ledger));
+  }
+
+  /**
+   * Removes a payment that was never sent. Without this, a scan would bring it back, and it would be sent after all.
+   */
+  takeBack(wtx: WalletTx): void {
+    this.#ledger.discard(wtx);
+    if (this.scanning) this.#takenBack.add(wtx.key);
+  }
+
+  /** Throws `scanning` while the history is read. */
+  requireIdle(): void {
+    if (this.scanning)
+      throw new WalletError("scanning", "Wallet is currently rescanning. Abort existing rescan or wait.");
+  }
+
+  /** Ends a rescan. Returns whether there was one. */
+  abort(): boolean {
+    if (!this.#ready || !this.scanning || this.#aborted) return false;
+    this.#aborted = true;
+    return true;
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    for (const stop of this.#stops.splice(0)) stop();
+  }
+
+  async #scanAll(
+    from: HeightRange,
+    remembered: readonly UnconfirmedRecord[],
+    notes: ReadonlyMap<string, TxNote>,
+  ): Promise<void> {
+    this.#aborted = false;
+    this.#takenBack.clear();
+    try {
+      for (let attempt = 1; !(await this.#scanOnce(from, remembered, notes)); attempt++)
+        if (attempt === MAX_SCANS)
+          throw new WalletError("scanning", "The chain changes faster than it can be looked through; try again later.");
+    } finally {
+      this.#queued = undefined;
+      this.#scan = undefined;
+    }
+  }
+
+  /** Returns false if too many events came meanwhile. */
+  async #scanOnce(
+    from: HeightRange,
+    remembered: readonly UnconfirmedRecord[],
+    notes: ReadonlyMap<string, TxNote>,
+  ): Promise<boolean> {
+    this.#queued = [];
+    const { height } = this.#options.chain.tip();
+    const [found, ledger] = [await this.#collect(from), this.#newLedger()];
+    await inSlices(replayAll(ledger, found));
+    const { chain, keyPool } = this.#options;
+    const waiting = remembered.map(({ transaction }) => transaction);
+    const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, waiting);
+    if (this.#stopped) return true;
+    if (this.#queued.length > MAX_QUEUED) return false;
+
+    for (const { transaction, ...facts } of remembered)
+      if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
+    for (const placed of conflicts) ledger.replay(placed);
+    addPool(ledger, this.#options.pool);
+    for (const [key, note] of notes) {
+      const wtx = ledger.wtx(key);
+      if (wtx) ledger.note(wtx, note);
+    }
+    const wasReported = this.#ready;
+    this.#ledger = ledger;
+    this.#ready = true;
+    this.#height = height;
+    const queued = this.#queued;
+    this.#queued = undefined;
+    for (const event of queued) this.#apply(event, wasReported);
+    return true;
+  }
+
+  /**
+   * All transactions that the index has for our scripts, in the order of the chain. A transaction can make the key pool
+   * add scripts, which are then looked up too.
+   */
+  async #collect(from: HeightRange): Promise<ConfirmedTransaction[]> {
+    const { chain, keyPool, now } = this.#options;
+    const sinceMs = this.#scan?.sinceMs ?? now();
+    const found = new Map<string, ConfirmedTransaction>();
+    const slicer = new TimeSlicer();
+    let done = 0;
+    for (const branch of keyPool.branches) {
+      const first = await this.#firstOf(branch, from);
+      for (const owned of branch.scripts) {
+        this.#scan = { sinceMs, progress: done++ / keyPool.size };
+        if (slicer.isOver) await slicer.next();
+        await chain.requireHistory(owned.script, first);
+        for await (const placed of chain.historyOf(owned.script, first)) {
+          if (this.#stopped) return [];
+          keyPool.markUsed(owned);
+          found.set(`${placed.height}/${placed.index}/${placed.blockHash.toString("hex")}`, placed);
+        }
+        this.#requireWanted();
+      }
+    }
+    return inSlices(sortSteps([...found.values()], (a, b) => a.height - b.height || a.index - b.index));
+  }
+
+  /** The height from which to read the history of a descriptor. */
+  async #firstOf({ scripts, birthday }: Branch, { first, last }: HeightRange): Promise<number> {
+    if (last === undefined || first >= birthday) return Math.min(first, birthday);
+    const { chain } = this.#options;
+    for (const { script } of scripts) {
+      if (!chain.isUsed(script)) continue;
+      await chain.requireHistory(script, first);
+      for await (const { height } of chain.historyOf(script, first)) if (height <= last) return first;
+      this.#requireWanted();
+    }
+    return birthday;
+  }
+
+  #requireWanted(): void {
+    if (this.#aborted) throw new WalletError("aborted", "Rescan aborted by user.");
+  }
+
+  #newLedger(): Ledger {
+    const { keyPool, now } = this.#options;
+    return new Ledger({
+      now,
+      ownerOf: (script) => keyPool.ownerOf(script),
+      onPaid: (owned) => {
+        keyPool.markUsed(owned);
+      },
+    });
+  }
+
+  #onEvent(queued: QueuedEvent): void {
+    if (this.#queued && this.#queued.length <= MAX_QUEUED) this.#queued.push(queued);
+    if (!this.#queued || this.#ready) this.#apply(queued);
+  }
+
+  /** `wasReported`: its changes were reported before. */
+  #apply(queued: QueuedEvent, wasReported = false): void {
+    const changes = queued.of === "chain" ? this.#applyChain(queued.event) : this.#applyPool(queued.event);
+    if (!wasReported) for (const change of changes) this.#options.onChange(change);
+  }
+
+  #applyChain({ kind, block, height, hash }: ChainEvent): TxChange[] {
+    this.#height = kind === "connected" ? height : height - 1;
+    return kind === "connected" ? this.#ledger.connect(block, height, hash) : this.#ledger.disconnect(block, hash);
+  }
+
+  #applyPool(event: PoolEvent): TxChange[] {
+    // Ignore this: the event of the block itself says the same and more.
+    if (event.kind === "removed" && event.reason === "block") return [];
+    const { kind, transaction } = event;
+    const change = kind === "added" ? this.#ledger.poolAdded(transaction) : this.#ledger.poolRemoved(transaction);
+    return change ? [change] : [];
+  }
+}
+
+/**
+ * Empties the list as it goes: a transaction takes more memory than its `WalletTx`, and both together might not fit.
+ */
+function* replayAll(ledger: Ledger, history: ConfirmedTransaction[]): Steps<void> {
+  for (history.reverse(); history.length > 0; yield) ledger.replay(history.pop() as ConfirmedTransaction);
+}
+
+/**
+ * After a reorganisation, the mempool lists children before their parents. A payment without change is known as ours
+ * only once its parent is, so it takes a second pass.
+ */
+function addPool(ledger: Ledger, pool: WalletPool): void {
+  const before = ledger.size;
+  for (const transaction of pool.transactions()) ledger.poolAdded(transaction);
+  if (ledger.size > before) for (const transaction of pool.transactions()) ledger.poolAdded(transaction);
+}
+
+/** Keeps only the needed fields of an event, so that the others need not stay in memory. */
+const essentialFields = ({ kind, block, height, hash }: ChainEvent): ChainEvent => ({ kind, block, height, hash });
+
+/**
+ * The transactions that we paid for and that are in no block, and those in no block that they spend from. Without the
+ * latter, a wallet could not tell that a payment is void because its parent is, and would keep its other coins
+ * reserved.
+ */
+export function unconfirmedRecordsOf(ledger: Ledger): UnconfirmedRecord[] {
+  const unconfirmed: WalletTx[] = [];
+  for (const wtx of ledger.wtxs()) if (wtx.transaction) unconfirmed.push(wtx);
+  const isNeeded = (wtx: WalletTx): boolean => ledger.debitOf(wtx).value > 0 || ledger.childrenOf(wtx).length > 0;
+  return unconfirmed
+    .filter(isNeeded)
+    .map(({ transaction, received, abandoned }) => ({ transaction: transaction!, received, abandoned }));
+}
+
+export function notesOf(ledger: Ledger): Map<string, TxNote> {
+  const notes = new Map<string, TxNote>();
+  for (const { key, note } of ledger.wtxs()) if (note !== noNote && Object.keys(note).length > 0) notes.set(key, note);
+  return notes;
+}

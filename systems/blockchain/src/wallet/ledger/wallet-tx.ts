@@ -1,0 +1,127 @@
+/**
+ * A transaction that concerns a wallet. Contains only what the wallet needs later, since a miner's wallet has very
+ * many.
+ */
+import { hashKey } from "../../primitives/hash.ts";
+import { isCoinbase, outPointKey, type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
+import type { OwnedScript } from "../keys/key-pool.ts";
+
+/** An output that pays us. */
+export interface Credit {
+  readonly vout: number;
+  readonly value: number;
+  readonly owner: OwnedScript;
+}
+
+/** An output that pays others. */
+export interface Payout {
+  readonly vout: number;
+  readonly value: number;
+  readonly script: Buffer;
+}
+
+export interface BlockPosition {
+  readonly hash: Buffer;
+  readonly height: number;
+  readonly time: number;
+  /** The transaction's position in its block. */
+  readonly index: number;
+}
+
+/** What a person or a fee bump recorded about a transaction. */
+export interface TxNote {
+  readonly comment?: string | undefined;
+  /** Transaction ids, as text. */
+  readonly replaces?: string | undefined;
+  readonly replacedBy?: string | undefined;
+}
+
+export interface WalletTx {
+  /** The `hashKey` of the transaction's id. */
+  readonly key: string;
+  readonly txid: Buffer;
+  readonly isCoinbase: boolean;
+  readonly credits: readonly Credit[];
+  readonly payouts: readonly Payout[];
+  /** The `outPointKey` of every input. Empty for a coinbase. */
+  readonly inputs: readonly string[];
+  /** The `hashKey` of each transaction that it spends from, without duplicates. */
+  readonly parents: readonly string[];
+  readonly outputValue: number;
+  readonly replaceable: boolean;
+  /** When it was first seen, in seconds since 1970. */
+  readonly received: number;
+  /** The `hashKey` of the transaction's id with its witnesses. */
+  witnessKey: string;
+  /** Kept while the transaction is in no block, since nobody else may have it. */
+  transaction: Transaction | undefined;
+  block: BlockPosition | undefined;
+  inPool: boolean;
+  abandoned: boolean;
+  /**
+   * The blocks in which another transaction spends one of its inputs: their heights by `hashKey`. Undefined if there
+   * are none, which is nearly always so.
+   */
+  conflicts: Map<string, number> | undefined;
+  note: TxNote;
+}
+
+/** BIP 125: a transaction is replaceable if any input has a lower sequence number than this. */
+const FIRST_FINAL_SEQUENCE = 0xfffffffe;
+
+/** Shared by all transactions whose lists are empty. */
+const nothing: readonly never[] = [];
+export const noNote: TxNote = {};
+
+/** Whether a credit is change: it pays to a branch for change, and we paid for the transaction. */
+export const isChange = ({ owner }: Credit, debit: number): boolean => debit > 0 && owner.branch.isChange;
+
+/** The parent's key: the first 32 characters of an outpoint's key. */
+const parentOf = (outpoint: string): string => outpoint.slice(0, 32);
+
+/**
+ * Copies bytes into memory of their own. Data from a block is a view of the whole block, and `Buffer.from` uses a slab
+ * of 8 KiB that other buffers share. Either would stay in memory as long as the transaction.
+ */
+export function copyBytes(bytes: Buffer): Buffer {
+  const own = Buffer.allocUnsafeSlow(bytes.length);
+  bytes.copy(own);
+  return own;
+}
+
+export function walletTxOf(
+  transaction: Transaction,
+  ownerOf: (script: Buffer) => OwnedScript | undefined,
+  received: number,
+): WalletTx {
+  const credits: Credit[] = [];
+  const payouts: Payout[] = [];
+  for (const [vout, { value, script }] of transaction.outputs.entries()) {
+    const owner = ownerOf(script);
+    if (owner) credits.push({ vout, value, owner });
+    else payouts.push({ vout, value, script: copyBytes(script) });
+  }
+  const coinbase = isCoinbase(transaction);
+  const inputs = coinbase ? nothing : transaction.inputs.map(({ prevout }) => outPointKey(prevout));
+  const id = copyBytes(txid(transaction));
+  return {
+    key: hashKey(id),
+    txid: id,
+    isCoinbase: coinbase,
+    credits,
+    // A coinbase's outputs to others are not payments by us.
+    payouts: coinbase ? nothing : payouts,
+    inputs,
+    parents: coinbase ? nothing : [...new Set(inputs.map(parentOf))],
+    outputValue: transaction.outputs.reduce((sum, { value }) => sum + value, 0),
+    replaceable: transaction.inputs.some(({ sequence }) => sequence < FIRST_FINAL_SEQUENCE),
+    received,
+    witnessKey: hashKey(wtxid(transaction)),
+    transaction: undefined,
+    block: undefined,
+    inPool: false,
+    abandoned: false,
+    conflicts: undefined,
+    note: noNote,
+  };
+}

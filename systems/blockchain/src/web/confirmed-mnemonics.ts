@@ -1,0 +1,44 @@
+/**
+ * Remembers for which wallets the user has confirmed a backup of the mnemonic, in a file beside the wallets. Losing it
+ * costs nothing: the web UI then asks again.
+ */
+import { dirname, join, resolve } from "node:path";
+import { readText } from "@coracle/base/text";
+import { replaceFile } from "../wallet/file/durable.ts";
+
+export interface ConfirmedMnemonics {
+  /** `fingerprint` is that of the wallet's master key, so it belongs to the words. */
+  has(fingerprint: string): boolean;
+  /** Resolves once it is on disk. */
+  add(fingerprint: string): Promise<void>;
+}
+
+/** The most wallets to remember. The oldest are forgotten first. */
+const MAX_WALLETS = 1000;
+
+export const confirmedMnemonicsPath = (walletFile: string): string =>
+  join(dirname(resolve(walletFile)), "confirmed-words.json");
+
+/** A missing or damaged file counts as empty. */
+export async function openConfirmedMnemonics(path: string): Promise<ConfirmedMnemonics> {
+  const known = new Set(await readText(path).then(fingerprintsIn, () => []));
+  let saved: Promise<void> = Promise.resolve();
+  return {
+    has: (fingerprint) => known.has(fingerprint),
+    add: (fingerprint) => {
+      known.add(fingerprint);
+      const content = JSON.stringify({ format: 1, wallets: [...known].slice(-MAX_WALLETS) });
+      saved = saved.catch(() => undefined).then(() => replaceFile(path, `${content}\n`));
+      return saved;
+    },
+  };
+}
+
+function fingerprintsIn(text: string): readonly string[] {
+  try {
+    const { format, wallets } = JSON.parse(text) as { readonly format?: unknown; readonly wallets?: unknown };
+    return format === 1 && Array.isArray(wallets) ? wallets.filter((each) => typeof each === "string") : [];
+  } catch {
+    return [];
+  }
+}

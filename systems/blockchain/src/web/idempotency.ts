@@ -1,0 +1,175 @@
+/**
+ * Carries out a request only once, however often its client repeats it under the same `Idempotency-Key`
+ * (draft-ietf-httpapi-idempotency-key-header).
+ *
+ * A payment's answer is on disk before the payment goes out. After a crash in between, the wallet's own file says
+ * whether it did. So there is no moment at which a crash makes a repeated request pay twice.
+ */
+import { createHash } from "node:crypto";
+import { dirname, join, resolve } from "node:path";
+import { readText } from "@coracle/base/text";
+import type { Logger } from "@coracle/pod";
+import { BlockchainError, messageOf } from "../errors.ts";
+import type { Wallets } from "../wallet/api.ts";
+import { removePartial, replaceFile } from "../wallet/file/durable.ts";
+import { WalletError } from "../wallet-error.ts";
+
+/** A request that its client may repeat. */
+export interface IdempotentRequest {
+  /** Chosen by the client. */
+  readonly key: string;
+  /** What is asked for. */
+  readonly request: unknown;
+}
+
+/** What a request makes: a payment of this wallet or, without `txid`, the wallet itself. */
+export interface RequestEffect {
+  readonly wallet: string;
+  readonly txid?: string;
+}
+
+/** Must call `remember` before it pays: whoever asks again after a crash gets this answer, if the payment was made. */
+export type Task<T> = (remember: (answer: T, made: RequestEffect) => Promise<void>) => Promise<T>;
+
+export interface IdempotencyStore {
+  /**
+   * Resolves with the first answer if what it tells of was made. If not, nothing happened, and the client may try
+   * again. Rejects with `key-reused` or `in-progress`. Without a key, the task is always carried out.
+   */
+  once<T>(asked: IdempotentRequest | undefined, task: Task<T>): Promise<T>;
+  /** What a request with this key has made, or was about to make. */
+  find(key: string): RequestEffect | undefined;
+}
+
+interface StoredResponse {
+  readonly key: string;
+  /** A hash of what was asked for. */
+  readonly request: string;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  readonly made: RequestEffect;
+  readonly answer: unknown;
+}
+
+/** The most answers to remember, and for how long. The oldest are forgotten first. */
+const MAX_ANSWERS = 1000;
+const MAX_MS = 24 * 3_600_000;
+
+export interface IdempotencyOptions {
+  readonly wallets: Pick<Wallets, "get" | "names">;
+  readonly now: () => number;
+  readonly known?: readonly StoredResponse[];
+  /** Resolves once the answers are on disk. */
+  readonly save?: (answers: readonly StoredResponse[]) => Promise<void>;
+}
+
+export function createIdempotencyStore({ wallets, now, known = [], save }: IdempotencyOptions): IdempotencyStore {
+  const answers = new Map(known.map((one) => [one.key, one]));
+  const running = new Set<string>();
+  const find = (key: string): StoredResponse | undefined => {
+    const found = answers.get(key);
+    return found && now() - found.at < MAX_MS ? found : undefined;
+  };
+  const remember = async (fresh: StoredResponse): Promise<void> => {
+    answers.delete(fresh.key);
+    answers.set(fresh.key, fresh);
+    for (const [key, { at }] of answers) if (answers.size > MAX_ANSWERS || now() - at >= MAX_MS) answers.delete(key);
+    await save?.([...answers.values()]);
+  };
+  return {
+    find: (key) => find(key)?.made,
+    once: async (asked, task) => {
+      if (asked === undefined) return task(async () => undefined);
+      const { key } = asked;
+      if (running.has(key))
+        throw new BlockchainError("in-progress", "The first request with this Idempotency-Key is still being answered");
+      const request = hashOf(asked.request);
+      const first = find(key) as (StoredResponse & { readonly answer: never }) | undefined;
+      if (first && exists(wallets, first.made)) {
+        if (first.request === request) return first.answer;
+        throw new BlockchainError("key-reused", "This Idempotency-Key belongs to another request. Choose a new one.");
+      }
+      running.add(key);
+      try {
+        return await task((answer, made) => remember({ key, request, at: now(), made, answer }));
+      } finally {
+        running.delete(key);
+      }
+    },
+  };
+}
+
+/**
+ * Looks in the wallet of the first request, whichever the repeated one is about: another wallet does not know what was
+ * paid. Throws `scanning` until it is known.
+ */
+function exists(wallets: IdempotencyOptions["wallets"], { wallet: name, txid }: RequestEffect): boolean {
+  const wallet = wallets.get(name);
+  // A wallet that is not loaded may have paid.
+  if (txid === undefined || wallet === undefined) return wallets.names().includes(name);
+  if (wallet.info().scanning) throw new WalletError("scanning", "The wallet is scanning blocks: try again later");
+  return wallet.transaction(txid) !== undefined;
+}
+
+/** The order of the fields does not matter. Passphrases are left out: short ones could be guessed from the hash. */
+const hashOf = (request: unknown): string =>
+  createHash("sha256")
+    .update(JSON.stringify(sorted(request)))
+    .digest("hex");
+
+function sorted(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(sorted);
+  return Object.entries(value)
+    .filter(([name]) => name !== "passphrase")
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, each]) => [name, sorted(each)]);
+}
+
+export const idempotencyPath = (walletFile: string): string =>
+  join(dirname(resolve(walletFile)), "idempotency-keys.json");
+
+/** Keeps the answers in a file beside the wallets. */
+export async function openIdempotencyStore(
+  path: string,
+  { logger, ...options }: Pick<IdempotencyOptions, "wallets" | "now"> & { readonly logger: Logger },
+): Promise<IdempotencyStore> {
+  await removePartial(path).catch(() => undefined);
+  let saved: Promise<void> = Promise.resolve();
+  return createIdempotencyStore({
+    ...options,
+    known: await readAnswers(path, logger),
+    save: (answers) => {
+      saved = saved.catch(() => undefined).then(() => replaceFile(path, `${JSON.stringify({ format: 1, answers })}\n`));
+      return saved;
+    },
+  });
+}
+
+/** A file that can't be read must not keep the wallets from their owners. */
+async function readAnswers(path: string, logger: Logger): Promise<readonly StoredResponse[]> {
+  try {
+    const { format, answers } = JSON.parse(await readText(path)) as {
+      readonly format?: unknown;
+      readonly answers?: unknown;
+    };
+    if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
+    throw new BlockchainError("malformed", "it has another format");
+  } catch (error) {
+    const isMissing = (error as { readonly code?: unknown }).code === "ENOENT";
+    if (!isMissing)
+      logger.warn("earlier Idempotency-Keys are forgotten: their file can't be read", {
+        path,
+        error: messageOf(error),
+      });
+    return [];
+  }
+}
+
+/** Reads the header. It is a quoted string in the draft, and bare in most clients. */
+export function idempotencyKeyIn(header: string | readonly string[] | undefined): string | undefined {
+  if (header === undefined) return undefined;
+  const key = String(header).replace(/^"(.*)"$/, "$1");
+  if (/^[ -~]{1,255}$/.test(key)) return key;
+  throw new BlockchainError("bad-request", "Idempotency-Key must have 1 to 255 ASCII characters");
+}

@@ -1,0 +1,53 @@
+/** Adds security headers to every answer, and refuses suspicious URLs. */
+import type { FastifyInstance } from "fastify";
+import { BlockchainError } from "../errors.ts";
+
+const MAX_URL_LENGTH = 2048;
+
+/** Allows nothing from other sites and nothing inline. */
+const contentPolicy = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "manifest-src 'self'",
+  "base-uri 'none'",
+  "form-action 'self'",
+  "frame-ancestors 'none'",
+].join("; ");
+
+export const securityHeaders: Readonly<Record<string, string>> = {
+  "Content-Security-Policy": contentPolicy,
+  "X-Content-Type-Options": "nosniff",
+  "X-Frame-Options": "DENY",
+  "Referrer-Policy": "no-referrer",
+  "Cross-Origin-Opener-Policy": "same-origin",
+  "Cross-Origin-Resource-Policy": "same-origin",
+  "Permissions-Policy": "camera=(), geolocation=(), microphone=()",
+};
+
+/** Install this first, so that refused requests get the headers too. */
+export function installSecurityHeaders(server: FastifyInstance): void {
+  server.addHook("onRequest", async (request, reply) => {
+    reply.headers(securityHeaders);
+    if (isApi(request.url)) reply.header("Cache-Control", "no-store");
+    const urlProblem = urlProblemIn(request.raw.url ?? "");
+    if (urlProblem) throw new BlockchainError("bad-request", `the address has ${urlProblem}`);
+  });
+}
+
+export const isApi = (url: string): boolean => /^\/(api|health|metrics)([/?-]|$)/i.test(url);
+
+/**
+ * Finds characters and sequences that a proxy and this server might interpret differently. No valid address of this
+ * server contains any.
+ */
+function urlProblemIn(url: string): string | undefined {
+  if (url.length > MAX_URL_LENGTH) return `more than ${MAX_URL_LENGTH} characters`;
+  if (!url.startsWith("/")) return "no path";
+  const path = url.split("?", 1)[0] ?? "";
+  if (/[^!-[\]-~]|%(00|2f|5c|25)/i.test(path)) return "characters that a path may not have";
+  if (path.includes("//") || /(^|\/)(\.|%2e){1,2}(\/|$)/i.test(path)) return "empty or relative segments";
+  return undefined;
+}

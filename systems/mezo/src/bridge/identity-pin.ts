@@ -1,0 +1,69 @@
+/** Pins a validator to one Ethereum chain and bridge contract: those that its genesis names and that it saw first. */
+import { MezoError } from "../errors.ts";
+import { differenceOf, type EthereumIdentity } from "./identity.ts";
+
+/** Where the identity of the first contact is kept. */
+export interface IdentityRecord {
+  read(): Promise<EthereumIdentity | undefined>;
+  write(identity: EthereumIdentity): Promise<void>;
+}
+
+export interface IdentityPinOptions {
+  /** Default: in memory. */
+  readonly record?: IdentityRecord | undefined;
+  /** Returns what the genesis says. */
+  readonly named: () => Partial<EthereumIdentity>;
+  /** Whether a coin has crossed the bridge. Until then, a wrong address can still be corrected. */
+  readonly isUsed: () => boolean;
+}
+
+const ADVICE = "No coins cross the bridge. Point the sidecar at this chain's Ethereum; another one needs a new chain";
+
+export class IdentityPin {
+  readonly #options: IdentityPinOptions;
+  #recorded: EthereumIdentity | undefined;
+
+  constructor(options: IdentityPinOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined before the first contact, and before `load`. */
+  get recorded(): EthereumIdentity | undefined {
+    return this.#recorded;
+  }
+
+  async load(): Promise<void> {
+    this.#recorded ??= await this.#options.record?.read();
+  }
+
+  /**
+   * Rejects with MezoError `config` if this is not the chain's Ethereum, and `unreachable` if it only lags. `sequence`
+   * is the number of the contract's newest final lock, and `tip` that of the chain's.
+   */
+  async check(found: EthereumIdentity, sequence: bigint, tip: bigint): Promise<void> {
+    const { record, named, isUsed } = this.#options;
+    await this.load();
+    const recorded = this.#recorded;
+    const changed = recorded && differenceOf(recorded, found);
+    if (changed && isUsed())
+      throw new MezoError(
+        "config",
+        `The sidecar's Ethereum is not the one that this chain has used: ${changed}. ${ADVICE}.`,
+      );
+    const isKnown = recorded !== undefined && !changed;
+    const unnamed = isKnown ? undefined : differenceOf(named(), found);
+    if (unnamed)
+      throw new MezoError(
+        "config",
+        `The sidecar's Ethereum is not the one that the genesis names: ${unnamed}. ${ADVICE}.`,
+      );
+    if (sequence < tip)
+      throw new MezoError(
+        isKnown ? "unreachable" : "config",
+        `This chain has minted ${tip} deposits, and the sidecar's contract has only ${sequence} final ones. Its Ethereum node lags behind, or is not this chain's.`,
+      );
+    if (isKnown) return;
+    await record?.write(found);
+    this.#recorded = found;
+  }
+}

@@ -1,0 +1,284 @@
+/**
+ * Reads the bridge's locks (deposits) from Ethereum's logs. Validators are told only of those in finalized blocks,
+ * which Ethereum can't undo. The contract's `sequence()` says which locks exist, and logs are read until all of them
+ * are found.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Logger } from "@coracle/pod";
+import { codeOf, MezoError, messageOf } from "../errors.ts";
+import { readHead, readSequence, readTokenBalance, stalenessOf } from "./contract-state.ts";
+import type { EthereumNode } from "./ethereum-node.ts";
+import { type LockedEvent, LockedEvents } from "./events.ts";
+import { differenceOf, type EthereumIdentity, readChainId, readGenesisHash, readIdentity } from "./identity.ts";
+import { LockSearch } from "./lock-search.ts";
+import { LogRanges } from "./log-ranges.ts";
+import { ASSETS_LOCKED } from "./logs.ts";
+import { NETWORKS, type Network } from "./networks.ts";
+
+export interface LockFollowerOptions {
+  readonly node: EthereumNode;
+  /** Address of the BitcoinBridge contract. */
+  readonly bridge: string;
+  readonly network: Network;
+  /** The number of blocks to request at once if the node refuses to answer for all. Fewer, if it refuses that too. */
+  readonly batchSize: number;
+  readonly logger: Pick<Logger, "info" | "warn">;
+  readonly events?: LockedEvents;
+  /** In milliseconds since 1970. Default: `Date.now`. */
+  readonly now?: () => number;
+}
+
+/** The contract in a finalized block. */
+export interface FinalState {
+  readonly block: number;
+  /** The number of its newest lock. */
+  readonly sequence: bigint;
+  /** Its tBTC. */
+  readonly held: bigint;
+}
+
+/** The number of Ethereum blocks in about 30 days. Older ones are read only if somebody needs them. */
+const LOOK_BACK = 220_000;
+const MAX_LOOK_BACK_FAILURES = 10;
+const MAX_PAUSE_MS = 60_000;
+/** A step makes at most this many requests for each of its searches, so that none keeps the others waiting. */
+const MAX_REQUESTS = 50;
+
+export class LockFollower {
+  readonly events: LockedEvents;
+  readonly #options: LockFollowerOptions;
+  readonly #ranges: LogRanges;
+  /** A provider that refuses old blocks must not make the ranges for new ones small. */
+  readonly #olderRanges: LogRanges;
+  #identity: EthereumIdentity | undefined;
+  #stranger: string | undefined;
+  #final: FinalState | undefined;
+  /** The first final state. Its locks are the older ones, and all after it the newer ones. */
+  #start: FinalState | undefined;
+  #newer: { readonly search: LockSearch; readonly found: LockedEvent[] } | undefined;
+  #older: LockSearch | undefined;
+  #confirming: readonly LockedEvent[] = [];
+  #failure: string | undefined = "nothing read yet";
+  #staleness: string | undefined;
+  /**
+   * The lowest numbers, older than all known locks, that a validator needs and that somebody wants to look at. A need
+   * lasts for one step: validators ask every second, and one that has caught up from its peers no longer does.
+   */
+  #needed: bigint | undefined;
+  #wanted: bigint | undefined;
+  /** Why the search for older locks has failed. Only those who need them are told. */
+  #olderFailure: string | undefined;
+  #lookBackFailures = 0;
+
+  constructor(options: LockFollowerOptions) {
+    this.#options = options;
+    this.events = options.events ?? new LockedEvents();
+    const filter = { address: options.bridge, topics: [ASSETS_LOCKED] };
+    this.#ranges = new LogRanges(options.node, filter, options.batchSize);
+    this.#olderRanges = new LogRanges(options.node, filter, options.batchSize);
+  }
+
+  /** What is wrong, or undefined if everything works. Events that were read before stay valid. */
+  get failure(): string | undefined {
+    return this.#failure;
+  }
+
+  /** Set while the node's newest final block is too old. */
+  get staleness(): string | undefined {
+    return this.#staleness;
+  }
+
+  /** The Ethereum of the first contact. Undefined before it, and while the node belongs to another one. */
+  get identity(): EthereumIdentity | undefined {
+    return this.#stranger === undefined ? this.#identity : undefined;
+  }
+
+  get final(): FinalState | undefined {
+    return this.#final;
+  }
+
+  /** The number of the last finalized block that was read. */
+  get finalizedBlock(): number | undefined {
+    return this.#final?.block;
+  }
+
+  /** The locks in blocks that are not final yet. They may vanish, and their numbers may go to others. */
+  get confirming(): readonly LockedEvent[] {
+    return this.#confirming.filter(({ sequence }) => sequence > (this.#final?.sequence ?? 0n));
+  }
+
+  /**
+   * Returns why locks from number `first` on can't be served yet, or undefined if they can. If older locks are needed,
+   * the next step reads further back. That happens after a restore from an old backup, or a long pause of minting.
+   *
+   * Later failures don't matter, because the events that were read stay valid.
+   */
+  notReady(first?: bigint): string | undefined {
+    if (!this.#final) return this.#failure;
+    if (first === undefined || first >= this.#oldest) return undefined;
+    if (this.#needed === undefined || first < this.#needed) this.#needed = first;
+    return this.#olderFailure ?? `the locks before number ${this.#oldest} are still being read`;
+  }
+
+  /** Has an older lock read for somebody to look at. It is no failure if the node has deleted its log. */
+  want(sequence: bigint): void {
+    if (sequence < (this.#wanted ?? this.#oldest)) this.#wanted = sequence;
+  }
+
+  /**
+   * Follows Ethereum until `signal` aborts. Rejects only with MezoError `config`, if the node belongs to another
+   * network than the configured one from the start.
+   */
+  async run(signal: AbortSignal): Promise<void> {
+    const { network, logger } = this.#options;
+    const { pollMs } = NETWORKS[network];
+    let pauseMs: number = pollMs;
+    while (!signal.aborted) {
+      try {
+        await this.step(signal);
+        pauseMs = this.#newer || (this.#needed !== undefined && !this.#olderFailure) ? 0 : pollMs;
+      } catch (error) {
+        if (signal.aborted) return;
+        if (codeOf(error) === "config") throw error;
+        pauseMs = Math.min(Math.max(pauseMs * 2, pollMs), 5 * pollMs, MAX_PAUSE_MS);
+        logger.warn("Ethereum could not be read; trying again", { reason: messageOf(error), pauseMs });
+      }
+      await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  /** Reads up to the newest finalized block, or a part of the way. The next call continues where this one ended. */
+  async step(signal: AbortSignal): Promise<void> {
+    const { node, network, now = Date.now } = this.#options;
+    try {
+      const identity = await this.#identify(signal);
+      const head = await readHead(node, "finalized", signal);
+      this.#staleness = head && stalenessOf(head, NETWORKS[network].maxFinalAgeMs, now());
+      if (head) await this.#readFinal(identity, head.number, signal);
+      await this.#readNewer(signal);
+      await this.#readOlder(signal).catch((error: unknown) => {
+        this.#wanted = undefined;
+        this.#lookBackFailures++;
+        this.#olderFailure = messageOf(error);
+      });
+      // These locks are only shown to people, so a failure must not delay the others.
+      await this.#readConfirming(signal).catch(() => signal.throwIfAborted());
+      this.#failure = head ? this.#staleness : "Ethereum has no finalized block yet";
+    } catch (error) {
+      this.#failure = messageOf(error);
+      throw error;
+    }
+  }
+
+  /** The number of the oldest lock that is known, or of the first one to come. */
+  get #oldest(): bigint {
+    return this.events.first?.sequence ?? (this.#start?.sequence ?? 0n) + 1n;
+  }
+
+  get #newest(): bigint {
+    return this.events.last?.sequence ?? this.#start?.sequence ?? 0n;
+  }
+
+  /** Asks in every step, because the node behind an address can change without a sign. */
+  async #identify(signal: AbortSignal): Promise<EthereumIdentity> {
+    const { node, network, bridge } = this.#options;
+    const chainId = await readChainId(node, signal);
+    const expected = NETWORKS[network].chainId ?? chainId;
+    if (!this.#identity && chainId !== expected)
+      throw new MezoError(
+        "config",
+        `The Ethereum node is on chain ${chainId}, but ${network} is chain ${expected}. Set the right network.`,
+      );
+    this.#identity ??= await readIdentity(node, bridge, signal);
+    const first = this.#identity;
+    this.#stranger = differenceOf(first, { ...first, chainId, genesisHash: await readGenesisHash(node, signal) });
+    if (this.#stranger === undefined) return first;
+    throw new MezoError(
+      "invalid",
+      `The Ethereum node has changed to another chain: ${this.#stranger}. Nothing is read until it is back.`,
+    );
+  }
+
+  async #readFinal(identity: EthereumIdentity, block: number, signal: AbortSignal): Promise<void> {
+    if (block <= (this.#final?.block ?? -1)) return;
+    const { node, bridge } = this.#options;
+    const sequence = await readSequence(node, bridge, block, signal);
+    const before = this.#final?.sequence ?? 0n;
+    if (sequence < before)
+      throw new MezoError("invalid", `The Ethereum node counts ${sequence} final locks, after it counted ${before}.`);
+    const held = await readTokenBalance(node, identity, block, signal);
+    await this.#identify(signal);
+    this.#final = { block, sequence, held };
+    this.#start ??= this.#final;
+  }
+
+  async #readNewer(signal: AbortSignal): Promise<void> {
+    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
+      if (!this.#final || this.#final.sequence <= this.#newest) return;
+      const { sequence, block } = this.#final;
+      this.#newer ??= { search: this.#search(sequence, this.events.last?.block ?? 0, block), found: [] };
+      const { search, found } = this.#newer;
+      for (const event of await this.#next(search, this.#newest + 1n, signal)) found.push(event);
+      if (search.wanted > this.#newest) continue;
+      this.#newer = undefined;
+      const events = this.events.add(found);
+      this.#options.logger.info("locked in the bridge", { events, last: String(this.#newest), block });
+    }
+  }
+
+  async #readOlder(signal: AbortSignal): Promise<void> {
+    const needed = this.#needed;
+    this.#needed = undefined;
+    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
+      if (this.#wanted !== undefined && this.#wanted >= this.#oldest) this.#wanted = undefined;
+      const isAsked = (needed !== undefined && needed < this.#oldest) || this.#wanted !== undefined;
+      if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) {
+        this.#olderFailure = undefined;
+        return;
+      }
+      const top = this.events.first?.block ?? this.#start.block;
+      if (this.#older?.wanted !== this.#oldest - 1n)
+        this.#older = this.#search(this.#oldest - 1n, 0, top, this.#olderRanges);
+      const found = await this.#next(this.#older, 1n, signal);
+      if (found.length === 0) continue;
+      this.events.addOlder(found);
+      this.#olderFailure = undefined;
+    }
+  }
+
+  /** Whether the reading of the last 30 days goes on. It is over too once old locks were dropped to make room. */
+  #isLookingBack(start: FinalState): boolean {
+    const { wanted, cursor } = this.#older ?? { wanted: start.sequence, cursor: start.block };
+    const isWorking = this.#lookBackFailures < MAX_LOOK_BACK_FAILURES;
+    return isWorking && wanted === this.#oldest - 1n && cursor >= start.block - LOOK_BACK;
+  }
+
+  /** Logs don't say which chain they are from. So they count only if the node is still the right one afterwards. */
+  async #next(search: LockSearch, lowest: bigint, signal: AbortSignal): Promise<readonly LockedEvent[]> {
+    const found = await search.next(lowest, signal);
+    try {
+      if (found.length > 0) await this.#identify(signal);
+      return found;
+    } catch (error) {
+      if (search === this.#older) this.#older = undefined;
+      else this.#newer = undefined;
+      throw error;
+    }
+  }
+
+  async #readConfirming(signal: AbortSignal): Promise<void> {
+    const { node, bridge } = this.#options;
+    const head = await readHead(node, "latest", signal);
+    if (!head || !this.#final) return;
+    const { sequence, block } = this.#final;
+    const search = this.#search(await readSequence(node, bridge, head.number, signal), block + 1, head.number);
+    let found: readonly LockedEvent[] = [];
+    for (let requests = 0; requests < MAX_REQUESTS && search.wanted > sequence; requests++)
+      found = found.concat(await search.next(sequence + 1n, signal));
+    this.#confirming = found.toReversed();
+  }
+
+  #search(sequence: bigint, floor: number, top: number, ranges = this.#ranges): LockSearch {
+    return new LockSearch({ ranges, bridge: this.#options.bridge, sequence, floor, top });
+  }
+}

@@ -1,0 +1,48 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, it } from "vitest";
+import { IdentityPin } from "../../src/bridge/identity-pin.ts";
+import { identityFile } from "../../src/node/identity-file.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "mezo-binding-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+const digits = (digit: string, length = 40) => `0x${digit.repeat(length)}`;
+const own = { chainId: 31337, genesisHash: digits("a", 64), bridge: digits("b"), token: digits("c") };
+/** Each call is a new start of the node. */
+const start = (file: string, isUsed: boolean, named = {}) =>
+  new IdentityPin({ record: identityFile(join(dir, file)), named: () => named, isUsed: () => isUsed });
+
+it.each([
+  [{ chainId: 1 }, "its chain id is 1, not 31337"],
+  [{ genesisHash: digits("1", 64) }, "its genesis block is 0x111"],
+  [{ bridge: digits("2") }, "its contract is 0x222"],
+  [{ token: digits("3") }, "its token is 0x333"],
+])("a chain that has used its bridge refuses an Ethereum with %j after a restart", async (other, message) => {
+  await start("used", false).check(own, 0n, 0n);
+  await expect(start("used", true).check({ ...own, ...other }, 9n, 3n)).rejects.toThrow(message);
+  await start("used", true).check(own, 9n, 3n);
+  await start("used", true).check({ ...own, genesisHash: undefined }, 9n, 3n);
+});
+
+it("a wrong bridge address can be corrected until the bridge has been used", async () => {
+  await start("unused", false).check({ ...own, bridge: digits("2") }, 0n, 0n);
+  await start("unused", false).check(own, 0n, 0n);
+  await expect(start("unused", true).check({ ...own, bridge: digits("2") }, 1n, 1n)).rejects.toThrow("its contract");
+});
+
+it("a node without a recorded Ethereum identity checks it against the genesis and the minted deposits", async () => {
+  const named = { chainId: own.chainId, token: own.token };
+  const identityPin = start("wiped", true, named);
+  await expect(identityPin.check({ ...own, token: digits("3") }, 9n, 3n)).rejects.toThrow("that the genesis names");
+  await expect(identityPin.check({ ...own, chainId: 1 }, 9n, 3n)).rejects.toThrow("that the genesis names");
+  await expect(identityPin.check({ ...own, bridge: digits("2") }, 2n, 3n)).rejects.toThrow("has minted 3 deposits");
+  await identityPin.check(own, 3n, 3n);
+  await expect(identityPin.check(own, 2n, 3n), "a known one only lags").rejects.toMatchObject({ code: "unreachable" });
+});
+
+it("a damaged record of the Ethereum identity is an error, not treated as missing", async () => {
+  writeFileSync(join(dir, "damaged"), "{}");
+  await expect(start("damaged", true).check(own, 3n, 3n)).rejects.toThrow("does not name an Ethereum");
+});

@@ -1,0 +1,49 @@
+/** Each user's effective permissions: the union of those of its roles. */
+import type { Accounts } from "./accounts.ts";
+import { intervalOf, type KeyInterval, KeyRangeSet } from "./ranges.ts";
+import { ROOT, type Role, type User } from "./records.ts";
+
+export interface UserPermissions {
+  /** Whether the user may do everything. */
+  readonly isRoot: boolean;
+  readonly roles: readonly string[];
+  readonly read: KeyRangeSet;
+  readonly write: KeyRangeSet;
+}
+
+/** The types of permission that allow reading and writing. */
+const given = { read: [0, 2], write: [1, 2] } as const;
+
+export class PermissionCache {
+  readonly #accounts: Pick<Accounts, "users" | "roles">;
+  readonly #known = new Map<string, UserPermissions>();
+
+  constructor(accounts: Pick<Accounts, "users" | "roles">) {
+    this.#accounts = accounts;
+  }
+
+  /** Undefined if there is no such user. */
+  of(name: string): UserPermissions | undefined {
+    const known = this.#known.get(name);
+    if (known !== undefined) return known;
+    const user = this.#accounts.users.get(name);
+    if (user === undefined) return undefined;
+    const made = rightsOf(user, this.#accounts.roles);
+    this.#known.set(name, made);
+    return made;
+  }
+}
+
+function rightsOf({ roles }: User, all: ReadonlyMap<string, Role>): UserPermissions {
+  const permissions = roles.flatMap((name) => all.get(name)?.keyPermission ?? []);
+  const spans = (types: readonly number[]): KeyInterval[] =>
+    permissions
+      .filter(({ permType }) => types.includes(permType))
+      .map(({ key, rangeEnd }) => intervalOf(key, rangeEnd));
+  return {
+    isRoot: roles.includes(ROOT),
+    roles,
+    read: new KeyRangeSet(spans(given.read)),
+    write: new KeyRangeSet(spans(given.write)),
+  };
+}

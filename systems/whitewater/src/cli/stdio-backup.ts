@@ -1,0 +1,58 @@
+/** Streams backups through standard output and input, for running the command in a pod while the file is elsewhere. */
+import { createWriteStream } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { BackupFormat } from "../kv/backup.ts";
+import { open, readResponse, type Target } from "./client.ts";
+import { responseError } from "./http-response.ts";
+import { type ChangeFollower, type RestoreResult, restore } from "./restore.ts";
+import { snapshotPath } from "./snapshot.ts";
+
+/**
+ * Writes the copy to `output`. The reader must check the checksum at the end, as `restore` does. Rejects if no member
+ * can be reached, or if the copy ended early.
+ */
+export async function saveTo(target: Target, output: Writable, format: BackupFormat = "etcd"): Promise<void> {
+  let failure: unknown;
+  for (const endpoint of target.endpoints) {
+    const response = await open(target, endpoint, { path: snapshotPath(format) }).catch((error: unknown) => {
+      failure = error;
+    });
+    if (response?.statusCode === 200) return pipeline(response, output, { end: false });
+    if (response) failure = responseError(await readResponse(endpoint, response));
+  }
+  throw failure;
+}
+
+/**
+ * Restores a copy from `input`. It is kept in a temporary file first, because it is read twice and must be complete.
+ * `sizeBytes` says how much to read if the end of the input can't be detected, as for a command in a pod.
+ */
+export async function restoreFrom(
+  target: Target,
+  input: AsyncIterable<Buffer>,
+  isReplacing: boolean,
+  sizeBytes = Number.POSITIVE_INFINITY,
+  following?: ChangeFollower,
+): Promise<RestoreResult> {
+  const dir = await mkdtemp(join(tmpdir(), "whitewater-"));
+  try {
+    const file = join(dir, "store");
+    await pipeline(firstOf(input, sizeBytes), createWriteStream(file, { mode: 0o600 }));
+    return await restore(target, file, isReplacing, undefined, following);
+  } finally {
+    await rm(dir, { recursive: true, force: true });
+  }
+}
+
+async function* firstOf(input: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer, void, void> {
+  let left = sizeBytes;
+  for await (const chunk of input) {
+    yield chunk.subarray(0, left);
+    left -= chunk.length;
+    if (left <= 0) return;
+  }
+}

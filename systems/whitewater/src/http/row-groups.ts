@@ -1,0 +1,22 @@
+/** Turns long lists of keys into text piece by piece, between other work. */
+import type { KeyValue } from "../kv/types.ts";
+import type { LazyList } from "../proto/chunked.ts";
+import { STEP_KEYS } from "../store/steps.ts";
+
+const PIECE_BYTES = 256 * 1024;
+
+/** Yields the items in groups that are quickly written. A group is empty if all of its items were left out. */
+export function* grouped<T>(list: LazyList<T>, rowOf: (item: T) => KeyValue): Generator<T[], void, void> {
+  let group: T[] = [];
+  let [seen, bytes] = [0, 0];
+  for (const item of list) {
+    if (item !== undefined) {
+      group.push(item);
+      bytes += rowOf(item).key.length + rowOf(item).value.length;
+    }
+    if (++seen < STEP_KEYS && bytes < PIECE_BYTES) continue;
+    yield group;
+    [group, seen, bytes] = [[], 0, 0];
+  }
+  if (group.length > 0) yield group;
+}

@@ -1,0 +1,211 @@
+/**
+ * Keeps the store within its quota and within this member's memory, by refusing writes before they reach the log.
+ *
+ * What is in the log is applied whatever it costs, so members with different limits still hold the same data. A member
+ * that runs short raises etcd's alarm NOSPACE. That goes through the log too, and from there on all members refuse the
+ * same writes, until an operator has made room and disarms it.
+ */
+import { WhitewaterError } from "../errors.ts";
+import { rangeRequest } from "../proto/kv.ts";
+import { refuse } from "../refusals.ts";
+import { type Footprint, NO_FOOTPRINT, plus, VERSION_BYTES } from "../store/footprint.ts";
+import type { Store } from "../store/types.ts";
+import type { WriteCost } from "./cost.ts";
+import { type MemoryLimits, shareOf } from "./memory.ts";
+import { ALARMS, type Proposer } from "./proposer.ts";
+
+export interface QuotaOptions {
+  readonly store: Store;
+  readonly proposer: Proposer;
+  /** 0 means no limit. */
+  readonly quotaBytes: number;
+  readonly memory: MemoryLimits;
+  readonly onFull: (reason: string) => void;
+}
+
+/** A deleted key's record, and its place in the answer. */
+const DELETION_BYTES = VERSION_BYTES + 8;
+/** Right after a compaction this many keys may always be deleted, so that no store is too full to be emptied. */
+const MIN_DELETABLE_KEYS = 10_000;
+const COUNT = { ...rangeRequest.decode(new Uint8Array()), countOnly: true };
+
+export class Quota {
+  readonly #options: QuotaOptions;
+  /** What this member has admitted, and not yet applied. */
+  readonly #pending = { sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, ops: 0 };
+  #hasGrown = false;
+  #raising: Promise<unknown> | undefined;
+
+  constructor(options: QuotaOptions) {
+    this.#options = options;
+  }
+
+  get memoryShare(): number {
+    return shareOf(this.#charged(), this.#options.memory.store);
+  }
+
+  /** For how many more deleted keys there is memory until the next compaction. */
+  get deletableKeys(): number {
+    const { store, memory } = this.#options;
+    const { peak } = memory;
+    const { heapBytes, bufferBytes } = plus(this.#withStagedRestore(), this.#pending);
+    const room = Math.min(peak.heapBytes, peak.totalBytes - bufferBytes) - heapBytes;
+    const min = store.compactRevision === store.revision ? MIN_DELETABLE_KEYS : 0;
+    return Math.max(0, Math.max(min, Math.floor(room / DELETION_BYTES)) - this.#pending.deletedKeys);
+  }
+
+  /** Calls `write` if there is room. Rejects with `no-space`, `deletion-too-large` or `too-many-requests`. */
+  async admit<T>(cost: WriteCost, write: () => Promise<T>): Promise<T> {
+    if (cost.heapBytes > 0 && this.#shortage(cost) !== undefined) await this.#refuseIfStillShort(cost);
+    let { deletedKeys } = cost;
+    if (cost.deletedRanges.length > 0) deletedKeys += await this.#keysIn(cost);
+    if (deletedKeys > 0 && deletedKeys > this.deletableKeys) await this.#refuseIfStillTooMany(deletedKeys);
+    const before = heapUnderWay(this.#pending);
+    const more = heapUnderWay(cost);
+    if (before > 0 && more > 0 && before + more > this.#options.memory.pendingHeapBytes)
+      throw refuse("too-many-requests");
+    // Deletions that are on their way can't delete more keys than there are, however much they overlap.
+    if (deletedKeys > 0)
+      deletedKeys = Math.max(0, Math.min(deletedKeys, this.#options.store.liveKeys - this.#pending.deletedKeys));
+    this.#count(cost, deletedKeys, 1);
+    try {
+      return await write();
+    } finally {
+      this.#count(cost, deletedKeys, -1);
+    }
+  }
+
+  /** Throws WhitewaterError `no-space` if the copy that is being restored may not grow any more. */
+  checkRestore(): void {
+    const { store, memory } = this.#options;
+    if (shareOf(store.stagedRestore?.keys ?? NO_FOOTPRINT, memory.store) > 1)
+      throw new WhitewaterError("no-space", "The copy needs more memory than a member has. Raise the memory limit.");
+    if (shareOf(this.#withStagedRestore(), memory.peak) > 1)
+      throw new WhitewaterError(
+        "no-space",
+        "The copy does not fit into memory beside the present keys. Delete those and compact, or raise the memory limit.",
+      );
+  }
+
+  /** Call this when a put or a lease was applied, whichever member took it. */
+  grew(): void {
+    this.#hasGrown = true;
+  }
+
+  /** Raises the alarm for writes that other members took: they may have more memory, or be of an earlier version. */
+  tick(): void {
+    const { store, proposer, onFull } = this.#options;
+    if (!this.#hasGrown || store.isReclaiming || this.#raising !== undefined) return;
+    this.#hasGrown = false;
+    if (this.memoryShare <= 1 || this.#isAlarmed()) return;
+    // A member that replays its log may be full only at a point that is long past.
+    const raise = async (): Promise<void> => {
+      await proposer.barrier();
+      await store.settled();
+      if (this.memoryShare <= 1 || this.#isAlarmed()) return;
+      onFull(this.#memoryShortage());
+      await this.#proposeAlarm();
+    };
+    // Refused or undecided: the next tick tries again.
+    this.#raiseBy(raise).catch(() => this.grew());
+  }
+
+  #count({ sizeBytes, heapBytes, bufferBytes, ops }: WriteCost, deletedKeys: number, sign: 1 | -1): void {
+    const pending = this.#pending;
+    pending.sizeBytes += sign * sizeBytes;
+    pending.heapBytes += sign * heapBytes;
+    pending.bufferBytes += sign * bufferBytes;
+    pending.ops += sign * ops;
+    pending.deletedKeys += sign * deletedKeys;
+  }
+
+  /**
+   * What counts against the store's limit. Some tombstones are free: a compaction keeps those of its own revision, so a
+   * store that was emptied could otherwise never take the write that makes the next revision.
+   */
+  #charged(): Footprint {
+    const { store, memory } = this.#options;
+    const { heapBytes, bufferBytes } = store.footprint;
+    const freeBytes = Math.min(store.tombstones * VERSION_BYTES, memory.store.heapBytes / 4);
+    return { heapBytes: heapBytes - freeBytes, bufferBytes };
+  }
+
+  #withStagedRestore(): Footprint {
+    const { footprint, stagedRestore } = this.#options.store;
+    return stagedRestore === undefined ? footprint : plus(footprint, stagedRestore.keys);
+  }
+
+  /** Says which limit the write would exceed; undefined if none. */
+  #shortage(cost: WriteCost): string | undefined {
+    const { store, quotaBytes, memory } = this.#options;
+    if (quotaBytes > 0 && store.sizeBytes + this.#pending.sizeBytes + cost.sizeBytes > quotaBytes)
+      return `the store has reached its quota of ${mib(quotaBytes)} MiB (QUOTA_MIB)`;
+    const added = plus(this.#pending, cost);
+    const fits =
+      shareOf(plus(this.#charged(), added), memory.store) <= 1 &&
+      (store.stagedRestore === undefined || shareOf(plus(this.#withStagedRestore(), added), memory.peak) <= 1);
+    return fits ? undefined : this.#memoryShortage();
+  }
+
+  #memoryShortage(): string {
+    const { heapBytes, bufferBytes } = this.#withStagedRestore();
+    const limit = this.#options.memory.store;
+    return (
+      `the store takes ${mib(heapBytes)} of ${mib(limit.heapBytes)} MiB of heap, and ${mib(heapBytes + bufferBytes)} ` +
+      `of ${mib(limit.totalBytes)} MiB in all, that the memory limit allows it`
+    );
+  }
+
+  /** A compaction may be about to free enough. */
+  async #refuseIfStillShort(cost: WriteCost): Promise<void> {
+    await this.#options.store.settled();
+    const reason = this.#shortage(cost);
+    if (reason === undefined) return;
+    if (!this.#isAlarmed())
+      await this.#raiseBy(() => {
+        this.#options.onFull(reason);
+        return this.#proposeAlarm();
+      });
+    throw refuse("no-space");
+  }
+
+  async #refuseIfStillTooMany(keys: number): Promise<void> {
+    const { store } = this.#options;
+    await store.settled();
+    if (Math.min(keys, store.liveKeys - this.#pending.deletedKeys) > this.deletableKeys)
+      throw refuse("deletion-too-large", {}, `at most ${this.deletableKeys} now`);
+  }
+
+  /** The most keys that the ranges hold. They are only counted if it matters, in a store that is too full. */
+  async #keysIn({ deletedRanges, deletedKeys }: WriteCost): Promise<number> {
+    const { store } = this.#options;
+    if (store.liveKeys + deletedKeys <= this.deletableKeys + this.#pending.deletedKeys) return store.liveKeys;
+    await this.#options.proposer.barrier();
+    let keys = 0;
+    for (const { key, rangeEnd } of deletedRanges) keys += (await store.range({ ...COUNT, key, rangeEnd })).count;
+    return keys;
+  }
+
+  #isAlarmed(): boolean {
+    return this.#options.store.alarms().some(({ alarm }) => alarm === ALARMS.noSpace);
+  }
+
+  /** Writes that are refused together share one entry in the log. */
+  #raiseBy(raise: () => Promise<unknown>): Promise<unknown> {
+    this.#raising ??= raise().finally(() => {
+      this.#raising = undefined;
+    });
+    return this.#raising;
+  }
+
+  #proposeAlarm(): Promise<unknown> {
+    const { proposer } = this.#options;
+    return proposer.propose("alarm", { action: ALARMS.activate, memberId: proposer.memberId, alarm: ALARMS.noSpace });
+  }
+}
+
+/** An operation as an object, and its result. */
+const OP_BYTES = 256;
+const heapUnderWay = ({ heapBytes, ops }: Pick<WriteCost, "heapBytes" | "ops">): number => heapBytes + ops * OP_BYTES;
+
+const mib = (bytes: number): number => Math.round(bytes / 1024 / 1024);

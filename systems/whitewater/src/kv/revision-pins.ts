@@ -1,0 +1,67 @@
+/**
+ * Tracks the large responses and backups that are still being sent. They pin old revisions in memory after a
+ * compaction, for as long as their client takes. If the store needs that memory, they are aborted.
+ */
+
+import { refuse } from "../refusals.ts";
+import { type Footprint, minus, plus } from "../store/footprint.ts";
+import type { Store } from "../store/types.ts";
+import { type Memory, shareOf } from "./memory.ts";
+import type { Kv } from "./types.ts";
+
+interface Pin {
+  /** What the store had freed when it began. */
+  readonly freed: Footprint;
+  readonly drop: () => void;
+}
+
+export class RevisionPins {
+  readonly #store: Pick<Store, "footprint" | "freed">;
+  readonly #peak: Memory;
+  /** Oldest first. */
+  readonly #holders = new Set<Pin>();
+
+  constructor(store: Pick<Store, "footprint" | "freed">, peak: Memory) {
+    this.#store = store;
+    this.#peak = peak;
+  }
+
+  readonly add: Kv["pinRevisions"] = (drop) => {
+    const holder = { freed: this.#store.freed, drop };
+    this.#holders.add(holder);
+    return () => void this.#holders.delete(holder);
+  };
+
+  /** Call this a few times a second. Assumes that a holder refers to everything that was freed since it began. */
+  tick(): void {
+    for (const holder of this.#holders) {
+      const held = minus(this.#store.freed, holder.freed);
+      if (held.heapBytes === 0 || shareOf(plus(this.#store.footprint, held), this.#peak) <= 1) return;
+      this.#holders.delete(holder);
+      holder.drop();
+    }
+  }
+}
+
+/** Passes chunks on under a hold. Throws WhitewaterError `answer-dropped`. */
+export const whilePinned = <T>(
+  pinRevisions: Kv["pinRevisions"],
+  chunks: AsyncIterable<T>,
+): AsyncGenerator<T, void, void> => passOn(pinRevisions, { chunks: chunks[Symbol.asyncIterator]() });
+
+/** Only `source` refers to the chunks, so they can be freed while this waits for a reader that does not read. */
+async function* passOn<T>(pinRevisions: Kv["pinRevisions"], source: { chunks: AsyncIterator<T> | undefined }) {
+  const release = pinRevisions(() => {
+    source.chunks = undefined;
+  });
+  try {
+    for (;;) {
+      const next = await source.chunks?.next();
+      if (next === undefined) throw refuse("answer-dropped");
+      if (next.done === true) return;
+      yield next.value;
+    }
+  } finally {
+    release();
+  }
+}

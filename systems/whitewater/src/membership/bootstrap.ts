@@ -1,0 +1,155 @@
+/**
+ * The bootstrap loop: polls the other pods until this one belongs to a cluster. `formation.ts` and `rejoin.ts` make
+ * the decisions.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Logger } from "@coracle/pod";
+import { WhitewaterError } from "../errors.ts";
+import { nextStep } from "./formation.ts";
+import type { MemberRecord } from "./member-record.ts";
+import type { PodLocations } from "./pod-locations.ts";
+import { decideRejoin } from "./rejoin.ts";
+import {
+  actionFor,
+  type BootstrapAction,
+  type BootstrapRequest,
+  type InitialCluster,
+  type MemberIdentity,
+  type PodReport,
+} from "./types.ts";
+
+const PAUSE_MS = 100;
+const MAX_PAUSE_MS = 1000;
+const MAX_FIRST_ANSWER_MS = 2000;
+
+export interface BootstrapOptions {
+  readonly memberRecord: MemberRecord;
+  readonly locations: PodLocations;
+  readonly size: number;
+  /** Names of the pods that form the first cluster. */
+  readonly first: readonly string[];
+  /** Names of the other pods that must answer before a first cluster is formed. */
+  readonly others: () => readonly string[];
+  /** Rejects if nobody answers at this address in time. */
+  readonly ask: (address: string, question: BootstrapRequest, signal: AbortSignal) => Promise<PodReport>;
+  readonly clusterIdOf: (seats: readonly MemberIdentity[]) => string;
+  /** Removes the log and the data of a member that the cluster has removed. */
+  readonly empty: () => Promise<void>;
+  readonly logger: Logger;
+  /** Called with the reason why this pod has to wait, for the readiness probe. */
+  readonly waits: (reason: string) => void;
+}
+
+/**
+ * Resolves with the initial cluster once this disk belongs to it. Rejects with `wrong-cluster` if the peers have
+ * formed another cluster.
+ */
+export async function bootstrap(options: BootstrapOptions, signal: AbortSignal): Promise<InitialCluster> {
+  const { memberRecord } = options;
+  await checkRejoin(options, signal);
+  let call: BootstrapAction = { kind: "standing" };
+  let waits = "";
+  for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
+    const record = memberRecord.record;
+    const reports = await round(options, call, signal);
+    if (memberRecord.record.cluster) return memberRecord.record.cluster;
+    const { size, first, clusterIdOf } = options;
+    const view = {
+      self: memberRecord.identity,
+      record: memberRecord.record,
+      asked: { ask: call, record },
+      size,
+      first,
+      clusterIdOf,
+    };
+    const step = nextStep({ ...view, others: options.others(), reports });
+    const isRepeated = call.kind === "join";
+    call = step.kind === "ask" ? step.ask : { kind: "standing" };
+    if (step.kind === "sit") await memberRecord.recordCluster(step.roster);
+    if (step.kind === "renew") await memberRecord.renew();
+    const reason = reasonOf(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
+    if (reason !== waits) options.logger.info("no seat yet", { step: reason });
+    waits = reason;
+    options.waits(reason);
+    // Don't pause between the steps of forming a cluster, because the other pods wait for them.
+    if (step.kind === "wait" || (isRepeated && call.kind === "join")) await delay(pauseMs, undefined, { signal });
+  }
+}
+
+const reasonOf = (step: string): string =>
+  ({
+    join: "asks the cluster for a seat",
+    prepare: "proposes a cluster",
+    accept: "proposes a cluster",
+    renew: "takes a new id",
+  })[step] ?? step;
+
+/** If the disk already belongs to a cluster, checks whether it is still wanted there. */
+async function checkRejoin(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
+  const { memberRecord, logger } = options;
+  const { cluster } = memberRecord.record;
+  if (!cluster) return;
+  await somebodyToAsk(options, signal);
+  if (!(await isRemoved(options, signal))) return;
+  logger.warn("the cluster has removed this member; its disk is emptied, and joins as a new one", {
+    ...memberRecord.identity,
+  });
+  await options.empty();
+  await memberRecord.renew();
+}
+
+/**
+ * Whether the cluster says that this disk is no longer a member. Rejects with `wrong-cluster` if the peers have formed
+ * another cluster.
+ */
+export async function isRemoved(options: BootstrapOptions, signal: AbortSignal): Promise<boolean> {
+  const { memberRecord } = options;
+  const { cluster } = memberRecord.record;
+  if (!cluster) return false;
+  const reports = await round(options, { kind: "standing" }, signal);
+  reports.delete(memberRecord.identity.name);
+  const judgement = decideRejoin(cluster, [...reports.values()]);
+  if (judgement.kind === "refuse") throw new WhitewaterError("wrong-cluster", judgement.reason);
+  return judgement.kind === "rejoin";
+}
+
+/**
+ * Waits a moment for discovery's first answer. If there is none, go on: all members may be starting at once, like this
+ * one.
+ */
+async function somebodyToAsk({ locations }: BootstrapOptions, signal: AbortSignal): Promise<void> {
+  for (let left = MAX_FIRST_ANSWER_MS / PAUSE_MS; left > 0 && locations.contacts().length === 0; left--)
+    await delay(PAUSE_MS, undefined, { signal });
+}
+
+/**
+ * Asks everyone the same question at the same time, including this pod. The result contains only those that answered.
+ */
+async function round(
+  options: BootstrapOptions,
+  call: BootstrapAction,
+  signal: AbortSignal,
+): Promise<Map<string, PodReport>> {
+  const { memberRecord, locations, first } = options;
+  const reports = new Map<string, PodReport>();
+  const names = new Map(first.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])));
+  const askOne = async (address: string): Promise<void> => {
+    // Only the answer shows for sure which pod is at an address. So promises are asked only of addresses whose pod is
+    // known.
+    const { at } = locations.self;
+    const question = {
+      from: memberRecord.identity,
+      ...(at && { at }),
+      ask: actionFor(names.get(address) ?? "", call, first),
+    };
+    const report = await options.ask(address, question, signal).catch(() => undefined);
+    if (!report) return;
+    reports.set(report.self.name, report);
+    locations.noteDirect({ ...report.self, ...(report.at && { at: report.at }) });
+    for (const location of report.known) locations.noteIndirect(location);
+  };
+  await memberRecord.ask(actionFor(memberRecord.identity.name, call, first));
+  await Promise.all(locations.contacts().map(askOne));
+  reports.set(memberRecord.identity.name, await memberRecord.report(memberRecord.identity.id));
+  return reports;
+}

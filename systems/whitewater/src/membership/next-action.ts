@@ -1,0 +1,165 @@
+/**
+ * Decides the leader's next step towards the members that the StatefulSet wants. There is only one change at a time,
+ * and only if a majority of the resulting voters is there now.
+ *
+ * A missing pod is not removed right away. A StatefulSet scales down from the top, so a pod counts as scaled away only
+ * if all pods with higher ordinals are missing as well, and only after a grace period. If the Kubernetes API tells the
+ * wanted number of pods, that decides at once.
+ */
+import type { Member, MemberChange } from "@coracle/raft";
+import type { MemberIdentity } from "./types.ts";
+
+export interface ReconcileView {
+  readonly now: number;
+  /** The leader's id. */
+  readonly self: string;
+  readonly members: readonly Member[];
+  /** What the leader knows of other members. It counts itself as active and caught up. */
+  readonly isActive: (id: string) => boolean;
+  readonly isCaughtUp: (id: string) => boolean;
+  /** Pods that recently asked to join or for another address. */
+  readonly joinRequests: readonly MemberIdentity[];
+  /** Number of replicas that the StatefulSet wants, if known. */
+  readonly wanted: number | undefined;
+  /** By pod name: since when discovery has not found the pod. */
+  readonly absentSince: ReadonlyMap<string, number>;
+  /** A pod's ordinal, counted from the first pod that the set wants. Pods with a negative one are no longer wanted. */
+  readonly ordinalOf: (name: string) => number | undefined;
+  readonly graceMs: number;
+  /** Pods with this ordinal or a higher one stay learners. */
+  readonly maxVoters: number;
+}
+
+export type Action =
+  | { readonly kind: "change"; readonly change: MemberChange; readonly reason: string }
+  /** The leader's own pod is scaled away. */
+  | { readonly kind: "hand-over"; readonly to: string; readonly reason: string };
+
+export function nextAction(view: ReconcileView): Action | undefined {
+  return replaceLostDisk(view) ?? removeScaledDown(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
+}
+
+/** Whether all members are there, and nobody waits to join or to become a voter. */
+export const isClusterComplete = (view: ReconcileView): boolean =>
+  view.joinRequests.length === 0 &&
+  view.members.every(
+    (member) =>
+      member.id === view.self ||
+      (view.isActive(member.id) && (isVoter(member) || ordinal(view, member) >= view.maxVoters)),
+  );
+
+const isVoter = ({ isLearner }: Member): boolean => !isLearner;
+
+/** Whether, without this member, a majority of the remaining voters is there now. */
+function keepsQuorum({ members, self, isActive }: ReconcileView, without: string): boolean {
+  const voters = members.filter((member) => isVoter(member) && member.id !== without);
+  const active = voters.filter(({ id }) => id === self || isActive(id));
+  return active.length * 2 > voters.length;
+}
+
+const remove = (view: ReconcileView, { id, isLearner }: Member, reason: string): Action | undefined =>
+  isLearner || keepsQuorum(view, id) ? { kind: "change", change: { kind: "remove", id }, reason } : undefined;
+
+/**
+ * A pod that asks to join with a new disk has lost the old one. While the old member still answers, there are two
+ * pods with the same name, and nothing is done.
+ */
+function replaceLostDisk(view: ReconcileView): Action | undefined {
+  for (const request of view.joinRequests) {
+    const old = view.members.find(({ name, id }) => name === request.name && id !== request.id);
+    if (!old || old.id === view.self || view.isActive(old.id) || isUnwanted(view, request.name)) continue;
+    const action = remove(view, old, `${request.name} came back with another disk`);
+    if (action) return action;
+  }
+  return undefined;
+}
+
+function removeScaledDown(view: ReconcileView): Action | undefined {
+  const away = view.members.filter(({ name }) => isScaledDown(view, name));
+  for (const member of away.sort((a, b) => ordinal(view, b) - ordinal(view, a))) {
+    const action = member.id === view.self ? handOver(view) : remove(view, member, `${member.name} is scaled away`);
+    if (action) return action;
+  }
+  return undefined;
+}
+
+const ordinal = (view: ReconcileView, { name }: Member): number => view.ordinalOf(name) ?? -1;
+
+/** Whether the pod is known to be outside the wanted range. */
+function isUnwanted({ wanted, ordinalOf }: ReconcileView, name: string): boolean {
+  const own = ordinalOf(name);
+  // A set with 0 replicas is stopped, not dissolved: its members stay for the next start.
+  return own !== undefined && wanted !== undefined && wanted > 0 && (own >= wanted || own < 0);
+}
+
+function isScaledDown(view: ReconcileView, name: string): boolean {
+  if (view.wanted !== undefined) return isUnwanted(view, name);
+  const own = view.ordinalOf(name);
+  if (own === undefined || own === 0) return false;
+  const isGone = (member: Member): boolean => {
+    const since = view.absentSince.get(member.name);
+    return (
+      since !== undefined && view.now - since >= view.graceMs && !view.isActive(member.id) && member.id !== view.self
+    );
+  };
+  // If the pod is below the set's first ordinal, that ordinal was raised, so the pod is not wanted any more.
+  const mayStay = (member: Member): boolean => (own < 0 ? member.name !== name : ordinal(view, member) < own);
+  return view.members.every((member) => mayStay(member) || isGone(member));
+}
+
+function handOver(view: ReconcileView): Action | undefined {
+  const stays = (member: Member): boolean =>
+    isVoter(member) && member.id !== view.self && view.isActive(member.id) && !isScaledDown(view, member.name);
+  const to = view.members.find(stays);
+  return to && { kind: "hand-over", to: to.id, reason: "the leader's pod is scaled away" };
+}
+
+function moveAddress(view: ReconcileView): Action | undefined {
+  for (const { id, name, address } of view.joinRequests) {
+    const member = view.members.find((candidate) => candidate.id === id);
+    if (member && (member.address !== address || member.name !== name))
+      return { kind: "change", change: { kind: "update", id, name, address }, reason: `${name} is at ${address} now` };
+  }
+  return undefined;
+}
+
+function promote(view: ReconcileView): Action | undefined {
+  const [ready] = view.members
+    .filter(({ isLearner, id }) => isLearner && view.isActive(id) && view.isCaughtUp(id))
+    .filter((member) => ordinal(view, member) < view.maxVoters && !isScaledDown(view, member.name))
+    .sort((a, b) => ordinal(view, a) - ordinal(view, b));
+  if (!ready) return undefined;
+  const voters = view.members.filter(isVoter);
+  const active = voters.filter(({ id }) => id === view.self || view.isActive(id)).length + 1;
+  if (active * 2 <= voters.length + 1) return undefined;
+  return { kind: "change", change: { kind: "promote", id: ready.id }, reason: `${ready.name} has caught up` };
+}
+
+function admit(view: ReconcileView): Action | undefined {
+  // If labels are shared, discovery also finds pods of another set. Such a pod would vote here, and disappear when its
+  // own set is scaled.
+  const isInSet = view.members.some(({ id, name }) => id === view.self && view.ordinalOf(name) !== undefined);
+  const isNew = ({ id, name }: MemberIdentity): boolean =>
+    (!isInSet || view.ordinalOf(name) !== undefined) &&
+    !view.members.some((member) => member.id === id || member.name === name) &&
+    !isUnwanted(view, name);
+  const request = view.joinRequests.find(isNew);
+  return (
+    request && {
+      kind: "change",
+      change: { kind: "add-learner", member: request },
+      reason: `${request.name} asked for a seat`,
+    }
+  );
+}
+
+/** Since when each member's pod has been missing, given what discovery finds now. */
+export function trackAbsence(
+  before: ReadonlyMap<string, number>,
+  members: readonly Member[],
+  shown: ReadonlySet<string>,
+  now: number,
+): Map<string, number> {
+  const absent = members.filter(({ name }) => !shown.has(name));
+  return new Map(absent.map(({ name }) => [name, before.get(name) ?? now]));
+}

@@ -1,0 +1,128 @@
+/**
+ * Decides who may use Raft with this member if the members share a secret. A secret can be added while the cluster
+ * runs: members without proof are let in until this member has seen a proof from each. From then on, a file next to the
+ * data records that proof is required, for good. A new disk requires proof from the start.
+ *
+ * So a new disk can't join members that have no secret yet, and members without one can't come back later. If they
+ * must, the operator makes proof optional for the moment.
+ */
+import { open, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { syncPath } from "@coracle/base/files";
+import type { Logger } from "@coracle/pod";
+import type { Raft, RaftOptions } from "@coracle/raft";
+import { isSeal, sealAs } from "@coracle/wire";
+import { messageOf } from "../errors.ts";
+import type { MessageMacs } from "../http/message-macs.ts";
+import type { MembersSecret } from "./members-secret.ts";
+
+const FILE = "members-proof";
+const POLL_MS = 1000;
+
+export interface PeerAuthOptions {
+  /** It may become known later. */
+  readonly secret: MembersSecret;
+  readonly dataDir: string;
+  /** Folder of the log. If it exists, the disk is not new. */
+  readonly raftDir: string;
+  /** Lets in members without proof, whatever the disk records. Default: false. */
+  readonly isOptional?: boolean;
+  readonly logger: Logger;
+}
+
+export class PeerAuth {
+  readonly #options: PeerAuthOptions;
+  readonly #proven = new Map<string, boolean>();
+  #isClosed: boolean;
+  #timer: NodeJS.Timeout | undefined;
+  #hasWarned = false;
+
+  private constructor(options: PeerAuthOptions, isClosed: boolean) {
+    this.#options = options;
+    this.#isClosed = isClosed;
+  }
+
+  /** Rejects with WireError `refused` if the secret can't be used. */
+  static async open(options: PeerAuthOptions): Promise<PeerAuth> {
+    const note = join(options.dataDir, FILE);
+    if (options.isOptional) await rm(note, { force: true });
+    const [isNoted, isOldDisk] = await Promise.all([isThere(note), isThere(options.raftDir)]);
+    const peerAuth = new PeerAuth(options, isNoted);
+    // The others may demand proof from the start.
+    if (options.secret.values().length === 0) await options.secret.looked();
+    if (!isNoted && !isOldDisk && !options.isOptional) await peerAuth.#close();
+    return peerAuth;
+  }
+
+  readonly proof: NonNullable<RaftOptions["proof"]> = {
+    secrets: () => this.#options.secret.values(),
+    isRequired: () => this.#isClosed,
+    dialled: (member, isProven) => void this.#proven.set(member, isProven),
+  };
+
+  /** Proofs for questions about membership and their answers, which use HTTP. */
+  readonly macs: MessageMacs = {
+    make: (by, ...parts) => {
+      const secrets = this.#options.secret.values();
+      return secrets.length > 0 ? sealAs(by, secrets, parts) : undefined;
+    },
+    isValid: (mac, by, ...parts) => {
+      const secrets = this.#options.secret.values();
+      if (mac === undefined || secrets.length === 0) {
+        if (this.#isClosed && by === "answerer" && secrets.length > 0) this.#warn();
+        return !this.#isClosed;
+      }
+      return isSeal(by, secrets, parts, mac);
+    },
+  };
+
+  follow(raft: Pick<Raft, "status">): void {
+    this.#timer = setInterval(() => void this.check(raft), POLL_MS);
+    this.#timer.unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    this.#options.secret.stop();
+  }
+
+  /** Checks once whether every member has proven itself. Never rejects. */
+  async check(raft: Pick<Raft, "status">): Promise<void> {
+    if (this.#isClosed || this.#options.isOptional) return;
+    const { id, members } = raft.status();
+    const isKnown = (member: string): boolean => member === id || this.#proven.get(member) === true;
+    const isMember = members.some((member) => member.id === id);
+    if (!isMember || !members.every((member) => isKnown(member.id))) return;
+    const { logger } = this.#options;
+    await this.#close().then(
+      (isClosed) => isClosed && logger.info("all members have proven themselves: from now on nobody else is let in"),
+      (error: unknown) => logger.warn("members without proof are still let in", { reason: messageOf(error) }),
+    );
+  }
+
+  /** Only once, because a member that can't join asks again and again. */
+  #warn(): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#options.logger.warn(
+      "ignoring members that don't prove that they know the members' secret; while some have none, set MEMBERS_PROOF=optional",
+    );
+  }
+
+  /** Requires proof from now on. Resolves with false if there is no secret yet. */
+  async #close(): Promise<boolean> {
+    const { dataDir, secret } = this.#options;
+    if (secret.values().length === 0) return false;
+    const file = await open(join(dataDir, FILE), "w", 0o600);
+    await file.close();
+    await syncPath(dataDir);
+    this.#isClosed = true;
+    return true;
+  }
+}
+
+const isThere = (path: string): Promise<boolean> =>
+  stat(path).then(
+    () => true,
+    () => false,
+  );

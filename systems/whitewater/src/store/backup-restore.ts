@@ -1,0 +1,123 @@
+/**
+ * Restores a backup with all its metadata: revisions, versions, the history since the last compaction, leases, users
+ * and roles. So clients of the original store can continue with it, as after etcd's own restore.
+ *
+ * Clients of this store must not mistake the new history for the old one. So if this store had changes, everything up
+ * to the next revision that they wait for is compacted. Their watches are then told to read again, and the new revision
+ * is higher than any that they have seen.
+ */
+import { type AccountRows, accountFields, hasRootUser } from "../accounts/snapshot-rows.ts";
+import { many, one } from "../proto/fields.ts";
+import { alarmMember } from "../proto/maintenance.ts";
+import { type Message, message } from "../proto/message.ts";
+import { Refused } from "../refused.ts";
+import { FIRST_REVISION, type Keyspace, NEVER_COMPACTED } from "./keyspace.ts";
+import { MAX_TTL } from "./leases.ts";
+import { type LeaseRow, leaseRow, type Totals, totals, type VersionRow, versionRow } from "./records.ts";
+import type { Alarm } from "./results.ts";
+import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
+
+/** What a copy contains besides its keys. */
+export interface BackupMetadata extends AccountRows {
+  /** May come in any part. */
+  readonly totals: Totals | undefined;
+  readonly leases: readonly LeaseRow[];
+  readonly alarms: readonly Alarm[];
+}
+
+export interface BackupPart extends BackupMetadata {
+  /** In the order in which they were made. */
+  readonly versions: readonly VersionRow[];
+}
+
+/** The content of one part. Its field numbers differ from the one in `rows`. */
+export const backupPart: Message<BackupPart> = message("whitewater.CopyPart", {
+  leases: many(2, () => leaseRow),
+  alarms: many(3, () => alarmMember),
+  versions: many(4, () => versionRow),
+  totals: one(5, () => totals),
+  ...accountFields,
+});
+
+export const emptyMetadata: BackupMetadata = {
+  totals: undefined,
+  leases: [],
+  alarms: [],
+  accounts: undefined,
+  users: [],
+  roles: [],
+};
+
+/** Adds a part. If the part is out of order, it is refused before anything is taken from it. */
+export function* addBackupPart(
+  keys: Keyspace,
+  copied: BackupMetadata,
+  body: Uint8Array,
+): Steps<{ readonly copied: BackupMetadata; readonly rowCount: number }> {
+  const part = backupPart.decode(body);
+  checkOrder(keys, part.versions);
+  if (part.leases.some(({ id, ttl }) => id === 0n || ttl > MAX_TTL)) throw new Refused("malformed");
+  yield* loadAll(keys, part.versions);
+  return {
+    copied: {
+      totals: part.totals ?? copied.totals,
+      leases: [...copied.leases, ...part.leases],
+      alarms: [...copied.alarms, ...part.alarms],
+      accounts: part.accounts ?? copied.accounts,
+      users: [...copied.users, ...part.users],
+      roles: [...copied.roles, ...part.roles],
+    },
+    rowCount: part.versions.length,
+  };
+}
+
+function checkOrder(keys: Keyspace, versions: readonly VersionRow[]): void {
+  let before: Pick<VersionRow, "modRevision" | "sub"> = keys.history.last ?? { modRevision: 0, sub: 0 };
+  for (const row of versions) {
+    const isLater =
+      row.modRevision > before.modRevision || (row.modRevision === before.modRevision && row.sub > before.sub);
+    if (!isLater || row.key === "" || row.version < 0 || row.createRevision > row.modRevision)
+      throw new Refused("malformed");
+    before = row;
+  }
+}
+
+export function* loadAll(keys: Keyspace, versions: readonly VersionRow[]): Steps<void> {
+  let done = 0;
+  for (const row of versions) {
+    keys.load(row);
+    done += 1 + row.value.length / BYTES_PER_KEY;
+    if (done < STEP_KEYS) continue;
+    yield done;
+    done = 0;
+  }
+}
+
+/** Prepares `keys` to replace a store whose revision is `before`. Returns the keys of each lease. */
+export function* prepareRestoredKeys(
+  keys: Keyspace,
+  copied: BackupMetadata,
+  before: number,
+): Steps<ReadonlyMap<bigint, Set<string>>> {
+  const { totals: known } = copied;
+  if (known === undefined) throw new Refused("replacement-incomplete");
+  if (!hasRootUser(copied)) throw new Refused("malformed");
+  const { revision, hasBeenCompacted } = known;
+  const compactRevision = hasBeenCompacted ? known.compactRevision : NEVER_COMPACTED;
+  if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
+  const min = before === FIRST_REVISION ? NEVER_COMPACTED : before + 2;
+  keys.revision = Math.max(revision, FIRST_REVISION, min);
+  keys.compactRevision = Math.max(compactRevision, min);
+  const keysByLease = new Map<bigint, Set<string>>();
+  for (const { found, scanned } of keys.pieces("", "\0", keys.revision)) {
+    for (const { key, lease } of found) if (lease !== 0n) addLeaseKey(keysByLease, lease, key);
+    yield scanned;
+  }
+  return keysByLease;
+}
+
+function addLeaseKey(keysByLease: Map<bigint, Set<string>>, lease: bigint, key: string): void {
+  const keys = keysByLease.get(lease);
+  if (keys === undefined) keysByLease.set(lease, new Set([key]));
+  else keys.add(key);
+}

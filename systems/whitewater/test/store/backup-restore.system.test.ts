@@ -1,0 +1,169 @@
+/** A copy that replaces all keys, with its revisions and leases. */
+import { describe, expect, it } from "vitest";
+import { createKv } from "../../src/kv/kv.ts";
+import { backupPart } from "../../src/store/backup-restore.ts";
+import { createStore } from "../../src/store/store.ts";
+import { sumOf } from "../etcd-file/copying.ts";
+import { localRaft } from "../kv/local-raft.ts";
+
+const rowOf = (key, modRevision, more = {}) => ({ key, createRevision: modRevision, modRevision, version: 1, ...more });
+const totalsOf = (revision, compactRevision) => ({
+  revision,
+  ...(compactRevision !== undefined && { compactRevision, hasBeenCompacted: true }),
+});
+
+function started() {
+  const { raft, store } = localRaft();
+  return { store, kv: createKv({ raft, store }) };
+}
+
+async function restore(kv, ...parts) {
+  const bodies = parts.map((part) => backupPart.encode(part));
+  const id = await kv.restores.begin(undefined, true);
+  for (const [number, body] of bodies.entries()) await kv.restores.add({ id, number, body });
+  return kv.restores.finish({ id, parts: bodies.length, sum: sumOf(bodies), isFirst: false });
+}
+
+/** Resolves with the first events of a watch. */
+const firstOf = (kv, options) =>
+  new Promise((resolve) => {
+    kv.watch(options, {
+      events: (events) => {
+        resolve(events.map(({ kv: { key, modRevision } }) => `${key}@${modRevision}`));
+        return true;
+      },
+      compacted: (revision) => resolve(revision),
+    });
+  });
+
+describe("a restored backup", () => {
+  it("keeps its revisions and history in an empty store, also for watches", async () => {
+    const { kv, store } = started();
+    const first = firstOf(kv, { key: "a" });
+    expect(await restore(kv, { versions: [rowOf("a", 5), rowOf("b", 6)] }, { totals: totalsOf(9) })).toMatchObject({
+      revision: 9,
+      keys: 2,
+    });
+    expect([store.revision, store.compactRevision]).toEqual([9, -1]);
+    expect(await first).toEqual(["a@5"]);
+    expect(await firstOf(kv, { key: "b", startRevision: 3 })).toEqual(["b@6"]);
+    kv.stop();
+  });
+
+  it("ends the old store's watches as compacted, and lets the original's watches resume", async () => {
+    const { kv, store } = started();
+    for (const value of ["1", "2"]) await kv.put({ key: "old", value: Buffer.from(value) });
+    const first = firstOf(kv, { key: "a" });
+    await restore(kv, { versions: [rowOf("a", 4), rowOf("b", 60)], totals: totalsOf(70, 2) });
+    expect([store.revision, store.compactRevision]).toEqual([70, 5]);
+    expect(await first).toBe(5);
+    expect(await firstOf(kv, { key: "b", startRevision: 50 })).toEqual(["b@60"]);
+    kv.stop();
+  });
+
+  it("never lets the revision go back", async () => {
+    const { kv, store } = started();
+    for (let count = 0; count < 10; count++) await kv.put({ key: "old" });
+    await restore(kv, { versions: [rowOf("a", 4)], totals: totalsOf(4) });
+    expect([store.revision, store.compactRevision]).toEqual([13, 13]);
+    const { kvs } = await kv.range({ key: "a" });
+    expect(kvs).toMatchObject([{ modRevision: 4 }]);
+    expect((await kv.put({ key: "a" })).header.revision).toBe(14);
+    kv.stop();
+  });
+
+  it("restores its leases with their keys, and existing leases lose their old keys", async () => {
+    const { kv, store } = started();
+    await kv.leaseGrant({ id: 7n, ttl: 100 });
+    await kv.leaseGrant({ id: 8n, ttl: 100 });
+    await kv.put({ key: "old", lease: 8n });
+    await restore(kv, {
+      leases: [
+        { id: 7n, ttl: 50 },
+        { id: 9n, ttl: 60 },
+      ],
+      versions: [rowOf("a", 4, { lease: 7n }), rowOf("b", 5, { lease: 9n }), rowOf("c", 6, { lease: 10n })],
+      totals: totalsOf(6),
+    });
+    const held = Array.from(store.leases(), ({ id, ttl, keys }) => [id, ttl, ...keys]);
+    expect(held).toEqual([
+      [7n, 100, "a"],
+      [8n, 100],
+      [9n, 60, "b"],
+    ]);
+    expect((await kv.leaseTimeToLive(9n, true)).ttl).toBeGreaterThan(50);
+    await kv.leaseRevoke(9n);
+    expect((await kv.range({ key: "b" })).count).toBe(0);
+    kv.stop();
+  });
+
+  it.each([
+    ["its revisions are out of order", [{ versions: [rowOf("a", 5), rowOf("b", 5)], totals: totalsOf(9) }]],
+    ["a later part goes back", [{ versions: [rowOf("a", 5)] }, { versions: [rowOf("b", 4)], totals: totalsOf(9) }]],
+    ["a key is empty", [{ versions: [rowOf("", 5)], totals: totalsOf(9) }]],
+    ["it is younger than it says", [{ versions: [rowOf("a", 5)], totals: totalsOf(4) }]],
+    ["it is compacted beyond its end", [{ totals: totalsOf(4, 5) }]],
+    ["nobody could administer it", [{ accounts: { isEnabled: true }, users: [{ name: "ann" }], totals: totalsOf(4) }]],
+    ["a lease has no id", [{ leases: [{ ttl: 5 }], totals: totalsOf(4) }]],
+  ])("is refused whole when %s", async (_, parts) => {
+    const { kv } = started();
+    await kv.put({ key: "old" });
+    await expect(restore(kv, ...parts)).rejects.toMatchObject({ code: "malformed" });
+    expect(await kv.range({ key: "\0", rangeEnd: "\0" })).toMatchObject({ count: 1, kvs: [{ key: "old" }] });
+    kv.stop();
+  });
+
+  it("restores its users and roles, and never turns authentication off", async () => {
+    const { kv, store } = started();
+    const users = [{ name: "root", password: Buffer.from("hash"), roles: ["root"] }];
+    const accounts = { isEnabled: true, revision: 7 };
+    await restore(kv, { accounts, users }, { roles: [{ name: "some" }], totals: totalsOf(4) });
+    const seen = () => [store.accounts.isEnabled, store.accounts.revision, ...store.accounts.users.keys()];
+    expect(seen()).toEqual([true, 8, "root"]);
+    expect(store.accounts.roles.has("some")).toBe(true);
+    await restore(kv, { accounts: { isEnabled: false, revision: 9 }, users: [{ name: "ann" }], totals: totalsOf(4) });
+    await restore(kv, { totals: totalsOf(4) });
+    expect(seen()).toEqual([true, 8, "root"]);
+    kv.stop();
+  });
+
+  it("reaches the same state on a member that loaded a snapshot in the middle of the restore", async () => {
+    const { kv, store } = started();
+    const id = await kv.restores.begin(undefined, true);
+    const parts = [0, 1, 2].map((part) =>
+      backupPart.encode({
+        leases: [{ id: BigInt(part + 1), ttl: 100 }],
+        accounts: { revision: part + 2 },
+        users: [{ name: `user ${part}` }],
+        versions: Array.from({ length: 1500 }, (_, at) =>
+          rowOf(`k${part}-${at}`, part * 1500 + at + 2, { lease: BigInt(part + 1) }),
+        ),
+        totals: totalsOf(5000),
+      }),
+    );
+    await kv.restores.add({ id, number: 0, body: parts[0] });
+    // The next part is only half added when the snapshot is taken.
+    const adding = kv.restores.add({ id, number: 1, body: parts[1] });
+    const { index, chunks } = store.snapshot();
+    const late = createStore();
+    await Promise.all([adding, late.restore(index, chunks)]);
+    expect(late.stagedRestore.parts).toBe(1);
+    const other = localRaft(late);
+    const lateKv = createKv({ raft: other.raft, store: late });
+    await lateKv.restores.add({ id, number: 1, body: parts[1] });
+    for (const one of [kv, lateKv]) {
+      await one.restores.add({ id, number: 2, body: parts[2] });
+      await one.restores.finish({ id, parts: 3, sum: sumOf(parts), isFirst: true });
+      one.stop();
+    }
+    const summary = async (one) => [
+      await one.hash(0),
+      one.revision,
+      one.accounts.revision,
+      [...one.accounts.users.keys()],
+      Array.from(one.leases(), ({ id, keys }) => [id, keys.size]),
+    ];
+    expect(await summary(late)).toEqual(await summary(store));
+    expect(late.liveKeys).toBe(4500);
+  });
+});
