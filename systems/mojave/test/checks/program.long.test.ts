@@ -144,6 +144,7 @@ it("a node follows the sequencers only while they include forced transactions an
   const credit = encodeCredit({ origin: origins.bitcoin, to: user.address, gwei: 5n * 10n ** 8n, source: "" });
   await record([[recordNames.credit(freeCredit(leader.records)), credit]]);
   const height = await refuses("50000000 satoshis more than Bitcoin backs");
+  expect((await status()).bridge.problems).toEqual([expect.stringMatching(/^a node stands still.* 0x0+b17c1\.$/)]);
   const { reader } = leader.node.chain;
   expect(reader.block(reader.hashAt(BigInt(height + 1))).withdrawals).toHaveLength(1);
   expect(balance()).toBe(before + 5n * 10n ** 17n);
