@@ -146,11 +146,15 @@ export const TOO_LARGE_A_REPLY = new ReplyError(
 export function replyBytes(reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === "string") return reply.length + 16;
   if (reply instanceof EncodedReply) return reply.bytes.length;
-  const items = itemsOf(reply);
   let sum = 16;
-  for (const item of items) sum += replyBytes(item);
+  // Every read is measured, and flattening its pairs would take longer than reading them.
+  if (hasPairs(reply)) for (const pair of reply.pairs) sum += replyBytes(pair[0]) + replyBytes(pair[1]);
+  else for (const item of itemsOf(reply)) sum += replyBytes(item);
   return sum;
 }
+
+const hasPairs = (reply: Reply): reply is ReplyMap | ReplyPairs | ReplyByKey =>
+  reply instanceof ReplyMap || reply instanceof ReplyPairs || reply instanceof ReplyByKey;
 
 const NO_ITEMS: readonly Reply[] = [];
 
@@ -160,7 +164,5 @@ export function itemsOf(reply: Reply): readonly Reply[] {
   if (Array.isArray(reply)) return reply;
   if (reply instanceof ReplySet || reply instanceof PushMessage) return reply.items;
   if (reply instanceof MultipleReplies) return reply.replies;
-  return reply instanceof ReplyMap || reply instanceof ReplyPairs || reply instanceof ReplyByKey
-    ? reply.pairs.flat()
-    : NO_ITEMS;
+  return hasPairs(reply) ? reply.pairs.flat() : NO_ITEMS;
 }
