@@ -32,7 +32,7 @@ export interface SidecarClient extends ReaderClient {
    */
   locksFrom(first: bigint, max: number): Promise<readonly Lock[]>;
   /** Returns which contract pays out withdrawals. */
-  payoutContract(): Promise<PayoutContract>;
+  payer(): Promise<PayoutContract>;
   /**
    * Sends this validator's signature for a withdrawal. Resolves with whether the withdrawal was paid and that payment
    * is final.
@@ -71,7 +71,7 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
       const { events } = await call<{ readonly events: readonly LockMessage[] }>("AssetsLockedEvents", request);
       return locksOf(events, first, max);
     },
-    async payoutContract() {
+    async payer() {
       const { chain_id, token, bridge, mezo_chain_id } = await call<ContractMessage>("Contract", {});
       if (!/^\d{1,78}$/.test(chain_id) || !/^\d{0,77}$/.test(mezo_chain_id))
         throw new MezoError("invalid", "The Ethereum sidecar named no chain.");

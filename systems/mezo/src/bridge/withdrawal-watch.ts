@@ -16,7 +16,7 @@ import { settledName } from "./settled.ts";
 import { type PoolView, SignerWatch } from "./signer-watch.ts";
 
 export interface WithdrawalWatchOptions {
-  readonly sidecar: Pick<SidecarClient, "payoutContract" | "attest"> & Partial<Pick<SidecarClient, "payouts">>;
+  readonly sidecar: Pick<SidecarClient, "payer" | "attest"> & Partial<Pick<SidecarClient, "payouts">>;
   readonly withdrawals: () => Withdrawals;
   /** Default: the contract's signers are not compared with the pool. */
   readonly pool?: () => PoolView;
@@ -165,7 +165,7 @@ export class WithdrawalWatch {
   /** Resolves with the failures. */
   async #exchange(): Promise<readonly string[]> {
     const { sidecar, accounts = [] } = this.#options;
-    const payoutContract = this.#accept(await sidecar.payoutContract());
+    const payoutContract = this.#accept(await sidecar.payer());
     const pool = this.#options.pool?.();
     const isCurrent = pool !== undefined && this.#now() - Number(pool.time) * 1000 < MAX_BLOCK_AGE_MS;
     const proposed = isCurrent ? this.signers.propose(pool) : undefined;

@@ -21,7 +21,7 @@ import { type WatchedChain, withdrawalSources } from "./withdrawals.ts";
 export interface BridgeOptions {
   readonly chain: WatchedChain;
   /** Default: no sidecar. This node's votes then contain no locks. */
-  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payoutContract" | "attest"> & Partial<DepositSource>;
+  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> & Partial<DepositSource>;
   /** Where to keep which Ethereum this node has met first. Default: in memory. */
   readonly record?: IdentityRecord;
   /** The id of Ethereum's chain, if the genesis names it. */
@@ -45,7 +45,7 @@ const rejectWithoutSidecar = async (): Promise<never> => {
 };
 const noSidecar = {
   locksFrom: rejectWithoutSidecar,
-  payoutContract: rejectWithoutSidecar,
+  payer: rejectWithoutSidecar,
   attest: rejectWithoutSidecar,
 };
 const silent: BftLogger = { info: () => {}, warn: () => {} };

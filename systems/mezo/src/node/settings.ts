@@ -24,12 +24,12 @@ export function sidecarOf(settings: Settings): SidecarClient {
   const own = connect(settings["ethereum-sidecar.client.server-address"]);
   const payoutAddress = settings["ethereum-sidecar.client.payout-server-address"];
   if (payoutAddress === "") return own;
-  const { payoutContract, attest, payouts, close } = connect(payoutAddress);
+  const { payer, attest, payouts, close } = connect(payoutAddress);
   const closeBoth = (): void => {
     own.close();
     close();
   };
-  return { ...own, payoutContract, attest, payouts, close: closeBoth };
+  return { ...own, payer, attest, payouts, close: closeBoth };
 }
 
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];

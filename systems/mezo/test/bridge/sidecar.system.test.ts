@@ -69,7 +69,7 @@ it("a validator with payout-server-address learns from that sidecar that its pro
   await expect.poll(problems, SOON).toContain("newest final block, 100, is of 2023");
   // Its Ethereum is too simple for payouts, so it has no terms to tell.
   const withdrawal = { sequence: 1n, recipient: new Uint8Array(20), amount: 1n };
-  for (const ask of [() => sidecar.payoutContract(), () => sidecar.attest(withdrawal, new Uint8Array(65))])
+  for (const ask of [() => sidecar.payer(), () => sidecar.attest(withdrawal, new Uint8Array(65))])
     await expect(ask()).rejects.toThrow(`The Ethereum sidecar at 127.0.0.1:${portOf()} `);
 }, 90_000);
 

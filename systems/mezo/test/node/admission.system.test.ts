@@ -57,7 +57,7 @@ function running(state: { payoutContract?: object | undefined; recorded?: object
   const away = () => Promise.reject(new MezoError("unreachable", "no answer"));
   const node = new Bridge({
     chain: chain.node.chain,
-    sidecar: { locksFrom: away, attest: away, payoutContract: async () => state.payoutContract ?? away() },
+    sidecar: { locksFrom: away, attest: away, payer: async () => state.payoutContract ?? away() },
     record: { read: async () => state.recorded, write: async () => {} },
   });
   const admit = admission({ chain: chain.node.chain, watch: node.watch, waiting: () => [] });

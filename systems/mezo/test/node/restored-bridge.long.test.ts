@@ -72,10 +72,10 @@ afterAll(async () => {
 let bridging: AbortController;
 async function start() {
   const attest: SidecarClient["attest"] = async (...claim) => isPaying && sidecar.attest(...claim);
-  const { locksFrom, payoutContract } = sidecar;
+  const { locksFrom, payer } = sidecar;
   const accounts = [accountOf(validator.secret)];
   const opened = await network.start(validator, {
-    bridge: { sidecar: { locksFrom, payoutContract, attest }, accounts, pollMs: 50 },
+    bridge: { sidecar: { locksFrom, payer, attest }, accounts, pollMs: 50 },
   });
   bridging = new AbortController();
   void opened.bridge.run(AbortSignal.any([signal, bridging.signal]));

@@ -92,7 +92,7 @@ export function startValidator(
   const payouts = () => locks.requireOwnEthereum().then(() => world.sidecar.payouts);
   const watch = new WithdrawalWatch({
     sidecar: {
-      payoutContract: async () => ({
+      payer: async () => ({
         ...(await (await payouts()).terms()),
         ...(world.isSidecarOld && { bridge: undefined }),
       }),
