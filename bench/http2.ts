@@ -23,14 +23,14 @@ const HOST = "127.0.0.1";
 
 function serveOurs(listening: (port: number) => void): void {
   const budget = new MemoryBudget(defaultLimits.maxKeptBytes);
-  const tally = { receivedBytes: 0, sentBytes: 0 };
+  const callStats = { receivedBytes: 0, sentBytes: 0 };
   const server = createServer({ noDelay: true }, (socket) => {
     new Connection(socket, defaultLimits, budget, {
       call(call) {
         call.handler = { message() {}, ended: () => call.respond(ANSWER), closed() {} };
       },
       web: (exchange) => exchange.end(),
-      tally,
+      callStats,
     });
   });
   server.listen(0, HOST, () => listening((server.address() as AddressInfo).port));

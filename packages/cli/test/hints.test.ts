@@ -83,5 +83,5 @@ describe("a system's command after coracle env", () => {
 
 it("mojave-sequencer rebuild runs on this machine, since it is needed when no pod serves", () => {
   const { shell } = JSON.parse(readFileSync(join(workspaceRoot, "systems/mojave/package.json"), "utf8")).coracle;
-  expect(["rebuild", "status"].map((command) => isWanted(shell, [command], {}))).toEqual([false, true]);
+  expect(["rebuild", "status"].map((command) => ruleApplies(shell, [command], {}))).toEqual([false, true]);
 });
