@@ -45,8 +45,7 @@ const { log, shards } = await startReplica({
 });
 await arbiter.start((record) => log.candidacy(record));
 
-// `process.exit` can hang while the store's thread is writing.
-process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
+process.on("disconnect", () => process.exit(0));
 process.on("message", (count: number) => {
   const isNew = count !== wanted;
   wanted = count;

@@ -2,6 +2,7 @@
  * A store that keeps changes in memory must behave like one that writes each change at once. After a crash it finds the
  * rest in the log.
  */
+import { spawnSync } from "node:child_process";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -218,3 +219,18 @@ async function valuesInCopy(name: string, copy: string) {
   const values = new Set(rows.filter(([key]) => key !== "rounds").map(([, value]) => value));
   return { at: found.applied().index, values, rounds: rows.find(([key]) => key === "rounds")?.[1] };
 }
+
+it("process.exit waits for the write under way, in the middle of which the process could never end", async () => {
+  const from = (file: string): string => JSON.stringify(new URL(`../dist/store/${file}.js`, import.meta.url));
+  const script = `
+    import { encodeEntry } from ${from("entry")};
+    import { operation } from ${from("operations")};
+    import { openStore } from ${from("store")};
+    const store = await openStore({ dir: process.argv[1] });
+    store.apply([{ epoch: 1, index: 1, command: encodeEntry(0, [operation("put", "key", Buffer.of(0))]) }]);
+    void store.flush();
+    process.exit(7);`;
+  const args = ["--input-type=module", "--eval", script, join(dir, "exited")];
+  expect(spawnSync(process.execPath, args, { timeout: 60_000, killSignal: "SIGKILL" }).status).toBe(7);
+  expect((await open("exited")).applied()).toEqual({ epoch: 1, index: 1 });
+});

@@ -70,6 +70,17 @@ interface Thread {
 
 type Done = (failure: KvStoreError | undefined) => void;
 
+/** The writers that have a write under way. */
+const writing = new Set<LmdbWriter>();
+
+/**
+ * `process.exit` ends all threads where they are. If one is in a transaction, lmdb's cleanup then waits for the lock that
+ * this thread holds itself, and the process never ends. So the writes under way must end first.
+ */
+function finishAll(): void {
+  for (const writer of writing) writer.finishForExit();
+}
+
 export class LmdbWriter {
   readonly #dir: string;
   #thread: Thread | undefined;
@@ -103,6 +114,8 @@ export class LmdbWriter {
     this.#thread.port.ref();
     this.#thread.worker.ref();
     this.#done = done;
+    if (writing.size === 0) process.prependListener("exit", finishAll);
+    writing.add(this);
     const parts = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
     this.#thread.port.postMessage(
       task satisfies Task,
@@ -117,6 +130,11 @@ export class LmdbWriter {
     const answer = waitForMessage<WriterAnswer>(thread.port, thread.answered, TIMEOUT_MS);
     if (answer) this.#take(answer);
     else this.#end(broken("it has not answered for two minutes"));
+  }
+
+  /** Like `finish`, for a process that is ending: `done` is not called, since it would begin the next write. */
+  finishForExit(): void {
+    if (this.#thread) waitForMessage(this.#thread.port, this.#thread.answered, TIMEOUT_MS);
   }
 
   /** Call this when no write is under way. A later write starts the thread again. */
@@ -163,6 +181,8 @@ export class LmdbWriter {
     const done = this.#done;
     if (!done) return;
     this.#done = undefined;
+    writing.delete(this);
+    if (writing.size === 0) process.off("exit", finishAll);
     this.#thread?.port.unref();
     this.#thread?.worker.unref();
     done(failure);
