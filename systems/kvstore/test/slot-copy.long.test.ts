@@ -1,18 +1,19 @@
 /** The steps of a move on two real stores, one at a time, with whatever clients may do between them. */
 import { Random } from "@coracle/sim";
 import { testSeed, until } from "@coracle/testing";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Move, RecordChange } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
 import { collectionIdIn } from "../src/store/collections/head.ts";
-import { collectionIdOf, idBytes, isSystemRow } from "../src/store/collections/parts.ts";
+import { firstCollectionFrom, isSystemRow, idBytes, collectionIdOf } from "../src/store/collections/parts.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
 import { startSweep } from "../src/store/slots/sweep.ts";
 import { decodeSnapshot } from "../src/store/snapshot.ts";
+import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { expiryIn } from "../src/store/value.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -313,4 +314,18 @@ it.each([
   await expect(wipe(target)).rejects.toThrow(/^TRYAGAIN slots are being handed over/);
   await second.handOver();
   expect(String(await target.client.call("GET", LEAVING))).toBe("again");
+});
+
+it.each([
+  ["parts", [["hset", "key", ...count(2000, "f")]]],
+  ["fields that expire", ["hset key f 1", "hexpire key 1000 fields 1 f"].map((line) => line.split(" "))],
+])("a shard's SET reads the old row only once there is a key with %s, and then cleans up", async (_, commands) => {
+  await using shard = await startShard(0);
+  const read = vi.spyOn(LmdbTable.prototype, "getHeader");
+  await shard.client.call("SET", "new", "1");
+  expect(read).not.toHaveBeenCalled();
+  read.mockRestore();
+  await shard.client.callAll([...commands, ["SET", "key", "1"]]);
+  await shard.sweep();
+  expect([shard.store.countExpiringHashes(0), firstCollectionFrom(shard.store.ownership.space.parts, 1)]).toEqual([0, undefined]);
 });

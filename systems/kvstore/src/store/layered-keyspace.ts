@@ -5,7 +5,7 @@
 import { KvStoreError, newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { collectionIdIn } from "./collections/head.ts";
-import { dispose, hasDisposed, reapDisposed } from "./collections/parts.ts";
+import { dispose, hasDisposed, lastCollectionId, reapDisposed } from "./collections/parts.ts";
 import { Database } from "./database.ts";
 import {
   DATABASES,
@@ -81,6 +81,8 @@ export class LayeredKeyspace implements Keyspace {
   #lastReaped: Buffer | undefined;
   /** Null until it is read. Database 0 needs it for every key, and must not pay a lookup for it. */
   #knownDirectory: DatabaseDirectory | undefined | null = null;
+  /** Whether a key may have parts, or fields that expire. Undefined until it is read. */
+  #mayHaveDependents: boolean | undefined;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
     this.#rows = rows;
@@ -237,11 +239,9 @@ export class LayeredKeyspace implements Keyspace {
 
   clear(): void {
     this.hasCollections = false;
-    this.#lastReaped = undefined;
-    this.#knownDirectory = undefined;
     this.#rows.clear();
     this.parts.clear();
-    this.ownership.invalidate();
+    this.#forgetParts();
     this.onChange?.(undefined, undefined, this.operation, false);
   }
 
@@ -252,17 +252,24 @@ export class LayeredKeyspace implements Keyspace {
     this.parts.exchange(other.parts);
     this.#mayHaveDisposed = true;
     other.#mayHaveDisposed = true;
-    [this.#lastReaped, other.#lastReaped] = [undefined, undefined];
-    this.#knownDirectory = null;
-    other.#knownDirectory = null;
-    for (const { ownership } of [this, other]) ownership.invalidate();
+    this.#forgetParts();
+    other.#forgetParts();
     this.onChange?.(undefined, undefined, this.operation, false);
+  }
+
+  /** Forgets all that was read from the parts. */
+  #forgetParts(): void {
+    this.#lastReaped = undefined;
+    this.#knownDirectory = null;
+    this.#mayHaveDependents = undefined;
+    this.ownership.invalidate();
   }
 
   /** A throwaway overlay of the data, for a dry run that nobody else sees. */
   scratch(): LayeredKeyspace {
     const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
     scratch.#knownDirectory = this.#directory;
+    scratch.#mayHaveDependents = this.#mayHaveDependents;
     scratch.ownership.inherit(this.ownership);
     return scratch;
   }
@@ -277,27 +284,24 @@ export class LayeredKeyspace implements Keyspace {
   absorb({ rows, parts, hasCollections, hasDisposed }: KeyspaceChanges): void {
     this.#rows.absorb(rows);
     this.parts.absorb(parts);
-    this.ownership.invalidate();
+    this.#forgetParts();
     this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesLower);
-    this.#knownDirectory = null;
     this.#mayHaveDisposed ||= hasDisposed;
-    this.#lastReaped = undefined;
   }
 
   /** Call this after something else has written to LMDB. */
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
     this.#mayHaveDisposed = true;
-    this.#lastReaped = undefined;
-    this.#knownDirectory = null;
     this.#rows.renew();
     this.parts.renew();
-    this.ownership.invalidate();
+    this.#forgetParts();
   }
 
   /** Stores a row of the parts as a backup has it. */
   restorePart(key: Uint8Array, stored: Uint8Array): void {
     this.#knownDirectory = null;
+    this.#mayHaveDependents = true;
     // The table of keys is restored by `put`, which counts, and without the keys that have expired since.
     if (!MAIN_COUNTS_KEY.equals(key)) this.parts.put(key, stored);
   }
@@ -364,23 +368,24 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   /**
-   * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no collection has
-   * parts, the table of keys need not read the old value. The other databases count their keys by it, so they always
-   * read it.
+   * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no key has parts or
+   * fields that expire, the table of keys need not read the old value. The other databases count their keys by it.
    */
   #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);
     const isMain = rows === this.#rows;
     if (!isMain && stored && !this.hasDatabases) this.#directory = FIRST_DIRECTORY;
-    const isOldNeeded = !this.parts.isUnused || (stored ? this.tellsNew : this.onChange !== undefined);
+    this.#mayHaveDependents ??=
+      !this.parts.isUnused && (lastCollectionId(this.parts) > 0 || hashCountsOf(this.parts, MAIN_DB).all > 0);
+    const isOldNeeded = !isMain || this.#mayHaveDependents || (stored ? this.tellsNew : this.onChange !== undefined);
     const old = (isMain ? before : undefined) ?? (isOldNeeded && !isHidden ? rows.getHeader(key) : undefined);
-    if (!this.parts.isUnused) {
-      const id = old && collectionIdIn(old);
-      if (id !== undefined && !(stored && collectionIdIn(stored) === id)) {
-        (this.hasDatabases ? disposeMarked : dispose)(this.parts, id);
-        this.#noteDisposed();
-      }
+    const oldId = old && collectionIdIn(old);
+    const id = stored && collectionIdIn(stored);
+    if (oldId !== undefined && oldId !== id && !this.parts.isUnused) {
+      (this.hasDatabases ? disposeMarked : dispose)(this.parts, oldId);
+      this.#noteDisposed();
     }
+    if (id !== undefined || (stored && hasFieldTimes(stored))) this.#mayHaveDependents = true;
     const isRemoval = !stored && this.#isVisible(old);
     const isNew = this.tellsNew && stored !== undefined && !this.#isVisible(old);
     if (stored && isCollection(stored)) this.hasCollections = true;
