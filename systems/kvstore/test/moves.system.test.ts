@@ -27,6 +27,7 @@ it("a running store scales out to three shards and back, with its keys, ACL user
 
   await Promise.all([store.addShard(1), store.addShard(2)]);
   store.want(3);
+  expect(shardsOf(first).progress().waitsFor.join()).not.toContain("shard 0 has no primary");
   await store.balanced();
   expect(slotsOf(first)).toEqual([5462, 5461, 5461]);
   const third = await store.primary(2);

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { Peer } from "@coracle/pod";
 import { describe, expect, it } from "vitest";
 import { shards as drilled } from "../src/drill-shards.ts";
+import { LASTING_MS, LastingProblems } from "../src/node/sharding/lasting-problems.ts";
 import { annotationsOf } from "../src/node/sharding/layout.ts";
 import { type LayoutInputs, neededReplicas, nextLayout } from "../src/node/sharding/next-layout.ts";
 import { type PlacementInputs, placeMember } from "../src/node/sharding/placement.ts";
@@ -159,6 +160,14 @@ it("the shard report lists missing pods and ignored settings", () => {
   const missing = expect.stringContaining("kubectl scale statefulset kv --replicas=6");
   expect(problemsOf("2", "5")).toEqual([expect.stringContaining("Set it back to 3"), missing]);
   expect(problemsOf("two", "")).toEqual([expect.stringContaining('not "two"'), missing]);
+});
+
+it("a problem is logged once after it has lasted, and one that passes is not logged", () => {
+  const problems = new LastingProblems();
+  const seen = [["passing", "lasting"], ["lasting"], ["passing", "lasting"], [], ["lasting"], ["lasting"]];
+  expect(seen.map((now, i) => problems.update(now, i * LASTING_MS).join())).toEqual([
+    ...["", "lasting", "", "", "", "lasting"],
+  ]);
 });
 
 describe("the topology", () => {

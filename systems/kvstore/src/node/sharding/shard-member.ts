@@ -95,7 +95,10 @@ export class MemberShards implements Shards {
     const { role, epoch } = this.#options.log.status();
     if (role !== "primary" || epoch !== this.#epoch) this.#endTerm();
     this.#epoch = epoch;
-    if (role === "primary") this.#mover ??= new SlotMover(this.#portsFor(this.#server));
+    if (role !== "primary" || this.#mover) return;
+    this.#mover = new SlotMover(this.#portsFor(this.#server));
+    // Until its first step, even this member would report that its shard has no primary.
+    this.#safely(() => this.#mover?.step());
   }
 
   async stop(): Promise<void> {

@@ -8,6 +8,7 @@ import { messageOf } from "../../errors.ts";
 import type { ReshardProgress, Shards } from "../../shards/types.ts";
 import type { ServerSettings } from "../settings.ts";
 import { writeMembership } from "./join.ts";
+import { LastingProblems } from "./lasting-problems.ts";
 import { annotationsOf, type Layout, minReplicasIn, SHARD_LABEL } from "./layout.ts";
 import { type NextLayout, neededReplicas, nextLayout } from "./next-layout.ts";
 import { isFirstShardComplete } from "./placement.ts";
@@ -38,7 +39,7 @@ export class ShardSupervisor {
   #checking: Promise<void> | undefined;
   #isLabelled = false;
   #stored: Layout | undefined;
-  #logged = new Set<string>();
+  readonly #problems = new LastingProblems();
   #lastFailure = "";
 
   constructor(options: SupervisorOptions) {
@@ -117,7 +118,7 @@ export class ShardSupervisor {
 
   async #coordinate(): Promise<void> {
     const { election, logger } = this.#options;
-    if (!this.#isCoordinator) return;
+    if (!this.#isCoordinator) return void this.#problems.update([], performance.now());
     const { layout } = this.#next(readShardSettings(this.#options.settings));
     const now = election.observed?.annotations ?? {};
     const next = layout ? annotationsOf(layout, neededReplicas(layout, minReplicasIn(now), this.#progress())) : {};
@@ -125,9 +126,7 @@ export class ShardSupervisor {
       await election.annotate(() => next);
       logger.info("the layout of the shards has changed", { ...layout, minReplicas: minReplicasIn(next) });
     }
-    const { problems } = this.report();
-    for (const problem of problems) if (!this.#logged.has(problem)) logger.warn(problem);
-    this.#logged = new Set(problems);
+    for (const problem of this.#problems.update(this.report().problems, performance.now())) logger.warn(problem);
   }
 
   #next(settings: ShardSettings): NextLayout {
