@@ -17,3 +17,19 @@ it.each([
     spec: { template: { spec: { containers: [{ args }] } } },
   });
 });
+
+it("shows a job's progress while it runs, and leaves that out of its result", async () => {
+  const shown: string[] = [];
+  const spec = { jobTemplate: { spec: { template: { spec: { containers: [{}] } } } } };
+  const isOver = (): boolean => shown.length > 1;
+  const kube = {
+    get: async () => ({ spec, status: { conditions: isOver() ? [{ type: "Complete", status: "True" }] : [] } }),
+    create: async () => ({ metadata: { name: "j" } }),
+    list: async () => ({ items: [{}] }),
+    logs: async () => [Buffer.from(`progress: checking\nprogress: sending\n${isOver() ? "7 keys\n" : ""}`)],
+  };
+  const { find } = jobBackups({ name: "kvstore", restore: { cronJob: "c", args: [] } } as unknown as System, {});
+  const site = { kube, log: (line: string) => shown.push(line) } as unknown as BackupSite;
+  expect(await (await find("latest")).restore(site)).toMatchObject({ text: "7 keys" });
+  expect(shown).toEqual(["job/j", "sending"]);
+});

@@ -54,6 +54,13 @@ it("resharding is finished only when the shard count is accepted, slots have mov
   expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9 }, 2, 6)).toBe("9 slots to move");
 });
 
+it("resharding reports how many keys each move has copied", () => {
+  const moves = [{ from: 0, to: 1, slots: 9, keysCopied: 500 }];
+  expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9, moves }, 2, 6)).toBe(
+    "9 slots to move, from shard 0 to 1 (500 keys copied)",
+  );
+});
+
 it.each([
   ["keeps the Leases of shards without pods while it is not known how many pods are needed", 0, []],
   ["keeps the Lease of a shard that is needed, though it has no pods", 6, ["kv-2"]],
@@ -89,7 +96,7 @@ it("injects a fault only while slots move, and only into a shard whose members a
     keys: 0,
   }));
   expect(choose(queue, { ...report, shards })).toBeUndefined();
-  expect(choose(queue, { ...report, shards, moves: [{ from: 0, to: 1, slots: 9 }] })).toMatchObject({
+  expect(choose(queue, { ...report, shards, moves: [{ from: 0, to: 1, slots: 9, keysCopied: 0 }] })).toMatchObject({
     attack: queue[1],
     primary: "p1",
   });

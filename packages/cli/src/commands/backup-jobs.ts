@@ -15,6 +15,10 @@ import type { OptionValues } from "./types.ts";
 const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");
 const POLL_MS = 200;
+/** The log of a running job is read at every so many polls. */
+const POLLS_PER_READ = 10;
+/** A job's lines that say how far it has got. They are shown while it runs, and are no part of its result. */
+const PROGRESS = /^progress: (.*)\n?/gm;
 
 interface BackupTask {
   readonly title: string;
@@ -35,7 +39,7 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
       namespace,
     });
     logLine(`job/${created.metadata?.name}`);
-    const log = await outcomeOf(kube, namespace, created.metadata?.name ?? "", timeoutMs);
+    const log = await outcomeOf({ kube, namespace, log: logLine }, created.metadata?.name ?? "", timeoutMs);
     return { system: name, ...task, log, text: log };
   };
   return {
@@ -82,20 +86,30 @@ function jobFrom(
 }
 
 /** Resolves with the job's output. Rejects with the output if the job failed. */
-async function outcomeOf(kube: KubeClient, namespace: string, name: string, timeoutMs: number): Promise<string> {
+async function outcomeOf(
+  { kube, namespace, log }: Pick<BackupContext, "kube" | "namespace" | "log">,
+  name: string,
+  timeoutMs: number,
+): Promise<string> {
   const deadline = performance.now() + timeoutMs;
-  for (;;) {
+  const output = async (): Promise<string> => (await logOf(kube, namespace, name)).replace(PROGRESS, "").trim();
+  let shown: string | undefined;
+  for (let polls = 0; ; polls++) {
     const { status } = await kube.get(jobs, name, { namespace });
     const ended = status?.conditions?.find(
       ({ type, status: is }) => is === "True" && (type === "Complete" || type === "Failed"),
     );
-    if (ended?.type === "Complete") return logOf(kube, namespace, name);
-    if (ended)
-      throw new CliError(`job/${name} failed: ${ended.message ?? ended.reason}\n${await logOf(kube, namespace, name)}`);
+    if (ended?.type === "Complete") return output();
+    if (ended) throw new CliError(`job/${name} failed: ${ended.message ?? ended.reason}\n${await output()}`);
     if (performance.now() > deadline)
       throw new CliError(
         `job/${name} did not end within ${timeoutMs / 1000} s. It goes on: kubectl logs -n ${namespace} job/${name}`,
       );
+    if (polls % POLLS_PER_READ === 0) {
+      const latest = [...(await logOf(kube, namespace, name).catch(() => "")).matchAll(PROGRESS)].at(-1)?.[1];
+      if (latest !== undefined && latest !== shown) log(latest);
+      shown = latest ?? shown;
+    }
     await delay(POLL_MS);
   }
 }

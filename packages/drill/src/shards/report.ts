@@ -33,7 +33,12 @@ export interface ShardsReport {
     readonly slots: number;
     readonly keys: number;
   }[];
-  readonly moves: readonly { readonly from: number; readonly to: number; readonly slots: number }[];
+  readonly moves: readonly {
+    readonly from: number;
+    readonly to: number;
+    readonly slots: number;
+    readonly keysCopied: number;
+  }[];
   readonly slotsLeft: number;
   readonly slotsUnavailable: number;
   /** What needs the operator if it lasts, as sentences. */

@@ -91,8 +91,10 @@ export function unfinished(report: ShardsReport, shards: number, replicas: numbe
   if (layout?.shards === shards && isBalanced && minReplicas === replicas) return undefined;
   const why = problems.length === 0 ? "" : ` (${problems.join(" ")})`;
   if (layout?.shards !== shards) return `the members to accept ${shards} as the number of shards${why}`;
-  if (slotsLeft === 0) return `the shards to settle${why}`;
-  const ways = moves.map(({ from, to }) => `, from shard ${from} to ${to}`).join("");
+  if (slotsLeft === 0) return `the shards to remove the keys that have moved away, and to settle${why}`;
+  const ways = moves
+    .map(({ from, to, keysCopied }) => `, from shard ${from} to ${to} (${keysCopied} keys copied)`)
+    .join("");
   return `${slotsLeft} slots to move${ways}${why}`;
 }
 

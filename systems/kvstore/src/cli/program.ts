@@ -4,6 +4,7 @@ import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
 import { VERSION } from "../server/version.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
+import { withProgress } from "./restore-progress.ts";
 import { readLayout } from "./shards/layout.ts";
 
 interface GlobalOptions extends TlsFlags {
@@ -180,9 +181,13 @@ function addRestore(command: Command): void {
         sha256,
         replaced,
         skipped = [],
-      } = dataDir === undefined
-        ? await (await import("./restore.ts")).restore({ ...source, target: targetOf(command), replace })
-        : await (await import("./restore-offline.ts")).restoreOffline({ ...source, dataDir });
+      } = await withProgress(
+        (line) => void process.stderr.write(`${line}\n`),
+        async (progress) =>
+          dataDir === undefined
+            ? (await import("./restore.ts")).restore({ ...source, progress, target: targetOf(command), replace })
+            : (await import("./restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
+      );
       const proof = sha256 === undefined ? "are there" : `read back and equal (SHA-256 of the file ${sha256})`;
       print(`${file}: ${keys} keys in it, ${verified} ${proof}`);
       if (skipped.length > 0) print(`Left out:\n  ${skipped.join("\n  ")}`);

@@ -17,6 +17,7 @@ import { expiryIn, firstExpiryIn, hasFieldTimes, isExpired, valueIn } from "../s
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
 import { checkDumps, type DumpSource, fetchMaxWordBytes, findDumps, sendDumps } from "./from-redis.ts";
 import { type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
+import { RestoreProgress } from "./restore-progress.ts";
 import {
   contentOfShard,
   countKeysOf,
@@ -36,7 +37,10 @@ export interface RestoreOptions extends DumpSource {
   /** Replace all present keys. Otherwise the kvstore must be empty. */
   readonly replace: boolean;
   readonly now?: () => number;
+  readonly progress?: RestoreProgress;
 }
+
+const READING_BACK = "reading the keys back";
 
 export interface RestoreResult {
   readonly file: string;
@@ -59,7 +63,7 @@ const SOON_MS = 60_000;
  * that was read back differs.
  */
 export async function restore(options: RestoreOptions): Promise<RestoreResult> {
-  const { target, path, from, replace, now = Date.now } = options;
+  const { target, path, from, replace, now = Date.now, progress = new RestoreProgress() } = options;
   const dumps = await findDumps(options);
   if (dumps) return (await readLayout(target)) ? restoreDumpsInShards(options, dumps) : restoreDumps(options, dumps);
   const checked = await checkBackup(await findBackup(path, from));
@@ -71,10 +75,11 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
     replace || checked.hasCollections || checked.hasDatabases
       ? await replaceAll({
           target,
-          send: sendBackup(checked.file, now, checked.hasDatabases, checked.hasShardsFormat),
+          send: progress.counted(sendBackup(checked.file, now, checked.hasDatabases, checked.hasShardsFormat)),
           dir,
         })
-      : await fill(target, checked, now);
+      : await fill(target, checked, now, progress);
+  progress.step = READING_BACK;
   const verified = await onPrimary(target, (client) =>
     compare(client, keysIn(createReadStream(checked.file)), now),
   ).catch((error: unknown) => {
@@ -85,13 +90,14 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
 
 /** The data of Redis cannot be compared with that of kvstore, so only the number of keys is read back. */
 async function restoreDumps(
-  { target, replace, skipsUnsupported, now = Date.now }: RestoreOptions,
+  { target, replace, skipsUnsupported, now = Date.now, progress = new RestoreProgress() }: RestoreOptions,
   files: readonly string[],
 ): Promise<RestoreResult> {
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
   const maxWordBytes = await onPrimary(target, fetchMaxWordBytes);
   const checked = await checkDumps(files, { maxWordBytes, skipsUnsupported, now: now() });
-  const replaced = await replaceAll({ target, send: sendDumps(checked, now), dir: dirname(files[0] as string) });
+  const send = progress.counted(sendDumps(checked, now));
+  const replaced = await replaceAll({ target, send, dir: dirname(files[0] as string) });
   const verified = await onPrimary(target, countKeys);
   return { file: files.join(", "), keys: checked.keys, skipped: checked.skipped, verified, replaced };
 }
@@ -131,10 +137,15 @@ interface ShardSteps {
   verify(shard: PausedShard): Promise<number>;
 }
 
-const intoShards = ({ target, replace }: RestoreOptions, dir: string, { sendOf, verify }: ShardSteps) =>
+const intoShards = (
+  { target, replace, progress = new RestoreProgress() }: RestoreOptions,
+  dir: string,
+  { sendOf, verify }: ShardSteps,
+) =>
   withMovesPaused(target, async (shards) => {
     if (!replace) refuseIfAny(await countKeysOf(shards));
-    const replaced = await replaceInShards(shards, sendOf, { target, dir });
+    const replaced = await replaceInShards(shards, (owns) => progress.counted(sendOf(owns)), { target, dir });
+    progress.step = READING_BACK;
     const counts = await allSettledOrThrow(shards.map(verify)).catch((error: unknown) => {
       throw notEqual(error, false, replaced);
     });
@@ -142,11 +153,22 @@ const intoShards = ({ target, replace }: RestoreOptions, dir: string, { sendOf, 
   });
 
 /** Writes the keys into an empty kvstore with ordinary commands. */
-function fill(target: Target, { file }: CheckedBackup, now: () => number): Promise<undefined> {
+function fill(
+  target: Target,
+  { file, keys }: CheckedBackup,
+  now: () => number,
+  progress: RestoreProgress,
+): Promise<undefined> {
   return onPrimary(target, async (client) => {
     await refuseIfNotEmpty(client);
     try {
-      for await (const part of backupContent(file)) if ("rows" in part) await putAll(client, part.rows, now());
+      let sent = 0;
+      for await (const part of backupContent(file)) {
+        if (!("rows" in part)) continue;
+        await putAll(client, part.rows, now());
+        sent += part.rows.length;
+        progress.step = `sending the keys, ${sent} of ${keys} so far`;
+      }
     } catch (error) {
       const text = `The restore did not end well: ${messageOf(error)} Run it again, with --replace where some of the keys are there by now.`;
       throw new KvStoreError("refused", text, { cause: error });

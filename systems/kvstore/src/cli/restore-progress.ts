@@ -1,0 +1,39 @@
+/** Says how far a restore has got, for people who wait for a large one. */
+import type { ReplaceOptions } from "./replace.ts";
+
+const REPORT_EVERY_MS = 3000;
+const MIB = 1024 * 1024;
+
+export class RestoreProgress {
+  /** What the restore is doing now. */
+  step = "reading and checking the backup";
+  #sentBytes = 0;
+  #sending = 0;
+
+  /** Wraps `send`, to count what it sends. Those of several shards may run at once. */
+  counted(send: ReplaceOptions["send"]): ReplaceOptions["send"] {
+    return async (sendPart, maxBytes) => {
+      this.#sending++;
+      await send((word, ...words) => {
+        for (const { length } of words) this.#sentBytes += length;
+        this.step = `sending the keys, ${Math.floor(this.#sentBytes / MIB)} MiB so far`;
+        return sendPart(word, ...words);
+      }, maxBytes).finally(() => this.#sending--);
+      if (this.#sending === 0) this.step = "saving the present keys, if any, and replacing them";
+    };
+  }
+}
+
+/** Runs the restore, and meanwhile writes a line every few seconds. `coracle restore` knows them by their first word. */
+export async function withProgress<T>(
+  write: (line: string) => void,
+  run: (progress: RestoreProgress) => Promise<T>,
+): Promise<T> {
+  const progress = new RestoreProgress();
+  const timer = setInterval(() => write(`progress: ${progress.step}`), REPORT_EVERY_MS);
+  try {
+    return await run(progress);
+  } finally {
+    clearInterval(timer);
+  }
+}

@@ -1,0 +1,27 @@
+import { afterEach, expect, it, vi } from "vitest";
+import { withProgress } from "../src/cli/restore-progress.ts";
+
+afterEach(() => void vi.useRealTimers());
+
+it("a restore says every three seconds how far it has got, and stops when it ends", async () => {
+  vi.useFakeTimers();
+  const lines: string[] = [];
+  const wait = () => vi.advanceTimersByTimeAsync(3000);
+  await withProgress(
+    (line) => lines.push(line),
+    async (progress) => {
+      await wait();
+      await progress.counted(async (sendPart) => {
+        for (const _ of [1, 2]) await sendPart("PART", Buffer.alloc(2 ** 20));
+      })(wait, 2 ** 20);
+      await wait();
+    },
+  );
+  await wait();
+  expect(lines).toEqual([
+    "progress: reading and checking the backup",
+    "progress: sending the keys, 1 MiB so far",
+    "progress: sending the keys, 2 MiB so far",
+    "progress: saving the present keys, if any, and replacing them",
+  ]);
+});
