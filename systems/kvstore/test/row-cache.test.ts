@@ -87,6 +87,17 @@ describe("frequently overwritten rows of a RowLog", () => {
   });
 });
 
+it.each([
+  ["", "a", "ab", "b", "\xff"],
+  ["ab", "a"],
+  ["a", "c", "b"],
+  ["\xff", "a"],
+])("rows are written to LMDB in key order, whether or not they were set in it (%#)", (...keys) => {
+  const log = new RowLog();
+  for (const key of keys.map((text) => bytes(text, "latin1"))) log.set(key, key, hashOf(key));
+  expect(Array.from(newestRows(log.copy()), ({ stored }) => stored?.toString("latin1"))).toEqual(keys.toSorted());
+});
+
 describe("rows whose length changes in place", () => {
   it.each([1, 2])("behave like a plain buffer, and take no more memory with each change (seed %i)", (seed) => {
     const random = new Random(seed);

@@ -7,13 +7,13 @@ import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Move, RecordChange } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
 import { collectionIdIn } from "../src/store/collections/head.ts";
-import { firstCollectionFrom, isSystemRow, idBytes, collectionIdOf } from "../src/store/collections/parts.ts";
+import { collectionIdOf, firstCollectionFrom, idBytes, isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
+import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { operation } from "../src/store/operations.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
 import { startSweep } from "../src/store/slots/sweep.ts";
 import { decodeSnapshot } from "../src/store/snapshot.ts";
-import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { expiryIn } from "../src/store/value.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -327,5 +327,8 @@ it.each([
   read.mockRestore();
   await shard.client.callAll([...commands, ["SET", "key", "1"]]);
   await shard.sweep();
-  expect([shard.store.countExpiringHashes(0), firstCollectionFrom(shard.store.ownership.space.parts, 1)]).toEqual([0, undefined]);
+  expect([shard.store.countExpiringHashes(0), firstCollectionFrom(shard.store.ownership.space.parts, 1)]).toEqual([
+    0,
+    undefined,
+  ]);
 });

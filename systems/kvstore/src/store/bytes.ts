@@ -1,6 +1,7 @@
 /** Unsigned LEB128 lengths and length-prefixed byte strings, as log entries and snapshots use them. */
 import { copyInto } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
+import { Views } from "./views.ts";
 
 /** Lengths stay below 2^31, so five bytes are enough. */
 const MAX_VARINT_BYTES = 5;
@@ -96,11 +97,13 @@ export function writeSized(target: Buffer, bytes: Uint8Array, offset: number): n
  * end.
  */
 export class ByteReader {
+  readonly #views: Views;
   readonly #source: Buffer;
   #at: number;
 
   constructor(source: Uint8Array, offset = 0) {
-    this.#source = Buffer.from(source.buffer, source.byteOffset, source.byteLength);
+    this.#views = new Views(source);
+    this.#source = this.#views.bytes;
     this.#at = offset;
   }
 
@@ -127,8 +130,8 @@ export class ByteReader {
 
   bytes(length: number): Buffer {
     const end = this.#at + length;
-    if (end > this.#source.length) throw ended();
-    const view = this.#source.subarray(this.#at, end);
+    if (length < 0 || end > this.#source.length) throw ended();
+    const view = this.#views.of(this.#at, length);
     this.#at = end;
     return view;
   }

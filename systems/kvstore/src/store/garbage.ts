@@ -1,8 +1,9 @@
 /**
- * Frees large buffers at once. V8 collects them only when enough new ones were made, and never on an idle thread. So a
- * few commands on values of 64 MiB would leave more garbage than a container has memory.
+ * Steers V8's garbage collector where it misjudges buffers. It collects them only when enough new ones were made, and
+ * never on an idle thread. So a few commands on values of 64 MiB would leave more garbage than a container has memory.
+ * And it plans by what scripts allocate, so a stream of buffers makes it walk the whole heap for every few MiB.
  */
-import { setFlagsFromString } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 /** More than ordinary writes leave in one piece, so they never pay for a collection. */
@@ -18,4 +19,27 @@ export function reportGarbage(bytes: number): void {
     collect = runInNewContext("gc") as () => void;
   }
   collect();
+}
+
+/** How much garbage a stream may leave between two full collections. */
+const STREAM_GARBAGE_BYTES = 32 * 1024 * 1024;
+const STREAM_MS = 2000;
+const MIN_GROWTH_PERCENT = 50;
+/** V8 would itself let a heap grow by up to so much. */
+const MAX_GROWTH_PERCENT = 300;
+
+let isStreaming = false;
+
+/** Call this for each piece of a long stream of short-lived buffers. It holds for all threads, for two seconds. */
+export function expectGarbage(): void {
+  if (isStreaming) return;
+  const percent = Math.ceil((100 * STREAM_GARBAGE_BYTES) / getHeapStatistics().used_heap_size);
+  // A large heap has that much room anyway.
+  if (percent < MIN_GROWTH_PERCENT) return;
+  isStreaming = true;
+  setFlagsFromString(`--heap-growing-percent=${Math.min(percent, MAX_GROWTH_PERCENT)}`);
+  setTimeout(() => {
+    isStreaming = false;
+    setFlagsFromString("--heap-growing-percent=0");
+  }, STREAM_MS).unref();
 }

@@ -11,6 +11,7 @@
  * takes three bytes, which no other row's length below 2^14 does.
  */
 import { type Span, varintAt, varintEnd } from "./bytes.ts";
+import { Views } from "./views.ts";
 
 export const PART_BITS = 18;
 export const PART_BYTES = 1 << PART_BITS;
@@ -58,18 +59,43 @@ export interface ChangedRow {
 
 /** The newest row of each key, in key order. The rows are views of the copy. */
 export function* newestRows({ parts, positions }: RowCopy): Generator<ChangedRow> {
-  const buffers = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length));
-  const partOf = (position: number): Buffer => buffers[position >>> PART_BITS] as Buffer;
-  // Rows that were set in key order, as by a move of slots, then take one comparison each.
-  const inOrderOfSetting = Array.from(positions.toSorted());
-  const ids = inOrderOfSetting.map((position) => idIn(partOf(position), position & (PART_BYTES - 1)));
-  const indexes = ids.map((_, index) => index).sort((a, b) => ((ids[a] as string) < (ids[b] as string) ? -1 : 1));
-  for (const index of indexes) {
-    const position = inOrderOfSetting[index] as number;
-    const bytes = partOf(position);
+  const views = parts.map((part) => new Views(part));
+  for (const position of inKeyOrder(views, positions)) {
+    const part = views[position >>> PART_BITS] as Views;
     const at = position & (PART_BYTES - 1);
-    yield { key: keyIn(bytes, at), stored: storedIn(bytes, at) };
+    const markAt = varintEnd(part.bytes, at);
+    const keyAt = varintEnd(part.bytes, markAt);
+    const keyLength = varintAt(part.bytes, at);
+    const mark = varintAt(part.bytes, markAt);
+    yield { key: part.of(keyAt, keyLength), stored: mark === 0 ? undefined : part.of(keyAt + keyLength, mark - 1) };
   }
+}
+
+function inKeyOrder(parts: readonly Views[], positions: Int32Array): Int32Array {
+  const partOf = (position: number): Buffer => (parts[position >>> PART_BITS] as Views).bytes;
+  const asSet = positions.toSorted();
+  const followsLast = (position: number, i: number): boolean => {
+    const last = asSet[i - 1] as number;
+    return isBefore(partOf(last), last & (PART_BYTES - 1), partOf(position), position & (PART_BYTES - 1));
+  };
+  // A move of slots and a restore set their rows in key order.
+  if (asSet.every((position, i) => i === 0 || followsLast(position, i))) return asSet;
+  const ids = Array.from(asSet, (position) => idIn(partOf(position), position & (PART_BYTES - 1)));
+  const indexes = ids.map((_, index) => index).sort((a, b) => ((ids[a] as string) < (ids[b] as string) ? -1 : 1));
+  return asSet.map((_, i) => asSet[indexes[i] as number] as number);
+}
+
+/** Whether the key of the first row sorts before that of the second. */
+function isBefore(first: Buffer, firstAt: number, second: Buffer, secondAt: number): boolean {
+  const firstLength = varintAt(first, firstAt);
+  const secondLength = varintAt(second, secondAt);
+  const firstKeyAt = varintEnd(first, varintEnd(first, firstAt));
+  const secondKeyAt = varintEnd(second, varintEnd(second, secondAt));
+  for (let i = 0; i < firstLength && i < secondLength; i++) {
+    const difference = (first[firstKeyAt + i] as number) - (second[secondKeyAt + i] as number);
+    if (difference !== 0) return difference < 0;
+  }
+  return firstLength < secondLength;
 }
 
 /** The keys of all rows, as views, in no order. */

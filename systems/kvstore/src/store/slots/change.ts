@@ -5,6 +5,7 @@
 
 import { EMPTY } from "../../buffers.ts";
 import { applyChange, type RecordChange } from "../../shards/record.ts";
+import { expectGarbage } from "../garbage.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
 import { SlotImport } from "./import.ts";
 
@@ -13,6 +14,7 @@ export function changeSlots(ownership: SlotOwnership, [text, batch = EMPTY]: rea
   const change = JSON.parse(String(text)) as RecordChange;
   const record = applyChange(ownership.record, change);
   if (!record || (change.type === "join" && ownership.whyNotJoin(change.shard) !== undefined)) return 0;
+  if (change.type === "stage" && change.batch > 1) expectGarbage();
   const rows = new SlotImport(ownership, record.version);
   try {
     rows.run(batch);

@@ -9,6 +9,7 @@ import type { RowSource } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { collectionIdOf, ID_BYTES, idBytes } from "../collections/parts.ts";
+import { expectGarbage } from "../garbage.ts";
 import { type MetadataKind, versionOf, walkMetadata } from "../metadata.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
@@ -139,6 +140,7 @@ export class SlotCopy implements RowSource {
       sizeBytes += stored.length;
       if (this.#writer.fill >= 1 || ++rows >= SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#unfinished !== undefined) {
         this.#cursor = Buffer.from(key);
+        expectGarbage();
         return;
       }
     }

@@ -1,0 +1,24 @@
+/** Views of many short pieces of one buffer. */
+
+type View = new (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer;
+
+/** The class with which typed arrays derive a Buffer from another. */
+const BufferView = (Buffer as unknown as { readonly [Symbol.species]: View })[Symbol.species];
+
+/** `subarray` asks native code for the underlying memory each time, which takes longer than making the view. */
+export class Views {
+  readonly bytes: Buffer;
+  readonly #buffer: ArrayBufferLike;
+  readonly #byteOffset: number;
+
+  constructor(bytes: Uint8Array) {
+    this.#buffer = bytes.buffer;
+    this.#byteOffset = bytes.byteOffset;
+    this.bytes = this.of(0, bytes.length);
+  }
+
+  /** The caller must keep within `bytes`. */
+  of(start: number, length: number): Buffer {
+    return new BufferView(this.#buffer, this.#byteOffset + start, length);
+  }
+}
