@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { expect, it } from "vitest";
-import { verifyChecksum, withChecksum } from "../src/store/row-checksum.ts";
+import { checksum, verifyChecksum, withChecksum } from "../src/store/row-checksum.ts";
 
 it("a row of any length is stored with zlib's CRC-32 of its key and value, as in earlier versions", () => {
   const bytes = Buffer.from(Array.from({ length: 300 }, (_, i) => i * 151));
@@ -10,4 +10,9 @@ it("a row of any length is stored with zlib's CRC-32 of its key and value, as in
     expect(row.readUInt32BE(stored.length)).toBe(crc32(bytes.subarray(0, length)));
     expect(verifyChecksum(key, row)?.equals(stored)).toBe(true);
   }
+});
+
+it("a long member's checksum is its CRC-32, even beside an empty buffer that has no address", () => {
+  const name = Buffer.alloc(1000, "x");
+  expect(checksum(name, Buffer.from(new ArrayBuffer(0)))).toBe(crc32(name));
 });

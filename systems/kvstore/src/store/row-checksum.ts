@@ -23,8 +23,9 @@ const TABLE = Int32Array.from({ length: 4 * 256 }, (_, index) => {
 
 /** The CRC-32 of the key followed by the value. */
 export function checksum(key: Uint8Array, stored: Uint8Array): number {
-  if (key.length + stored.length > SHORT_BYTES) return crc32(stored, crc32(key));
-  return ~advance(advance(-1, key), stored) >>> 0;
+  if (key.length + stored.length <= SHORT_BYTES) return ~advance(advance(-1, key), stored) >>> 0;
+  // An empty buffer may have no address, and for a null pointer zlib returns 0 instead of the CRC so far.
+  return stored.length === 0 ? crc32(key) : crc32(stored, crc32(key));
 }
 
 function advance(crc: number, bytes: Uint8Array): number {
