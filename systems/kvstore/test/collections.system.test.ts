@@ -8,7 +8,9 @@ import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Reply } from "../src/reply.ts";
-import { readMembers } from "../src/store/collections/members.ts";
+import { openHash } from "../src/store/collections/fields/hash.ts";
+import { MEMBERS, readMembers } from "../src/store/collections/members.ts";
+import { CollectionParts } from "../src/store/collections/parts.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { openLmdb } from "../src/store/lmdb-file.ts";
 import { operation } from "../src/store/operations.ts";
@@ -71,6 +73,27 @@ describe("a large hash", () => {
     await store.close();
     expect(fields(await open("a"), "h")).toEqual([...wanted].sort());
   });
+
+  it.each([201, 2000])(
+    "finds a field of %i bytes that an earlier version stored with the checksum 0",
+    async (bytes) => {
+      const store = await open("a");
+      const [key, field] = [Buffer.from("h"), Buffer.alloc(bytes, "f")];
+      run(store, operation("edit", "hset", key, field, "old"));
+      const space = store.scratch(0);
+      const parts = new CollectionParts(space.parts, 1);
+      const [part] = [...parts.range(MEMBERS)];
+      parts.put(MEMBERS, Buffer.from(part.key).fill(0, 0, 4), Buffer.from(part.value));
+      parts.remove(MEMBERS, part.key);
+
+      const stored = openHash(space, key);
+      expect(String(stored.get(field))).toBe("old");
+      expect(stored.set(field, Buffer.from("new"))).toBe(false);
+      expect([...parts.range(MEMBERS)].map(({ key }) => key.readUInt32BE(0))).toEqual([0]);
+      expect(stored.delete(field)).toBe(true);
+      expect([...parts.range(MEMBERS)]).toEqual([]);
+    },
+  );
 
   it("returns each field at least once to a cursor scan, despite concurrent changes", async () => {
     const store = await open("a");

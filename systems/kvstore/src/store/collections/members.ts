@@ -21,6 +21,8 @@ import { countIn, endOf, isItemAt, itemAt, itemsIn, spliced, startOf } from "./r
 /** The table of parts that holds the members. Each kind may define further tables. */
 export const MEMBERS = 0;
 const LONG_BYTES = 1024;
+/** Earlier versions could store a longer name with the checksum 0. Such a member stays where it is. */
+const MAX_ALWAYS_CHECKSUMMED_BYTES = 200;
 const SHORT = 0;
 const LONG = 1;
 const CHECKSUMS = 2 ** 32;
@@ -335,9 +337,13 @@ function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
   const rest = isLong ? createHash("sha256").update(name).digest() : name;
   const key = parts.keyFor(MEMBERS, 5 + rest.length);
   const at = key.length - rest.length;
-  setUint32(key, checksum(name, EMPTY), at - 5);
   key[at - 1] = isLong ? LONG : SHORT;
   copyInto(key, rest, at);
+  if (name.length > MAX_ALWAYS_CHECKSUMMED_BYTES) {
+    setUint32(key, 0, at - 5);
+    if (parts.getBy(key)) return key;
+  }
+  setUint32(key, checksum(name, EMPTY), at - 5);
   return key;
 }
 
