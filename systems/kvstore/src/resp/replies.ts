@@ -5,44 +5,46 @@ import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 const MAX_DEPTH = 8;
 const MAX_REPLY_BYTES = 128 * 1024 * 1024;
 
-/** Thrown while a reply is incomplete. It never leaves this file. */
-const INCOMPLETE = Symbol("incomplete");
+/** A list whose items have not all arrived. */
+interface OpenList {
+  readonly items: Reply[];
+  readonly length: number;
+}
 
+/** Each item is parsed once, however many chunks its list comes in. */
 export class ReplyParser {
   #chunks: Buffer[] = [];
-  #sizeBytes = 0;
   #input: Buffer = Buffer.alloc(0);
   #at = 0;
-  /** Where the present reply begins. */
-  #start = 0;
-  /**
-   * The present reply has at least this many bytes. Before they have arrived, there is no point in parsing or in
-   * joining chunks.
-   */
+  /** Of the input and the chunks. */
+  #unparsedBytes = 0;
+  /** What has been parsed of the present reply. */
+  #parsedBytes = 0;
+  /** The next item has at least this many bytes. Before they have arrived, there is no point in joining chunks. */
   #neededBytes = 0;
+  /** The outermost comes first. */
+  readonly #lists: OpenList[] = [];
 
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
-    this.#sizeBytes += chunk.length;
-    if (this.#sizeBytes > MAX_REPLY_BYTES)
+    this.#unparsedBytes += chunk.length;
+    if (this.#parsedBytes + this.#unparsedBytes > MAX_REPLY_BYTES)
       throw new KvStoreError("protocol", "The server's answer is longer than 128 MiB.");
   }
 
   /** The next complete reply; undefined if there is none yet. Throws `protocol` if the server does not speak RESP2. */
   next(): Reply | undefined {
-    if (this.#sizeBytes < this.#neededBytes) return undefined;
+    if (this.#unparsedBytes < this.#neededBytes) return undefined;
     this.#gather();
-    this.#start = this.#at;
-    try {
-      const reply = this.#reply(MAX_DEPTH);
-      this.#neededBytes = 0;
-      this.#sizeBytes = this.#input.length - this.#at;
-      return reply;
-    } catch (error) {
-      if (error !== INCOMPLETE) throw error;
-      this.#at = this.#start;
-      return undefined;
+    for (let item = this.#item(); item !== undefined; item = this.#item()) {
+      const list = this.#lists.at(-1);
+      if (list) list.items.push(item);
+      else {
+        this.#parsedBytes = 0;
+        return item;
+      }
     }
+    return undefined;
   }
 
   #gather(): void {
@@ -52,44 +54,50 @@ export class ReplyParser {
     this.#at = 0;
   }
 
-  #reply(depth: number): Reply {
-    if (depth === 0) throw foreign("its lists are nested too deep");
-    const line = this.#line();
+  /** The next value, or the innermost list once it is full. Undefined if more bytes are needed. */
+  #item(): Reply | undefined {
+    const list = this.#lists.at(-1);
+    if (list && list.items.length === list.length) return this.#lists.pop()?.items;
+    if (this.#lists.length === MAX_DEPTH) throw foreign("its lists are nested too deep");
+    const lineEnd = this.#input.indexOf("\r\n", this.#at);
+    if (lineEnd < 0) return undefined;
+    const line = this.#input.toString("utf8", this.#at, lineEnd);
     const rest = line.slice(1);
-    switch (line[0]) {
-      case "+":
-        return new SimpleString(rest);
-      case "-":
-        return new ReplyError(rest);
-      case ":":
-        return Number(rest);
-      case "$":
-        return rest === "-1" ? null : this.#bulk(lengthOf(rest));
-      case "*":
-        return rest === "-1" ? null : Array.from({ length: lengthOf(rest) }, () => this.#reply(depth - 1));
-      default:
-        throw foreign(`it begins with ${JSON.stringify(line.slice(0, 20))}`);
+    if (line[0] === "$" && rest !== "-1") return this.#bulk(lineEnd + 2, lengthOf(rest));
+    if (line[0] === "*" && rest !== "-1") {
+      this.#lists.push({ items: [], length: lengthOf(rest) });
+      this.#advanceTo(lineEnd + 2);
+      return this.#item();
     }
+    const value = valueOfLine(line);
+    this.#advanceTo(lineEnd + 2);
+    return value;
   }
 
-  #line(): string {
-    const end = this.#input.indexOf("\r\n", this.#at);
-    if (end < 0) throw INCOMPLETE;
-    const line = this.#input.toString("utf8", this.#at, end);
-    this.#at = end + 2;
-    return line;
-  }
-
-  #bulk(length: number): Buffer {
-    const end = this.#at + length;
+  #bulk(start: number, length: number): Buffer | undefined {
+    const end = start + length;
     if (this.#input.length < end + 2) {
-      this.#neededBytes = end + 2 - this.#start;
-      throw INCOMPLETE;
+      this.#neededBytes = end + 2 - this.#at;
+      return undefined;
     }
-    const bytes = this.#input.subarray(this.#at, end);
-    this.#at = end + 2;
-    return bytes;
+    this.#advanceTo(end + 2);
+    return this.#input.subarray(start, end);
   }
+
+  #advanceTo(at: number): void {
+    this.#parsedBytes += at - this.#at;
+    this.#unparsedBytes -= at - this.#at;
+    this.#neededBytes = 0;
+    this.#at = at;
+  }
+}
+
+function valueOfLine(line: string): Reply {
+  if (line[0] === "+") return new SimpleString(line.slice(1));
+  if (line[0] === "-") return new ReplyError(line.slice(1));
+  if (line[0] === ":") return Number(line.slice(1));
+  if (line === "$-1" || line === "*-1") return null;
+  throw foreign(`it begins with ${JSON.stringify(line.slice(0, 20))}`);
 }
 
 function lengthOf(text: string): number {
