@@ -62,17 +62,24 @@ function rotationTo(records: Records, key: Bytes): RotationResult | undefined {
 
 async function whyNotNow({ log, records, bitcoin }: Sources): Promise<string | undefined> {
   if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
-  // A second rotation from the same key would count here, but for no reader of Bitcoin.
-  if ((recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0) > generationOf(keyHistoryIn(records)))
-    return "Bitcoin has a rotation that this rollup lacks. Restore what `rebuild --backup` makes with the new key.";
+  const missed = missedRotation(records);
+  if (missed) return missed;
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
   if (!settledHeight(records))
     return "The key can be rotated once a commitment is settled. See: mojave-sequencer settlement";
   if (!(await haveSignersTheDeposits(records)))
     return "The old key would still hold the deposits. Set CUSTODY first, and wait until the signers have all of them.";
   if (!bitcoin) return "The key can be rotated only with BITCOIN_URL.";
-  if (await knowsLastCommitment(records, bitcoin)) return undefined;
+  // The leader has gone on reading Bitcoin meanwhile.
+  if (await knowsLastCommitment(records, bitcoin)) return missedRotation(records);
   return "The Bitcoin node's last commitment is not one that this rollup knows, and may have rotated the key already. Nothing was changed. Try again once the leader and its Bitcoin node have caught up: mojave-sequencer settlement";
+}
+
+/** A second rotation from the same key would count here, but for no reader of Bitcoin. */
+function missedRotation(records: Records): string | undefined {
+  const onBitcoin = recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0;
+  if (onBitcoin <= generationOf(keyHistoryIn(records))) return undefined;
+  return "Bitcoin has a rotation that this rollup lacks. Restore what `rebuild --backup` makes with the new key.";
 }
 
 async function haveSignersTheDeposits(records: Records): Promise<boolean> {

@@ -66,7 +66,14 @@ it("a backup from before a rotation refuses another one, even before its leader 
   await expect(rotate(restored)).rejects.toThrow("may have rotated the key already");
   bitcoin.mine();
   await expect(rotate(restored)).rejects.toThrow("may have rotated the key already");
-  await settle(restored);
+  // The leader reads the first rotation while the command waits for the Bitcoin node.
+  const isSpent = bitcoin.isSpent.bind(bitcoin);
+  bitcoin.isSpent = async (outpoint) => {
+    bitcoin.isSpent = isSpent;
+    await settle(restored);
+    return isSpent(outpoint);
+  };
+  await expect(rotate(restored)).rejects.toThrow("Bitcoin has a rotation that this rollup lacks");
   await expect(rotate(restored)).rejects.toThrow("Bitcoin has a rotation that this rollup lacks");
 });
 
