@@ -87,7 +87,7 @@ function shortfallProblem(records: Records, lacking: bigint): string {
   // Nodes count only the cover account, and the whole deposit even if the bridge had coins to spare.
   const remedy =
     undone && checksIn(records)
-      ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}`
+      ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}. If they name none, deposit what is lacking for the withdrawal contract`
       : "A deposit for the address of the withdrawal contract makes up for it";
   return `the bridge lacks ${btc(lacking)}: ${cause}. ${remedy}`;
 }

@@ -299,7 +299,7 @@ export class Checker {
   #describe({ gwei, example }: Deficit): string {
     const basis = this.#checks ? `up to its block ${heightRead(this.#store)}` : "and the checks are not on";
     const fault = `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
-    const remedy = `If Bitcoin has undone a deposit for good, deposit that amount for the account ${toHex(COVER_ACCOUNT)}.`;
+    const remedy = `The sequencers' key may be stolen. Only if you know that Bitcoin has undone deposits of that amount for good, deposit it for the account ${toHex(COVER_ACCOUNT)}.`;
     return this.#checks ? `${fault} ${remedy}` : fault;
   }
 

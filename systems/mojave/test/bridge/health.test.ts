@@ -112,5 +112,5 @@ it("with the checks on, the advice for an undone deposit names the account that 
   expect(advice()).toMatch(/undone deposit .* the withdrawal contract makes up for it$/);
   const notice = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
   for (const piece of noticePieces(notice)) records.write([withPiece(records, piece)]);
-  expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1$/);
+  expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1\. If they name none/);
 });
