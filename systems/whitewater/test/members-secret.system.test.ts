@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { type KubeClient, KubeError } from "@coracle/kube";
 import { silentLogger as logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
@@ -44,6 +45,9 @@ async function admissionOf(kube: Pick<KubeClient, "get" | "replace">, name: stri
   return { peerAuth, isClosed: existsSync(join(dataDir, "members-proof")) };
 }
 
+/** A cluster of one member, which needs nobody's proof. */
+const alone = { status: () => ({ id: "a", members: [{ id: "a" }] }) } as unknown as Pick<Raft, "status">;
+
 it("the members' secret is generated once, and shared by pods that start together", async () => {
   const kube = emptySecret();
   const [a, b] = await Promise.all([admissionOf(kube, "a"), admissionOf(kube, "b")]);
@@ -73,10 +77,30 @@ it("when peer authentication is optional, a member does not require it but can s
     expect(opened.peerAuth.macs.isValid(undefined, "answerer", "a member without a secret")).toBe(!isClosed);
     expect(opened.peerAuth.proof.isRequired?.()).toBe(isClosed);
     expect(opened.peerAuth.proof.secrets()).toHaveLength(1);
-    const alone = { id: "a", members: [{ id: "a" }] } as unknown as ReturnType<Raft["status"]>;
-    await opened.peerAuth.check({ status: () => alone });
+    await opened.peerAuth.check(alone);
     expect(opened.peerAuth.proof.isRequired?.()).toBe(isClosed);
   }
+});
+
+it("a member with an old disk requires proof by the time that the file which records it appears", async () => {
+  await mkdir(join(dir, "a", "raft"), { recursive: true });
+  const { peerAuth, isClosed } = await admissionOf(emptySecret(), "a");
+  expect(isClosed).toBe(false);
+  const checked = peerAuth.check(alone);
+  while (!existsSync(join(dir, "a", "members-proof"))) await setImmediate();
+  const isRequired = peerAuth.proof.isRequired?.();
+  await checked;
+  expect(isRequired).toBe(true);
+});
+
+it("a member that can't record that proof is required tries again at the next check", async () => {
+  await mkdir(join(dir, "a", "raft"), { recursive: true });
+  const { peerAuth } = await admissionOf(emptySecret(), "a");
+  await rm(join(dir, "a"), { recursive: true });
+  await peerAuth.check(alone);
+  await mkdir(join(dir, "a"));
+  await peerAuth.check(alone);
+  expect([existsSync(join(dir, "a", "members-proof")), peerAuth.proof.isRequired?.()]).toEqual([true, true]);
 });
 
 it("a secret that is too short is ignored if there is a valid one, and is an error otherwise", async () => {

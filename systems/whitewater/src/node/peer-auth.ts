@@ -6,9 +6,9 @@
  * So a new disk can't join members that have no secret yet, and members without one can't come back later. If they
  * must, the operator makes proof optional for the moment.
  */
-import { open, rm, stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { syncPath } from "@coracle/base/files";
+import { replaceFile } from "@coracle/base/files";
 import type { Logger } from "@coracle/pod";
 import type { Raft, RaftOptions } from "@coracle/raft";
 import { isSeal, sealAs } from "@coracle/wire";
@@ -113,10 +113,14 @@ export class PeerAuth {
   async #close(): Promise<boolean> {
     const { dataDir, secret } = this.#options;
     if (secret.values().length === 0) return false;
-    const file = await open(join(dataDir, FILE), "w", 0o600);
-    await file.close();
-    await syncPath(dataDir);
+    // Operators take the file as the sign that proof is required, so it must be true before the file appears.
     this.#isClosed = true;
+    try {
+      await replaceFile(join(dataDir, FILE), "");
+    } catch (error) {
+      this.#isClosed = false;
+      throw error;
+    }
     return true;
   }
 }
