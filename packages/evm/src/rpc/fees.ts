@@ -89,19 +89,20 @@ export interface FeeHistoryRequest {
   readonly percentiles: readonly number[];
   /** The maximum number of blocks. */
   readonly cap: number;
-  readonly deadline: Deadline;
+  /** Starts the time limit, which must not count the wait for the chain's thread. */
+  readonly startDeadline: () => Deadline;
 }
 
 /** Answers `eth_feeHistory`. The list of base fees has one more entry than there are blocks, for the next block. */
 export async function feeHistory(
   chain: ChainReader,
   pool: Pick<PoolAccess, "pendingBlock" | "minimumTip">,
-  { count, newest, percentiles, cap, deadline }: FeeHistoryRequest,
+  { count, newest, percentiles, cap, startDeadline }: FeeHistoryRequest,
 ): Promise<Json> {
   requirePercentiles(percentiles);
   if (count < 1n) return { oldestBlock: "0x0", gasUsedRatio: null };
   // Wallets such as MetaMask and cast take their tip from the rewards, so none is shown that the pool would refuse.
-  const accepted = atLeast(pool.minimumTip ? await pool.minimumTip() : 0n);
+  const accepted = atLeast(percentiles.length > 0 && pool.minimumTip ? await pool.minimumTip() : 0n);
   const head = requireHeader(chain, latest).value.number;
   if ("number" in newest && newest.number > head)
     throw failed(`request beyond head block: requested ${newest.number}, head ${head}`);
@@ -110,6 +111,7 @@ export async function feeHistory(
   const blocks = [count, BigInt(cap), last + 1n - oldestNumber(chain)].reduce((a, b) => (a < b ? a : b));
   if (last < oldestNumber(chain)) throw pruned();
   const oldest = last + 1n - blocks;
+  const deadline = startDeadline();
   const rows = Array.from({ length: Number(blocks) }, (_, i) => {
     if (deadline.shouldAbort()) throw deadline.error();
     const number = oldest + BigInt(i);

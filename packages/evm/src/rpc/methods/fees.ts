@@ -32,7 +32,7 @@ export const feeMethods: Methods = {
         newest,
         percentiles,
         cap: limits.feeHistoryCap,
-        deadline: caller.deadline(),
+        startDeadline: () => caller.deadline(),
       }),
   ),
 };
