@@ -81,6 +81,8 @@ export interface ChainReader {
   header(hash: Hash): Header | undefined;
   block(hash: Hash): Block | undefined;
   receipts(hash: Hash): readonly Receipt[] | undefined;
+  /** The header's `logsBloom`, if the chain can read it faster than the whole header. */
+  logsBloom?(hash: Hash): Uint8Array | undefined;
   /** Returns the state after this block. Undefined if the block is unknown or its state was pruned. */
   state(hash: Hash): StateReader | undefined;
   /** Applies changes to the state after a block, or to another draft. Stores nothing. */

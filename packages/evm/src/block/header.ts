@@ -99,6 +99,16 @@ export const encodeHeader = (header: Header): Bytes => encodeRlp(writeHeader(hea
 /** Throws `malformed` if the number of fields does not match any fork. */
 export const decodeHeader = (encoded: Bytes): Header => readHeader(decodeRlp(encoded));
 
+/** The bloom follows five hashes, an address and its own prefix, all of a fixed length. */
+const BLOOM_OFFSET = 5 * 33 + 21 + 3;
+
+/** Returns the bloom of a header that is known to be valid, without decoding the rest. */
+export function bloomOfHeader(encoded: Bytes): Bytes {
+  // The first byte of a long list tells how many bytes its length takes.
+  const start = 1 + ((encoded[0] as number) - 0xf7) + BLOOM_OFFSET;
+  return encoded.subarray(start, start + 256);
+}
+
 export function readHeader(item: Rlp | undefined): Header {
   const items = asRlpList(item);
   if (!lengths.includes(items.length))

@@ -1,12 +1,12 @@
 import type { AccountProof, ChainReader, Heads, StateDraft } from "../backend.ts";
 import type { Block } from "../block/block.ts";
-import { decodeHeader, type Header } from "../block/header.ts";
+import { bloomOfHeader, decodeHeader, type Header } from "../block/header.ts";
 import type { Receipt } from "../block/receipt.ts";
 import { EvmError } from "../errors.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { Draft } from "../state/draft.ts";
 import type { StateStore } from "../state/store.ts";
-import type { Address, Hash, StateChanges, StateReader } from "../types.ts";
+import type { Address, Bytes, Hash, StateChanges, StateReader } from "../types.ts";
 import { unpackBlock, unpackReceipts } from "./codec.ts";
 import type { ChainStore, Position } from "./store.ts";
 
@@ -39,6 +39,11 @@ export class StoredChain implements ChainReader {
   header(hash: Hash): Header | undefined {
     const header = this.#store.read("header", hash);
     return header && decodeHeader(header);
+  }
+
+  logsBloom(hash: Hash): Bytes | undefined {
+    const header = this.#store.read("header", hash);
+    return header && bloomOfHeader(header);
   }
 
   block(hash: Hash): Block | undefined {

@@ -28,6 +28,7 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     header: lruCached((hash) => chain.header(hash), KEPT_HEADERS),
     block: lruCached((hash) => chain.block(hash), KEPT_BLOCKS, blockBytes),
     receipts: lruCached((hash) => chain.receipts(hash), KEPT_BLOCKS, receiptsBytes),
+    ...(chain.logsBloom && { logsBloom: chain.logsBloom.bind(chain) }),
     state: (hash) => chain.state(hash),
     draft: (parent, changes) => chain.draft(parent, changes),
     prove: (hash, address, keys) => chain.prove(hash, address, keys),

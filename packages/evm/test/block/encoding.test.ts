@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeBlock, encodeBlock, ommersHashOf, transactionsRootOf } from "../../src/block/block.ts";
 import { bloomOf, joinBlooms, mayContain } from "../../src/block/bloom.ts";
-import { decodeHeader, encodeHeader, hashHeader } from "../../src/block/header.ts";
+import { bloomOfHeader, decodeHeader, encodeHeader, hashHeader } from "../../src/block/header.ts";
 import { decodeReceipt, encodeReceipt } from "../../src/block/receipt.ts";
 import { areEqual } from "../../src/bytes/bytes.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
@@ -47,6 +47,12 @@ describe("a header", () => {
 
   it("survives a round trip, with the fields of its fork", () => {
     for (const header of [genesis, prague]) expect(decodeHeader(encodeHeader(header))).toEqual(header);
+  });
+
+  it("gives its bloom without being decoded, however long it is", () => {
+    const logsBloom = Uint8Array.from({ length: 256 }, (_, index) => index);
+    for (const header of [genesis, prague, { ...prague, extraData: of(70_000) }])
+      expect(toHex(bloomOfHeader(encodeHeader({ ...header, logsBloom })))).toBe(toHex(logsBloom));
   });
 
   it("is refused with fields that no fork has", () => {

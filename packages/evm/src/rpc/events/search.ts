@@ -74,8 +74,10 @@ async function searchOnce(
   for (let number = first; number <= last; number++) {
     const hash = chain.hashAt(number);
     if (!hash && number < oldestNumber(chain)) throw pruned();
-    if (!hash || !chain.header(hash)) break;
-    for (const log of logsOfBlock(chain, hash, test, { budget })) {
+    const bloom = hash && (chain.logsBloom?.(hash) ?? chain.header(hash)?.logsBloom);
+    if (!hash || !bloom) break;
+    const isCandidate = test.mayHave(bloom) && bloom.some((byte) => byte !== 0);
+    for (const log of isCandidate ? logsOfBlock(chain, hash, test, { budget }) : []) {
       if (found.length === limits.logsCap)
         throw invalidParameters(`query returned more than ${limits.logsCap} results`);
       found.push(log);
