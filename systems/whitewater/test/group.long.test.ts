@@ -7,7 +7,7 @@ import { pathsOpenToOthers, program } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest, type Target } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
-import { ProcessGroup, type ProcessGroupOptions } from "../src/testing/process-group.ts";
+import { freePort, ProcessGroup, type ProcessGroupOptions } from "../src/testing/process-group.ts";
 
 const etcdctl = program("etcdctl");
 
@@ -35,6 +35,12 @@ const get = async (group: ProcessGroup, key: string) =>
   (await requestJson<{ value: string }>(target(group), { path: `/v1/kv/${key}` })).value;
 const idOf = async (group: ProcessGroup, name: string): Promise<string> =>
   JSON.parse(await readFile(join(group.dirOf(name), "membership.json"), "utf8")).disk;
+
+it("no port is given out twice, although nobody listens on it yet", async () => {
+  const ports = new Set<number>();
+  for (let n = 0; n < 500; n++) ports.add(await freePort());
+  expect(ports.size).toBe(500);
+});
 
 it("pods form one cluster in any start order, keep it across a full restart, and replace a lost disk", async () => {
   const group = groupIn("a");
@@ -113,9 +119,13 @@ it("a member refuses to start with a disk of another cluster, and changes nothin
 it("a member reports where its log is corrupt; with an empty disk the pod rejoins as a new member", async () => {
   const group = groupIn("a");
   await group.startAll();
-  for (let n = 0; n < 20; n++) await put(group, `key-${n}`, "x".repeat(200));
+  const victim = group.members.find(({ name }) => name === "w-2");
+  // A member answers only once the entry is on its own disk. Another would answer as soon as a majority has it.
+  const atVictim = { ...target(group), endpoints: [victim?.address ?? ""] };
+  for (let n = 0; n < 20; n++)
+    await sendRequest(atVictim, { method: "PUT", path: `/v1/kv/key-${n}`, body: "x".repeat(200) });
   const old = await idOf(group, "w-2");
-  await group.members.find(({ name }) => name === "w-2")?.kill("SIGKILL");
+  await victim?.kill("SIGKILL");
   const folder = join(group.dirOf("w-2"), "raft", "log");
   const [segment = ""] = (await readdir(folder)).filter((name) => /\d/.test(name)).sort();
   const bytes = await readFile(join(folder, segment));
@@ -184,6 +194,8 @@ it("a member that was removed while it was down rejoins with a new id", async ()
   await group.startAll(4);
   const old = await idOf(group, "w-3");
   await group.until(({ members }) => members.every(({ role }) => role !== "learner"));
+  // The promotion shows before it is committed, and until then a removal is refused. A later write commits it.
+  await put(group, "before", "written");
   await group.members.find(({ name }) => name === "w-3")?.kill("SIGKILL");
   await sendRequest(target(group), { method: "DELETE", path: "/v1/members/w-3" });
   await put(group, "meanwhile", "written");

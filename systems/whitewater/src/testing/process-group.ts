@@ -3,6 +3,7 @@
  * measure them.
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -70,12 +71,13 @@ export class ProcessGroup implements AsyncDisposable {
     return join(this.#options.dir, name);
   }
 
-  /** Starts `w-0` to `w-(count - 1)`. Resolves once there is a leader and all of them are members. */
+  /** Starts `w-0` to `w-(count - 1)`. Resolves once each of them serves, and knows a leader and all the others. */
   async startAll(count = this.#options.size ?? 3): Promise<void> {
     const names = Array.from({ length: count }, (_, n) => `w-${n}`);
     for (const name of names) await this.#portsOf(name);
-    await Promise.all(names.map((name) => this.start(name)));
-    await this.until(({ leader, members }) => leader !== null && members.length >= count);
+    const isFormed = ({ leader, members }: ClusterAnswer): boolean => leader !== null && members.length >= count;
+    for (const { address } of await Promise.all(names.map((name) => this.start(name))))
+      await this.#poll(() => statusAt([address]), isFormed);
   }
 
   /** Starts a member unless it is already running. Resolves once the process runs; it may not take part yet. */
@@ -133,22 +135,30 @@ export class ProcessGroup implements AsyncDisposable {
 
   /** Returns the cluster's state, as reported by any running member. */
   status(): Promise<ClusterAnswer> {
-    return requestJson<ClusterAnswer>({ endpoints: this.endpoints, timeoutMs: 2000 }, { path: "/v1/cluster" });
+    return statusAt(this.endpoints);
   }
 
   /** Resolves with the first answer that satisfies `isSo`. Rejects with what the members wrote. */
-  async until(isSo: (answer: ClusterAnswer) => boolean, timeoutMs = 60_000): Promise<ClusterAnswer> {
-    const deadline = performance.now() + timeoutMs;
-    for (;;) {
-      const answer = await this.status().catch(() => undefined);
-      if (answer && isSo(answer)) return answer;
-      if (performance.now() > deadline) throw new WhitewaterError("timeout", this.#described(answer));
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+  until(isSo: (answer: ClusterAnswer) => boolean, timeoutMs?: number): Promise<ClusterAnswer> {
+    return this.#poll(() => this.status(), isSo, timeoutMs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.members.map((member) => member.kill("SIGKILL")));
+  }
+
+  async #poll(
+    ask: () => Promise<ClusterAnswer>,
+    isSo: (answer: ClusterAnswer) => boolean,
+    timeoutMs = 60_000,
+  ): Promise<ClusterAnswer> {
+    const deadline = performance.now() + timeoutMs;
+    for (;;) {
+      const answer = await ask().catch(() => undefined);
+      if (answer && isSo(answer)) return answer;
+      if (performance.now() > deadline) throw new WhitewaterError("timeout", this.#described(answer));
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
   }
 
   #described(answer: ClusterAnswer | undefined): string {
@@ -170,6 +180,14 @@ export class ProcessGroup implements AsyncDisposable {
   }
 }
 
+const statusAt = (endpoints: readonly string[]): Promise<ClusterAnswer> =>
+  requestJson<ClusterAnswer>({ endpoints, timeoutMs: 2000 }, { path: "/v1/cluster" });
+
+const FIRST_PORT = 20_000;
+const PORT_COUNT = 12_000;
+/** Ports are taken in turn: one that a member was given looks free until that member listens. */
+let nextPort = randomInt(PORT_COUNT);
+
 /**
  * Finds a port that nobody listens on. It is below the range that the kernel uses for outgoing connections (from 32768
  * on Linux, from 49152 elsewhere). Otherwise some other program's connection might take the port before the member
@@ -177,7 +195,7 @@ export class ProcessGroup implements AsyncDisposable {
  */
 export async function freePort(): Promise<number> {
   for (;;) {
-    const port = 20_000 + Math.floor(Math.random() * 12_000);
+    const port = FIRST_PORT + (nextPort++ % PORT_COUNT);
     if (await isFree(port)) return port;
   }
 }
