@@ -1,7 +1,7 @@
 /** The counter on a Kubernetes of its own: its leader is killed and cut off under load, and no acknowledged increment is lost. */
 import { readFile } from "node:fs/promises";
 import { type Cluster, startCluster } from "@coracle/cluster";
-import { compileExample } from "@coracle/testing";
+import { compileExample, poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 
@@ -70,7 +70,8 @@ it("the counter loses no acknowledged increment when its leader is killed or par
   await cluster.faults.clear(cut.id);
   for (let i = 0; i < 20; i++) await addOne();
 
-  const value = await read();
+  // A read may get no answer, too, while the former leader comes back.
+  const value = await poll(read, (answer) => answer !== undefined);
   expect(value).toBeGreaterThanOrEqual(told.acknowledged);
   expect(value).toBeLessThanOrEqual(told.acknowledged + told.unknown);
 });

@@ -4,6 +4,7 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../../src/cli/client.ts";
@@ -38,7 +39,7 @@ it("`snapshot save -` and `snapshot restore -` stream through standard output an
   const file = join(dir, "copy");
   await put("copied");
   const saving = start("save", "-");
-  saving.child.stdout.pipe(createWriteStream(file));
+  await pipeline(saving.child.stdout, createWriteStream(file));
   expect(await saving.ended).toBe(0);
   await put("later");
   const restoring = start("restore", "-", "--replace", "--size", String((await stat(file)).size));

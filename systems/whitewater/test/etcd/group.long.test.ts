@@ -17,7 +17,8 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
 
   beforeAll(async () => {
     dir = await mkdtemp(join(tmpdir(), "whitewater-etcdctl-group-"));
-    group = new ProcessGroup({ dir });
+    // The election timeout also limits a transfer of leadership. A killed leader is noticed without it.
+    group = new ProcessGroup({ dir, flags: ["--election-ms", "3000"] });
     await group.startAll();
   }, 60_000);
   afterAll(async () => {
@@ -87,12 +88,14 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
   it("keeps leases across a leader's death: renewed ones live, the others expire", async () => {
     const grant = async (ttl: number): Promise<string> =>
       /lease (\w+) granted/.exec(await run(all(), "lease", "grant", String(ttl)))![1]!;
-    const [long, short] = [await grant(1000), await grant(2)];
+    const long = await grant(1000);
     await run(all(), "put", `--lease=${long}`, "held/long", "1");
+    const short = await grant(5);
     await run(all(), "put", `--lease=${short}`, "held/short", "1");
     const { leader } = await leadership();
-    await group.members.find(({ etcdAddress }) => etcdAddress === leader)?.kill("SIGKILL");
-    await group.until((answer) => answer.leader !== null);
+    const killed = group.members.find(({ etcdAddress }) => etcdAddress === leader);
+    await killed?.kill("SIGKILL");
+    await group.until((answer) => answer.leader !== null && answer.leader.name !== killed?.name);
     expect(await run(all(), "lease", "keep-alive", "--once", long)).toContain("keepalived with TTL(1000)");
     await expect.poll(() => run(all(), "get", "held/short"), { timeout: 30_000 }).toBe("");
     expect(await run(all(), "get", "held/long", "--print-value-only")).toBe("1\n");
