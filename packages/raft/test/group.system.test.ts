@@ -18,6 +18,11 @@ async function open(...args: Parameters<typeof Group.open>): Promise<Group> {
   return group;
 }
 
+async function openSteady(size: number): Promise<Group> {
+  group = await Group.openSteady(size);
+  return group;
+}
+
 afterEach(async () => {
   await group?.close();
   group = undefined;
@@ -66,7 +71,7 @@ describe("a group of three", () => {
   });
 
   it("hands leadership over when its leader stops", async () => {
-    const three = await open(3);
+    const three = await openSteady(3);
     const leader = await three.leader();
     const term = three.get(leader).raft.status().term;
     await three.leave(leader);
@@ -246,18 +251,20 @@ describe("membership", () => {
   });
 
   it("takes a change that comes before the new leader has committed anything", async () => {
-    const three = await open(3);
-    const [next = 0, gone = 0] = await three.followers();
+    const three = await openSteady(3);
+    const [next = 0] = await three.followers();
+    // A change of the voters would be refused as unsafe until the new leader has heard from enough of them.
+    const member = await three.describe(4);
     const { raft } = three.get(next);
     const changed = new Promise((resolve) => {
       const stop = raft.subscribe(({ role }) => {
         if (role !== "leader") return;
         stop();
-        resolve(raft.changeMembers({ kind: "remove", id: idOf(gone) }));
+        resolve(raft.changeMembers({ kind: "add-learner", member }));
       });
     });
     await Promise.all([raft.transferLeadership(idOf(next)), changed]);
-    expect(raft.status().members.map(({ id }) => id)).not.toContain(idOf(gone));
+    expect(raft.status().members.map(({ id }) => id)).toContain(member.id);
   });
 
   it("follows a member to another address", async () => {
@@ -274,7 +281,7 @@ describe("membership", () => {
 
 describe("leadership", () => {
   it("is transferred to the named member, on a request at any member", async () => {
-    const three = await open(3);
+    const three = await openSteady(3);
     const [asked = 0, transferee = 0] = await three.followers();
     await three.get(asked).raft.transferLeadership(idOf(transferee));
     expect(await three.leader()).toBe(transferee);

@@ -15,8 +15,9 @@ export interface GroupMember {
 export const idOf = (number: number): string => number.toString(16).padStart(16, "0");
 export const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-/** Short times, which make tests quick. Nothing depends on their exact values. */
+/** Short times, which make tests quick. A slow disk may then cost a leader its term, or make a transfer fail. */
 const FAST = { tickMs: 10, heartbeatMs: 20, electionMs: 100 };
+const STEADY = { ...FAST, electionMs: 5000 };
 
 export class Group {
   readonly members = new Map<number, GroupMember>();
@@ -35,6 +36,18 @@ export class Group {
     group.#bootstrap = Array.from({ length: size }, (_, i) => i + 1);
     for (const number of group.#bootstrap) group.#ports.set(number, await freePort());
     for (const number of group.#bootstrap) await group.start(number);
+    return group;
+  }
+
+  /** Opens a group with a long election timeout, which is also the time that a transfer of leadership may take. */
+  static async openSteady(size: number): Promise<Group> {
+    const group = await Group.open(size, { timing: STEADY });
+    // Saves waiting for that timeout: one member wins with a short one, and the others elect at once when it crashes.
+    for (const timing of [FAST, STEADY]) {
+      await group.crash(1);
+      await group.start(1, { timing });
+      await group.leader();
+    }
     return group;
   }
 
