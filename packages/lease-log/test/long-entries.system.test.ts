@@ -3,6 +3,7 @@ import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
 import type { ReplicatedLogOptions } from "../src/index.ts";
 import { bytes, Group, type Member } from "./support/group.ts";
+import { runningMs } from "./support/lease.ts";
 
 let group: Group;
 afterEach(() => group.close());
@@ -44,8 +45,8 @@ it.each(["resolve", "reject"] as const)(
 it("a replica's staleMs grows while it prepares a long entry", async () => {
   const { replica, calls } = await preparing();
   expect(replica.log.status().applied).toEqual(replica.machine.applied());
-  const since = performance.now();
-  await until(() => performance.now() - since > 200, "some heartbeats");
+  const since = runningMs();
+  await until(() => runningMs() - since > 200, "some heartbeats");
   expect(replica.log.status().staleMs).toBeGreaterThan(195);
   calls[0]?.resolve();
   await until(() => replica.log.status().staleMs < 195, "a fresh replica");
@@ -67,8 +68,8 @@ it("a replica that prepares a long entry applies all entries, once each, before 
 
 it("a replica stops waiting for a long entry's preparation after maxBusyMs only if another is queued", async () => {
   const { primary, replica } = await preparing({ timing: { maxBusyMs: 300 } });
-  const since = performance.now();
-  await until(() => performance.now() - since > 400, "that time to pass");
+  const since = runningMs();
+  await until(() => runningMs() - since > 400, "that time to pass");
   expect(replica.machine.list).toEqual(["before"]);
   await primary.log.propose(bytes("long"));
   await until(() => replica.machine.list.length === 3, "the first long entry");

@@ -1,4 +1,4 @@
-/** A Lease in memory and its arbiters, for tests of the driver. They use the real clock with short times. */
+/** A Lease in memory and its arbiters, for tests of the driver. They use short times. */
 import type { Candidacy, EarlyTakeoverRules, LeaderElection, LeaderTerm, ObservedLease } from "../../src/index.ts";
 
 export interface MemoryLease {
@@ -15,12 +15,28 @@ export function memoryLease(): MemoryLease {
 const TTL_MS = 1200;
 const RENEW_MS = 50;
 
+const MAX_STEP_MS = 100;
+const clock = { ms: 0, readAt: performance.now() };
+
+/**
+ * Real time, without the stalls of this process, any of which could otherwise end a term. All members are in this
+ * process, and their arbiters read the clock far more often than every MAX_STEP_MS.
+ */
+export function runningMs(): number {
+  const realMs = performance.now();
+  clock.ms += Math.min(realMs - clock.readAt, MAX_STEP_MS);
+  clock.readAt = realMs;
+  return clock.ms;
+}
+
 const isOlder = (a: ObservedLease, b: ObservedLease) =>
   a.epoch < b.epoch || (a.epoch === b.epoch && (a.renewal ?? 0) < (b.renewal ?? 0));
 
 export class MemoryElection implements LeaderElection {
   readonly id: string;
   readonly lease: MemoryLease;
+  /** The log goes by this clock, too. */
+  readonly now = runningMs;
   /** Replaced by the log's own function. */
   candidacy: (record: ObservedLease | undefined) => Candidacy = () => ({ abstain: "no log" });
   observed: ObservedLease | undefined;
@@ -54,7 +70,7 @@ export class MemoryElection implements LeaderElection {
   }
 
   #turn(): void {
-    const now = performance.now();
+    const now = this.now();
     if (this.term && now >= this.#deadline) this.#endTerm("not renewed");
     if (this.lease.isAway || this.isRefused) return;
     this.#see(this.lease.record);
@@ -97,8 +113,8 @@ export class MemoryElection implements LeaderElection {
     this.term = {
       epoch,
       signal: this.#abort.signal,
-      isValid: () => performance.now() < this.#deadline,
-      remainingMs: () => Math.max(0, this.#deadline - performance.now()),
+      isValid: () => this.now() < this.#deadline,
+      remainingMs: () => Math.max(0, this.#deadline - this.now()),
     };
     this.#see(lease.record);
   }
@@ -107,7 +123,7 @@ export class MemoryElection implements LeaderElection {
     if (!this.term) return;
     this.#endTerm("stepped down");
     if (this.lease.isAway || this.isRefused) return;
-    const now = performance.now();
+    const now = this.now();
     this.lease.record = { ...(this.lease.record as ObservedLease), holder: undefined };
     this.lease.reservedFor = handTo === undefined ? undefined : { id: handTo, until: now + TTL_MS };
     this.#yieldUntil = now + TTL_MS;
