@@ -190,6 +190,8 @@ it("a member with a much smaller disk rejoins by itself once the data fits again
     await using group = new ProcessGroup({
       dir: others,
       dirs: { "kvstore-2": join(disk, "kvstore-2") },
+      // The client stays with the first primary.
+      leaseMs: 15_000,
       onLine: (_, line) => lines.push(line),
     });
     for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);

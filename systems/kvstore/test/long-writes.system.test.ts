@@ -201,7 +201,6 @@ it("every member precomputes a long write, and a primary whose worker thread han
   timeout: 120_000,
 }, async () => {
   await using group = await Group.create();
-  group.leaseMs = 15_000;
   for (const id of ["a", "b"]) await group.start(id);
   const { replica } = await group.settled();
   const kept = group.members.map((member) => vi.spyOn(member.replica.store, "setPrepared"));

@@ -42,8 +42,8 @@ export class Group implements AsyncDisposable {
   proof: ReplicatedLogOptions["proof"];
   /** What members that are started from now on know of shards. */
   topology: Topology | undefined;
-  /** The duration of the Lease for members that are started from now on. */
-  leaseMs = 1000;
+  /** The duration of the Lease for members that are started from now on. A short one ends when this process stalls. */
+  leaseMs = 15_000;
   /** Ports at which others reach a member, if they differ from its own. */
   readonly reachedAt = new Map<string, number>();
 

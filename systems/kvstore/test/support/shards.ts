@@ -52,7 +52,8 @@ export class ShardedStore implements AsyncDisposable {
     const group = await Group.create("--bus-port", "0", ...argv);
     group.topology = this.#topologyOf(shard);
     group.proof = { secrets: () => [SECRET] };
-    group.leaseMs = this.#members === 1 ? 15_000 : 2000;
+    // A handover may wait for the election's next round, which comes sooner with a shorter Lease.
+    if (this.#members > 1) group.leaseMs = 6000;
     this.groups[shard] = group;
     for (let i = 0; i < this.#members; i++) await this.start(shard, `kvstore-${shard * this.#members + i}`);
     await group.settled();
