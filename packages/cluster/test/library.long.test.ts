@@ -161,17 +161,20 @@ describe("a cluster's folder", () => {
       await addressOf(before);
       const isWriting = () => before.registry.get("pods", "default", "writer")?.status?.phase;
       await expect.poll(isWriting, { timeout: 20_000 }).toBe("Running");
+      // The pod runs before its shell has written anything.
+      const logIn = (folder: string, { registry }: Cluster): string => {
+        const volume = registry.list("persistentvolumes")[0]?.metadata.name ?? "";
+        const name = readdirSync(`${folder}/volumes`).find((each) => each.startsWith(volume)) ?? "";
+        return readFileSync(`${folder}/volumes/${name}/log`, "utf8");
+      };
+      await expect.poll(() => logIn(dir, before)).toBe("run\n");
       await before.stop();
       renameSync(dir, `${dir}-elsewhere`);
       const after = await start({ dir: `${dir}-elsewhere` });
       await expect
         .poll(() => textAt(`http://${addressOfWeb(after)}:5678/`).catch(String), { timeout: 20_000 })
         .toBe("moved\n");
-      const volume = after.registry.list("persistentvolumes")[0]?.metadata.name ?? "";
-      const place = readdirSync(`${dir}-elsewhere/volumes`).find((name) => name.startsWith(volume)) ?? "";
-      await expect
-        .poll(() => readFileSync(`${dir}-elsewhere/volumes/${place}/log`, "utf8"), { timeout: 20_000 })
-        .toBe("run\nrun\n");
+      await expect.poll(() => logIn(`${dir}-elsewhere`, after)).toBe("run\nrun\n");
       expect(existsSync(dir)).toBe(false);
     });
   });

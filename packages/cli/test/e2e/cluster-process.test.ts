@@ -85,6 +85,8 @@ it("no pod's process survives cluster stop, even after repeated signals or a SIG
     `{apiVersion: apps/v1, kind: Deployment, metadata: {name: sleeper}, spec: {replicas: 2, selector: {matchLabels: {app: sleeper}}, template: ${template}}}`,
   );
   await coracle.ok(`coracle up ${manifest}`);
+  // A container is ready as soon as its shim may start the program.
+  await expect.poll(() => programs().length).toBeGreaterThanOrEqual(2);
   expect(programs()).toHaveLength(2);
   const { pid } = JSON.parse(await readFile(recordFile(), "utf8"));
   process.kill(pid, "SIGTERM");

@@ -213,6 +213,8 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
       return body.items.filter(({ status }) => status?.containerStatuses?.[0]?.ready).length;
     };
     await expect.poll(isRunning, { timeout: 30_000 }).toBe(names.length);
+    // A container is ready as soon as its shim may start the program.
+    await expect.poll(() => programs().length).toBeGreaterThanOrEqual(names.length);
     expect(programs().length).toBe(names.length);
     cluster.child.kill("SIGTERM");
     await once(cluster.child, "exit");

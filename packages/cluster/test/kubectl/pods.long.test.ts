@@ -1,4 +1,4 @@
-import { kubectlRows } from "./support.ts";
+import { kubectlRows, type Row } from "./support.ts";
 
 const pods = `apiVersion: v1
 kind: Pod
@@ -31,7 +31,7 @@ metadata: {name: toobig}
 spec: {containers: [{name: c, image: busybox, resources: {requests: {cpu: "1000"}}}]}
 `;
 
-kubectlRows("kubectl and the pods", { "pods.yaml": pods }, [
+const podRows: readonly Row[] = [
   [
     "apply -f pods.yaml",
     "pod/two created\npod/crash created\npod/badimg created\npod/badcm created\npod/toobig created",
@@ -194,14 +194,21 @@ Events:
     "delete pod crash badimg badcm toobig --now",
     'pod "crash" deleted\npod "badimg" deleted\npod "badcm" deleted\npod "toobig" deleted',
   ],
-]);
+];
+
+// Each new attempt to pull an image shows ErrImagePull for a moment, so none may come while the rows run.
+kubectlRows("kubectl and the pods", { "pods.yaml": pods }, podRows, { restartBackoffMs: 300_000 });
 
 const server = "require('http').createServer((q, r) => r.end(q.method + ' ' + q.url)).listen(8080)";
+/** Without a probe, the pod is ready before its server listens. This program ends once it does. */
+const waitForServer =
+  "const dial = () => net.connect(8080, () => process.exit()).on('error', () => setTimeout(dial, 20)); dial()";
 const at = "/api/v1/namespaces/default";
 
 kubectlRows("kubectl through the API server's proxies", {}, [
   [`run echo --image=node --port=8080 --expose -- node -e "${server}"`, "service/echo created\npod/echo created"],
   ["wait --for=condition=Ready pod/echo --timeout=60s", "pod/echo condition met"],
+  [`exec echo -- node -e "${waitForServer}"`, ""],
   [
     "wait --for=jsonpath='{.endpoints[0].conditions.ready}'=true endpointslice -l kubernetes.io/service-name=echo --timeout=60s",
     "endpointslice.discovery.k8s.io/echo-{id} condition met",

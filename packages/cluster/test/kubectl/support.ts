@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startCluster } from "../../src/cluster.ts";
+import type { ClusterOptions } from "../../src/options.ts";
 
 /** The command after `kubectl`, its output (undefined accepts anything), and its exit code (default: 0). */
 export type Row = readonly [command: string, prints?: string, code?: number];
@@ -53,14 +54,14 @@ const words = (line: string): string[] =>
   [...line.matchAll(/((?:[^\s'"]|'[^']*'|"[^"]*")+)/g)].map(([word]) => word.replace(/'([^']*)'|"([^"]*)"/g, "$1$2"));
 
 /** Runs the rows one after another against one cluster. */
-export function kubectlRows(title: string, files: Files, rows: readonly Row[]): void {
+export function kubectlRows(title: string, files: Files, rows: readonly Row[], settings: ClusterOptions = {}): void {
   const kubectl = program("kubectl");
   describe.skipIf(kubectl === undefined)(title, () => {
     let stop = async (): Promise<void> => undefined;
     let home = "";
 
     beforeAll(async () => {
-      const cluster = await startCluster({ nodes: 2 });
+      const cluster = await startCluster({ nodes: 2, ...settings });
       home = await mkdtemp(join(tmpdir(), "coracle-kubectl-"));
       await writeFile(join(home, "config"), cluster.kubeconfig);
       for (const [name, text] of Object.entries(files)) await writeFile(join(home, name), text);

@@ -6,6 +6,8 @@ import { type Fixture, isolationLevels, isReady, openFixture, phaseIs, sh } from
 
 const statusOf = (pod: Pod | undefined, index = 0) => pod?.status?.containerStatuses?.[index];
 const forever = "trap 'exit 0' TERM; while :; do sleep 0.05; done";
+/** A pod is ready before its shell has set a trap, so this script says when it has. */
+const onTerm = (action: string) => `trap '${action}' TERM; echo trapped; while :; do sleep 0.05; done`;
 
 describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   // Defines a test for one isolation level. It does not exist at the other level, so it is not reported as skipped
@@ -117,8 +119,9 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   it("makes a pod without probes ready at once, and stops it with SIGTERM on deletion", async () => {
-    await fixture.run("web", { terminationGracePeriodSeconds: 10, containers: [sh("main", forever)] });
+    await fixture.run("web", { terminationGracePeriodSeconds: 10, containers: [sh("main", onTerm("exit 0"))] });
     const pod = await fixture.until("web", isReady);
+    await expect.poll(() => fixture.logs("web")).toBe("trapped\n");
     const address = expect.stringMatching(/^127\./);
     expect(pod.status).toMatchObject({ phase: "Running", hostIP: address, podIP: address, qosClass: "BestEffort" });
     let last: Pod | undefined;
@@ -132,8 +135,9 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   it("kills a container that ignores SIGTERM after the grace period, with exit code 137", async () => {
-    await fixture.run("stubborn", { containers: [sh("main", "trap '' TERM; while :; do sleep 0.05; done")] });
+    await fixture.run("stubborn", { containers: [sh("main", onTerm(""))] });
     await fixture.until("stubborn", isReady);
+    await expect.poll(() => fixture.logs("stubborn")).toBe("trapped\n");
     const codes: (number | undefined)[] = [];
     const stop = fixture.registry.subscribe("pods", ({ object }) => {
       if (object.metadata.name === "stubborn") codes.push(statusOf(object)?.state?.terminated?.exitCode);

@@ -58,9 +58,11 @@ describe.each(isolationLevels)("a kubelet that crashes or stops, with isolation 
   });
 
   it("restarts containers that exited while it was down, and counts the restart", async () => {
-    await fixture.run("fallen", { containers: [sh("main", ticking)] });
+    await fixture.run("fallen", { terminationGracePeriodSeconds: 30, containers: [sh("main", ticking)] });
     const identity = await identityOf("fallen");
-    await fixture.kubelet.stop(1000);
+    // The pod is ready before its shell has set the trap.
+    await expect.poll(() => fixture.logs("fallen")).toContain("tick");
+    await fixture.kubelet.stop(30_000);
     expect(isAlive(identity)).toBe(false);
     await successor();
     const pod = await fixture.until("fallen", (each) => isReady(each as Pod) && statusOf(each)?.restartCount === 1);
