@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
 import { createClient, type KubeClient, KubeError, resources } from "../src/index.ts";
 import { fakeApi, type Handler, json, status } from "./fake-api.ts";
 
@@ -221,8 +221,12 @@ test("pod logs are streamed, and the timeout covers only the start of the respon
     response.write("one\n");
     setTimeout(() => response.end("two\n"), 600);
   });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  cleanups.push(() => vi.useRealTimers());
+  const log = await kube.logs("p", { follow: true, tailLines: 3, timeoutMs: 500 });
+  vi.advanceTimersByTime(600);
   const chunks: Uint8Array[] = [];
-  for await (const chunk of await kube.logs("p", { follow: true, tailLines: 3, timeoutMs: 500 })) chunks.push(chunk);
+  for await (const chunk of log) chunks.push(chunk);
   expect(Buffer.concat(chunks).toString()).toBe("one\ntwo\n");
   expect(seen[0]?.query.toString()).toBe("follow=true&tailLines=3");
 });

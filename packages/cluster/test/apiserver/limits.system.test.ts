@@ -6,23 +6,21 @@ import type { ConnectionLimits } from "../../src/apiserver/http/limits.ts";
 import { type Client, clientOf } from "./client.ts";
 import { type Fixture, startFixture } from "./fixture.ts";
 
-const limits: Partial<ConnectionLimits> = {
-  headTimeoutMs: 100,
-  requestTimeoutMs: 200,
-  checkEveryMs: 20,
-  connections: 8,
-};
+const shortTimeouts: Partial<ConnectionLimits> = { headTimeoutMs: 100, requestTimeoutMs: 200, checkEveryMs: 20 };
 
 let fixture: Fixture;
+/** Only for requests that never end: on a busy machine, any request may take longer than this server allows. */
+let hurried: Fixture;
 let call: Client;
 beforeAll(async () => {
-  fixture = await startFixture({ limits });
+  fixture = await startFixture({ limits: { connections: 8 } });
+  hurried = await startFixture({ limits: shortTimeouts });
   call = clientOf(fixture);
 });
-afterAll(() => fixture.stop());
+afterAll(() => Promise.all([fixture.stop(), hurried.stop()]));
 
-async function dial(): Promise<TLSSocket> {
-  const socket = connect({ host: "127.0.0.1", port: fixture.server.port, ca: fixture.pki.caPem });
+async function dial({ server, pki } = fixture): Promise<TLSSocket> {
+  const socket = connect({ host: "127.0.0.1", port: server.port, ca: pki.caPem });
   socket.on("error", () => undefined);
   await new Promise((resolve) => socket.once("secureConnect", resolve).once("close", resolve));
   return socket;
@@ -38,7 +36,7 @@ async function answerTo(socket: TLSSocket, ...texts: string[]): Promise<string> 
   return said;
 }
 
-const authorized = () => `Authorization: Bearer ${fixture.pki.adminToken}\r\n`;
+const authorized = () => `Authorization: Bearer ${hurried.pki.adminToken}\r\n`;
 
 describe("the API server withstands", () => {
   it("request headers that are too large", async () => {
@@ -47,12 +45,12 @@ describe("the API server withstands", () => {
   });
 
   it("request headers that never end", async () => {
-    expect(await answerTo(await dial(), "GET /api HTTP/1.1\r\nHost: a\r\n")).toMatch(/^HTTP\/1\.1 408 /);
+    expect(await answerTo(await dial(hurried), "GET /api HTTP/1.1\r\nHost: a\r\n")).toMatch(/^HTTP\/1\.1 408 /);
   });
 
   it("a request body that never ends", async () => {
     const head = `POST /api/v1/namespaces HTTP/1.1\r\nHost: a\r\n${authorized()}Content-Type: application/json\r\n`;
-    const said = await answerTo(await dial(), `${head}Content-Length: 1000\r\n\r\n{`);
+    const said = await answerTo(await dial(hurried), `${head}Content-Length: 1000\r\n\r\n{`);
     expect(said).toMatch(/^HTTP\/1\.1 4\d\d /);
   });
 
@@ -61,7 +59,7 @@ describe("the API server withstands", () => {
   });
 
   it("more connections than its limit, and serves again when they are closed", async () => {
-    const held = await Promise.all(Array.from({ length: 12 }, dial));
+    const held = await Promise.all(Array.from({ length: 12 }, () => dial()));
     await expect.poll(() => held.filter((socket) => socket.destroyed).length).toBeGreaterThanOrEqual(4);
     for (const socket of held) socket.destroy();
     await expect.poll(async () => (await call("GET", "/readyz").catch(() => undefined))?.status).toBe(200);

@@ -59,7 +59,8 @@ test("a fault ends after its duration", async () => {
 const dial = (from: Agent, to: Agent) =>
   from.run(`return new Promise((resolve) => {
     const socket = require("net").connect({ host: "${to.ip}", port: 7000 });
-    socket.setTimeout(150, () => { socket.destroy(); resolve("lost"); });
+    // If this process had no CPU meanwhile, the timer fires before a connection that is already there is reported.
+    socket.setTimeout(150, () => setImmediate(() => { socket.destroy(); resolve("lost"); }));
     socket.on("connect", () => { socket.destroy(); resolve("connected"); });
     socket.on("error", ({ code }) => resolve(code));
   })`);

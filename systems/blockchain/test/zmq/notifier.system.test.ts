@@ -10,6 +10,8 @@ import { TOPICS, type TopicName } from "../../src/zmq/topics.ts";
 import { spend, TestNode } from "../chain/support/node.ts";
 
 interface ZmqSocket extends AsyncIterable<readonly Buffer[]> {
+  /** In milliseconds; -1 is none. */
+  receiveTimeout: number;
   connect(address: string): void;
   subscribe(...topics: string[]): void;
   unsubscribe(...topics: string[]): void;
@@ -52,11 +54,9 @@ async function listen(...topics: readonly string[]): Promise<ZmqSocket> {
     await node.mine(1);
     const ends = [`sequence ${hashText(node.chain.tip.hash)}C`, ...blockTopics];
     try {
-      while (ends.length > 0) {
-        const { text } = read(await socket.receive());
-        const at = ends.findIndex((end) => text.startsWith(end));
-        if (at >= 0) ends.splice(at, 1);
-      }
+      // In this order, so that a late message about an earlier block is not taken for one about this block.
+      for (const end of ends) while (!read(await socket.receive()).text.startsWith(end));
+      socket.receiveTimeout = -1;
       return socket;
     } catch {
       // Nothing came in time: the next block tries again.
