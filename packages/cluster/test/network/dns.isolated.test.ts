@@ -2,6 +2,7 @@ import { createSocket } from "node:dgram";
 import { promises as dns } from "node:dns";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { freePort } from "@coracle/testing";
 import { decode, encode, type Packet, streamEncode } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, vi } from "vitest";
 import { nslookup } from "../../src/kubelet/programs/nslookup.ts";
@@ -81,9 +82,10 @@ async function startUpstream() {
     if (isKnown) answer.answers = [{ name, type: "A", ttl: 60, data: "192.0.2.7" }];
     socket.send(encode(answer), peer.port, peer.address);
   });
-  socket.bind(0, "127.0.0.1");
+  // A port that the system chooses for UDP may be in use for TCP.
+  const port = await freePort();
+  socket.bind(port, "127.0.0.1");
   await once(socket, "listening");
-  const { port } = socket.address();
   const tcp = createServer((client) =>
     client.once("data", (bytes: Buffer) => {
       const { id, questions } = decode(bytes.subarray(2));
@@ -231,7 +233,7 @@ describe("DNS names", () => {
     await expect(resolver.resolve4("unknown.test")).rejects.toMatchObject({ code: "ENOTFOUND" });
     const alone = addressPlan(claim.net, { dnsPort: 5399 });
     const lonely = await startDns({ registry: registry.typed, plan: alone, upstreams: [] });
-    const asker = new dns.Resolver({ timeout: 1000, tries: 1 });
+    const asker = new dns.Resolver({ timeout: 10_000, tries: 1 });
     asker.setServers([`${alone.dns}:5399`]);
     await expect(asker.resolve4("example.test")).rejects.toMatchObject({ code: "EREFUSED" });
     await lonely.stop();

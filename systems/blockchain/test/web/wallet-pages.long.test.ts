@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort } from "@coracle/testing";
 import type { Page, Route } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { confirmWords, executablePath, newWallet, open, provideBrowser, signIn } from "./support/browser.ts";
@@ -161,7 +162,9 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
   it("send the whole balance, and show visibly when the node is down", async () => {
     const dir = await mkdtemp(join(tmpdir(), "blockchain-pages-"));
     onTestFinished(() => rm(dir, { recursive: true, force: true }));
-    const node = await startNode({ dir, env: webserver });
+    // A port that the system chose could be taken while the node is down.
+    const env = { ...webserver, WEB_PORT: String(await freePort()) };
+    const node = await startNode({ dir, env });
     const page = await open(node, "/wallet");
     await signIn(page);
     await newWallet(page, "savings");
@@ -176,7 +179,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await node.stop();
     await page.getByRole("alert").filter({ hasText: "No connection to the node" }).waitFor();
     expect(await page.getByRole("button", { name: "Send now" }).isDisabled()).toBe(true);
-    await startNode({ dir, env: { ...webserver, WEB_PORT: new URL(node.url ?? "").port } });
+    await startNode({ dir, env });
     await page.getByText("No connection to the node").waitFor({ state: "hidden" });
     await page.getByRole("button", { name: "Send now" }).click();
     await page.getByRole("heading", { name: "Sent" }).waitFor();
