@@ -62,6 +62,8 @@ export interface WebServerOptions {
   readonly webservers?: Webservers | undefined;
   /** Default: they are kept in memory only. */
   readonly idempotency?: IdempotencyStore;
+  /** How long a command may take before Redis counts as unavailable. Default: 250. */
+  readonly redisTimeoutMs?: number;
   /** In milliseconds since 1970. */
   readonly now?: () => number;
 }
@@ -86,7 +88,7 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
   const { backend, settings, keys, limits, logger, version, now = Date.now } = options;
   const server = bareServer();
   const requests = countRequests(server);
-  const buckets = bucketsFor(limits, settings, logger, now);
+  const buckets = bucketsFor(options, now);
   const events = createEventHub(backend, options.events);
   const walletRouter = createWalletRouter(options.webservers, backend.wallets, keys.admin);
   const metrics = registerWebMetrics(options.metrics);
@@ -210,12 +212,13 @@ const atFirstUse =
     return validate;
   };
 
-function bucketsFor(limits: LimitSettings, settings: WebSettings, logger: Logger, now: () => number): Buckets {
+function bucketsFor(options: WebServerOptions, now: () => number): Buckets {
+  const { limits, settings, logger, redisTimeoutMs = REDIS_TIMEOUT_MS } = options;
   const { redis } = limits;
   return createBuckets({
     local: createLocalStore(now),
     ...(redis && {
-      redis: createRedisStore({ ...redis, password: settings.redisPassword, timeoutMs: REDIS_TIMEOUT_MS }),
+      redis: createRedisStore({ ...redis, password: settings.redisPassword, timeoutMs: redisTimeoutMs }),
     }),
     logger,
   });

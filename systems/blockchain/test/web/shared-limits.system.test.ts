@@ -76,9 +76,12 @@ buckets_per_value = [{ value = "hex", tokens_count = 1, add_tokens_every = 3600 
 });
 
 describe.skipIf(!redisServer)("rate limiting with Redis", () => {
+  /** For tests that count tokens: after one late answer, a webserver counts for itself. */
+  const redisTimeoutMs = 30_000;
+
   it("shares one bucket among webservers", async () => {
     const redis = await startRedis(redisServer!);
-    const servers = await Promise.all([1, 2].map(() => startWeb({ limits: settings(10, redis.port) })));
+    const servers = await Promise.all([1, 2].map(() => startWeb({ limits: settings(10, redis.port), redisTimeoutMs })));
     for (const server of servers) await until(async () => (await modeOf(server)) === "shared");
     expect(await allowedOf(servers, 40)).toBe(10);
     expect((await servers[0]!.get(path)).headers.get("ratelimit-mode")).toBe("shared");
@@ -95,7 +98,7 @@ describe.skipIf(!redisServer)("rate limiting with Redis", () => {
   it("falls back to local buckets while Redis is down, reports that, and recovers by itself", async () => {
     const redis = await startRedis(redisServer!);
     const metrics = new Registry();
-    const web = await startWeb({ limits: settings(10, redis.port), metrics });
+    const web = await startWeb({ limits: settings(10, redis.port), metrics, redisTimeoutMs });
     await until(async () => (await modeOf(web)) === "shared");
     expect(await allowedOf([web], 4)).toBe(4);
     await redis.kill();
