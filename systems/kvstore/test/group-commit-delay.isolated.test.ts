@@ -64,6 +64,7 @@ describe("the writes of several clients", () => {
       });
     };
     const store = {
+      timeMs: 0,
       fill: 0,
       maxOperations: 1000,
       reader: () => ({ get: () => undefined }),

@@ -55,7 +55,7 @@ const SERVE_BLOCKED_CLIENTS: QueuedWrite = {
 
 type ProposerStore = Pick<
   Store,
-  "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
+  "timeMs" | "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
 >;
 
 export class Proposer {
@@ -97,7 +97,7 @@ export class Proposer {
     this.#limits = limits;
     this.#longWrites = longWrites;
     this.#blockedClients = blockedClients;
-    this.#now = now;
+    this.#now = () => Math.max(now(), store.timeMs);
   }
 
   /** Whether the batch that is under way is a long write. Tell the blocked clients of its changes as it is applied. */
