@@ -1,13 +1,13 @@
 /** Tests what the doctor reports when a cluster or machine lacks something, and that it reports nothing otherwise. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { quantity } from "@coracle/kube";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { applyRules } from "../src/commands/doctor.ts";
 import type { DeployedObject } from "../src/deployment.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
-import { quantity } from "../src/doctor/quantity.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
 import { fitsResources } from "../src/doctor/workload-rules.ts";
 import { readManifests } from "../src/manifests.ts";

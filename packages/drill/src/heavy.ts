@@ -1,7 +1,9 @@
 /** Sends a system's largest and slowest legal requests, and finds out whether a member restarted meanwhile. */
 import { messageOf } from "@coracle/base";
+import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "./context.ts";
+import { type PeakMemory, samplePeakMemory } from "./peak-memory.ts";
 
 export interface HeavyRequest {
   /** What it is, with its size, such as "KEYS over 1,000,000 keys". */
@@ -17,10 +19,27 @@ export interface HeavyResult {
   readonly problem?: string;
 }
 
-type HeavyContext = Pick<ScenarioContext, "waitFor" | "log">;
+export interface HeavyFindings {
+  readonly requests: readonly HeavyResult[];
+  readonly peakMemoryBytes: PeakMemory;
+}
+
+type HeavyContext = Pick<ScenarioContext, "kube" | "namespace" | "waitFor" | "log">;
+
+/** Sends the requests, and samples the memory of `pods` meanwhile. */
+export async function sendHeavy(
+  context: HeavyContext,
+  pods: readonly Pod[],
+  requests: readonly HeavyRequest[],
+): Promise<HeavyFindings> {
+  const done = new AbortController();
+  const peaks = samplePeakMemory(context, pods.map(nameOf), done.signal);
+  const results = await sendAll(context, requests).finally(() => done.abort());
+  return { requests: results, peakMemoryBytes: await peaks };
+}
 
 /** Sends one request after the other. Later ones may need what earlier ones wrote, so it ends at the first failure. */
-export async function sendHeavy(context: HeavyContext, requests: readonly HeavyRequest[]): Promise<HeavyResult[]> {
+async function sendAll(context: HeavyContext, requests: readonly HeavyRequest[]): Promise<HeavyResult[]> {
   const results: HeavyResult[] = [];
   for (const request of requests) {
     const result = await sendOne(context, request);

@@ -1,6 +1,7 @@
 /** Formats a report as lines for the terminal. */
 import { columns } from "@coracle/base/cli";
 import type { FaultReport } from "./faults/types.ts";
+import { peakMemoryText } from "./peak-memory.ts";
 import { type DrillReport, type LostWrite, skippedText, verdictOf, withoutFailover } from "./report.ts";
 
 export const formatMs = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
@@ -35,13 +36,14 @@ const row = (fault: FaultReport): string[] => [
   ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(formatMs),
 ];
 
-function heavyLines({ requests, downtimeMs }: FaultReport): string[] {
+function heavyLines({ requests, downtimeMs, peakMemoryBytes = {} }: FaultReport): string[] {
   if (!requests) return [];
   const rows = requests.map(({ name, tookMs, problem }) => [name, problem === undefined ? formatMs(tookMs) : "FAILED"]);
   return [
     "",
     columns([["HEAVY REQUEST", "TOOK"], ...rows]),
     `The longest silence, without any write: ${formatMs(downtimeMs)}`,
+    `Peak memory: ${peakMemoryText(peakMemoryBytes)}`,
   ];
 }
 

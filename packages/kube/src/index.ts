@@ -24,6 +24,7 @@ export { type LoadOptions, loadConnection } from "./config/load.ts";
 export type { Credentials, KubeConnection, TlsSettings } from "./config/types.ts";
 export { isKubeError, KubeError, type KubeErrorCode } from "./errors.ts";
 export { isPodReady, nameOf, servesTls } from "./pods.ts";
+export { quantity } from "./quantity.ts";
 export { resource, resources } from "./resources.ts";
 export type {
   CallOptions,

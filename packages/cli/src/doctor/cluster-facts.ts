@@ -1,12 +1,11 @@
 /** Collects facts about a cluster without changing it. Reviews of permissions and dry runs leave no objects behind. */
 
-import { isKubeError, type KubeClient, type KubeObject, resource, resources } from "@coracle/kube";
+import { isKubeError, type KubeClient, type KubeObject, quantity, resource, resources } from "@coracle/kube";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
 import { planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { System } from "../systems.ts";
 import { publicImages } from "./public-images.ts";
-import { quantity } from "./quantity.ts";
 import { missingRights } from "./rights.ts";
 import { inspectSystem } from "./system-facts.ts";
 import type { ClusterFacts, Finding, NodeFacts } from "./types.ts";

@@ -1,6 +1,6 @@
 /** Checks whether the systems' pods are accepted, have enough resources, and are ready. */
+import { quantity } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { quantity } from "./quantity.ts";
 import type { ClusterFacts, Finding, ResourceAmounts, Rule, SystemFacts } from "./types.ts";
 
 /** How to solve the problem if the server refuses a pod with a matching message. */

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { DrillError } from "../errors.ts";
-import { failuresOf, type HeavyResult, restartsOf, sendHeavy } from "../heavy.ts";
+import { failuresOf, type HeavyFindings, restartsOf, sendHeavy } from "../heavy.ts";
 import type { Fault } from "./types.ts";
 
 export const heavy: Fault = {
@@ -14,17 +14,17 @@ export const heavy: Fault = {
     const work = plugin.heavy?.(context.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
     if (!work) throw new DrillError("impossible", "this system names no heavy requests");
     const before = pods();
-    let requests: readonly HeavyResult[] = [];
+    let found: HeavyFindings = { requests: [], peakMemoryBytes: {} };
     return {
       how: `${work.requests.length} heavy requests to ${leader.name}`,
       async completed() {
-        requests = await sendHeavy({ waitFor, log }, work.requests);
+        found = await sendHeavy({ ...context, waitFor, log }, before, work.requests);
       },
       heal: () => work.cleanUp().catch((error: unknown) => log(`its data was not deleted: ${String(error)}`)),
       findings() {
         const other = newLeaders().find((name) => name !== leader.name);
         const deposed = other === undefined ? [] : [`${other} took the lead from ${leader.name}.`];
-        return { requests, broken: [...failuresOf(requests), ...restartsOf(before, pods()), ...deposed] };
+        return { ...found, broken: [...failuresOf(found.requests), ...restartsOf(before, pods()), ...deposed] };
       },
     };
   },

@@ -2,6 +2,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { FaultContext } from "../context.ts";
 import type { HeavyResult } from "../heavy.ts";
+import type { PeakMemory } from "../peak-memory.ts";
 import type { DrillPlugin, Member } from "../plugin.ts";
 import type { PendingReason } from "../wait.ts";
 import type { FaultName } from "./faults.ts";
@@ -47,7 +48,7 @@ export interface Injection {
   /** Resolves when the change that makes up the fault is complete. */
   readonly completed?: () => Promise<void>;
   /** What the fault adds to its report. Asked once the system has settled. */
-  readonly findings?: () => Pick<FaultReport, "requests" | "broken" | "notes">;
+  readonly findings?: () => Pick<FaultReport, "requests" | "peakMemoryBytes" | "broken" | "notes">;
 }
 
 export interface Fault {
@@ -77,6 +78,8 @@ export interface FaultReport {
   readonly recoveredMs: number;
   /** The requests of the fault `heavy`. */
   readonly requests?: readonly HeavyResult[];
+  /** Under the fault `heavy`, by pod. Empty if it was not measured. */
+  readonly peakMemoryBytes?: PeakMemory;
   /** What else the fault has measured, as sentences. */
   readonly notes?: readonly string[];
   /** Broken promises that hold only under this fault, as sentences. */

@@ -19,20 +19,19 @@ export async function sendHeavyCall(target: RpcTarget, name: string): Promise<He
     throw new BlockchainError("bad-request", `The heavy requests are: ${Object.keys(HEAVY_CALLS).join("; ")}`);
   const tip = (await callRpc(target, "getbestblockhash", [])) as string;
   const body = Buffer.from(JSON.stringify(heavy.body(tip)));
-  let [isOver, silenceMs, memoryBytes] = [false, 0, 0];
+  let [isOver, silenceMs] = [false, 0];
   const probe = async (): Promise<void> => {
     for (; !isOver; await setTimeout(PROBE_EVERY_MS)) {
       const begun = performance.now();
-      const { locked } = (await callRpc(target, "getmemoryinfo", [])) as { locked: { total: number } };
+      await callRpc(target, "getmemoryinfo", []);
       silenceMs = Math.max(silenceMs, performance.now() - begun);
-      memoryBytes = Math.max(memoryBytes, locked.total);
     }
   };
   const sent = sendAll(target, body, heavy).finally(() => {
     isOver = true;
   });
   await Promise.all([sent, probe()]);
-  return { silenceMs, memoryBytes };
+  return { silenceMs };
 }
 
 async function sendAll(target: RpcTarget, body: Buffer, { clients = 1, isUnread, refusal }: HeavyCall): Promise<void> {

@@ -78,6 +78,4 @@ export const HEAVY_CALLS: Readonly<Record<string, HeavyCall>> = {
 export interface HeavyFigures {
   /** The longest wait for the answer to a small request. */
   readonly silenceMs: number;
-  /** The most resident memory that the node reported. */
-  readonly memoryBytes: number;
 }

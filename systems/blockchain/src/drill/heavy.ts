@@ -8,18 +8,14 @@ import type { FaultStep } from "./scenario.ts";
 export const heavy: FaultStep = async ({ context, nodes, node: chosen }) => {
   // Webservers have the least memory.
   const node = nodes.find(({ name }) => name.startsWith("webserver")) ?? chosen;
-  const seen: HeavyFigures[] = [];
+  const silencesMs: number[] = [];
   const send = async (name: string): Promise<void> => {
     const { code, output } = await context.exec(node.name, CONTAINER, ["blockchain", "heavy-request", name]);
     if (code !== 0) throw new BlockchainError("refused", output.trim());
-    seen.push(JSON.parse(output) as HeavyFigures);
+    silencesMs.push((JSON.parse(output) as HeavyFigures).silenceMs);
   };
   const requests = Object.keys(HEAVY_CALLS).map((name) => ({ name, send: () => send(name) }));
   const { facts, broken } = await heavyVerdict(context, requests);
-  const highest = (figure: keyof HeavyFigures): number => Math.max(0, ...seen.map((each) => each[figure]));
-  const figures = seen.length > 0 && {
-    "longest silence": `${Math.round(highest("silenceMs"))} ms`,
-    "peak memory": `${Math.round(highest("memoryBytes") / 2 ** 20)} MiB`,
-  };
-  return { facts: { node: node.name, ...facts, ...figures }, broken };
+  const silence = silencesMs.length > 0 && { "longest silence": `${Math.round(Math.max(...silencesMs))} ms` };
+  return { facts: { node: node.name, ...facts, ...silence }, broken };
 };

@@ -14,7 +14,7 @@ const factors: Readonly<Record<string, number>> = {
   Pi: 2 ** 50,
 };
 
-/** Returns 0 if the text is not a quantity. */
+/** Converts a quantity such as `2Gi` to a number; 0 if the text is not one. */
 export function quantity(text: string | undefined): number {
   const [, digits, unit = ""] = /^([\d.]+(?:e\d+)?)([a-zA-Z]*)$/.exec(text ?? "") ?? [];
   return Number(digits ?? 0) * (factors[unit] ?? 0);
