@@ -213,7 +213,8 @@ describe("a single validator", () => {
     const before = await start(0, [], alone);
     await reach(before.node, 3);
     await before.node.stop();
-    const { height } = before.node.status();
+    // The status lacks a block that was being committed while the node stopped.
+    const height = Number(before.application.heights.at(-1));
     const after = await start(0, [], alone);
     await reach(after.node, height + 2);
     expect(after.application.heights.slice(0, 2)).toEqual([BigInt(height), BigInt(height) + 1n]);
