@@ -12,9 +12,10 @@ import { accounts, folder, genesis, mineTransfers } from "./support.ts";
 
 const child = fileURLToPath(new URL("import-child.mjs", import.meta.url));
 
-/** Kills the import as soon as it reports that it has added block `last`. */
+/** Kills the import as soon as it reports that it has added block `last`. It gets at most ten blocks further. */
 async function importUntilKilled(dir: string, files: readonly string[], last: number): Promise<void> {
-  const process = spawn(globalThis.process.execPath, [child, dir, ...files], { stdio: ["ignore", "pipe", "inherit"] });
+  const argv = [child, dir, ...files, String(last + 10)];
+  const process = spawn(globalThis.process.execPath, argv, { stdio: ["ignore", "pipe", "inherit"] });
   const ended = new Promise((resolve) => process.once("close", resolve));
   let said = "";
   for await (const chunk of process.stdout) {
