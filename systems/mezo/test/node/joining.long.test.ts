@@ -1,5 +1,5 @@
 /** Nodes that join with an empty disk, or with a copy of the chain. */
-import { readFile, rm } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { toHex } from "@coracle/evm";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -17,13 +17,23 @@ beforeEach(() => {
 });
 afterEach(() => network.close());
 
+/** The height of a member's newest snapshot; 0 if it has none. */
+async function snapshotHeight({ index }) {
+  const names = await readdir(join(network.dir, String(index), "data", "snapshots")).catch(() => []);
+  return Math.max(0, ...names.map(Number).filter(Number.isInteger));
+}
+
 it("a node with an empty disk begins with a snapshot, and never executes what came before", async () => {
   const snapshots = { interval: 5, keepRecent: 1 };
   for (const member of members.slice(0, 4)) await network.start(member, { snapshots });
   const [first] = network.running;
   await first.service.pool.add(pay(0n).encoded);
   await expect.poll(() => balanceAt(first), SOON).toBe(ETHER);
+  const paidAt = heightOf(first);
   await expect.poll(() => heightOf(first), SOON).toBeGreaterThan(20);
+  // Snapshots are written in the background, and any member may be asked for its newest.
+  for (const member of network.running)
+    await expect.poll(() => snapshotHeight(member), SOON).toBeGreaterThanOrEqual(Math.max(paidAt, 5));
 
   const joined = await network.start(members[4], { stateSync: {} });
   expect(balanceAt(joined)).toBe(ETHER);

@@ -91,6 +91,8 @@ export class Network {
 
   /** Writes a backup of a member's chain while it runs. Resolves with the newest block in it. */
   async backup(member) {
+    // A test sees a block in memory before the files have it.
+    await this.running.find(({ index }) => index === member.index)?.node.chain.flush();
     const output = createWriteStream(join(this.dir, "backup"));
     const newest = await writeCopy(await this.home(member), output);
     output.end();
