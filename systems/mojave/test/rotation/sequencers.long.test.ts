@@ -135,7 +135,9 @@ it("a rollup goes on with its new key, after a failover and after a rebuild", { 
       [SEQUENCER, ACCOUNT].map((account) => toHex(account)),
     );
     const { minedTransactions } = decodeLedger(standby.records.get(recordNames.settlement));
-    expect(toHex(minedTransactions.at(-1).script)).toBe(toHex(committerWallet(NEW_KEY, "regtest").script));
+    // The last block may have the next commit without its reveal.
+    const reveal = minedTransactions.findLast(({ leaf }) => !leaf);
+    expect(toHex(reveal.script)).toBe(toHex(committerWallet(NEW_KEY, "regtest").script));
     expect(settlementStatus(standby.records).balanceBtc).toBeGreaterThan(0.99);
 
     const copied = await follow(ends, group.dirOf("copied"), { bootnodes, manyBlocks: 1 });

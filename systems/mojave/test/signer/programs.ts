@@ -15,7 +15,7 @@ import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { connectSigner } from "../../src/custody/client.ts";
 import { callOperator } from "../../src/operator/client.ts";
 import { readOrCreateKey } from "../../src/signer/key.ts";
-import { startBitcoin } from "../support/bitcoin-node.ts";
+import { NOBODY, startBitcoin } from "../support/bitcoin-node.ts";
 import { KEY } from "../support/rollup.ts";
 
 const TIMEOUT_MS = 180_000;
@@ -80,14 +80,21 @@ export async function startPrograms(signerCount: number) {
     done.child.stdin.end(input);
     return done.then((output) => ({ ...output, code: 0 })).catch((failure) => failure);
   };
-  const { ask } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
+  const peer = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
+  /** Resolves with undefined while the sequencer is down. `peer.ask` would also take a slow answer for none. */
+  const ask = (method: string, ...params: unknown[]) => peer.call(method, ...params).catch(() => undefined);
   const operator = (call: string) => callOperator(env.ETHREX_DATADIR, call).catch(() => undefined);
+  /** The second block is empty: a transaction that came just in time for it would stay at one confirmation. */
+  const confirm = async () => {
+    await bitcoin.mine();
+    await bitcoin.ask("generateblock", `addr(${NOBODY})`, []);
+  };
   /** Confirms what waits on Bitcoin, until the value is accepted. */
   const mineUntil = <T>(read: () => Promise<T>, isDone: (value: T) => boolean) =>
     poll(
       async () => {
         await delay(POLL_MS);
-        if ((await bitcoin.ask("getrawmempool")).length > 0) await bitcoin.mine(2);
+        if ((await bitcoin.ask("getrawmempool")).length > 0) await confirm();
         return read();
       },
       isDone,
