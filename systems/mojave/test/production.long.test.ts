@@ -48,11 +48,13 @@ it.runIf(kubectl)(
 );
 
 async function calledMain(url: string): Promise<string> {
-  const proxy = createServer(async (request, response) => {
+  const forward = async (request, response) => {
     const headers = { authorization: request.headers.authorization };
     const answer = await fetch(url, { method: "POST", headers, body: await text(request) });
     response.writeHead(answer.status).end((await answer.text()).replace('"chain":"regtest"', '"chain":"main"'));
-  });
+  };
+  // A request may be under way when the programs are stopped.
+  const proxy = createServer((request, response) => void forward(request, response).catch(() => response.destroy()));
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void proxy.close());
   return `http://127.0.0.1:${proxy.address().port}`;
@@ -100,7 +102,7 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
   const [fees, deposits] = [await addressIn("settlement"), await addressIn("bridge")];
 
   const [user] = randomAccounts(1);
-  const { ask: request } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
+  const { call: request } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
   const account = toHex(user.address);
   await bitcoin.ask("send", [{ [onRegtest(fees)]: 0.01 }, { [onRegtest(deposits)]: 0.5 }, { data: account.slice(2) }]);
   await bitcoin.mine(6);

@@ -147,7 +147,7 @@ it("a rollup rebuilt from Bitcoin has the same hashes, and pays each withdrawal 
     rebuilt([], { PRIVATE_KEY: toHex(KEY) }),
     rebuilt(["--backup", oldBackup]),
   ]);
-  const { ask: call } = peerAt("node", () => ({ host: "127.0.0.1", port }));
+  const { call } = peerAt("node", () => ({ host: "127.0.0.1", port }));
   const finalized = () => call("eth_getBlockByNumber", "finalized", false).catch(() => undefined);
 
   await using group = await TestSequencers.create({ network, tasks, blockMs: 200 });

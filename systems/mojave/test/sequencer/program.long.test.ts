@@ -31,6 +31,8 @@ it("mojave-sequencer runs in the background with earlier versions' options, stop
   expect(run("init", ...at, ...ports, ...old)).toMatchObject({ status: 0, stdout: expect.stringContaining("stop") });
   await expect.poll(() => statusNow().height, { timeout: 60_000, interval: 500 }).toBeGreaterThan(1);
   expect(run(...at, ...ports)).toMatchObject({ status: 1, stderr: expect.stringContaining("already running") });
+  // A block that is under way still comes. It is ahead of the second pause in the log.
+  expect(run("pause", ...at).status).toBe(0);
   expect(run("pause", "--reason", "a pause outlasts a restart", ...at).status).toBe(0);
   const before = statusNow();
   expect(before).toMatchObject({ role: "leader", paused: "a pause outlasts a restart" });
