@@ -84,7 +84,10 @@ it("a sequencer restored from a backup leads a new group, and a member with an e
   await expect(cutOff).rejects.toThrow(/not whole/);
   const restored = await replaceByBackup(options, stream(chunks));
   expect(BigInt(restored)).toBeGreaterThanOrEqual(height);
-  await Promise.all(["a", "b"].map((id) => second.start(id)));
+  // As in a real restore. A member with an empty disk that finds itself alone would begin a new rollup.
+  await second.start("a");
+  await second.leader();
+  await second.start("b");
   const leader = await second.settled();
   expect(leader.id).toBe("a");
   await expect.poll(() => leader.node.chain.head.number).toBeGreaterThan(BigInt(restored));
