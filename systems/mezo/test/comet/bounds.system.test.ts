@@ -4,16 +4,21 @@
  */
 import { afterAll, expect, it, vi } from "vitest";
 import { Blocks } from "../../src/comet/blocks.ts";
+import { BlockFeed } from "../../src/comet/feed.ts";
 import { sha256 } from "../../src/comet/format/encodings.ts";
 import { ROUTES } from "../../src/comet/routes.ts";
 import { Searches } from "../../src/comet/searches.ts";
 import { startChain, transfer } from "./chain.ts";
 
+const catchUp = vi.spyOn(BlockFeed.prototype, "catchUp");
 const chain = await startChain({ node: { timing: { pauseMs: 1, tickMs: 5 }, halt: { height: 30 } } });
 afterAll(() => chain.stop());
 const raw = transfer(0);
 await chain.service.pool.add(raw);
 await vi.waitUntil(() => chain.bft.status().height >= 30, { timeout: 30_000 });
+// The index reads blocks too, until it has caught up with the halted chain.
+await Promise.all(catchUp.mock.results.map(({ value }) => value));
+catchUp.mockRestore();
 
 const MANY = "1000000000";
 const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
@@ -53,10 +58,6 @@ async function ask(method: string, params: object) {
   const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
   return (await fetch(chain.url, { method: "POST", body })).json();
 }
-
-// The index reads blocks too. It follows the halted chain at least up to the block before the last.
-const { block_id } = (await ask("block", { height: "29" })).result;
-await vi.waitUntil(async () => (await ask("header_by_hash", { hash: block_id.hash })).result.header, 20_000);
 
 it("every CometBFT RPC route has a resource limit", () => {
   expect([...Object.keys({ ...BLOCKS, ...SEARCHES }), ...SUBSCRIPTIONS].sort()).toEqual(Object.keys(ROUTES).sort());
