@@ -5,10 +5,11 @@
 import { createWriteStream } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Readable, Writable } from "node:stream";
+import { PassThrough, type Readable, type Writable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { renameDurably, syncPath } from "@coracle/base/files";
-import type { KubeClient } from "@coracle/kube";
+import { type KubeClient, resources } from "@coracle/kube";
 import { waitUntilNone } from "./wait.ts";
 
 export interface BackupContext {
@@ -84,6 +85,27 @@ export async function copyOutput(
   ]);
   return ended;
 }
+
+/** Runs a command in a container, and resolves with what it has printed. */
+export async function readOutput(
+  context: BackupContext,
+  pod: Parameters<BackupContext["pipe"]>[0],
+  command: readonly string[],
+  input?: Readable,
+): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
+  const output = new PassThrough();
+  const printed = text(output);
+  const { code, stderr } = await context.pipe(pod, command, { ...(input && { input }), output });
+  output.end();
+  return { code, stdout: await printed, stderr };
+}
+
+/** Waits until the first container of a pod runs. */
+export const untilRunning = ({ kube, namespace }: BackupContext, name: string): Promise<void> =>
+  until(`${name} to start`, async () => {
+    const { status } = await kube.get(resources.pods, name, { namespace });
+    return status?.containerStatuses?.[0]?.state?.running !== undefined;
+  });
 
 /** Waits for a step of a restore. Rejects with `not-settled` after five minutes. */
 export const until = (what: string, condition: () => Promise<boolean>): Promise<void> =>

@@ -16,7 +16,16 @@
  */
 
 export type { Model } from "@coracle/sim";
-export { type BackupContext, type BackupModule, type BackupResult, copyOutput, saveFolder, until } from "./backup.ts";
+export {
+  type BackupContext,
+  type BackupModule,
+  type BackupResult,
+  copyOutput,
+  readOutput,
+  saveFolder,
+  until,
+  untilRunning,
+} from "./backup.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
 export { amongThemselves, behind, faults, insisting, recovery, type ScenarioSite, type Site } from "./deprecated.ts";
 export { type DrillOptions, runDrill } from "./drill.ts";
@@ -73,4 +82,4 @@ export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export { claimOf, volumePodOf } from "./volume-pod.ts";
 export { unreachable, waitUntilNone } from "./wait.ts";
-export { findWorkload, ifFound, isRolledOut } from "./workloads.ts";
+export { findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

@@ -1,7 +1,7 @@
 /** Operations on StatefulSets, Deployments and PersistentVolumeClaims, shared by faults and scenarios. */
-import { isKubeError, type KubeClient, type Resource, resource } from "@coracle/kube";
+import { isKubeError, type KubeClient, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";
 
 export interface WorkloadContext {
@@ -23,13 +23,18 @@ export interface Workload {
 }
 
 const KINDS: Readonly<Record<string, Resource<StatefulSet | Deployment>>> = {
-  statefulset: resource("apps/v1", "statefulsets"),
-  deployment: resource("apps/v1", "deployments"),
+  statefulset: resources.statefulSets,
+  deployment: resources.deployments,
 };
 
 /** For `catch`: turns "not found" into undefined, and throws any other error again. */
 export const ifFound = (error: unknown): undefined => {
   if (!isKubeError(error, "not-found")) throw error;
+};
+
+/** For `catch` after `create`: ignores that the object exists already, and throws any other error again. */
+export const ignoreExisting = (error: unknown): undefined => {
+  if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
 };
 
 /** Finds a StatefulSet or Deployment. Rejects with `impossible` if there is none. */
@@ -62,7 +67,7 @@ export function isRolledOut({ metadata, spec, status }: StatefulSet | Deployment
   );
 }
 
-const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
+const claims = resources.persistentVolumeClaims;
 
 /**
  * Deletes a pod's claims; they go once the pod has. `renewed` waits for the new ones. Rejects with `impossible` if the

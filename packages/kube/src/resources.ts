@@ -1,7 +1,16 @@
 /** The API group, version and plural name of common Kubernetes resources. */
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
-import type { ConfigMap, Endpoints, Event, Namespace, Pod, Secret, Service } from "kubernetes-types/core/v1.js";
+import type {
+  ConfigMap,
+  Endpoints,
+  Event,
+  Namespace,
+  PersistentVolumeClaim,
+  Pod,
+  Secret,
+  Service,
+} from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { KubeObject, Resource } from "./types.ts";
 
@@ -19,11 +28,13 @@ export function resource<T extends KubeObject>(
 /** The kinds that code inside a pod usually needs. */
 export const resources = {
   configMaps: resource<ConfigMap>("v1", "configmaps"),
+  deployments: resource<Deployment>("apps/v1", "deployments"),
   endpoints: resource<Endpoints>("v1", "endpoints"),
   endpointSlices: resource<EndpointSlice>("discovery.k8s.io/v1", "endpointslices"),
   events: resource<Event>("v1", "events"),
   leases: resource<Lease>("coordination.k8s.io/v1", "leases"),
   namespaces: resource<Namespace>("v1", "namespaces", { namespaced: false }),
+  persistentVolumeClaims: resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims"),
   pods: resource<Pod>("v1", "pods"),
   secrets: resource<Secret>("v1", "secrets"),
   services: resource<Service>("v1", "services"),

@@ -4,8 +4,8 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { ifFound } from "@coracle/drill";
-import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
+import { ifFound, ignoreExisting } from "@coracle/drill";
+import { type KubeClient, resources } from "@coracle/kube";
 import { CUSTODY_MAP, SEQUENCERS, SIGNERS } from "./backup/context.ts";
 import { custodyText, publicKeyOf } from "./custody/setting.ts";
 
@@ -41,7 +41,6 @@ export const makeObjects = async (): Promise<readonly GeneratedObject[]> => [
 const SIGNER_PODS = [0, 1, 2].map((ordinal) => `${SIGNERS}-${ordinal}`);
 const THRESHOLD = 2;
 const KEYS = "mojave-signer-keys";
-const claims = resource("v1", "persistentvolumeclaims");
 const inNamespace = { namespace: NAMESPACE };
 
 /**
@@ -52,7 +51,7 @@ export async function createDependent(kube: KubeClient): Promise<void> {
   if (await hasRollup(kube)) return;
   const stringData = Object.fromEntries(SIGNER_PODS.map((pod) => [pod, randomBytes(32).toString("hex")]));
   const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: KEYS }, stringData } as const;
-  await kube.create(resources.secrets, secret, inNamespace).catch(ifExists);
+  await kube.create(resources.secrets, secret, inNamespace).catch(ignoreExisting);
   const { data: stored = {} } = await kube.get(resources.secrets, KEYS, inNamespace);
   const keys = SIGNER_PODS.map((pod) => publicKeyOf(Buffer.from(atob(stored[pod] ?? "").trim(), "hex")));
   const data = {
@@ -60,16 +59,12 @@ export async function createDependent(kube: KubeClient): Promise<void> {
     SIGNER_URLS: SIGNER_PODS.map((pod) => `http://${pod}.${SIGNERS}:3910`).join(),
   };
   const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: CUSTODY_MAP }, data } as const;
-  await kube.create(resources.configMaps, settings, inNamespace).catch(ifExists);
+  await kube.create(resources.configMaps, settings, inNamespace).catch(ignoreExisting);
 }
 
 /** `coracle down` leaves the claims. Signers with claims have keys of their own, which a new Secret would not replace. */
 async function hasRollup(kube: KubeClient): Promise<boolean> {
   if (await kube.get(resources.statefulSets, SEQUENCERS, inNamespace).catch(ifFound)) return true;
-  const { items } = await kube.list(claims, inNamespace);
+  const { items } = await kube.list(resources.persistentVolumeClaims, inNamespace);
   return items.some(({ metadata }) => [SEQUENCERS, SIGNERS].some((set) => metadata?.name?.includes(`-${set}-`)));
-}
-
-function ifExists(error: unknown): void {
-  if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
 }

@@ -1,8 +1,8 @@
 /** The names and types that backing up and restoring mezo's validators share. */
 import type { BackupContext } from "@coracle/drill";
-import { nameOf, resource } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { ConfigMap, PersistentVolumeClaim, Secret } from "kubernetes-types/core/v1.js";
+import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 
 export const CONTAINER = "mezo-node";
 export const HOME = "/mnt/.mezod";
@@ -10,11 +10,6 @@ export const GENESIS = { map: "mezo-genesis-config", file: "genesis.json" };
 export const SETTINGS = { map: "mezo-node-config", file: "client.toml" };
 /** The names of the files in a backup's folder. */
 export const FILES = { chain: "chain", objects: "objects.json" };
-
-export const configMaps = resource<ConfigMap>("v1", "configmaps");
-export const secrets = resource<Secret>("v1", "secrets");
-export const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
-export const statefulSets = resource<StatefulSet>("apps/v1", "statefulsets");
 
 /** The ConfigMaps of the chain, and its Secrets if the backup includes keys. */
 export interface Objects {
@@ -24,7 +19,7 @@ export interface Objects {
 
 /** Returns the validators' StatefulSets, ordered by name. */
 export async function validatorSets({ kube, namespace }: BackupContext): Promise<readonly StatefulSet[]> {
-  const { items } = await kube.list(statefulSets, { namespace });
+  const { items } = await kube.list(resources.statefulSets, { namespace });
   return items
     .filter(({ spec }) => spec?.template.spec?.containers.some(({ name }) => name === CONTAINER))
     .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));

@@ -3,13 +3,12 @@
  * were paid by hand.
  */
 import type { BackupContext } from "@coracle/drill";
-import { isKubeError, nameOf } from "@coracle/kube";
+import { isKubeError, nameOf, resources } from "@coracle/kube";
 import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import { settledOf } from "../bridge/settled.ts";
 import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { list } from "../toml/rows.ts";
-import { secrets } from "./context.ts";
 
 const APP = "app.toml";
 const SETTLED = "bridge.settled-withdrawals";
@@ -17,7 +16,7 @@ const SETTLED = "bridge.settled-withdrawals";
 /** Copies each Secret in which `saved` would replace a value. Returns what the operator must know, if it copied any. */
 export async function keepSecrets(context: BackupContext, saved: readonly Secret[]): Promise<string | undefined> {
   if (saved.length === 0) return undefined;
-  const { items } = await context.kube.list(secrets, { namespace: context.namespace });
+  const { items } = await context.kube.list(resources.secrets, { namespace: context.namespace });
   const copies: string[] = [];
   for (const secret of saved) {
     const present = items.find((one) => nameOf(one) === nameOf(secret))?.data ?? {};
@@ -37,7 +36,7 @@ async function createCopy(context: BackupContext, original: string, data: Record
     const name = `${original}-replaced-${number}`;
     try {
       const copy: Secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data };
-      await context.kube.create(secrets, copy, { namespace: context.namespace });
+      await context.kube.create(resources.secrets, copy, { namespace: context.namespace });
       return name;
     } catch (error) {
       if (!isKubeError(error, "already-exists")) throw error;

@@ -3,14 +3,14 @@
  * revision, the last number of the chain id.
  */
 
-import type { BackupContext } from "@coracle/drill";
-import { isKubeError, nameOf } from "@coracle/kube";
+import { type BackupContext, ignoreExisting } from "@coracle/drill";
+import { nameOf, resources } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { type LastBlock, nextRevision, withRevisionAtLeast } from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
-import { configMaps, GENESIS, type Objects, SETTINGS, secrets } from "./context.ts";
+import { GENESIS, type Objects, SETTINGS } from "./context.ts";
 import { keepSecrets, keepSettled } from "./kept.ts";
 
 /**
@@ -19,7 +19,7 @@ import { keepSecrets, keepSettled } from "./kept.ts";
  * keys and settled withdrawals are kept too. Returns what the operator must know about these.
  */
 export async function putObjects(context: BackupContext, objects: Objects): Promise<readonly string[]> {
-  const { items } = await context.kube.list(configMaps, { namespace: context.namespace });
+  const { items } = await context.kube.list(resources.configMaps, { namespace: context.namespace });
   const present = (name: string) => items.find((map) => nameOf(map) === name);
   const id = chainIdIn(present(GENESIS.map));
   const notes: string[] = [];
@@ -42,13 +42,13 @@ export async function putObjects(context: BackupContext, objects: Objects): Prom
 export async function putUnchanged({ kube, namespace }: BackupContext, objects: Objects): Promise<void> {
   for (const map of objects.configMaps)
     await put(
-      () => kube.create(configMaps, map, { namespace }),
-      () => kube.patch(configMaps, nameOf(map), { data: map.data }, { namespace }),
+      () => kube.create(resources.configMaps, map, { namespace }),
+      () => kube.patch(resources.configMaps, nameOf(map), { data: map.data }, { namespace }),
     );
   for (const secret of objects.secrets)
     await put(
-      () => kube.create(secrets, secret, { namespace }),
-      () => kube.patch(secrets, nameOf(secret), { data: secret.data }, { namespace }),
+      () => kube.create(resources.secrets, secret, { namespace }),
+      () => kube.patch(resources.secrets, nameOf(secret), { data: secret.data }, { namespace }),
     );
 }
 
@@ -64,22 +64,17 @@ const dataOf = (genesis: Genesis) => ({ [GENESIS.file]: JSON.stringify(genesis, 
 
 async function put(create: () => Promise<unknown>, patch: () => Promise<unknown>): Promise<void> {
   await create().catch(async (error: unknown) => {
-    unlessThere(error);
+    ignoreExisting(error);
     await patch();
   });
 }
 
-/** Ignores the error if it says that the object exists. */
-export function unlessThere(error: unknown): void {
-  if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
-}
-
 /** Starts a new revision of the chain. Returns its chain id. */
 export async function beginRevision({ kube, namespace }: BackupContext, last: LastBlock): Promise<string> {
-  const genesis = nextRevision(genesisIn(await kube.get(configMaps, GENESIS.map, { namespace })), last);
-  await kube.patch(configMaps, GENESIS.map, { data: dataOf(genesis) }, { namespace });
-  const settings = await kube.get(configMaps, SETTINGS.map, { namespace });
+  const genesis = nextRevision(genesisIn(await kube.get(resources.configMaps, GENESIS.map, { namespace })), last);
+  await kube.patch(resources.configMaps, GENESIS.map, { data: dataOf(genesis) }, { namespace });
+  const settings = await kube.get(resources.configMaps, SETTINGS.map, { namespace });
   const client = withValue(settings.data?.[SETTINGS.file] ?? "", "chain-id", genesis.chain_id, SETTINGS.file);
-  await kube.patch(configMaps, SETTINGS.map, { data: { [SETTINGS.file]: client } }, { namespace });
+  await kube.patch(resources.configMaps, SETTINGS.map, { data: { [SETTINGS.file]: client } }, { namespace });
   return genesis.chain_id;
 }

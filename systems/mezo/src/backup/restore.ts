@@ -7,16 +7,23 @@
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
-import { type BackupContext, claimOf, until, volumePodOf } from "@coracle/drill";
-import { isKubeError, isPodReady, nameOf, resources } from "@coracle/kube";
+import {
+  type BackupContext,
+  claimOf,
+  ifFound,
+  ignoreExisting,
+  readOutput,
+  until,
+  untilRunning,
+  volumePodOf,
+} from "@coracle/drill";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";
 import type { LastBlock } from "../genesis/consensus-start.ts";
-import { claims, FILES, HOME, type Objects, statefulSets, validatorSets } from "./context.ts";
-import { beginRevision, putObjects, putUnchanged, unlessThere } from "./objects.ts";
+import { FILES, HOME, type Objects, validatorSets } from "./context.ts";
+import { beginRevision, putObjects, putUnchanged } from "./objects.ts";
 import { objectsOf } from "./save.ts";
 
 export interface Restored extends Pick<LastBlock, "height" | "hash"> {
@@ -37,7 +44,8 @@ export async function restore(
       "missing",
       `${only ?? "mezo"} is not here. There are: ${all.map(nameOf).join(", ") || "none"}.`,
     );
-  const before = only === undefined ? await objectsHere(context) : undefined;
+  // Undefined too if the ConfigMaps were lost.
+  const before = only === undefined ? await objectsOf(context, true).catch(ifFound) : undefined;
   const blocks: LastBlock[] = [];
   const changed = new Set<StatefulSet>();
   const notes: string[] = [];
@@ -75,13 +83,6 @@ async function untilReady(context: BackupContext, name: string): Promise<void> {
   );
 }
 
-/** Returns undefined if they were lost. */
-const objectsHere = (context: BackupContext): Promise<Objects | undefined> =>
-  objectsOf(context, true).catch((error: unknown) => {
-    if (isKubeError(error, "not-found")) return undefined;
-    throw error;
-  });
-
 /** The validators must not run like this: some would sign for a chain that the others do not have. */
 const halfDone = (error: unknown, done: number, all: number): MezoError =>
   new MezoError(
@@ -91,7 +92,7 @@ const halfDone = (error: unknown, done: number, all: number): MezoError =>
   );
 
 const resize = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number): Promise<unknown> =>
-  kube.patch(statefulSets, nameOf(set), { spec: { replicas } }, { namespace });
+  kube.patch(resources.statefulSets, nameOf(set), { spec: { replicas } }, { namespace });
 
 /**
  * Stops the validator and waits until its pod is gone. Two processes with the same volume or the same key would break
@@ -103,15 +104,8 @@ async function stop(context: BackupContext, set: StatefulSet): Promise<void> {
   await until(`${nameOf(set)} to stop`, async () => !(await podExists(context, `${nameOf(set)}-0`)));
 }
 
-async function podExists({ kube, namespace }: BackupContext, name: string): Promise<boolean> {
-  return kube.get(resources.pods, name, { namespace }).then(
-    () => true,
-    (error: unknown) => {
-      if (isKubeError(error, "not-found")) return false;
-      throw error;
-    },
-  );
-}
+const podExists = async ({ kube, namespace }: BackupContext, name: string): Promise<boolean> =>
+  (await kube.get(resources.pods, name, { namespace }).catch(ifFound)) !== undefined;
 
 /**
  * Restores the data with a temporary pod that uses the validator's volume. Notes in `changed` that the validator may no
@@ -127,28 +121,19 @@ async function fill(
   const restorer = volumePodOf(set, "mezo-restore");
   const name = nameOf(restorer);
   const container = restorer.spec?.containers[0]?.name ?? "";
-  await kube.create(claims, claimOf(set), { namespace }).catch(unlessThere);
-  await kube.create(resources.pods, restorer, { namespace }).catch(unlessThere);
+  await kube.create(resources.persistentVolumeClaims, claimOf(set), { namespace }).catch(ignoreExisting);
+  await kube.create(resources.pods, restorer, { namespace }).catch(ignoreExisting);
   try {
-    await until(`${name} to start`, async () => {
-      const { status } = await kube.get(resources.pods, name, { namespace });
-      return status?.containerStatuses?.[0]?.state?.running !== undefined;
-    });
+    await untilRunning(context, name);
     context.log(`restoring ${nameOf(set)}`);
-    const output = new PassThrough();
-    const printed = text(output);
     const command = ["mezod", "restore", "--home", HOME];
     changed.add(set);
-    const { code, stderr } = await context.pipe({ name, container }, command, {
-      input: createReadStream(file),
-      output,
-    });
-    output.end();
+    const { code, stdout, stderr } = await readOutput(context, { name, container }, command, createReadStream(file));
     if (code !== 0) {
       changed.delete(set);
       throw new MezoError("invalid", `${nameOf(set)} has what it had: ${stderr.trim()}`);
     }
-    return JSON.parse(await printed) as LastBlock;
+    return JSON.parse(stdout) as LastBlock;
   } finally {
     await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 });
     await until(`${name} to end`, async () => !(await podExists(context, name)));

@@ -8,7 +8,7 @@ import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
-import { CONTAINER, configMaps, FILES, GENESIS, HOME, type Objects, SETTINGS, secrets } from "./context.ts";
+import { CONTAINER, FILES, GENESIS, HOME, type Objects, SETTINGS } from "./context.ts";
 
 export interface Saved {
   readonly folder: string;
@@ -60,8 +60,8 @@ export async function objectsOf({ kube, namespace }: BackupContext, withKeys: bo
     ...object,
     metadata: { name: nameOf(object) },
   });
-  const maps = [GENESIS.map, SETTINGS.map].map((name) => kube.get(configMaps, name, { namespace }));
-  const kept = withKeys ? (await kube.list(secrets, { namespace })).items.filter(isKeystore) : [];
+  const maps = [GENESIS.map, SETTINGS.map].map((name) => kube.get(resources.configMaps, name, { namespace }));
+  const kept = withKeys ? (await kube.list(resources.secrets, { namespace })).items.filter(isKeystore) : [];
   return { configMaps: (await Promise.all(maps)).map(plain), secrets: kept.map(plain) };
 }
 

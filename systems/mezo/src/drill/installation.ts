@@ -4,9 +4,8 @@
  */
 import { join } from "node:path";
 import { DrillError, type ScenarioContext } from "@coracle/drill";
-import { isKubeError, resource } from "@coracle/kube";
+import { isKubeError, resources } from "@coracle/kube";
 import { hex } from "@scure/base";
-import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { readText } from "../files.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
 import type { Genesis } from "../genesis/types.ts";
@@ -15,7 +14,6 @@ import { type Account, accountFromMnemonic, checkedMnemonic } from "../keys/acco
 import { consensusKey } from "../keys/bech32.ts";
 import { settingsOf } from "../toml/read.ts";
 
-const configMaps = resource<ConfigMap>("v1", "configmaps");
 const WORDS_VARIABLE = "MEZO_DRILL_MNEMONIC_FILE";
 
 export interface Chain {
@@ -53,7 +51,7 @@ async function fileIn(
   name: string,
   file: string,
 ): Promise<string> {
-  const map = await kube.get(configMaps, name, { namespace }).catch((error: unknown) => {
+  const map = await kube.get(resources.configMaps, name, { namespace }).catch((error: unknown) => {
     if (isKubeError(error, "not-found")) return undefined;
     throw error;
   });

@@ -5,14 +5,14 @@
 import { join } from "node:path";
 import { readText } from "@coracle/base/text";
 import { type BackupContext, ifFound, until } from "@coracle/drill";
-import { nameOf, resource, resources } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
 import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "./context.ts";
 import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
-const claims = resource("v1", "persistentvolumeclaims");
+const claims = resources.persistentVolumeClaims;
 /** The signers' copies of the chain. Their keys are on other claims. */
 const SIGNER_DATA = `signer-datadir-${SIGNERS}-`;
 const FORMER = "coracle.dev/custody-before-restore";

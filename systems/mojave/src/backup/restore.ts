@@ -6,19 +6,25 @@
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
-import { type BackupContext, claimOf, ifFound, until, volumePodOf } from "@coracle/drill";
-import { isKubeError, type KubeObject, nameOf, type Resource, resource, resources } from "@coracle/kube";
+import {
+  type BackupContext,
+  claimOf,
+  ifFound,
+  ignoreExisting,
+  readOutput,
+  until,
+  untilRunning,
+  volumePodOf,
+} from "@coracle/drill";
+import { type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
 import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./context.ts";
 import { restoreCustody, savedCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
-const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
+const claims = resources.persistentVolumeClaims;
 const FIRST = `${SEQUENCERS}-0`;
 
 export interface Restored {
@@ -129,28 +135,20 @@ async function fill(context: BackupContext, set: StatefulSet, file: string, disk
   const { kube, namespace } = context;
   const restorer = volumePodOf(set, "mojave-restore");
   const name = nameOf(restorer);
-  await kube.create(claims, claimOf(set), { namespace }).catch((error: unknown) => {
-    if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
-  });
+  await kube.create(claims, claimOf(set), { namespace }).catch(ignoreExisting);
   // A restore that was broken off may have left its pod.
   await remove(context, resources.pods, name, 0);
   await kube.create(resources.pods, restorer, { namespace });
   try {
-    await until(`${name} to start`, async () => {
-      const { status } = await kube.get(resources.pods, name, { namespace });
-      return status?.containerStatuses?.[0]?.state?.running !== undefined;
-    });
+    await untilRunning(context, name);
     context.log(`restoring ${nameOf(set)}-0`);
-    const output = new PassThrough();
-    const printed = text(output);
     const command = ["mojave-sequencer", "restore", "--replace", "--id", `${nameOf(set)}-0`];
-    const streams = { input: createReadStream(file), output };
+    const input = createReadStream(file);
     const { mayBeReplaced } = disk;
     // If the connection breaks, the command may still succeed.
     disk.mayBeReplaced = true;
-    const { code, stderr } = await context.pipe({ name, container: CONTAINER }, command, streams);
-    output.end();
-    if (code === 0) return JSON.parse(await printed) as LastBlock;
+    const { code, stdout, stderr } = await readOutput(context, { name, container: CONTAINER }, command, input);
+    if (code === 0) return JSON.parse(stdout) as LastBlock;
     disk.mayBeReplaced = mayBeReplaced;
     throw new MojaveError("invalid", `The backup was not taken: ${stderr.trim()}`);
   } finally {

@@ -2,7 +2,7 @@
 import { open, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, ifFound, saveFolder } from "@coracle/drill";
-import { isPodReady, resources } from "@coracle/kube";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
 import { MojaveError } from "../errors.ts";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, FILE } from "./context.ts";
 
@@ -54,7 +54,7 @@ async function sourceOf({ kube, namespace }: BackupContext): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${CONTAINER}` });
   const ready = items.filter(isPodReady);
   const pod = ready.find(({ metadata }) => metadata?.labels?.role === "standby") ?? ready[0];
-  if (pod) return pod.metadata?.name ?? "";
+  if (pod) return nameOf(pod);
   throw new MojaveError("missing", "No sequencer is ready, so there is nothing to copy. See: coracle status mojave");
 }
 

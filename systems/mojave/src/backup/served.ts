@@ -1,7 +1,5 @@
 /** Waits after a restore until the pods serve the backup's last block, so that wallets get the restored chain. */
-import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
-import { type BackupContext, until } from "@coracle/drill";
+import { type BackupContext, readOutput, until } from "@coracle/drill";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { RecordedVaults } from "../custody/record.ts";
@@ -50,12 +48,9 @@ async function serves(context: BackupContext, pod: Pod, { height, hash }: LastBl
   const port = container?.ports?.find(({ name }) => name === "http")?.containerPort;
   if (!container || !port)
     throw new MojaveError("config", `${nameOf(pod)} has no port named http, so it can't be asked.`);
-  const output = new PassThrough();
-  const printed = text(output);
   const command = ["node", "--input-type=module", "-e", ASK, String(port), String(height)];
-  const { code } = await context.pipe({ name: nameOf(pod), container: container.name }, command, { output });
-  output.end();
-  const found = (await printed).trim();
+  const { code, stdout } = await readOutput(context, { name: nameOf(pod), container: container.name }, command);
+  const found = stdout.trim();
   if (code !== 0 || found === "") return false;
   if (found === (hash ?? found)) return true;
   throw new MojaveError(

@@ -1,7 +1,7 @@
 /** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
 
 import { type BackupContext, until } from "@coracle/drill";
-import { nameOf, type Resource, resource, resources } from "@coracle/kube";
+import { nameOf, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "./context.ts";
@@ -12,7 +12,6 @@ export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Dep
   readonly object: T;
 }
 
-const deployments = resource<Deployment>("apps/v1", "deployments");
 /** The number of replicas, for as long as a restore has changed it. So one that was broken off can be run again. */
 const REPLICAS = "coracle.dev/replicas-before-restore";
 
@@ -24,7 +23,7 @@ export const replicasOf = ({ object }: Workload): number =>
 /** Every workload whose pods serve wallets through the nodes' Service. */
 export async function nodeWorkloads({ kube, namespace }: BackupContext): Promise<readonly Workload[]> {
   const found: Workload[] = [];
-  for (const kind of [resources.statefulSets, deployments] as Workload["kind"][])
+  for (const kind of [resources.statefulSets, resources.deployments] as Workload["kind"][])
     for (const object of (await kube.list(kind, { namespace })).items)
       if (object.spec?.template.metadata?.labels?.app === NODES) found.push({ kind, object });
   return found;
