@@ -65,6 +65,13 @@ export function bitcoinAddress(settings: BitcoinSettings, env = process.env): Bi
   return { url, credentials: async () => (cookie ? readSecret(cookie, "cookie") : `${user}:${await passwordNow()}`) };
 }
 
+/** For commands that can't do without Bitcoin. Throws `usage` if no node is configured. */
+export function requireBitcoinAddress(settings: BitcoinSettings): BitcoinAddress {
+  const address = bitcoinAddress(settings);
+  if (address) return address;
+  throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+}
+
 /** Reads the file for every call, since a node writes a new cookie at each start and a Secret may change. */
 async function readSecret(path: string, what: string): Promise<string> {
   try {

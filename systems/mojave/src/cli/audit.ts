@@ -1,6 +1,6 @@
 /** `mojave-sequencer audit`: compares the bridge's transfers on Bitcoin with those on the rollup. */
 import type { Command } from "commander";
-import { BITCOIN_OPTIONS, bitcoinAddress } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { MojaveError } from "../errors.ts";
 import { addOptions } from "../options/table.ts";
@@ -16,8 +16,7 @@ export function addAuditCommand(root: Command): void {
     .option("--json", "prints JSON")
     .action(async () => {
       const settings = command.opts<SequencerSettings & { readonly json?: boolean }>();
-      const address = bitcoinAddress(settings);
-      if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+      const address = requireBitcoinAddress(settings);
       const { auditText } = await import("@coracle/bridge");
       const { auditFolder } = await import("../audit/folder.ts");
       const { readNetwork } = await import("../network/network.ts");

@@ -40,7 +40,7 @@ export async function startInBackground(where: BackgroundProcess, argv: readonly
   const log = fileOf(where, "log");
   const output = openSync(log, "a", 0o600);
   const begin = readFileSync(log).length;
-  const child = spawn(process.execPath, [...process.execArgv, process.argv[1] as string, ...argv], {
+  const child = spawn(process.execPath, [...process.execArgv, process.argv[1] as string, ...argv, "--no-daemon"], {
     detached: true,
     stdio: ["ignore", output, output, "ipc"],
   });
@@ -50,6 +50,12 @@ export async function startInBackground(where: BackgroundProcess, argv: readonly
   child.disconnect();
   child.unref();
   return { pid: child.pid as number, log };
+}
+
+/** As `startInBackground`, and prints where the process and its log are. */
+export async function startDaemon(where: BackgroundProcess, argv: readonly string[]): Promise<void> {
+  const { pid, log } = await startInBackground(where, argv);
+  process.stdout.write(`mojave-${where.component} runs as process ${pid}; its log is ${log}\n`);
 }
 
 function started(child: ChildProcess, log: string, begin: number): Promise<void> {
@@ -77,6 +83,12 @@ export async function stopInBackground(where: BackgroundProcess): Promise<boolea
     if (performance.now() > end) process.kill(pid, "SIGKILL");
   await rm(fileOf(where, "pid"), { force: true });
   return true;
+}
+
+/** As `stopInBackground`, but resolves with a line for the user. */
+export async function stopDaemon(where: BackgroundProcess): Promise<string> {
+  const name = `mojave-${where.component}`;
+  return (await stopInBackground(where)) ? `${name} has stopped` : `no ${name} runs in ${where.dir}`;
 }
 
 /**

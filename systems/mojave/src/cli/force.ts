@@ -1,7 +1,7 @@
 /** `mojave-node force`: writes a signed transaction to Bitcoin, from where the sequencers must take it. */
 import { type Bytes, decodeTransaction, fromHex, toChecksumAddress, toHex } from "@coracle/evm";
 import { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, type BitcoinSettings, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { rpcOf } from "../bitcoin/rpc.ts";
 import { MojaveError, messageOf } from "../errors.ts";
@@ -35,8 +35,7 @@ export const forceCommand = (): Command =>
     .action((text: string, _: Settings, command: Command) => force(text, command.optsWithGlobals<Settings>()));
 
 async function force(text: string, settings: Settings): Promise<void> {
-  const address = bitcoinAddress(settings);
-  if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+  const address = requireBitcoinAddress(settings);
   const { raw, sender, hash } = read(text, (await readNetwork(settings.network)).chainId);
   const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), feeRate: settings.feeRate };
   const { reveal, fee } = await sendForced(options, raw);

@@ -1,9 +1,10 @@
 /** The commands and options of `mojave-node`. */
 import { podIdentity } from "@coracle/pod";
-import { Command, CommanderError } from "commander";
+import { Command } from "commander";
 import { NODE_OPTIONS, type NodeSettings } from "../node/settings.ts";
 import { addOptions, ignoredOptions } from "../options/table.ts";
-import { notifyStarted, startInBackground, stopInBackground } from "./background.ts";
+import { notifyStarted, startDaemon, stopDaemon } from "./background.ts";
+import { runCommandLine } from "./command-line.ts";
 
 const HELP = `
 In Kubernetes it listens on all addresses, elsewhere on 127.0.0.1 and in the background: its log and process id are in the data folder.
@@ -16,16 +17,8 @@ Examples:
 const VERIFY = "verify-l1";
 const FORCE = "force";
 
-/** Resolves with the exit code. Rejects with the error of the command. */
-export async function runNodeProgram(argv: readonly string[]): Promise<number> {
-  try {
-    await (await program(argv)).parseAsync(argv, { from: "user" });
-    return 0;
-  } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    throw error;
-  }
-}
+export const runNodeProgram = async (argv: readonly string[]): Promise<number> =>
+  runCommandLine(await program(argv), argv);
 
 async function program(argv: readonly string[]): Promise<Command> {
   const root = new Command("mojave-node")
@@ -39,7 +32,10 @@ async function program(argv: readonly string[]): Promise<Command> {
   root
     .command("stop")
     .description("stops the node that runs in the background, in the folder of --datadir")
-    .action(() => stop(root.opts<NodeSettings>()));
+    .action(async () => {
+      const dir = root.opts<NodeSettings>().datadir;
+      process.stdout.write(`${await stopDaemon({ component: "node", dir })}\n`);
+    });
   // Load this command only when it is used: loading its modules takes longer than other commands take to run.
   if (argv.includes(VERIFY)) root.addCommand((await import("./verify-l1.ts")).verifyCommand());
   else
@@ -53,18 +49,9 @@ async function program(argv: readonly string[]): Promise<Command> {
 
 async function start(root: Command, argv: readonly string[]): Promise<void> {
   const settings = root.opts<NodeSettings>();
-  if (settings.daemon && !podIdentity().inKubernetes) return startBehind(settings, argv);
+  if (settings.daemon && !podIdentity().inKubernetes)
+    return startDaemon({ component: "node", dir: settings.datadir }, argv);
   const { runNode } = await import("../node/run.ts");
   await runNode(settings, ignoredOptions(root, NODE_OPTIONS));
   notifyStarted();
-}
-
-async function startBehind({ datadir }: NodeSettings, argv: readonly string[]): Promise<void> {
-  const { pid, log } = await startInBackground({ component: "node", dir: datadir }, [...argv, "--no-daemon"]);
-  process.stdout.write(`mojave-node runs as process ${pid}; its log is ${log}\n`);
-}
-
-async function stop({ datadir: dir }: NodeSettings): Promise<void> {
-  const wasRunning = await stopInBackground({ component: "node", dir });
-  process.stdout.write(wasRunning ? "mojave-node has stopped\n" : `no mojave-node runs in ${dir}\n`);
 }

@@ -1,9 +1,10 @@
 /** The commands and options of `mojave-prover`. */
 import { podIdentity } from "@coracle/pod";
-import { Command, CommanderError } from "commander";
+import { Command } from "commander";
 import { addOptions, ignoredOptions } from "../options/table.ts";
 import { PROVER_OPTIONS, type ProverSettings } from "../prover/settings.ts";
-import { notifyStarted, startInBackground, stopInBackground } from "./background.ts";
+import { notifyStarted, startDaemon, stopDaemon } from "./background.ts";
+import { runCommandLine } from "./command-line.ts";
 
 const KEY_WARNING =
   "--prover.private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";
@@ -14,16 +15,7 @@ keeps others out, elsewhere on 127.0.0.1 and in the background: its log and proc
 
 Its private key is in PRIVATE_KEY or in the file that PRIVATE_KEY_FILE names; without one, it makes a key and keeps it in its folder.`;
 
-/** Resolves with the exit code. Rejects with the error of the command. */
-export async function runProverProgram(argv: readonly string[]): Promise<number> {
-  try {
-    await program(argv).parseAsync(argv, { from: "user" });
-    return 0;
-  } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    throw error;
-  }
-}
+export const runProverProgram = async (argv: readonly string[]): Promise<number> => runCommandLine(program(argv), argv);
 
 function program(argv: readonly string[]): Command {
   const root = new Command("mojave-prover")
@@ -37,25 +29,19 @@ function program(argv: readonly string[]): Command {
   root
     .command("stop")
     .description("stops the prover that runs in the background, in the folder of --datadir")
-    .action(() => stop(root.opts<ProverSettings>()));
+    .action(async () => {
+      const dir = root.opts<ProverSettings>().datadir;
+      process.stdout.write(`${await stopDaemon({ component: "prover", dir })}\n`);
+    });
   return root;
 }
 
 async function start(root: Command, argv: readonly string[]): Promise<void> {
   const settings = root.opts<ProverSettings>();
-  if (settings.daemon && !podIdentity().inKubernetes) return startBehind(settings, argv);
+  if (settings.daemon && !podIdentity().inKubernetes)
+    return startDaemon({ component: "prover", dir: settings.datadir }, argv);
   const notes = ignoredOptions(root, PROVER_OPTIONS);
   const { runProver } = await import("../prover/run.ts");
   await runProver(settings, settings["prover.private_key"] ? [...notes, KEY_WARNING] : notes);
   notifyStarted();
-}
-
-async function startBehind({ datadir: dir }: ProverSettings, argv: readonly string[]): Promise<void> {
-  const { pid, log } = await startInBackground({ component: "prover", dir }, [...argv, "--no-daemon"]);
-  process.stdout.write(`mojave-prover runs as process ${pid}; its log is ${log}\n`);
-}
-
-async function stop({ datadir: dir }: ProverSettings): Promise<void> {
-  const wasRunning = await stopInBackground({ component: "prover", dir });
-  process.stdout.write(wasRunning ? "mojave-prover has stopped\n" : `no mojave-prover runs in ${dir}\n`);
 }

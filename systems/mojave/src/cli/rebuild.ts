@@ -5,7 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
+import {
+  BITCOIN_OPTIONS,
+  type BitcoinSettings,
+  FIRST_REVEAL,
+  FROM_HEIGHT,
+  requireBitcoinAddress,
+} from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { addOptions } from "../options/table.ts";
 import { NETWORK } from "../sequencer/settings.ts";
@@ -33,8 +39,7 @@ export function addRebuildCommand(root: Command): void {
 }
 
 async function run(settings: Settings): Promise<void> {
-  const address = bitcoinAddress(settings);
-  if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+  const address = requireBitcoinAddress(settings);
   if (process.stdout.isTTY)
     throw new MojaveError("usage", "A backup is not text: send it to a file, with mojave-sequencer rebuild > FILE");
   const { connectBitcoin } = await import("../bitcoin/client.ts");

@@ -1,10 +1,11 @@
 /** The commands and options of `mojave-sequencer`. */
-import { Command, CommanderError } from "commander";
+import { Command } from "commander";
 import { MojaveError } from "../errors.ts";
 import { addOptions, ignoredOptions } from "../options/table.ts";
 import { DATADIR, SEQUENCER_OPTIONS, type SequencerSettings } from "../sequencer/settings.ts";
 import { addAuditCommand } from "./audit.ts";
 import { addBackupCommands } from "./backup-commands.ts";
+import { runCommandLine } from "./command-line.ts";
 import { addCustodyCommands } from "./custody-commands.ts";
 import { addOperatorCommands, folderOf } from "./operator-commands.ts";
 import { addRebuildCommand } from "./rebuild.ts";
@@ -18,16 +19,8 @@ private key is in PRIVATE_KEY or in the file that PRIVATE_KEY_FILE names; withou
 
 Exit codes: 0 done, 1 refused or not healthy, 2 wrong usage or settings, 3 nobody answered.`;
 
-/** Resolves with the exit code. Rejects with the error of the command. */
-export async function runSequencerProgram(argv: readonly string[]): Promise<number> {
-  try {
-    await program(argv).parseAsync(argv, { from: "user" });
-    return Number(process.exitCode ?? 0);
-  } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    throw error;
-  }
-}
+export const runSequencerProgram = async (argv: readonly string[]): Promise<number> =>
+  runCommandLine(program(argv), argv);
 
 function program(argv: readonly string[]): Command {
   const root = new Command("mojave-sequencer")
@@ -75,6 +68,6 @@ const addRun = (command: Command, argv: readonly string[]): void =>
 
 async function startDaemon({ datadir: dir }: SequencerSettings, argv: readonly string[]): Promise<void> {
   const { startInBackground } = await import("./background.ts");
-  const { pid, log } = await startInBackground({ component: "sequencer", dir }, [...argv, "--no-daemon"]);
+  const { pid, log } = await startInBackground({ component: "sequencer", dir }, argv);
   process.stdout.write(`It runs as process ${pid}, with its log in ${log}. To end it: mojave-sequencer stop\n`);
 }

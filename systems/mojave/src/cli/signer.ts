@@ -1,13 +1,14 @@
 /** The commands and options of `mojave-signer`. */
 import { podIdentity } from "@coracle/pod";
-import { Command, CommanderError } from "commander";
+import { Command } from "commander";
 import type { SignerStatus } from "../custody/client.ts";
 import { MojaveError } from "../errors.ts";
 import { textOf } from "../operator/client.ts";
 import { addOptions } from "../options/table.ts";
 import { importKey, keyText, readKey, readOrCreateKey } from "../signer/key.ts";
 import { SIGNER_OPTIONS, type SignerSettings } from "../signer/settings.ts";
-import { notifyStarted, startInBackground, stopInBackground } from "./background.ts";
+import { notifyStarted, startDaemon, stopDaemon } from "./background.ts";
+import { runCommandLine } from "./command-line.ts";
 
 const HELP = `
 In Kubernetes it listens on all addresses, where a NetworkPolicy keeps others out. Elsewhere it listens on 127.0.0.1 and runs in the background:
@@ -29,19 +30,14 @@ const COMMANDS: readonly Row[] = [
   ],
   ["export-key", "writes the private key to standard output, for a copy that you keep apart", exportKey],
   ["import-key", "takes a private key from standard input; the former one is kept beside it", replaceKey],
-  ["stop", "stops the signer that runs in the background, in the folder of --datadir", stop],
+  [
+    "stop",
+    "stops the signer that runs in the background, in the folder of --datadir",
+    ({ datadir: dir }) => stopDaemon({ component: "signer", dir }),
+  ],
 ];
 
-/** Resolves with the exit code. Rejects with the error of the command. */
-export async function runSignerProgram(argv: readonly string[]): Promise<number> {
-  try {
-    await program(argv).parseAsync(argv, { from: "user" });
-    return Number(process.exitCode ?? 0);
-  } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    throw error;
-  }
-}
+export const runSignerProgram = async (argv: readonly string[]): Promise<number> => runCommandLine(program(argv), argv);
 
 function program(argv: readonly string[]): Command {
   const root = new Command("mojave-signer")
@@ -58,20 +54,11 @@ function program(argv: readonly string[]): Command {
 }
 
 async function start(settings: SignerSettings, argv: readonly string[]): Promise<void> {
-  if (settings.daemon && !podIdentity().inKubernetes) {
-    const where = { component: "signer", dir: settings.datadir };
-    const { pid, log } = await startInBackground(where, [...argv, "--no-daemon"]);
-    process.stdout.write(`mojave-signer runs as process ${pid}; its log is ${log}\n`);
-    return;
-  }
+  if (settings.daemon && !podIdentity().inKubernetes)
+    return startDaemon({ component: "signer", dir: settings.datadir }, argv);
   const { runSigner } = await import("../signer/run.ts");
   await runSigner(settings);
   notifyStarted();
-}
-
-async function stop({ datadir: dir }: SignerSettings): Promise<string> {
-  const wasRunning = await stopInBackground({ component: "signer", dir });
-  return wasRunning ? "mojave-signer has stopped" : `no mojave-signer runs in ${dir}`;
 }
 
 async function exportKey({ keyFile }: SignerSettings): Promise<string> {

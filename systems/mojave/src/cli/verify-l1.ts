@@ -2,7 +2,13 @@
 import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
 import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/evm";
 import { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
+import {
+  BITCOIN_OPTIONS,
+  type BitcoinSettings,
+  FIRST_REVEAL,
+  FROM_HEIGHT,
+  requireBitcoinAddress,
+} from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { addOptions, type OptionRow } from "../options/table.ts";
 import type { MinedCommitment } from "../settlement/reader.ts";
@@ -48,8 +54,7 @@ export const verifyCommand = (): Command =>
     // The node command has some of the same options and receives them, so read those too.
     .action(async (_: Settings, command: Command) => {
       const settings = command.optsWithGlobals<Settings>();
-      const address = bitcoinAddress(settings);
-      if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+      const address = requireBitcoinAddress(settings);
       // Load these modules only here. A node that merely starts does not need the code that signs for Bitcoin.
       const [{ connectBitcoin }, { verifyCommitments }] = await Promise.all([
         import("../bitcoin/client.ts"),

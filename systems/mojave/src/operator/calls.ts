@@ -1,5 +1,6 @@
 /** The calls that an operator can make to a sequencer, from inside its pod. */
 
+import { pause } from "@coracle/base/async";
 import { fromInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
@@ -126,8 +127,7 @@ async function handOver(sources: OperatorSources, wanted: string | undefined): P
     const { number } = node.chain.head;
     // Don't wait for a block while blocks are paused.
     const end = performance.now() + (records.get(recordNames.pause) ? 0 : TIMEOUT_MS);
-    while (node.chain.head.number === number && performance.now() < end)
-      await new Promise((resolve) => setTimeout(resolve, 10));
+    while (node.chain.head.number === number && performance.now() < end) await pause(10);
     return { from: id, to, pauseMs: Math.ceil(pauseMs) };
   } finally {
     unsubscribe();
