@@ -15,7 +15,8 @@ import { type Interface, selectorOf } from "../precompiles/precompile.ts";
 import { isEmpty } from "../precompiles/storage.ts";
 import { validatorPool } from "../precompiles/validator-pool/pool.ts";
 import { bridgeAfter } from "./minting.ts";
-import { poolOf, poolStateOf, type WatchedChain } from "./withdrawals.ts";
+import { poolAfter } from "./validators.ts";
+import { poolOf, type WatchedChain } from "./withdrawals.ts";
 
 type Call = Pick<Transaction, "to" | "data" | "sender">;
 
@@ -47,7 +48,7 @@ function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): stri
 }
 
 function leaveRefusal({ chain, watch, waiting }: AdmissionOptions, call: Call): string | undefined {
-  const owner = () => poolStateOf(chain).owner.address;
+  const owner = () => poolAfter(chain.state).owner.address;
   const leaver = leaverOf(call, owner);
   if (leaver === undefined) return undefined;
   const { sourceToken, minted, burnt, outPaused } = bridgeAfter(chain.state);

@@ -18,10 +18,9 @@ import { mintingInput, revisionInput } from "../precompiles/assets-bridge/assets
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
-import { PoolState } from "../precompiles/validator-pool/state.ts";
+import { poolAfter } from "./validators.ts";
 
 const assetsBridge = fromHex(addresses.assetsBridge);
-const validatorPool = fromHex(addresses.validatorPool);
 /** The id of the privilege `bridge` in the validator pool. */
 const BRIDGE_PRIVILEGE = 1n;
 /** Minting ten locks takes less than a fifth of this. */
@@ -31,7 +30,7 @@ export const bridgeAfter = (state: StateReader): BridgeState => new BridgeState(
 
 /** Returns the operators and public keys of the validators that run the bridge. */
 export function bridgeValidators(state: StateReader) {
-  const pool = new PoolState(slotsAfter(state, validatorPool));
+  const pool = poolAfter(state);
   const operators = pool
     .privileged(BRIDGE_PRIVILEGE)
     .all()
@@ -43,7 +42,7 @@ export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(s
 
 export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
   const { lockedTip, minted, burnt, inPaused } = bridgeAfter(state);
-  const pool = new PoolState(slotsAfter(state, validatorPool));
+  const pool = poolAfter(state);
   const privileged = pool.privileged(BRIDGE_PRIVILEGE).size;
   return {
     tip: lockedTip.number,

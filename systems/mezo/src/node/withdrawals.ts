@@ -2,14 +2,12 @@
  * Reads withdrawals and the validator pool from this node's chain, for `WithdrawalWatch`, which gets them paid on
  * Ethereum.
  */
-import { type Address, type Chain, fromHex, toHex } from "@coracle/evm";
+import { type Address, type Chain, toHex } from "@coracle/evm";
 import type { PoolView } from "../bridge/signer-watch.ts";
 import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";
 import type { Account } from "../keys/account.ts";
-import { addresses } from "../precompiles/addresses.ts";
-import { slotsAfter } from "../precompiles/storage.ts";
-import { PoolState } from "../precompiles/validator-pool/state.ts";
 import { bridgeAfter, bridgeValidators } from "./minting.ts";
+import { poolAfter } from "./validators.ts";
 
 export type WatchedChain = Pick<Chain, "state" | "head" | "reader" | "forks">;
 
@@ -33,13 +31,10 @@ export const withdrawalSources = (
 
 const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map((account) => toHex(account)).sort();
 
-export const poolStateOf = ({ state }: WatchedChain): PoolState =>
-  new PoolState(slotsAfter(state, fromHex(addresses.validatorPool)));
-
 export const poolOf = (chain: WatchedChain): PoolView => ({
   chainId: chain.forks.chainId,
   time: chain.head.timestamp,
-  validators: sorted(poolStateOf(chain).validators.operators()),
+  validators: sorted(poolAfter(chain.state).validators.operators()),
   privileged: sorted(bridgeValidators(chain.state).map(({ operator }) => operator)),
 });
 
