@@ -19,13 +19,14 @@ export interface Payout extends Entry {
 }
 
 /**
- * Both chains at one moment each. Read the inner chain first, and the outer one up to its newest block: then every
- * credit has its deposit. Add the withdrawals that were made meanwhile, so that every payout has its withdrawal.
+ * A bridge's transfers and balances on the outer chain (L1), and on the inner one, which mints its coins. Read the
+ * inner chain first, and the outer one up to its newest block: then every credit has its deposit. Add the withdrawals
+ * that were made meanwhile, so that every payout has its withdrawal.
  */
-export interface Books {
+export interface ChainsSnapshot {
   /** On the outer chain. */
   readonly deposits: readonly Entry[];
-  /** On the inner chain. */
+  /** The mints for deposits, on the inner chain. */
   readonly credits: readonly Entry[];
   /** On the inner chain. */
   readonly withdrawals: readonly Entry[];
@@ -76,8 +77,8 @@ interface TransferEnd {
   readonly amount: bigint;
 }
 
-export function audit(books: Books): AuditReport {
-  const { deposits, credits, withdrawals, payouts, returns, held, circulating, unbacked } = books;
+export function audit(snapshot: ChainsSnapshot): AuditReport {
+  const { deposits, credits, withdrawals, payouts, returns, held, circulating, unbacked } = snapshot;
   const inward = compare("deposit", deposits, credits);
   const outward = compare("withdrawal", withdrawals, [
     ...payouts.map(({ id, to, amount, fee = 0n }) => ({ id, to, amount: amount + fee })),

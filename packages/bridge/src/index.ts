@@ -13,7 +13,7 @@
  *
  * `@coracle/bridge/simulation` checks both laws under faults.
  */
-export { type AuditReport, audit, type Books, type Difference, type Entry, type Payout } from "./audit.ts";
+export { type AuditReport, audit, type ChainsSnapshot, type Difference, type Entry, type Payout } from "./audit.ts";
 export { type BridgeHealth, bridgeGauges } from "./health.ts";
 export { auditText, btc, healthLines, transferText } from "./text.ts";
 export { type Direction, hasEnded, type Transfer, type TransferState } from "./transfer.ts";

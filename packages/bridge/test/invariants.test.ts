@@ -18,7 +18,7 @@ function toy(defect?: string) {
     step(random) {
       if (next < deposits.length && random.chance(0.5)) credits.push(deposits[next++]);
     },
-    books: () => ({
+    snapshot: () => ({
       ...{ deposits, credits, withdrawals: [], payouts: [], returns: [], unbacked: 0n },
       held: sum(deposits),
       circulating: sum(credits) + (defect === "mints" ? 1n : 0n),

@@ -9,7 +9,7 @@
  * - after any fault, blocks continue without help.
  */
 import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
-import { judgeAll } from "./drill/check.ts";
+import { checkFinalGuarantees } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
 import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting-faults.ts";
 import { PORTS } from "./drill/members.ts";
@@ -48,5 +48,5 @@ export const drill: ScenarioPlugin<Observation> = {
     "disk-slow": scenario(`a slow disk under the leader ${HERE}`, ofLeader("disk-slow")),
   },
   begin: observe,
-  end: (context, watch) => judgeAll(context, watch).finally(() => watch.stop()),
+  end: (context, watch) => checkFinalGuarantees(context, watch).finally(() => watch.stop()),
 };

@@ -2,14 +2,14 @@
  * Checks a simulated bridge's two invariants: it is solvent, and every transfer ends exactly once. Each check returns
  * what is wrong.
  */
-import { audit, type Books } from "../audit.ts";
+import { audit, type ChainsSnapshot } from "../audit.ts";
 import { btc } from "../text.ts";
 import { type Direction, hasEnded, type TransferState } from "../transfer.ts";
 import type { BridgeWorld } from "./world.ts";
 
 /** What must hold at every moment: no transfer ends twice or wrongly, and only faults cause a shortfall. */
 export function checkSafety(world: BridgeWorld): readonly string[] {
-  const { isClean, differences, shortfall } = audit(world.books());
+  const { isClean, differences, shortfall } = audit(world.snapshot());
   if (isClean) return [];
   const losses = world.losses?.() ?? [];
   const excess = losses.reduce((rest, { amount }) => rest - amount, BigInt(shortfall));
@@ -25,10 +25,10 @@ export function checkSafety(world: BridgeWorld): readonly string[] {
  * What must hold once the chains have behaved for a while: all transfers have ended, and the bridge tells the truth.
  */
 export async function checkEnds(world: BridgeWorld): Promise<readonly string[]> {
-  const books = world.books();
+  const snapshot = world.snapshot();
   const problems: string[] = [];
   let hopeless = 0;
-  for (const { direction, id, end } of transfersIn(books)) {
+  for (const { direction, id, end } of transfersIn(snapshot)) {
     const isHopeless = end === undefined && (world.isHopeless?.(direction, id) ?? false);
     const reported = await world.transfer(direction, id);
     const name = `${direction} ${id}`;
@@ -41,7 +41,7 @@ export async function checkEnds(world: BridgeWorld): Promise<readonly string[]> 
   }
   if (problems.length > 0) return problems;
   const { waiting, shortfall } = await world.health();
-  const lacking = audit(books).shortfall;
+  const lacking = audit(snapshot).shortfall;
   if (waiting > hopeless) problems.push(`the bridge reports ${waiting} waiting transfers, not ${hopeless}`);
   if (shortfall !== lacking) problems.push(`the bridge reports a shortfall of ${shortfall}, not ${lacking}`);
   return problems;
@@ -53,8 +53,9 @@ interface KnownTransfer {
   readonly end: TransferState | undefined;
 }
 
-function transfersIn({ deposits, credits, withdrawals, payouts, returns }: Books): readonly KnownTransfer[] {
-  const ends = (state: TransferState, entries: Books["credits"]) => entries.map(({ id }) => [id, state] as const);
+function transfersIn({ deposits, credits, withdrawals, payouts, returns }: ChainsSnapshot): readonly KnownTransfer[] {
+  const ends = (state: TransferState, entries: ChainsSnapshot["credits"]) =>
+    entries.map(({ id }) => [id, state] as const);
   const inward = new Map(ends("credited", credits));
   const outward = new Map([...ends("paid", payouts), ...ends("returned", returns)]);
   return [

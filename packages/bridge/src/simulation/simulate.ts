@@ -38,7 +38,7 @@ export async function simulate(
   const faults = new Faults(world, random.fork());
   const problems =
     (await runWithFaults(world, faults, random, steps)) ?? (await runUntilSettled(world, random, maxCalmSteps));
-  const { credits, payouts, returns } = world.books();
+  const { credits, payouts, returns } = world.snapshot();
   return {
     problems,
     history: faults.history,

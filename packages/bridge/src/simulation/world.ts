@@ -1,6 +1,6 @@
 /** The interface that a bridge implements to be simulated: its own code between models of its two chains. */
 import type { Random } from "@coracle/sim";
-import type { Books } from "../audit.ts";
+import type { ChainsSnapshot } from "../audit.ts";
 import type { BridgeHealth } from "../health.ts";
 import type { Direction, Transfer } from "../transfer.ts";
 
@@ -30,7 +30,7 @@ export interface BridgeWorld {
   /** Lets some time pass: the chains may make blocks, and the bridge works. */
   step(random: Random): Awaitable<void>;
   /** The truth, from the models of the chains and never from the bridge. */
-  books(): Books;
+  snapshot(): ChainsSnapshot;
   /** Also from the models. Default: none. */
   losses?(): readonly Loss[];
   /** Whether no bridge could end this transfer, such as a deposit that names no recipient. Default: false. */

@@ -22,18 +22,18 @@ export interface Contract {
 }
 
 /** Instructions that push nothing on the stack: copies, stores, jumps and logs. */
-const silent = new Set([
+const WITHOUT_RESULT = new Set([
   ...[0x37, 0x39, 0x3c, 0x3e, 0x50, 0x52, 0x53, 0x55, 0x56, 0x57, 0x5b, 0x5d, 0x5e],
   ...[0xa0, 0xa1, 0xa2, 0xa3, 0xa4],
 ]);
-export const isSilent = (opcode: number): boolean => silent.has(opcode);
+export const pushesNothing = (opcode: number): boolean => WITHOUT_RESULT.has(opcode);
 
 /** Returns by how much the stack grows. */
 export function changeOf(opcode: number, { takes }: Rule): number {
   const isDuplicate = opcode >> 4 === 8;
   const isSwap = opcode >> 4 === 9;
   if (isDuplicate) return 1;
-  return isSwap ? 0 : (isSilent(opcode) ? 0 : 1) - takes;
+  return isSwap ? 0 : (pushesNothing(opcode) ? 0 : 1) - takes;
 }
 
 export const sizeOf = (opcode: number): number => (opcode >= 0x60 && opcode < 0x80 ? opcode - 0x5e : 1);

@@ -1,5 +1,5 @@
 /** Translates EVM instructions without control flow to WebAssembly. */
-import { isSilent, pushedAt } from "./contract.ts";
+import { pushedAt, pushesNothing } from "./contract.ts";
 import { type Emitter, isKnown, type Limb, type Limbs, local } from "./emitter.ts";
 import { type CoreLayout, indexOf } from "./layout.ts";
 import { type Stack, Word } from "./stack.ts";
@@ -50,7 +50,7 @@ export class InstructionWriter {
     this.stack.push(new Word(limbs));
   }
 
-  /** Writes arithmetic. Returns false if the core must do it. */
+  /** Writes arithmetic. Returns false if the interpreter must do it. */
   #compute(opcode: number): boolean {
     const { emit, stack } = this;
     const unary = unaries.get(opcode);
@@ -75,7 +75,7 @@ export class InstructionWriter {
     return true;
   }
 
-  /** Handles 64-bit operands, which are the usual case. The core handles all others. */
+  /** Handles 64-bit operands, which are the usual case. The interpreter handles all others. */
   #multiplyOrDivide(opcode: number): void {
     const { emit, stack } = this;
     const [a, b] = [stack.load(stack.at(0)), stack.load(stack.at(1))];
@@ -289,11 +289,11 @@ export class InstructionWriter {
   }
 
   #perform(opcode: number, takes: number): void {
-    this.stack.hand(takes);
+    this.stack.spill(takes);
     this.#callPerform(opcode);
     this.#spend(0);
     this.stack.drop(takes);
-    if (!isSilent(opcode)) this.stack.pushHome();
+    if (!pushesNothing(opcode)) this.stack.pushHome();
   }
 
   /** Pushes the remaining gas. */

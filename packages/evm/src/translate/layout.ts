@@ -1,6 +1,6 @@
 /**
- * What contracts that are translated to WebAssembly need from the interpreter's module (the core): the offsets of its
- * data (assembly/layout.ts), and its functions in the order of their imports.
+ * What contracts that are translated to WebAssembly need from the interpreter's module, which they import as "core":
+ * the offsets of its data (assembly/layout.ts), and its functions in the order of their imports.
  */
 export interface CoreLayout {
   readonly rowsAt: number;
@@ -27,7 +27,7 @@ export interface CoreLayout {
 
 type Globals = { readonly [name in keyof CoreLayout]: { readonly value: number } };
 
-/** Reads the offsets, each of which the core exports as a global. */
+/** Reads the offsets, each of which the interpreter exports as a global. */
 export const layoutOf = (exports: object): CoreLayout =>
   Object.fromEntries(
     Object.entries(exports as Globals)

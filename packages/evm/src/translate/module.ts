@@ -92,7 +92,7 @@ function moduleOf(bodies: readonly Uint8Array[]): Uint8Array {
   return writer.bytes;
 }
 
-/** Puts the functions into the core's table, starting at the imported index. */
+/** Puts the functions into the interpreter's table, starting at the imported index. */
 function elements(count: number): Uint8Array {
   const writer = new Writer();
   writer.append(bytes(0, 0x23, 0, op.end));
@@ -101,7 +101,7 @@ function elements(count: number): Uint8Array {
   return writer.bytes;
 }
 
-/** Looks up the function that begins at the target. If there is none, the core checks whether the jump is valid. */
+/** Looks up the function that begins at the target. If there is none, the interpreter validates the jump. */
 function jumpAnywhere({ frameCode, codeSize, codePlaces, codeFunctions }: CoreLayout): Uint8Array {
   const [frame, sp, gas, to, code, target] = [0, 1, 2, 3, 4, 5];
   const writer = new Writer();

@@ -106,7 +106,7 @@ export class Stack {
   }
 
   /** Writes the topmost words to their homes, for an instruction that reads and changes them there. */
-  hand(count: number): void {
+  spill(count: number): void {
     this.#write(this.top - count + 1);
     this.forget(count);
   }

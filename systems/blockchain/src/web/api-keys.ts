@@ -34,21 +34,21 @@ export const chosenKeys = ({ bitcoinApiAdminKey, bitcoinApiWalletKey }: KeySetti
 const isOwn = (key: string | undefined): key is string => key !== undefined && key !== "" && !isPublished(key);
 
 /**
- * Resolves with the keys to use. `made` has those that were just created and written to the file. Rejects with
+ * Resolves with the keys to use. `created` has those that were just created and written to the file. Rejects with
  * BlockchainError `config`.
  */
 export async function keepKeys(
   path: string,
   chosen: Partial<ApiKeys>,
-): Promise<{ readonly keys: ApiKeys; readonly made: Partial<ApiKeys> }> {
+): Promise<{ readonly keys: ApiKeys; readonly created: Partial<ApiKeys> }> {
   const kept = chosen.admin && chosen.wallet ? {} : await readKeys(path);
   const missing = roles.filter((role) => !chosen[role] && !kept[role]);
-  const made: Partial<ApiKeys> = Object.fromEntries(missing.map((role) => [role, newKey()]));
-  if (missing.length > 0) await writeKeys(path, { ...kept, ...made });
-  const { admin = "", wallet = "" } = { ...kept, ...made, ...chosen };
+  const created: Partial<ApiKeys> = Object.fromEntries(missing.map((role) => [role, newKey()]));
+  if (missing.length > 0) await writeKeys(path, { ...kept, ...created });
+  const { admin = "", wallet = "" } = { ...kept, ...created, ...chosen };
   if (admin === wallet)
     throw new BlockchainError("config", `${KEY_VARIABLES.admin} and ${KEY_VARIABLES.wallet} must differ`);
-  return { keys: { admin, wallet }, made };
+  return { keys: { admin, wallet }, created };
 }
 
 /** Writes the file in a form that a shell can read: `. wallets/api-keys.env`. */

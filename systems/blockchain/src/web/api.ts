@@ -88,7 +88,7 @@ function serve(
     handler: async (request, reply) => {
       const { ownerRule, isRepeatable } = row;
       const client = addressOf(request, trustedHops);
-      if (ownerRule && (await walletRouter.pass(request, reply, { ownerRule, isRepeatable, client }))) return reply;
+      if (ownerRule && (await walletRouter.forward(request, reply, { ownerRule, isRepeatable, client }))) return reply;
       const { params, query, body } = request;
       const withOthers = (own: readonly WalletView[]) => walletRouter.withOthers(request, own);
       const once = <T>(task: Task<T>): Promise<T> => {
@@ -96,9 +96,10 @@ function serve(
         return idempotency.once(key === undefined ? undefined : { key, request: [row.path, params, body] }, task);
       };
       const { idOf } = walletRouter;
-      const { find: made } = idempotency;
+      const { find: effectOf } = idempotency;
       const signal = goneSignal(reply);
-      const handle = (): unknown => row.handle({ backend, params, query, body, signal, once, made, idOf, withOthers });
+      const handle = (): unknown =>
+        row.handle({ backend, params, query, body, signal, once, effectOf, idOf, withOthers });
       const data = await (semaphore ? semaphore.run(signal, handle) : handle());
       return reply.status(status).send(success(data, now()));
     },
@@ -122,7 +123,8 @@ function serveEvents(server: FastifyInstance, mount: Mount, { events, walletRout
     async (request: FastifyRequest, reply: FastifyReply) => {
       const id = request.headers["last-event-id"];
       const address = walletRouter.clientOf(request) ?? addressOf(request, trustedHops);
-      if (mount !== "v1" && (await walletRouter.pass(request, reply, { ownerRule: "events", client: address }))) return;
+      if (mount !== "v1" && (await walletRouter.forward(request, reply, { ownerRule: "events", client: address })))
+        return;
       // Do this before `hijack`: afterwards Fastify no longer sends an error to the client.
       events.admit(address);
       reply.hijack();

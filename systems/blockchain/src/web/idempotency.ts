@@ -29,11 +29,11 @@ export interface RequestEffect {
 }
 
 /** Must call `remember` before it pays: whoever asks again after a crash gets this answer, if the payment was made. */
-export type Task<T> = (remember: (answer: T, made: RequestEffect) => Promise<void>) => Promise<T>;
+export type Task<T> = (remember: (answer: T, effect: RequestEffect) => Promise<void>) => Promise<T>;
 
 export interface IdempotencyStore {
   /**
-   * Resolves with the first answer if what it tells of was made. If not, nothing happened, and the client may try
+   * Resolves with the first answer if its effect has taken place. If not, nothing happened, and the client may try
    * again. Rejects with `key-reused` or `in-progress`. Without a key, the task is always carried out.
    */
   once<T>(asked: IdempotentRequest | undefined, task: Task<T>): Promise<T>;
@@ -47,6 +47,7 @@ interface StoredResponse {
   readonly request: string;
   /** Milliseconds since 1970. */
   readonly at: number;
+  /** The effect. The name is in files on disk. */
   readonly made: RequestEffect;
   readonly answer: unknown;
 }
@@ -91,7 +92,7 @@ export function createIdempotencyStore({ wallets, now, known = [], save }: Idemp
       }
       running.add(key);
       try {
-        return await task((answer, made) => remember({ key, request, at: now(), made, answer }));
+        return await task((answer, effect) => remember({ key, request, at: now(), made: effect, answer }));
       } finally {
         running.delete(key);
       }

@@ -11,14 +11,14 @@ export async function openKeys(
   logger: Logger,
 ): Promise<ApiKeys> {
   const path = keysPath(settings.walletFile);
-  const { keys, made } = await keepKeys(path, chosenKeys(settings));
+  const { keys, created } = await keepKeys(path, chosenKeys(settings));
   for (const [variable, key] of [
     [KEY_VARIABLES.admin, settings.bitcoinApiAdminKey],
     [KEY_VARIABLES.wallet, settings.bitcoinApiWalletKey],
   ])
     if (isPublished(key ?? ""))
       logger.warn("this key has been published, so a random one is used instead", { variable, usedInstead: path });
-  const shown = Object.entries(made).map(([role, key]) => `  ${role.padEnd(8)}${key}\n`);
+  const shown = Object.entries(created).map(([role, key]) => `  ${role.padEnd(8)}${key}\n`);
   if (shown.length === 0) return keys;
   logger.info("created random keys for the web API, and saved them in a file that only its owner can read", { path });
   if (podIdentity().inKubernetes)

@@ -21,14 +21,14 @@ async function folder() {
 it("generated API keys are random, distinct and persistent, in a file only its owner can read", async () => {
   const path = keysPath(join(await folder(), "wallets", "wallets.dat"));
   const first = await keepKeys(path, {});
-  expect(first.made).toEqual(first.keys);
+  expect(first.created).toEqual(first.keys);
   expect(first.keys).toEqual({
     admin: expect.stringMatching(/^[0-9a-f]{32}$/),
     wallet: expect.stringMatching(/^[0-9a-f]{32}$/),
   });
   expect(first.keys.admin).not.toBe(first.keys.wallet);
   expect((await stat(path)).mode & 0o777).toBe(0o600);
-  expect(await keepKeys(path, {})).toEqual({ keys: first.keys, made: {} });
+  expect(await keepKeys(path, {})).toEqual({ keys: first.keys, created: {} });
   // A shell can read the file.
   const { stdout } = spawnSync("sh", ["-c", `. ${path}; echo $BITCOIN_API_WALLET_KEY`], { encoding: "utf8" });
   expect(stdout.trim()).toBe(first.keys.wallet);

@@ -6,13 +6,14 @@ import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 
 export const CONTAINER = "mezo-node";
 export const HOME = "/mnt/.mezod";
+/** A ConfigMap, and the file in it that has the chain id. The same goes for `SETTINGS`. */
 export const GENESIS = { map: "mezo-genesis-config", file: "genesis.json" };
 export const SETTINGS = { map: "mezo-node-config", file: "client.toml" };
 /** The names of the files in a backup's folder. */
 export const FILES = { chain: "chain", objects: "objects.json" };
 
 /** The ConfigMaps of the chain, and its Secrets if the backup includes keys. */
-export interface Objects {
+export interface SavedObjects {
   readonly configMaps: readonly ConfigMap[];
   readonly secrets: readonly Secret[];
 }

@@ -1,6 +1,6 @@
 /**
- * Restores the ConfigMaps and Secrets that validators need: the genesis, the settings and the keys. Raises the
- * revision, the last number of the chain id.
+ * Restores the ConfigMaps and Secrets that validators need: the genesis, the settings and the keys. `beginRevision`
+ * raises the last number of the chain id, as from mezo_31611-1 to mezo_31611-2.
  */
 
 import { type BackupContext, ignoreExisting } from "@coracle/drill";
@@ -10,43 +10,44 @@ import { type LastBlock, nextRevision, withRevisionAtLeast } from "../genesis/co
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
-import { GENESIS, type Objects, SETTINGS } from "./context.ts";
-import { keepSecrets, keepSettled } from "./kept.ts";
+import { GENESIS, type SavedObjects, SETTINGS } from "./context.ts";
+import { mergeSettledWithdrawals, preserveSecrets } from "./preserve.ts";
 
 /**
  * Restores genesis, settings and, if the backup contains them, keys. With the keys of another chain, validators could
  * not sign. The genesis keeps the revision of the chain that is here, if that is higher than the backup's. Replaced
  * keys and settled withdrawals are kept too. Returns what the operator must know about these.
  */
-export async function putObjects(context: BackupContext, objects: Objects): Promise<readonly string[]> {
+export async function putObjects(context: BackupContext, objects: SavedObjects): Promise<readonly string[]> {
   const { items } = await context.kube.list(resources.configMaps, { namespace: context.namespace });
   const present = (name: string) => items.find((map) => nameOf(map) === name);
   const id = chainIdIn(present(GENESIS.map));
   const notes: string[] = [];
   const maps = objects.configMaps.map((saved) => {
     if (nameOf(saved) === SETTINGS.map) {
-      const { map, note } = keepSettled(saved, present(SETTINGS.map));
+      const { map, note } = mergeSettledWithdrawals(saved, present(SETTINGS.map));
       if (note) notes.push(note);
       return map;
     }
     const hasRevision = id !== undefined && nameOf(saved) === GENESIS.map;
     return hasRevision ? { ...saved, data: dataOf(withRevisionAtLeast(genesisIn(saved), id)) } : saved;
   });
-  // Said at once, because the restore may fail later.
+  // Logged at once, because the restore may fail later.
   for (const note of notes) context.log(note);
-  const copies = await keepSecrets(context, objects.secrets);
-  await putUnchanged(context, { ...objects, configMaps: maps });
+  const copies = await preserveSecrets(context, objects.secrets);
+  await applyObjects(context, { ...objects, configMaps: maps });
   return copies ? [...notes, copies] : notes;
 }
 
-export async function putUnchanged({ kube, namespace }: BackupContext, objects: Objects): Promise<void> {
+/** Creates or patches each object, exactly as it is given. */
+export async function applyObjects({ kube, namespace }: BackupContext, objects: SavedObjects): Promise<void> {
   for (const map of objects.configMaps)
-    await put(
+    await createOrPatch(
       () => kube.create(resources.configMaps, map, { namespace }),
       () => kube.patch(resources.configMaps, nameOf(map), { data: map.data }, { namespace }),
     );
   for (const secret of objects.secrets)
-    await put(
+    await createOrPatch(
       () => kube.create(resources.secrets, secret, { namespace }),
       () => kube.patch(resources.secrets, nameOf(secret), { data: secret.data }, { namespace }),
     );
@@ -62,7 +63,7 @@ const genesisIn = ({ data = {} }: ConfigMap): Genesis =>
   genesisOf(JSON.parse(data[GENESIS.file] ?? "null"), GENESIS.file);
 const dataOf = (genesis: Genesis) => ({ [GENESIS.file]: JSON.stringify(genesis, undefined, 2) });
 
-async function put(create: () => Promise<unknown>, patch: () => Promise<unknown>): Promise<void> {
+async function createOrPatch(create: () => Promise<unknown>, patch: () => Promise<unknown>): Promise<void> {
   await create().catch(async (error: unknown) => {
     ignoreExisting(error);
     await patch();

@@ -1,9 +1,10 @@
 /**
- * Restores a backup. If only one validator is restored, it gets just the chain's data. Its record of what it signed
- * last stays. If that was lost too, the validator only watches until nothing that it signs can contradict an earlier
- * signature. If all validators are restored, nobody knows what they signed after the backup. So the chain continues as
- * a new revision (the last number of its chain id): signatures contain the revision, so those of different revisions
- * never contradict each other.
+ * Restores a backup, so that no validator can sign twice for one height and round.
+ *
+ * - One validator gets just the chain's data, and keeps its last-signed state. If that was lost too, it does not vote
+ *   until nothing that it signs can contradict an earlier signature.
+ * - If all are restored, nobody knows what they signed after the backup. So the chain continues as a new revision (the
+ *   last number of its chain id). Votes contain the chain id, so those of different revisions never conflict.
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
@@ -22,9 +23,9 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";
 import type { LastBlock } from "../genesis/consensus-start.ts";
-import { FILES, HOME, type Objects, validatorSets } from "./context.ts";
-import { beginRevision, putObjects, putUnchanged } from "./objects.ts";
-import { objectsOf } from "./save.ts";
+import { FILES, HOME, type SavedObjects, validatorSets } from "./context.ts";
+import { applyObjects, beginRevision, putObjects } from "./objects.ts";
+import { readObjects } from "./save.ts";
 
 export interface Restored extends Pick<LastBlock, "height" | "hash"> {
   readonly validators: readonly string[];
@@ -36,7 +37,7 @@ export async function restore(
   context: BackupContext,
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ): Promise<Restored> {
-  const objects = (await readJson(join(folder, FILES.objects), "Is this a backup of mezo?")) as Objects;
+  const objects = (await readJson(join(folder, FILES.objects), "Is this a backup of mezo?")) as SavedObjects;
   const all = await validatorSets(context);
   const sets = only === undefined ? all : all.filter((set) => only === nameOf(set) || only === `${nameOf(set)}-0`);
   if (sets.length === 0)
@@ -45,24 +46,24 @@ export async function restore(
       `${only ?? "mezo"} is not here. There are: ${all.map(nameOf).join(", ") || "none"}.`,
     );
   // Undefined too if the ConfigMaps were lost.
-  const before = only === undefined ? await objectsOf(context, true).catch(ifFound) : undefined;
+  const before = only === undefined ? await readObjects(context, true).catch(ifFound) : undefined;
   const blocks: LastBlock[] = [];
   const changed = new Set<StatefulSet>();
   const notes: string[] = [];
   try {
     if (only === undefined) notes.push(...(await putObjects(context, objects)));
     await Promise.all(sets.map((set) => stop(context, set)));
-    for (const set of sets) blocks.push(await fill(context, set, join(folder, FILES.chain), changed));
+    for (const set of sets) blocks.push(await restoreVolume(context, set, join(folder, FILES.chain), changed));
   } catch (error) {
-    if (only === undefined && changed.size > 0) throw halfDone(error, changed.size, sets.length);
+    if (only === undefined && changed.size > 0) throw partialRestoreError(error, changed.size, sets.length);
     // The validators go on with the chains that they had. Those that an earlier restore left stopped stay so.
-    if (before) await putUnchanged(context, before);
-    await Promise.all(sets.map((set) => resize(context, set, set.spec?.replicas ?? 1)));
+    if (before) await applyObjects(context, before);
+    await Promise.all(sets.map((set) => scale(context, set, set.spec?.replicas ?? 1)));
     throw error;
   }
   const last = blocks[0] as LastBlock;
   const revision = only === undefined ? await beginRevision(context, last) : undefined;
-  await Promise.all(sets.map((set) => resize(context, set, 1)));
+  await Promise.all(sets.map((set) => scale(context, set, 1)));
   if (revision) await Promise.all(sets.map((set) => untilReady(context, `${nameOf(set)}-0`)));
   const how = revision
     ? `The chain goes on after it as ${revision}.`
@@ -84,14 +85,14 @@ async function untilReady(context: BackupContext, name: string): Promise<void> {
 }
 
 /** The validators must not run like this: some would sign for a chain that the others do not have. */
-const halfDone = (error: unknown, done: number, all: number): MezoError =>
+const partialRestoreError = (error: unknown, done: number, all: number): MezoError =>
   new MezoError(
     "invalid",
     `${(error as Error).message.replace(/\.?$/, ".")} ${done} of ${all} validators may have the backup's chain, so all stay stopped. Restore again to finish.`,
     { cause: error },
   );
 
-const resize = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number): Promise<unknown> =>
+const scale = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number): Promise<unknown> =>
   kube.patch(resources.statefulSets, nameOf(set), { spec: { replicas } }, { namespace });
 
 /**
@@ -99,7 +100,7 @@ const resize = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: 
  * every guarantee of the chain.
  */
 async function stop(context: BackupContext, set: StatefulSet): Promise<void> {
-  await resize(context, set, 0);
+  await scale(context, set, 0);
   context.log(`stopping ${nameOf(set)}`);
   await until(`${nameOf(set)} to stop`, async () => !(await podExists(context, `${nameOf(set)}-0`)));
 }
@@ -111,7 +112,7 @@ const podExists = async ({ kube, namespace }: BackupContext, name: string): Prom
  * Restores the data with a temporary pod that uses the validator's volume. Notes in `changed` that the validator may no
  * longer have its own chain: if the connection breaks, the command may still succeed.
  */
-async function fill(
+async function restoreVolume(
   context: BackupContext,
   set: StatefulSet,
   file: string,

@@ -1,5 +1,5 @@
 /**
- * Creates a backup: a folder with the chain, as `mezod backup` writes it, and the objects that are needed to run it.
+ * Creates a backup: a folder with the chain, as `mezod backup` writes it, and the ConfigMaps and Secrets to run it.
  */
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
-import { CONTAINER, FILES, GENESIS, HOME, type Objects, SETTINGS } from "./context.ts";
+import { CONTAINER, FILES, GENESIS, HOME, type SavedObjects, SETTINGS } from "./context.ts";
 
 export interface Saved {
   readonly folder: string;
@@ -24,9 +24,9 @@ export async function save(
   context: BackupContext,
   { parent, withKeys }: { readonly parent: string; readonly withKeys: boolean },
 ): Promise<Saved> {
-  const pod = await sourceOf(context);
+  const pod = await sourcePod(context);
   const saved = await saveFolder(parent, "mezo", async (draft) => {
-    await writeFile(join(draft, FILES.objects), jsonText(await objectsOf(context, withKeys)), { mode: 0o600 });
+    await writeFile(join(draft, FILES.objects), jsonText(await readObjects(context, withKeys)), { mode: 0o600 });
     const file = join(draft, FILES.chain);
     const height = await copyChain(context, nameOf(pod), file);
     return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
@@ -36,7 +36,7 @@ export async function save(
 }
 
 /** Returns a validator that follows the chain, if there is one, because the others have fewer blocks. */
-async function sourceOf({ kube, namespace }: BackupContext): Promise<Pod> {
+async function sourcePod({ kube, namespace }: BackupContext): Promise<Pod> {
   const { items } = await kube.list(resources.pods, { namespace });
   const running = items.filter(({ status }) =>
     status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running),
@@ -55,14 +55,14 @@ async function copyChain(context: BackupContext, name: string, file: string): Pr
   return height;
 }
 
-export async function objectsOf({ kube, namespace }: BackupContext, withKeys: boolean): Promise<Objects> {
-  const plain = <T extends { readonly metadata?: { readonly name?: string } }>(object: T): T => ({
+export async function readObjects({ kube, namespace }: BackupContext, withKeys: boolean): Promise<SavedObjects> {
+  const withNameOnly = <T extends { readonly metadata?: { readonly name?: string } }>(object: T): T => ({
     ...object,
     metadata: { name: nameOf(object) },
   });
   const maps = [GENESIS.map, SETTINGS.map].map((name) => kube.get(resources.configMaps, name, { namespace }));
   const kept = withKeys ? (await kube.list(resources.secrets, { namespace })).items.filter(isKeystore) : [];
-  return { configMaps: (await Promise.all(maps)).map(plain), secrets: kept.map(plain) };
+  return { configMaps: (await Promise.all(maps)).map(withNameOnly), secrets: kept.map(withNameOnly) };
 }
 
 const isKeystore = (object: { readonly metadata?: { readonly name?: string } }): boolean =>

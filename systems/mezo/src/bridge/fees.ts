@@ -24,7 +24,7 @@ export const firstFees = ({ baseFee, tip }: MarketFees, ceiling: bigint): Fees =
   capped({ maxFee: 2n * baseFee + tip, tip }, ceiling);
 
 /**
- * Returns the fees of a transaction that replaces one with the fees `old`. Pools want a tenth more of both. Returns
+ * Returns the fees of a transaction that replaces one with the fees `old`. Mempools want a tenth more of both. Returns
  * undefined if that is above the ceiling.
  */
 export function replacementFees(old: Fees, market: MarketFees, ceiling: bigint): Fees | undefined {

@@ -67,7 +67,7 @@ export class PayoutSender {
     if (baseFee > ceiling) return lacksEther(account);
     const [old, market] = [this.#attempt, { baseFee, tip }];
     const higher = old ? replacementFees(old, market, ceiling) : firstFees(market, ceiling);
-    // At the ceiling it is sent again as it is, because the pool may have dropped it.
+    // At the ceiling it is sent again as it is, because Ethereum's mempool may have dropped it.
     const { maxFee, tip: offered } = higher ?? firstFees({ baseFee: ceiling, tip: old?.tip ?? tip }, ceiling);
     const offer = { nonce: account.nonce, gas, maxFee, tip: offered };
     try {

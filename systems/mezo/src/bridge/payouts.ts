@@ -115,7 +115,7 @@ export class Payouts {
     void this.#startRound();
     const isExamined = validators.every((account) => this.#candidates.get(account) !== false);
     const signers = isExamined ? { signers: state?.signers, finalSigners: this.#finalSigners } : {};
-    return { statuses, ...signers, ...this.#attendance(), problems: this.problems };
+    return { statuses, ...signers, ...this.#signerLiveness(), problems: this.problems };
   }
 
   /**
@@ -173,7 +173,7 @@ export class Payouts {
     return { ...progressOf(claim, { signers, sentIn: isSent ? hash : undefined, problem }), needsSignature };
   }
 
-  #attendance(): { readonly active: readonly string[]; readonly silent: readonly string[] } {
+  #signerLiveness(): { readonly active: readonly string[]; readonly silent: readonly string[] } {
     const [accounts, since] = [this.#state?.signers.accounts ?? [], this.#now() - SIGNING_MS];
     return {
       active: accounts.filter((account) => (this.#heardAt.get(account) ?? since) > since),
@@ -187,7 +187,7 @@ export class Payouts {
     const advice = "Each needs its node running, with its account's key in keyring-file and keyring_password.txt.";
     if (this.#handovers.isStalled(signers, now))
       return `The contract's signers can't follow the pool: too few of the present or of the new ones sign. ${advice}`;
-    const { active, silent } = this.#attendance();
+    const { active, silent } = this.#signerLiveness();
     if (active.length >= signers.threshold) return undefined;
     for (const claim of this.#claims.values())
       if (claim.isOpen && now - claim.firstAskedAt > SIGNING_MS && claim.countOf(signers) < signers.threshold)

@@ -1,13 +1,13 @@
 /**
- * Compares the signers of the bridge's contract on Ethereum with the validator pool. A node signs as long as the
+ * Compares the signers of the bridge's contract on Ethereum with the validator set. A node signs as long as the
  * contract knows its account, but only validators are sure to keep running. So enough of the signers must stay
  * validators, until the contract has others.
  */
 import type { PayoutContract, SignerHandover } from "./attestation.ts";
 import { type PayoutsReport, type Signers, thresholdOf } from "./payout-report.ts";
 
-/** The validator pool after the newest block. Accounts are in lower-case hex and rising order. */
-export interface PoolView {
+/** The validator set after the newest block. Accounts are in lower-case hex and rising order. */
+export interface ValidatorSetView {
   /** The chain's EVM chain id. */
   readonly chainId: bigint;
   /** The block's time, in seconds since 1970. */
@@ -54,13 +54,13 @@ export class SignerWatch {
     for (const [name, { asOf }] of this.#proposed) if (asOf <= (this.#final?.asOf ?? 0n)) this.#proposed.delete(name);
   }
 
-  /** Says that the sidecar no longer tells who signs. */
-  forgetAttendance(): void {
+  /** Forgets which signers are active, because the sidecar no longer reports it. */
+  forgetLiveness(): void {
     [this.#active, this.#silent] = [[], []];
   }
 
   /** Returns the handover to sign, if the contract's signers are not those with the privilege. */
-  propose({ privileged, time }: PoolView): SignerHandover | undefined {
+  propose({ privileged, time }: ValidatorSetView): SignerHandover | undefined {
     const [latest, name, asOf] = [this.#latest, privileged.join(), time - (time % PERIOD)];
     if (!this.#canFollow || !latest || name === "" || name === latest.accounts.join() || asOf <= latest.asOf)
       return undefined;
@@ -69,33 +69,35 @@ export class SignerWatch {
   }
 
   /** Returns why the validators can't pay withdrawals, or undefined. */
-  problem({ validators }: PoolView): string | undefined {
+  problem({ validators }: ValidatorSetView): string | undefined {
     const latest = this.#latest;
     if (!latest || countIn(latest, [...validators, ...this.#active]) >= latest.threshold) return undefined;
     return `The bridge's contract needs ${latest.threshold} signatures, and only ${countIn(latest, validators)} of its signers are validators. Withdrawals wait until former validators run a node with their keys again.`;
   }
 
-  /** Returns why `operator` may not leave the pool now, or undefined. */
-  leaveRefusal(operator: string, pool: PoolView): string | undefined {
+  /** Returns why `operator` may not leave the validator set now, or undefined. */
+  leaveRefusal(operator: string, validatorSet: ValidatorSetView): string | undefined {
     const latest = this.#latest;
     if (!latest)
       return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${ESCAPE}`;
     const unheard = latest.accounts.filter((account) => !this.#active.includes(account));
     // Signers that never change may be too few already, and then nothing is gained by a refusal.
-    if (!this.#canFollow && this.problem(pool) && unheard.every((account) => this.#silent.includes(account)))
+    if (!this.#canFollow && this.problem(validatorSet) && unheard.every((account) => this.#silent.includes(account)))
       return undefined;
     // Only those that are known to sign can replace it, even if it is silent itself: it may be the one that comes back.
     const absent = unheard.filter((account) => account !== operator);
-    const staying = pool.validators.filter((validator) => validator !== operator && !absent.includes(validator));
-    const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(pool.privileged)] : [];
+    const staying = validatorSet.validators.filter(
+      (validator) => validator !== operator && !absent.includes(validator),
+    );
+    const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(validatorSet.privileged)] : [];
     const broken = [latest, this.#final ?? latest, ...coming].find(
       (signers) => signers.accounts.includes(operator) && countIn(signers, staying) < signers.threshold,
     );
     if (!broken) return undefined;
-    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators that sign. ${this.#advice(operator, pool, absent)}`;
+    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators that sign. ${this.#advice(operator, validatorSet, absent)}`;
   }
 
-  #advice(operator: string, { validators, privileged }: PoolView, absent: readonly string[]): string {
+  #advice(operator: string, { validators, privileged }: ValidatorSetView, absent: readonly string[]): string {
     const missed = absent.filter((account) => validators.includes(account));
     if (missed.length > 0)
       return `Not heard from: ${missed.join(", ")}. Their nodes and the sidecar must run. ${ESCAPE}`;

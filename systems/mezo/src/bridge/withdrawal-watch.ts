@@ -13,13 +13,13 @@ import { differenceOf, type EthereumIdentity } from "./identity.ts";
 import { type OpenWithdrawal, OpenWithdrawals, type Withdrawals } from "./open-withdrawals.ts";
 import { type PayoutStatus, type PayoutsReport, type PayoutsRequest, pagesOf } from "./payout-report.ts";
 import { settledName } from "./settled.ts";
-import { type PoolView, SignerWatch } from "./signer-watch.ts";
+import { SignerWatch, type ValidatorSetView } from "./signer-watch.ts";
 
 export interface WithdrawalWatchOptions {
   readonly sidecar: Pick<SidecarClient, "payer" | "attest"> & Partial<Pick<SidecarClient, "payouts">>;
   readonly withdrawals: () => Withdrawals;
-  /** Default: the contract's signers are not compared with the pool. */
-  readonly pool?: () => PoolView;
+  /** Default: the contract's signers are not compared with the validators. */
+  readonly validatorSet?: () => ValidatorSetView;
   /** The accounts whose keys this node has. It signs with each that the contract knows, or is about to. */
   readonly accounts?: readonly string[];
   /** Returns the private key of one of them, or without an account the node's first. */
@@ -56,7 +56,7 @@ export class WithdrawalWatch {
   #payoutContract: PayoutContract | undefined;
   /** Why the sidecar's contract is not this chain's. It lasts until the sidecar shows one that is. */
   #mismatch: string | undefined;
-  /** Whether an older sidecar has called a withdrawal paid, which it judges by the number alone. */
+  /** Whether an older sidecar has called a withdrawal paid, which it decides by the number alone. */
   #hasTrustedNumbers = false;
   #failures: readonly string[] = [];
   #reportedAt = 0;
@@ -157,7 +157,7 @@ export class WithdrawalWatch {
       if (codeOf(error) === "config") this.#mismatch = messageOf(error);
       return [messageOf(error)];
     });
-    if (this.#now() - this.#reportedAt > MAX_REPORT_AGE_MS) this.signers.forgetAttendance();
+    if (this.#now() - this.#reportedAt > MAX_REPORT_AGE_MS) this.signers.forgetLiveness();
     const reason = this.failure;
     if (reason !== undefined && reason !== before) this.#options.logger.warn({ reason }, "withdrawals can't be paid");
   }
@@ -166,12 +166,12 @@ export class WithdrawalWatch {
   async #exchange(): Promise<readonly string[]> {
     const { sidecar, accounts = [] } = this.#options;
     const payoutContract = this.#accept(await sidecar.payer());
-    const pool = this.#options.pool?.();
-    const isCurrent = pool !== undefined && this.#now() - Number(pool.time) * 1000 < MAX_BLOCK_AGE_MS;
-    const proposed = isCurrent ? this.signers.propose(pool) : undefined;
+    const validatorSet = this.#options.validatorSet?.();
+    const isCurrent = validatorSet !== undefined && this.#now() - Number(validatorSet.time) * 1000 < MAX_BLOCK_AGE_MS;
+    const proposed = isCurrent ? this.signers.propose(validatorSet) : undefined;
     // A contract of the first version tells only whether it knows an account, and this may be a former validator's.
-    const validators = [...new Set([...(pool?.validators ?? []), ...accounts])];
-    const senders = this.#keys(pool).map((key) => {
+    const validators = [...new Set([...(validatorSet?.validators ?? []), ...accounts])];
+    const senders = this.#keys(validatorSet).map((key) => {
       const handover = key &&
         proposed && { ...proposed, signature: this.#scheme.sign(handoverDigest(proposed, payoutContract), key) };
       return { key, common: { signer: key && this.#scheme.accountOf(key), validators, handover } };
@@ -200,14 +200,14 @@ export class WithdrawalWatch {
     this.#hasTrustedNumbers = false;
     const isMoving = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
     this.#isBusy = proposed !== undefined || (isMoving && problems.length === 0);
-    const tooFew = pool && this.signers.problem(pool);
+    const tooFew = validatorSet && this.signers.problem(validatorSet);
     return tooFew ? [...problems, tooFew] : problems;
   }
 
   /** Returns at least one entry, because a node without a key asks too. */
-  #keys(pool: PoolView | undefined): readonly (Bytes | undefined)[] {
+  #keys(validatorSet: ValidatorSetView | undefined): readonly (Bytes | undefined)[] {
     const { accounts = [], privateKey } = this.#options;
-    const wanted = [...(this.signers.signers?.accounts ?? []), ...(pool?.privileged ?? [])];
+    const wanted = [...(this.signers.signers?.accounts ?? []), ...(validatorSet?.privileged ?? [])];
     const own = [...new Set(wanted)].filter((account) => accounts.includes(account));
     return own.length > 0 ? own.map((account) => privateKey(account)) : [privateKey()];
   }
@@ -233,7 +233,7 @@ export class WithdrawalWatch {
 
   /** Throws MezoError `config` if the contract belongs to another chain. */
   #accept(payoutContract: PayoutContract): PayoutContract {
-    const chainId = this.#options.pool?.().chainId;
+    const chainId = this.#options.validatorSet?.().chainId;
     const otherToken = this.#tokenMismatch(toHex(payoutContract.token));
     if (otherToken) throw new MezoError("config", otherToken);
     if (payoutContract.mezoChainId !== undefined && chainId !== undefined && payoutContract.mezoChainId !== chainId)

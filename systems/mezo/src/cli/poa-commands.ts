@@ -10,7 +10,7 @@ import { MezoError, messageOf } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { accountBech32, consensusKeyBech32, operatorOrAccount } from "../keys/bech32.ts";
 import { readKey } from "../keys/node-keys.ts";
-import { validatorPool as pool } from "../precompiles/validator-pool/pool.ts";
+import { validatorPool } from "../precompiles/validator-pool/pool.ts";
 import { readSettings } from "../toml/read.ts";
 import { unlocked } from "./keys-commands.ts";
 import type { CommandContext } from "./shared.ts";
@@ -43,26 +43,30 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
   [
     "kick <operator>",
     "remove a validator (owner only)",
-    (client, account, [operator]) => client.send(account, pool, "kick", operator as Address),
+    (client, account, [operator]) => client.send(account, validatorPool, "kick", operator as Address),
   ],
-  ["leave", "stop being a validator", (client, account) => client.send(account, pool, "leave")],
+  ["leave", "stop being a validator", (client, account) => client.send(account, validatorPool, "leave")],
   [
     "cleanup-applications",
     "delete all applications (owner only)",
-    (client, account) => client.send(account, pool, "cleanupApplications"),
+    (client, account) => client.send(account, validatorPool, "cleanupApplications"),
   ],
   ["add-bridge <operators...>", "allow validators to confirm the bridge's deposits (owner only)", addBridge],
   [
     "remove-bridge <operators...>",
     "withdraw that permission (owner only)",
-    (client, account, operators) => client.send(account, pool, "removePrivilege", operators, BRIDGE),
+    (client, account, operators) => client.send(account, validatorPool, "removePrivilege", operators, BRIDGE),
   ],
   [
     "transfer-ownership <account>",
     "propose the pool's next owner, who must accept (owner only)",
-    (client, account, [next]) => client.send(account, pool, "transferOwnership", next as Address),
+    (client, account, [next]) => client.send(account, validatorPool, "transferOwnership", next as Address),
   ],
-  ["accept-ownership", "become the pool's owner", (client, account) => client.send(account, pool, "acceptOwnership")],
+  [
+    "accept-ownership",
+    "become the pool's owner",
+    (client, account) => client.send(account, validatorPool, "acceptOwnership"),
+  ],
 ];
 
 /**
@@ -70,11 +74,11 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
  * without it would be all the others, and would stop every deposit when it is down.
  */
 async function approve(client: PrecompileClient, account: Account, operator: Address): Promise<string> {
-  const [validators] = await client.view(pool, "validators");
-  const [privileged] = await client.view(pool, "validatorsByPrivilege", BRIDGE);
-  const hash = await client.send(account, pool, "approveApplication", operator);
+  const [validators] = await client.view(validatorPool, "validators");
+  const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE);
+  const hash = await client.send(account, validatorPool, "approveApplication", operator);
   if (privileged.length < validators.length) return hash;
-  await client.send(account, pool, "addPrivilege", [operator], BRIDGE).catch((cause: unknown) => {
+  await client.send(account, validatorPool, "addPrivilege", [operator], BRIDGE).catch((cause: unknown) => {
     const advice = `Until it has, deposits stop when it is down. Run: mezod poa add-bridge ${toHex(operator)}`;
     const message = `The validator was approved, but has no bridge privilege (${messageOf(cause)}). ${advice}`;
     throw new MezoError("invalid", message, { cause });
@@ -84,9 +88,9 @@ async function approve(client: PrecompileClient, account: Account, operator: Add
 
 /** Leaves out those who have the privilege, which the pool would refuse: `approve` may have given it. */
 async function addBridge(client: PrecompileClient, account: Account, operators: readonly Address[]): SentTransaction {
-  const [privileged] = await client.view(pool, "validatorsByPrivilege", BRIDGE);
+  const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE);
   const lacking = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
-  return lacking.length === 0 ? undefined : client.send(account, pool, "addPrivilege", lacking, BRIDGE);
+  return lacking.length === 0 ? undefined : client.send(account, validatorPool, "addPrivilege", lacking, BRIDGE);
 }
 
 export function addPoaCommands(program: Command, { home, print, withPrompter }: CommandContext): void {
@@ -120,11 +124,11 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
   const list = (name: "validators" | "applications", entry: "validator" | "application", about: string): void => {
     command(name, about).action((options: Options) =>
       withClient(options, async (client) => {
-        const [operators] = await client.view(pool, name);
-        const [bridging] = await client.view(pool, "validatorsByPrivilege", BRIDGE);
+        const [operators] = await client.view(validatorPool, name);
+        const [bridging] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE);
         const privileged = new Set(bridging.map(toHex));
         for (const operator of operators) {
-          const [publicKey, description] = await client.view(pool, entry, operator);
+          const [publicKey, description] = await client.view(validatorPool, entry, operator);
           const privileges = privileged.has(toHex(operator)) ? ["bridge"] : [];
           const names = {
             operator: toHex(operator),
@@ -140,7 +144,10 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
   list("applications", "application", "who wants to become one");
   command("owner", "who decides on that").action((options: Options) =>
     withClient(options, async (client) => {
-      const [[owner], [next]] = [await client.view(pool, "owner"), await client.view(pool, "candidateOwner")];
+      const [[owner], [next]] = [
+        await client.view(validatorPool, "owner"),
+        await client.view(validatorPool, "candidateOwner"),
+      ];
       print(`${accountBech32(owner)} (${toHex(owner)})`);
       if (next.some((byte) => byte !== 0)) print(`${accountBech32(next)} (${toHex(next)}) may accept the ownership`);
     }),
@@ -155,7 +162,9 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       const { publicKey } = await readKey(home().validatorKey);
       const name = moniker ?? (await readSettings(home().dir)).settings.moniker;
       const description = { moniker: name, identity, website, securityContact, details };
-      await send(options, (client, account) => client.send(account, pool, "submitApplication", publicKey, description));
+      await send(options, (client, account) =>
+        client.send(account, validatorPool, "submitApplication", publicKey, description),
+      );
     });
   for (const [usage, about, work] of CHANGES)
     change(usage, about).action(async (...given: readonly unknown[]) => {

@@ -9,10 +9,10 @@ import type { Prompter } from "./shared.ts";
 const nullOutput = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
 
 /**
- * Calls `work` with an asker. Closes stdin afterwards even if there is more input, for example from `yes PASSWORD |
+ * Calls `work` with a prompter. Closes stdin afterwards even if there is more input, for example from `yes PASSWORD |
  * mezod ...`.
  */
-export async function withPrompter<T>(work: (asker: Prompter) => Promise<T>): Promise<T> {
+export async function withPrompter<T>(work: (prompter: Prompter) => Promise<T>): Promise<T> {
   const terminal = process.stdin.isTTY === true;
   const reader = createInterface({ input: process.stdin, output: nullOutput(), terminal });
   const lines = reader[Symbol.asyncIterator]();

@@ -29,7 +29,7 @@ const ANSWER_MS = 2000;
 
 export interface BridgeTraffic {
   /** Stops, waits until every transfer has ended, and audits the bridge. */
-  judge(): Promise<ScenarioVerdict>;
+  settleAndAudit(): Promise<ScenarioVerdict>;
   stop(): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ export async function startBridgeTraffic(context: ScenarioContext, validators: V
   const traffic = await TransferLoop.open(context, validators);
   return {
     stop: async () => traffic?.stop(),
-    async judge() {
+    async settleAndAudit() {
       const moved =
         (await traffic?.settle()) ?? "none, because the validators name no Ethereum, or another than the one for tests";
       const { facts, broken } = await auditIn(context, validators);

@@ -37,7 +37,7 @@ function silentSince({ chain, witness }: DrillMonitor, since: number): string | 
 /** Checks everything since the last verdict. */
 export async function checkGuarantees(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
   const { history, witness, validators } = monitor;
-  const [first, last] = [monitor.judged.height + 1, history.height];
+  const [first, last] = [monitor.checked.height + 1, history.height];
   const broken = [
     ...history.problems.splice(0),
     ...(await history.differences(
@@ -46,12 +46,12 @@ export async function checkGuarantees(context: ScenarioContext, monitor: DrillMo
       last,
     )),
     ...(await forks(context, monitor, first, last)),
-    ...witness.contradictions.slice(monitor.judged.contradictions).map(({ validator, texts }) => {
+    ...witness.contradictions.slice(monitor.checked.contradictions).map(({ validator, texts }) => {
       const [one, other] = texts.map((text) => JSON.stringify(text));
       return `validator ${validator} has signed twice: ${one} and ${other}`;
     }),
   ];
-  monitor.judged = { height: last, contradictions: witness.contradictions.length };
+  monitor.checked = { height: last, contradictions: witness.contradictions.length };
   return { facts: { "the same everywhere": `blocks ${first} to ${last}` }, broken };
 }
 
@@ -85,13 +85,13 @@ async function forks(
 
 /** Checks what only the end of a drill can show: the payments, and the bridge. */
 export async function checkFinalGuarantees(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
-  const payments = await judgePayments(context, monitor);
-  const bridge = await monitor.bridgeTraffic.judge();
+  const payments = await checkPayments(context, monitor);
+  const bridge = await monitor.bridgeTraffic.settleAndAudit();
   return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
 }
 
 /** Checks all payments after the last one was sent: each must be in the chain exactly once, on every validator. */
-async function judgePayments(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
+async function checkPayments(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
   const { payments, history, validators, witness } = monitor;
   monitor.stopPaying();
   await context.waitFor("the last payments to be final", () => payments.waiting === 0);

@@ -21,7 +21,7 @@ export interface DrillMonitor {
   readonly witness: EquivocationMonitor;
   readonly bridgeTraffic: BridgeTraffic;
   /** How much the previous verdicts have covered. */
-  judged: { readonly height: number; readonly contradictions: number };
+  checked: { readonly height: number; readonly contradictions: number };
   /** Stops new payments. Those that were already sent still get into the chain. */
   stopPaying(): void;
   stop(): Promise<void>;
@@ -81,6 +81,6 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
   const stopPaying = (): void => {
     isPaying = false;
   };
-  const judged = { height: history.firstHeight, contradictions: 0 };
-  return { chain, validators, history, payments, witness, bridgeTraffic, judged, stopPaying, stop };
+  const checked = { height: history.firstHeight, contradictions: 0 };
+  return { chain, validators, history, payments, witness, bridgeTraffic, checked, stopPaying, stop };
 }

@@ -5,7 +5,7 @@ import { addresses } from "../precompiles/addresses.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { NewSlots } from "../precompiles/storage.ts";
-import { PoolState, privileges } from "../precompiles/validator-pool/state.ts";
+import { privileges, ValidatorPoolState } from "../precompiles/validator-pool/state.ts";
 import { sumOf } from "./change.ts";
 import type { Genesis } from "./types.ts";
 
@@ -17,7 +17,7 @@ export function precompileAccounts({ app_state: { bank, bridge, poa } }: Genesis
   supplyOf(btc).number = sumOf(bank.balances);
   const slots: Readonly<Record<string, NewSlots>> = {
     [addresses.btc]: btc,
-    [addresses.validatorPool]: poolSlots(poa),
+    [addresses.validatorPool]: validatorPoolSlots(poa),
     [addresses.assetsBridge]: bridgeSlots(bridge),
   };
   return Object.fromEntries(
@@ -41,11 +41,11 @@ function bridgeSlots(bridge: Genesis["app_state"]["bridge"]): NewSlots {
   return slots;
 }
 
-function poolSlots(poa: Genesis["app_state"]["poa"]): NewSlots {
+function validatorPoolSlots(poa: Genesis["app_state"]["poa"]): NewSlots {
   const slots = new NewSlots();
-  const pool = new PoolState(slots);
-  pool.owner.bytes = addressOf(poa.owner);
-  pool.maxValidators.number = BigInt(poa.params.max_validators);
+  const validatorPool = new ValidatorPoolState(slots);
+  validatorPool.owner.bytes = addressOf(poa.owner);
+  validatorPool.maxValidators.number = BigInt(poa.params.max_validators);
   for (const { operator_bech32, cons_pub_key_bech32, description } of poa.validators) {
     const { security_contact: securityContact, ...texts } = description;
     const candidate = {
@@ -54,10 +54,10 @@ function poolSlots(poa: Genesis["app_state"]["poa"]): NewSlots {
       description: { ...texts, securityContact },
     };
     // Treat the first validators as if each had already made a block, so that they count as working.
-    pool.join(candidate, 1n);
+    validatorPool.join(candidate, 1n);
   }
   for (const { operator_bech32, privilege } of poa.privilege_assignments ?? [])
     for (const [id, name] of privileges)
-      if (name === privilege) pool.privileged(id).add(operatorAddress(operator_bech32));
+      if (name === privilege) validatorPool.privileged(id).add(operatorAddress(operator_bech32));
   return slots;
 }

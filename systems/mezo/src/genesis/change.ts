@@ -42,8 +42,8 @@ export const sumOf = (balances: AppState["bank"]["balances"]): bigint =>
   balances.flatMap(({ coins }) => coins).reduce((sum, { amount }) => sum + BigInt(amount), 0n);
 
 /**
- * Replaces the validators. All new ones get the bridge privilege. If the pool has no owner yet, the first validator's
- * operator becomes the owner.
+ * Replaces the validators. All new ones get the bridge privilege. If ValidatorPool has no owner yet, the first
+ * validator's operator becomes the owner.
  */
 export function withValidators<G extends Genesis>(genesis: G, validators: readonly GenesisValidator[]): G {
   const { poa } = genesis.app_state;

@@ -4,7 +4,7 @@ import { MezoError } from "../errors.ts";
 import { accountBech32, consensusKeyBech32, operatorBech32 } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { NewSlots, slotsAfter } from "../precompiles/storage.ts";
-import { PoolState, privileges } from "../precompiles/validator-pool/state.ts";
+import { privileges, ValidatorPoolState } from "../precompiles/validator-pool/state.ts";
 import { nextChainId } from "./consensus-start.ts";
 import { hardforkOf, protocolContracts, withHardfork } from "./hardfork.ts";
 import { type AppState, type Genesis, HARDFORKS, type Hardfork } from "./types.ts";
@@ -24,11 +24,11 @@ export function exportGenesis(
 ): Genesis {
   const { head, state } = chain;
   const slots = new NewSlots(slotsAfter(state, address));
-  const pool = new PoolState(slots);
+  const validatorPool = new ValidatorPoolState(slots);
   for (const operator of leaving) {
-    if (!pool.validators.has(operator)) throw new MezoError("usage", `${toHex(operator)} is not a validator.`);
-    if (pool.validators.size === 1) throw new MezoError("usage", "A chain needs at least one validator.");
-    pool.leave(operator);
+    if (!validatorPool.validators.has(operator)) throw new MezoError("usage", `${toHex(operator)} is not a validator.`);
+    if (validatorPool.validators.size === 1) throw new MezoError("usage", "A chain needs at least one validator.");
+    validatorPool.leave(operator);
   }
   const { accounts, codes } = upgradeOf(hardforkOf(genesis), hardfork, state);
   const changes = { accounts: [...changesIn(slots, state), ...accounts], codes };
@@ -48,7 +48,7 @@ export function exportGenesis(
       bank: { ...app_state.bank, balances: [], supply: [] },
       evm: { ...app_state.evm, state: { height, ...chain.exportState(changes) } },
       feemarket: { ...app_state.feemarket, params: { ...params, base_fee: String(head.baseFeePerGas) } },
-      poa: { ...app_state.poa, ...poaOf(pool) },
+      poa: { ...app_state.poa, ...poaOf(validatorPool) },
     },
   };
 }
@@ -75,11 +75,13 @@ function upgradeOf(from: Hardfork, to: Hardfork, state: ExportedChain["state"]):
   };
 }
 
-function poaOf(pool: PoolState): Pick<AppState["poa"], "owner" | "validators" | "privilege_assignments"> {
-  const validators = pool.validators.all();
+function poaOf(
+  validatorPool: ValidatorPoolState,
+): Pick<AppState["poa"], "owner" | "validators" | "privilege_assignments"> {
+  const validators = validatorPool.validators.all();
   const operators = validators.map(({ operator }) => operator);
   return {
-    owner: accountBech32(pool.owner.address),
+    owner: accountBech32(validatorPool.owner.address),
     validators: validators.map(({ operator, publicKey, description: { securityContact, ...texts } }) => ({
       operator_bech32: operatorBech32(operator),
       cons_pub_key_bech32: consensusKeyBech32(publicKey),
@@ -87,7 +89,7 @@ function poaOf(pool: PoolState): Pick<AppState["poa"], "owner" | "validators" | 
     })),
     privilege_assignments: [...privileges].flatMap(([id, privilege]) =>
       operators
-        .filter((operator) => pool.privileged(id).has(operator))
+        .filter((operator) => validatorPool.privileged(id).has(operator))
         .map((operator) => ({ operator_bech32: operatorBech32(operator), privilege })),
     ),
   };

@@ -15,15 +15,15 @@ import { type Interface, selectorOf } from "../precompiles/precompile.ts";
 import { isEmpty } from "../precompiles/storage.ts";
 import { validatorPool } from "../precompiles/validator-pool/pool.ts";
 import { bridgeAfter } from "./minting.ts";
-import { poolAfter } from "./validators.ts";
-import { poolOf, type WatchedChain } from "./withdrawals.ts";
+import { validatorPoolAfter } from "./validators.ts";
+import { validatorSetOf, type WatchedChain } from "./withdrawals.ts";
 
 type Call = Pick<Transaction, "to" | "data" | "sender">;
 
 export interface AdmissionOptions {
   readonly chain: WatchedChain;
   readonly watch: Pick<WithdrawalWatch, "contract" | "mismatch" | "signers">;
-  /** Returns the transactions in the pool. */
+  /** Returns the contents of the transaction pool. */
   readonly waiting: () => readonly Call[];
 }
 
@@ -43,21 +43,21 @@ function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): stri
     return `nothing was withdrawn: ${toHex(recipient)} is the token or the bridge itself, where the coins would be lost`;
   if (leastOut.number === 0n && amount < MIN_WITHDRAWAL)
     return `nothing was withdrawn: less than ${btc(MIN_WITHDRAWAL)} is not worth Ethereum's fee. The pool's owner can set another minimum with setMinBridgeOutAmount`;
-  const problem = watch.mismatch ?? watch.signers.problem(poolOf(chain));
+  const problem = watch.mismatch ?? watch.signers.problem(validatorSetOf(chain));
   return problem && `nothing was withdrawn. ${problem}`;
 }
 
 function leaveRefusal({ chain, watch, waiting }: AdmissionOptions, call: Call): string | undefined {
-  const owner = () => poolAfter(chain.state).owner.address;
+  const owner = () => validatorPoolAfter(chain.state).owner.address;
   const leaver = leaverOf(call, owner);
   if (leaver === undefined) return undefined;
   const { sourceToken, minted, burnt, outPaused } = bridgeAfter(chain.state);
   const isUnused = !watch.signers.signers && minted.number === 0n && burnt.number === 0n;
   if (isEmpty(sourceToken.bytes) || isUnused || outPaused.number) return undefined;
   const leaving = new Set(waiting().map((other) => leaverOf(other, owner)));
-  const pool = poolOf(chain);
-  const validators = pool.validators.filter((validator) => validator === leaver || !leaving.has(validator));
-  return watch.signers.leaveRefusal(leaver, { ...pool, validators });
+  const validatorSet = validatorSetOf(chain);
+  const validators = validatorSet.validators.filter((validator) => validator === leaver || !leaving.has(validator));
+  return watch.signers.leaveRefusal(leaver, { ...validatorSet, validators });
 }
 
 /** Returns the validator that this call removes. */

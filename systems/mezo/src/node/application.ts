@@ -157,8 +157,8 @@ export class EvmApplication implements Application {
   }
 
   /**
-   * Only logs the double vote: as in mezod, nobody loses coins for it. The pool's owner decides what to do, because
-   * they may know whether it was a mistake.
+   * Only logs the double vote: as in mezod, nobody loses coins for it. The validator pool's owner decides what to do,
+   * because they may know whether it was a mistake.
    */
   #logDoubleVote({ validator, height, round }: CommitContext["evidence"][number]["first"]): void {
     const operator = toHex(operatorOf(this.#chain.state, validator) ?? new Uint8Array());

@@ -45,11 +45,11 @@ export function consensusLogger(logger: Logger, nameOf: NameOf): BftLogger {
  * before it.
  */
 export function logMissedBlocks(logger: BftLogger): (stored: StoredBlock) => void {
-  const attendance = new MissedBlockTracker();
+  const tracker = new MissedBlockTracker();
   return ({ block: { lastCommit }, before }) => {
     if (!lastCommit) return;
     const { height } = lastCommit;
-    for (const { validator, missed, isBack } of attendance.take(before.lastValidators, lastCommit.signatures))
+    for (const { validator, missed, isBack } of tracker.take(before.lastValidators, lastCommit.signatures))
       if (isBack) logger.info({ validator, height, missed }, "a validator signs again");
       else logger.warn({ validator, height, missed }, "a validator misses blocks");
   };

@@ -10,7 +10,7 @@ import type { LastBlock } from "../genesis/consensus-start.ts";
 import { readGenesis } from "../genesis/node.ts";
 import type { Home } from "../home.ts";
 import { chainOptions } from "./evm-genesis.ts";
-import { poolAfter } from "./validators.ts";
+import { validatorPoolAfter } from "./validators.ts";
 
 /** The newest block of a copy. */
 export type NewestBlock = Pick<LastBlock, "height" | "hash">;
@@ -27,7 +27,7 @@ export async function writeCopy(home: Home, output: Writable): Promise<NewestBlo
 
 async function restored(chain: Chain, chunks: AsyncIterable<Uint8Array>): Promise<LastBlock> {
   const hash = await chain.restore(chunks);
-  return { height: Number(chain.head.number), hash: toHex(hash), validators: poolAfter(chain.state).keys() };
+  return { height: Number(chain.head.number), hash: toHex(hash), validators: validatorPoolAfter(chain.state).keys() };
 }
 
 /**

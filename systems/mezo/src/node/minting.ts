@@ -18,7 +18,7 @@ import { mintingInput, revisionInput } from "../precompiles/assets-bridge/assets
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
-import { poolAfter } from "./validators.ts";
+import { validatorPoolAfter } from "./validators.ts";
 
 const assetsBridge = fromHex(addresses.assetsBridge);
 /** The id of the privilege `bridge` in the validator pool. */
@@ -30,27 +30,30 @@ export const bridgeAfter = (state: StateReader): BridgeState => new BridgeState(
 
 /** Returns the operators and public keys of the validators that run the bridge. */
 export function bridgeValidators(state: StateReader) {
-  const pool = poolAfter(state);
-  const operators = pool
+  const validatorPool = validatorPoolAfter(state);
+  const operators = validatorPool
     .privileged(BRIDGE_PRIVILEGE)
     .all()
     .map((word) => word.slice(12));
-  return operators.map((operator) => ({ operator, publicKey: toHex(pool.validators.keyOf(operator)).slice(2) }));
+  return operators.map((operator) => ({
+    operator,
+    publicKey: toHex(validatorPool.validators.keyOf(operator)).slice(2),
+  }));
 }
 
 export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(state, fromHex(addresses.btc))).number;
 
 export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
   const { lockedTip, minted, burnt, inPaused } = bridgeAfter(state);
-  const pool = poolAfter(state);
-  const privileged = pool.privileged(BRIDGE_PRIVILEGE).size;
+  const validatorPool = validatorPoolAfter(state);
+  const privileged = validatorPool.privileged(BRIDGE_PRIVILEGE).size;
   return {
     tip: lockedTip.number,
     minted: minted.number,
     burnt: burnt.number,
     isInPaused: inPaused.number === 1n,
     privileged,
-    others: pool.validators.size - privileged,
+    others: validatorPool.validators.size - privileged,
   };
 }
 

@@ -3,19 +3,21 @@ import type { Validator } from "@coracle/bft";
 import { type Address, fromHex, type StateReader } from "@coracle/evm";
 import { addresses } from "../precompiles/addresses.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
-import { PoolState } from "../precompiles/validator-pool/state.ts";
+import { ValidatorPoolState } from "../precompiles/validator-pool/state.ts";
 
-const pool = fromHex(addresses.validatorPool);
+const address = fromHex(addresses.validatorPool);
 
-export const poolAfter = (state: StateReader): PoolState => new PoolState(slotsAfter(state, pool));
+/** The state of the ValidatorPool precompile, which manages the validator set. */
+export const validatorPoolAfter = (state: StateReader): ValidatorPoolState =>
+  new ValidatorPoolState(slotsAfter(state, address));
 
 /** `publicKey` is in hex without 0x, as in consensus. */
 export const operatorOf = (state: StateReader, publicKey: string): Address | undefined =>
-  poolAfter(state).validators.operatorOf(fromHex(`0x${publicKey}`));
+  validatorPoolAfter(state).validators.operatorOf(fromHex(`0x${publicKey}`));
 
 /** Returns all validators. Each has a power of 1. */
 export const votersOf = (state: StateReader): readonly Validator[] =>
-  poolAfter(state)
+  validatorPoolAfter(state)
     .keys()
     .map((publicKey) => ({ publicKey, power: 1 }));
 
@@ -29,7 +31,7 @@ export function changesOf(
   before: StateReader | undefined,
   after: StateReader,
 ): readonly Validator[] {
-  if (before && poolAfter(before).changes.number === poolAfter(after).changes.number) return [];
+  if (before && validatorPoolAfter(before).changes.number === validatorPoolAfter(after).changes.number) return [];
   const voters = votersOf(after);
   const staying = new Set(voters.map(({ publicKey }) => publicKey));
   const known = new Set(validators.map(({ publicKey }) => publicKey));

@@ -1,20 +1,20 @@
 /**
- * Reads withdrawals and the validator pool from this node's chain, for `WithdrawalWatch`, which gets them paid on
+ * Reads withdrawals and the validator set from this node's chain, for `WithdrawalWatch`, which gets them paid on
  * Ethereum.
  */
 import { type Address, type Chain, toHex } from "@coracle/evm";
-import type { PoolView } from "../bridge/signer-watch.ts";
+import type { ValidatorSetView } from "../bridge/signer-watch.ts";
 import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";
 import type { Account } from "../keys/account.ts";
 import { bridgeAfter, bridgeValidators } from "./minting.ts";
-import { poolAfter } from "./validators.ts";
+import { validatorPoolAfter } from "./validators.ts";
 
 export type WatchedChain = Pick<Chain, "state" | "head" | "reader" | "forks">;
 
 export const withdrawalSources = (
   chain: WatchedChain,
   accounts: readonly Account[],
-): Pick<WithdrawalWatchOptions, "withdrawals" | "pool" | "accounts" | "privateKey"> => ({
+): Pick<WithdrawalWatchOptions, "withdrawals" | "validatorSet" | "accounts" | "privateKey"> => ({
   withdrawals() {
     const state = bridgeAfter(chain.state);
     return {
@@ -24,17 +24,17 @@ export const withdrawalSources = (
       timeOf: (index) => timeOf(chain, index),
     };
   },
-  pool: () => poolOf(chain),
+  validatorSet: () => validatorSetOf(chain),
   accounts: accounts.map(({ address }) => toHex(address)),
   privateKey: (name) => accounts.find(({ address }) => name === undefined || toHex(address) === name)?.privateKey,
 });
 
 const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map((account) => toHex(account)).sort();
 
-export const poolOf = (chain: WatchedChain): PoolView => ({
+export const validatorSetOf = (chain: WatchedChain): ValidatorSetView => ({
   chainId: chain.forks.chainId,
   time: chain.head.timestamp,
-  validators: sorted(poolAfter(chain.state).validators.operators()),
+  validators: sorted(validatorPoolAfter(chain.state).validators.operators()),
   privileged: sorted(bridgeValidators(chain.state).map(({ operator }) => operator)),
 });
 

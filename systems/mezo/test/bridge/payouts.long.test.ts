@@ -142,7 +142,7 @@ async function start(bridge: string, withdrawals: readonly Withdrawal[], options
       new WithdrawalWatch({
         sidecar,
         withdrawals: () => ({ count: BigInt(withdrawals.length), token, get: (at) => withdrawals[Number(at) - 1]! }),
-        pool: () => pool,
+        validatorSet: () => pool,
         ethereum: () => own,
         privateKey: () => key,
         logger: { info() {}, warn() {} },

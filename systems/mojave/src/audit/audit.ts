@@ -20,7 +20,7 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { readBitcoin } from "./bitcoin.ts";
-import { booksOf } from "./match.ts";
+import { snapshotOf } from "./match.ts";
 import { type RollupSide, readRollup } from "./rollup.ts";
 
 export interface AuditSources {
@@ -51,7 +51,7 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
     ? parseCustody(custody, tip.chain).vaults[0]
     : taprootOf(bitcoinKey(key, "deposits"), tip.chain);
   try {
-    const report = audit(booksOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
+    const report = audit(snapshotOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
     const early = await depositsUpTo(start, () => unspent(script));
     const differences = [...report.differences, ...early.differences];
     const unchecked = [...(rollup.firstHeight > 1n ? [prunedHere(rollup)] : []), ...early.unchecked];

@@ -1,5 +1,5 @@
 /** Reconciles the two chains for the bridge's audit: matches each transfer on one with its counterpart on the other. */
-import type { Books, Entry, Payout } from "@coracle/bridge";
+import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
 import { scriptOf } from "../bridge/payout.ts";
@@ -9,7 +9,7 @@ import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { CreditEntry, RollupSide } from "./rollup.ts";
 
 /** `chain` is the name of Bitcoin's chain. */
-export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): Books {
+export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): ChainsSnapshot {
   const network = networkOf(chain);
   const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => {
     const script = scriptOf(to, network);
@@ -34,7 +34,7 @@ export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string)
   };
 }
 
-/** A credit that belongs to no transfer gets an id that no transfer has. */
+/** A credit (a mint) that belongs to no transfer gets an id that no transfer has. */
 const entryOf = ({ index, to, wei }: CreditEntry, id = `(credit ${index} for ${to})`): Entry => ({
   id,
   to,

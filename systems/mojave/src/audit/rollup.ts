@@ -1,4 +1,4 @@
-/** Reads the bridge's mints and withdrawals from the rollup's blocks and state, for the audit. */
+/** Reads the bridge's mints (credits) and withdrawals from the rollup's blocks and state, for the audit. */
 import { areEqual, type ChainView, EMPTY_ROOT, type Hash, mayContain, toHex } from "@coracle/evm";
 import { withdrawalCount } from "../bridge/cursors.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals.ts";

@@ -65,12 +65,12 @@ export async function restore(
   let advice: readonly string[];
   try {
     await Promise.all(all.map((workload) => stop(context, workload)));
-    last = await fill(context, set, join(folder, FILE), disk);
+    last = await restoreVolume(context, set, join(folder, FILE), disk);
     await Promise.all(all.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, last.vaults);
     await leadAlone(context, sequencers);
   } catch (cause) {
-    if (disk.mayBeReplaced) throw halfDone(cause);
+    if (disk.mayBeReplaced) throw partialRestoreError(cause);
     await resumeAll();
     throw cause;
   }
@@ -88,7 +88,7 @@ export async function restore(
   return { height, text: lines.join("\n") };
 }
 
-const halfDone = (cause: unknown): MojaveError =>
+const partialRestoreError = (cause: unknown): MojaveError =>
   new MojaveError(
     "refused",
     `${messageOf(cause).replace(/\.?$/, ".")} ${FIRST} may have the backup already, so the other sequencers and the nodes stay stopped. Restore again to finish.`,
@@ -131,7 +131,7 @@ async function removeClaims(context: BackupContext, set: StatefulSet): Promise<v
 }
 
 /** Writes the backup to the first sequencer's volume, using a temporary pod. */
-async function fill(context: BackupContext, set: StatefulSet, file: string, disk: Disk): Promise<LastBlock> {
+async function restoreVolume(context: BackupContext, set: StatefulSet, file: string, disk: Disk): Promise<LastBlock> {
   const { kube, namespace } = context;
   const restorer = volumePodOf(set, "mojave-restore");
   const name = nameOf(restorer);

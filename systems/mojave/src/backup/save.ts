@@ -26,7 +26,7 @@ export async function save(
       "usage",
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
-  const name = await sourceOf(context);
+  const name = await sourcePod(context);
   // It has only public keys. But without all of them, nobody can write the vault's script, and so spend its coins.
   const settings = await context.kube
     .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
@@ -50,7 +50,7 @@ export async function save(
 }
 
 /** Prefers a standby, so that the leader has its time for blocks. */
-async function sourceOf({ kube, namespace }: BackupContext): Promise<string> {
+async function sourcePod({ kube, namespace }: BackupContext): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${CONTAINER}` });
   const ready = items.filter(isPodReady);
   const pod = ready.find(({ metadata }) => metadata?.labels?.role === "standby") ?? ready[0];

@@ -18,7 +18,7 @@ export interface LastBlock {
 }
 
 /** Prints the hash of a block. Its arguments are the port of JSON-RPC and the height. */
-const ASK = `
+const BLOCK_HASH_SCRIPT = `
 const [port, height] = process.argv.slice(1);
 const params = ["0x" + Number(height).toString(16), false];
 const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "eth_getBlockByNumber", params });
@@ -48,7 +48,7 @@ async function serves(context: BackupContext, pod: Pod, { height, hash }: LastBl
   const port = container?.ports?.find(({ name }) => name === "http")?.containerPort;
   if (!container || !port)
     throw new MojaveError("config", `${nameOf(pod)} has no port named http, so it can't be asked.`);
-  const command = ["node", "--input-type=module", "-e", ASK, String(port), String(height)];
+  const command = ["node", "--input-type=module", "-e", BLOCK_HASH_SCRIPT, String(port), String(height)];
   const { code, stdout } = await readOutput(context, { name: nameOf(pod), container: container.name }, command);
   const found = stdout.trim();
   if (code !== 0 || found === "") return false;

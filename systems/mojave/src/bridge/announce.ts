@@ -1,11 +1,11 @@
 /**
- * Tells nodes to start validating blocks against Bitcoin, by the notice in `records/checks.ts`. The bridge sends it,
- * because it numbers the credits (mints on the rollup) and knows which deposits are credited.
+ * Tells nodes to start validating blocks against Bitcoin, by the activation message in `records/checks.ts`. The
+ * bridge sends it, because it numbers the credits (mints on the rollup) and knows which deposits are credited.
  */
 import { type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
-import { noticePieces, withPiece } from "../records/checks.ts";
+import { activationPieces, withPiece } from "../records/checks.ts";
 import { origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
@@ -35,8 +35,8 @@ export async function announceChecks(context: BridgeContext): Promise<void> {
     withdrawal: Number(due ? numberOf(due[0]) : nextIndexed(records).number),
   };
   const draft = new Draft(records);
-  for (const to of noticePieces(checks)) {
-    draft.addCredit({ origin: origins.notice, to, gwei: 0n, source: "" });
+  for (const to of activationPieces(checks)) {
+    draft.addCredit({ origin: origins.activation, to, gwei: 0n, source: "" });
     draft.set(...withPiece(draft, to));
   }
   await commit(context, draft);

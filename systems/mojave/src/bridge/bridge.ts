@@ -1,6 +1,6 @@
 /**
- * The main loop of the Bitcoin bridge, which the leader runs: it credits deposits and pays withdrawals. It is a single
- * loop, so that nothing else assigns numbers to credits.
+ * The main loop of the Bitcoin bridge, which the leader runs: it mints coins for deposits ("credits") and pays
+ * withdrawals. It is a single loop, so that nothing else assigns numbers to credits.
  */
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
@@ -66,7 +66,7 @@ export class Bridge {
     const lackedChecks = this.#lacksChecks;
     await announceChecks(this.#context);
     await report(this.#context, "checks", this.#lacksChecks ? NO_CHECKS : undefined);
-    // Once the notice is recorded, the next round gives out the address.
+    // Once the activation message is recorded, the next round gives out the address.
     if (lackedChecks) return !this.#lacksChecks || this.#rescan(locator[0]);
     // Payments on Bitcoin are matched with the withdrawals in the records, so those come first.
     while (await this.#indexWithdrawals());
@@ -117,7 +117,7 @@ export class Bridge {
   /** Records the address together with the place from which Bitcoin is read, so that no deposit comes before it. */
   async #begin(): Promise<BlockLocator> {
     const { records, wallet, vaults } = this.#context;
-    // Records that were rebuilt from Bitcoin know the first vault only from the notice.
+    // Records that were rebuilt from Bitcoin know the first vault only from the activation message.
     const announced = checksIn(records)?.script;
     if (announced !== undefined && announced !== toHex(wallet.script))
       throw new MojaveError(

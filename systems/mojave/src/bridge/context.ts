@@ -16,7 +16,7 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly wallet: Wallet;
   /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
   readonly vaults?: Vaults | undefined;
-  /** Whether signers would take a credit from before the notice of the checks for minted coins. */
+  /** Whether signers would count coins that are minted before the activation of the checks as unbacked. */
   readonly requiresChecks?: boolean;
   readonly pause: Pause;
   /** The last block of the rollup whose withdrawals may be paid. */

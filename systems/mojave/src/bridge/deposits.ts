@@ -1,4 +1,4 @@
-/** A deposit pays the bridge and names an account of the rollup, as 20 bytes after OP_RETURN. */
+/** A deposit pays the bridge, and names the account for its mint ("credit") as 20 bytes after OP_RETURN. */
 import { areEqual, type Bytes, EMPTY, fromHex, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";

@@ -92,7 +92,7 @@ export class Draft implements Records {
     return exists;
   }
 
-  /** Returns the credit's number. For nodes that check, a return comes after a label that names its withdrawal. */
+  /** Queues a mint, and returns its number. For nodes that check, a refund follows a label that names its withdrawal. */
   addCredit(credit: Credit): bigint {
     if (credit.origin === origins.returned && this.get(recordNames.checks))
       this.addCredit({ origin: origins.label, to: labelOf(BigInt(credit.source)), gwei: 0n, source: "" });

@@ -1,4 +1,7 @@
-/** The bridge's health: waiting withdrawals, missing coins and problems. Any sequencer computes it without Bitcoin. */
+/**
+ * The bridge's health: waiting withdrawals, missing coins and problems. Any sequencer computes it without Bitcoin.
+ * A credit is a mint on the rollup (`records/credits.ts`).
+ */
 
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";

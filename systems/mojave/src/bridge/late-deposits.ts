@@ -1,6 +1,6 @@
 /**
  * Late deposits: payments to an earlier vault, that is an address at which the bridge used to keep its coins. They
- * can't count as deposits, since who has the old keys could take them back after their credit. So each is forwarded to
+ * can't count as deposits, since who has the old keys could take them back after the mint. So each is forwarded to
  * the present vault, in a transaction that is a deposit like any other.
  */
 import { type Bytes, fromHex, toHex } from "@coracle/evm";

@@ -12,7 +12,7 @@ const SUBJECTS = {
   rescan: "bridge",
   /** The signers require the checks, which are not on yet. */
   checks: "bridge",
-  /** The records were rebuilt, and have credits for deposits that the bridge has not read yet. */
+  /** The records were rebuilt, and have credits (mints) for deposits that the bridge has not read yet. */
   rebuilt: "bridge",
   /** The next payout does not get to Bitcoin. */
   payout: "withdrawals",

@@ -48,7 +48,7 @@ function adopt(draft: Draft, credit: Credit, number: bigint): void {
     if (!/^\d{1,15}$/.test(source) || outcomeOf(draft, BigInt(source)))
       throw refusal(number, "names no withdrawal, or one that has ended already");
     endWithdrawal(draft, BigInt(source), { state: "returned", credit: String(number) });
-  } else if (origin === origins.notice) draft.set(...withPiece(draft, to));
+  } else if (origin === origins.activation) draft.set(...withPiece(draft, to));
   draft.set(recordNames.credit(number), encodeCredit(credit));
 }
 

@@ -1,6 +1,7 @@
 /**
  * Reads Bitcoin's newest blocks, which still lack confirmations. So users can track their deposits early, and a
  * withdrawal's transaction gets no fee bump once it is mined.
+ * A credit is a mint on the rollup (`records/credits.ts`).
  */
 import type { Bytes } from "@coracle/evm";
 import { outpointOf, timeOf } from "../bitcoin/block.ts";

@@ -6,6 +6,7 @@
  * 2. a confirmed payment that is for no other withdrawal has its address and amount.
  *
  * All others are due again. What the bridge owes is counted anew.
+ * A credit is a mint on the rollup (`records/credits.ts`).
  */
 import { createHash } from "node:crypto";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";

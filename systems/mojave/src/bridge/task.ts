@@ -45,7 +45,7 @@ export interface CustodyConfig {
   readonly requiresChecks: boolean;
 }
 
-/** Converts deposits to credits, and pays withdrawals on Bitcoin. */
+/** Mints coins for deposits, and pays withdrawals on Bitcoin. */
 export const createBridge = (options: BridgeOptions): LeaderTask => ({
   name: "bridge",
   isVital: false,
@@ -53,7 +53,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
     const { everyMs = 5_000, settled = settledHeight } = options;
     const { maxFeeRate = DEFAULT_MAX_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
-    // With fewer than the notice names, nodes would stop at each deposit.
+    // With fewer than the activation message names, nodes would stop at each deposit.
     const confirmations = Math.max(
       options.confirmations ?? DEFAULT_CONFIRMATIONS,
       checksIn(records)?.confirmations ?? 0,

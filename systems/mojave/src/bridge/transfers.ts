@@ -1,4 +1,7 @@
-/** The state of each deposit and withdrawal, from the records and the rollup's chain. Any sequencer can tell it. */
+/**
+ * The state of each deposit and withdrawal, from the records and the rollup's chain. Any sequencer can tell it.
+ * A credit is a mint on the rollup (`records/credits.ts`).
+ */
 import type { Transfer } from "@coracle/bridge";
 import { fromHex, toChecksumAddress } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";

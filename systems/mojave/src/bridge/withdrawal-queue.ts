@@ -26,7 +26,7 @@ export interface DueRecord {
 export type WithdrawalOutcome =
   /** What an earlier version has recorded is unchecked until a rescan, and may not name the transaction. */
   | { readonly state: "paid"; readonly transaction: string | undefined; readonly isUnchecked?: boolean }
-  /** `credit` is the number of the credit that gives the coins back. */
+  /** `credit` is the number of the mint that gives the coins back. */
   | { readonly state: "returned"; readonly credit: string };
 
 export function withdrawalIn(records: Records, number: bigint): IndexedWithdrawal | undefined {

@@ -17,7 +17,7 @@ import type { RecordChange, RecordStore, Records } from "../records/records.ts";
 
 const padded = (number: bigint | number): string => String(number).padStart(15, "0");
 
-/** The forced transactions and the notice have their usual names (`records/names.ts`). */
+/** The forced transactions and the activation message have their usual names (`records/names.ts`). */
 export const names = {
   /** These come from the rollup (`checks/credits.ts`). */
   progress: "progress",

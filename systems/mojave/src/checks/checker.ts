@@ -1,6 +1,6 @@
 /**
  * Validates the rollup's blocks against Bitcoin ("the checks"), for nodes, signers and the rebuild alike. Once the
- * sequencers have enabled this by a notice in the chain (`records/checks.ts`), a block is accepted only if:
+ * sequencers have activated this by a message in the chain (`records/checks.ts`), a block is accepted only if:
  *
  * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`accounting.ts`).
  * 2. It has the forced transaction that it names as its first, unless that can't be executed; and skips none.
@@ -34,7 +34,7 @@ import { BlockRejectedError } from "../errors.ts";
 import { decideInclusion } from "../forced/inclusion.ts";
 import { type ForcedTransaction, firstForced, forcedQueueChanges, isWaiting, neededHeight } from "../forced/queue.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
-import { type ChecksNotice, checksIn } from "../records/checks.ts";
+import { type ChecksActivation, checksIn } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { amountIn, type CheckerStore, checkerStoreIn, type Deficit, deficitOf, names } from "./accounting.ts";
@@ -92,7 +92,7 @@ interface CheckerProgress {
 
 /** Blocks that change nothing in the store are noted only now and then. */
 const NOTED_EVERY = 256;
-/** If so many blocks have no notice, the rollup may well have none. More than a restart reads again. */
+/** If so many blocks have no activation message, the rollup may well have none. More than a restart reads again. */
 const LONG_SEARCH = 2 * NOTED_EVERY;
 const READING = "it is reading Bitcoin's blocks";
 
@@ -103,7 +103,7 @@ export class Checker {
   readonly #rollup: RollupView;
   readonly #pause: Pause;
   #progress: CheckerProgress = { height: 0, hash: "", needed: 0 };
-  #checks: ChecksNotice | undefined;
+  #checks: ChecksActivation | undefined;
   #deficit: Deficit | undefined;
   /** Why the store may lack blocks of Bitcoin. */
   #failure: string | undefined = "it has not asked its Bitcoin node yet";
@@ -144,7 +144,7 @@ export class Checker {
     this.#compare();
   }
 
-  /** Decodes only the header of a block without credits. Returns false if the chain lacks the block. */
+  /** Decodes only the header of a block without credits (mints). Returns false if the chain lacks the block. */
   #enterStored(height: bigint): boolean {
     const { reader } = this.#options.node.chain;
     const hash = reader.hashAt(height);
@@ -291,7 +291,7 @@ export class Checker {
     return firstWithdrawal(this.#store) ?? this.#rollup.count();
   }
 
-  #numbers(checks: ChecksNotice | undefined) {
+  #numbers(checks: ChecksActivation | undefined) {
     const [known, open] = [this.#firstKnown, BigInt(checks?.withdrawal ?? 0)];
     return { first: known > open ? known : open, end: this.#rollup.count() };
   }
@@ -351,7 +351,7 @@ export class Checker {
 
 const inSatoshis = (gwei: bigint): number => Number(gwei) / Number(GWEI_PER_SATOSHI);
 
-const lacks = (height: number, { confirmations }: ChecksNotice): string =>
+const lacks = (height: number, { confirmations }: ChecksActivation): string =>
   `this node's Bitcoin node lacks block ${height} with ${confirmations} confirmations`;
 
 const leftOut = ({ raw, height, due }: ForcedTransaction): string =>

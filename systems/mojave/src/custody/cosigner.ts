@@ -44,7 +44,7 @@ export interface CosignerStatus {
   readonly address: string | undefined;
   /** The last block of Bitcoin that was read. */
   readonly height: number | undefined;
-  /** In satoshis. Until a payout's commitment or a credit's deposit is read, they may show a shortfall. */
+  /** In satoshis. Until a payout's commitment or a mint's deposit is read, they may show a shortfall. */
   readonly held: string;
   readonly owed: string;
   readonly shortfall: string;

@@ -32,7 +32,7 @@ export interface Liabilities {
   readonly paid: number;
   /** In satoshis. */
   readonly owed: bigint;
-  /** The first credit that neither a deposit nor a withdrawal explains. */
+  /** The first credit (mint) that neither a deposit nor a withdrawal explains. */
   readonly unexplained: MintedCredit | undefined;
 }
 

@@ -60,7 +60,7 @@ function requireSamePast(records: Records, text: string, chain: string): void {
       "config",
       `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${known ?? `HEIGHT;${own}`};K:KEY,KEY,..."`,
     );
-  // Records that were rebuilt from Bitcoin know the first vault only from the notice.
+  // Records that were rebuilt from Bitcoin know the first vault only from the activation message.
   const announced = checksIn(records)?.script;
   if (announced !== undefined && toHex(vaults[0].script) !== announced)
     throw new MojaveError(

@@ -1,4 +1,4 @@
-/** The mints and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
+/** The mints (credits) and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
 import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
 import type { Pause } from "../bridge/draft.ts";
 import type { IncludedWithdrawal } from "../bridge/rollup.ts";

@@ -18,7 +18,7 @@ import type { BlockData } from "./payload.ts";
 export const templateOf = (parent: Hash, sequencer: Address, extraData: Bytes) =>
   ({ coinbase: sequencer, prevRandao: parent, extraData }) satisfies Partial<BlockTemplate>;
 
-/** The sources of credits are from the records. With them, a rebuilt bridge knows which transfers have ended. */
+/** The sources of credits (mints) are from the records. They tell a rebuilt bridge which transfers have ended. */
 export const dataOf = ({ header, transactions, withdrawals = [] }: Block, records: Records): BlockData => ({
   timestamp: header.timestamp,
   extraData: header.extraData,

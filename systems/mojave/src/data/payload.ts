@@ -42,7 +42,7 @@ export interface NumberedCredit extends Credit {
   readonly number: bigint;
 }
 
-/** What a reader accepts. The committer stays below these, even if it adds the largest batch to a nearly full span. */
+/** What a reader accepts. The committer stays below these, even with the largest batch on a nearly full payload. */
 export const MAX_PAYLOAD_BYTES = 16 << 20;
 const MAX_BLOCKS = 1 << 15;
 const MAX_TRANSACTIONS = 1 << 17;

@@ -23,7 +23,7 @@ export interface PodCounts {
  * Waits until every pod is ready and has a block that was made from now on, and all sequencers are in sync. Resolves
  * with how long that took.
  */
-export function recovered(context: ScenarioContext, watch: Observation, size: PodCounts): Promise<number> {
+export function waitForRecovery(context: ScenarioContext, watch: Observation, size: PodCounts): Promise<number> {
   const goal = watch.history.height + FURTHER;
   return measureRecovery(context, "the rollup to go on", async () => {
     await watch.members.refresh();
@@ -62,10 +62,10 @@ async function outOfSync(
   return inSync.length < size.sequencers ? `only ${inSync.join(", ")} have every block` : undefined;
 }
 
-/** Judges everything since the last verdict. */
-export async function judge(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+/** Checks everything since the last verdict. */
+export async function checkGuarantees(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
   const { history, members, payments } = watch;
-  const [first, last] = [watch.judged + 1, history.height];
+  const [first, last] = [watch.checkedHeight + 1, history.height];
   const broken = [
     ...history.problems.splice(0),
     ...epochsThatFall(Array.from({ length: last + 1 - first }, (_, n) => history.at(first + n))),
@@ -76,7 +76,7 @@ export async function judge(context: ScenarioContext, watch: Observation): Promi
     )),
     ...payments.overdue.map((hash) => `payment ${hash} was accepted, and is in no block`),
   ];
-  watch.judged = last;
+  watch.checkedHeight = last;
   return { facts: { "the same everywhere": `blocks ${first} to ${last}` }, broken };
 }
 
@@ -100,11 +100,11 @@ function epochsThatFall(blocks: readonly (SeenBlock | undefined)[]): readonly st
 /**
  * Checks that each payment is in the chain exactly once, on every pod. Call this when no more payments are being sent.
  */
-async function judgePayments(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+async function checkPayments(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
   const { payments, history, members } = watch;
   watch.stopPaying();
   await context.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
-  if (payments.overdue.length > 0) return judge(context, watch);
+  if (payments.overdue.length > 0) return checkGuarantees(context, watch);
   const goal = history.height;
   await measureRecovery(context, "everybody to have them", () => findLaggingMember(members.all, goal));
   const problems = await Promise.all(
@@ -113,8 +113,8 @@ async function judgePayments(context: ScenarioContext, watch: Observation): Prom
   return { facts: { payments: `${payments.final}, each once at everybody` }, broken: problems.flat() };
 }
 
-/** Judges the payments and the bridge, after the last fault. */
-export async function judgeAll(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
-  const [payments, bridge] = await Promise.all([judgePayments(context, watch), watch.transfers.judge()]);
+/** Checks the payments and the bridge, after the last fault. */
+export async function checkFinalGuarantees(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const [payments, bridge] = await Promise.all([checkPayments(context, watch), watch.transfers.settleAndAudit()]);
   return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
 }

@@ -13,8 +13,8 @@ export interface Observation {
   readonly history: ChainHistory;
   readonly payments: Payments;
   readonly transfers: Transfers;
-  /** Everything up to this height has been judged. */
-  judged: number;
+  /** Everything up to this height has been checked. */
+  checkedHeight: number;
   /** Sends no more payments. Those already sent still get into the chain. */
   stopPaying(): void;
   stop(): Promise<void>;
@@ -59,7 +59,7 @@ export async function observe(context: ScenarioContext): Promise<Observation> {
   const stopPaying = (): void => {
     isPaying = false;
   };
-  return { members, history, payments, transfers, judged: history.firstHeight, stopPaying, stop };
+  return { members, history, payments, transfers, checkedHeight: history.firstHeight, stopPaying, stop };
 }
 
 /** Returns a function that runs work unless work of the same name is still running. */

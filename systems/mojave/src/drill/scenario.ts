@@ -1,6 +1,6 @@
 /** The common part of all scenarios: something fails while payments go on, and then everything must work again. */
 import { DrillError, type Scenario, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
-import { judge, recovered } from "./check.ts";
+import { checkGuarantees, waitForRecovery } from "./check.ts";
 import type { Leader, Member } from "./members.ts";
 import type { Observation } from "./observation.ts";
 
@@ -24,10 +24,10 @@ export const scenario = (summary: string, step: FaultStep): Scenario<Observation
     const begun = performance.now();
     const height = history.height;
     const seen = await step({ context, watch, leader });
-    const recoveredMs = await recovered(context, watch, size);
+    const recoveredMs = await waitForRecovery(context, watch, size);
     const next = history.at(height + 1)?.seenAt ?? performance.now();
     const pause = history.longestPause(begun, performance.now());
-    const verdict = await judge(context, watch);
+    const verdict = await checkGuarantees(context, watch);
     const now = await members.leader();
     context.log(`the longest pause between blocks was ${seconds(pause)}`);
     return {

@@ -73,7 +73,7 @@ export class Transfers {
   }
 
   /** Waits until all transfers have arrived, and audits the bridge. */
-  async judge(): Promise<ScenarioVerdict> {
+  async settleAndAudit(): Promise<ScenarioVerdict> {
     const bitcoin = this.#bitcoin;
     if (!bitcoin) return { facts: { bridge: "not tried: the rollup is not on the test Bitcoin" }, broken: [] };
     await this.#ask("end-batch");

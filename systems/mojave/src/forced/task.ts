@@ -29,7 +29,7 @@ export interface ReadContext extends Pick<Term, "records" | "record"> {
 export async function readForced({ records, record, bitcoin, chainId, pause }: ReadContext): Promise<boolean> {
   const checks = checksIn(records);
   const known = records.get(recordNames.forcedLocator);
-  // No block may name a transaction before the notice is in the chain.
+  // No block may name a transaction before the activation message is in the chain.
   if (!checks || (!known && nextCredit(records) < freeCredit(records))) return false;
   const source = confirmed(bitcoin, checks.confirmations);
   const step = await nextBlocks(source, known ? decodeLocator(known) : await startLocator(source, checks.from), 1);

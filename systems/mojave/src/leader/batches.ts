@@ -8,7 +8,7 @@ import type { LeaderTask } from "./task.ts";
 
 export interface BatchLimits {
   readonly blocks: number;
-  /** The blocks that have transactions or credits. */
+  /** The blocks that have transactions or mints. */
   readonly busyBlocks: number;
   readonly gas: bigint;
   /** The size of the transactions. */

@@ -10,7 +10,7 @@ import { epochOf } from "./epoch.ts";
 /** A rollup is idle after this many empty blocks. Until then, clients that count confirmations get them as usual. */
 export const IDLE_AFTER_BLOCKS = 300;
 
-/** Whether the block has neither transactions nor credits. */
+/** Whether the block has neither transactions nor mints. */
 export const isEmpty = ({ gasUsed, withdrawalsRoot = EMPTY_ROOT }: Header): boolean =>
   gasUsed === 0n && areEqual(withdrawalsRoot, EMPTY_ROOT);
 

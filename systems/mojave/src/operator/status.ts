@@ -29,7 +29,7 @@ export interface SequencerStatus {
   readonly blockAge: string;
   /** Whether the last blocks were all empty, so that blocks and commitments may come less often. */
   readonly isIdle: boolean;
-  /** The number of waiting transactions. */
+  /** The number of transactions in the transaction pool. */
   readonly pool: number;
   /** The numbers of the last batch, the last proven one, and so on. */
   readonly batches: number;

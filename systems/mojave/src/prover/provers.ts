@@ -29,6 +29,7 @@ interface ProverRecord {
   restsUntil: number;
 }
 
+/** The provers among which the leader spreads its jobs. */
 export class ProverPool {
   readonly #urls: readonly URL[];
   readonly #resolve: Resolve;

@@ -182,7 +182,7 @@ function requireKey({ key: given }: Pick<RebuildOptions, "key">, records: Record
   if (!known) records.write(firstRecords(key));
 }
 
-/** Bitcoin has only the last batch of each span. The sequencers need no others. */
+/** Bitcoin has only the last batch that each commitment covers. The sequencers need no others. */
 function batchChanges(records: RecordStore, commitments: readonly MinedCommitment[]): readonly RecordChange[] {
   const last = commitments.at(-1)?.batch.number ?? 0n;
   const later = (["batch", "proof", "commitment"] as const).flatMap((kind) =>

@@ -31,7 +31,7 @@ export interface DeriveOptions {
   readonly allowsOverdue?: boolean;
   /** Called after each new block. */
   readonly added?: (data: BlockData) => void;
-  /** Called after each span whose last block has the hash on Bitcoin. Until then, its blocks may be wrong. */
+  /** Called after each span of batches whose last block has the hash on Bitcoin. Until then, they may be wrong. */
   readonly verified?: (height: bigint) => void;
   readonly signal?: AbortSignal;
 }

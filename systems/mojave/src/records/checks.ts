@@ -1,6 +1,6 @@
 /**
- * The notice with which the sequencers make nodes validate blocks against Bitcoin (`checks/checker.ts`). It tells nodes
- * what they can't find on Bitcoin by themselves, and holds from its block on, for good.
+ * The activation message, with which the sequencers make nodes validate blocks against Bitcoin (`checks/checker.ts`).
+ * It tells nodes what they can't find on Bitcoin by themselves, and holds from its block on, for good.
  *
  * It travels as mints of zero coins, 20 bytes in each recipient's address. So it reaches nodes, Bitcoin and backups
  * like any block, and older programs execute it without harm. The bytes are a length (2 bytes), that much JSON, and
@@ -10,7 +10,7 @@ import { type Address, concat, EMPTY, toInteger, toWord } from "@coracle/evm";
 import { recordNames } from "./names.ts";
 import type { NamedValue, Records } from "./records.ts";
 
-export interface ChecksNotice {
+export interface ChecksActivation {
   /** The name and the genesis hash of the chain of Bitcoin, with a space between them. */
   readonly chain: string;
   /** The first block of Bitcoin that the bridge has read, and the bridge's script at that time, in hex. */
@@ -27,8 +27,8 @@ const PIECE_BYTES = 20;
 const MAX_BYTES = 600;
 const MAX_HEIGHT = 2 ** 31;
 
-/** The accounts of the credits that carry the notice. */
-export function noticePieces(checks: ChecksNotice): readonly Address[] {
+/** The accounts of the credits that carry the activation message. */
+export function activationPieces(checks: ChecksActivation): readonly Address[] {
   const text = Buffer.from(JSON.stringify(checks));
   const bytes = Buffer.alloc(Math.ceil((2 + text.length) / PIECE_BYTES) * PIECE_BYTES);
   text.copy(bytes, bytes.writeUInt16BE(text.length));
@@ -37,19 +37,19 @@ export function noticePieces(checks: ChecksNotice): readonly Address[] {
   );
 }
 
-/** Adds the next piece to the record. Nothing that follows a complete notice changes it. */
+/** Adds the next piece to the record. Nothing that follows a complete activation message changes it. */
 export function withPiece(records: Records, piece: Address): NamedValue {
   const known = records.get(recordNames.checks) ?? EMPTY;
   return [recordNames.checks, known.length < MAX_BYTES ? concat(known, piece) : known];
 }
 
-/** Undefined unless the records have a complete and valid notice. */
-export function checksIn(records: Records): ChecksNotice | undefined {
+/** Undefined unless the records have a complete and valid activation message. */
+export function checksIn(records: Records): ChecksActivation | undefined {
   const found = records.get(recordNames.checks);
   const end = 2 + Number(toInteger(found?.subarray(0, 2) ?? EMPTY));
   if (!found || found.length < end) return undefined;
   try {
-    const checks: ChecksNotice = JSON.parse(Buffer.from(found.subarray(2, end)).toString());
+    const checks: ChecksActivation = JSON.parse(Buffer.from(found.subarray(2, end)).toString());
     return isValid(checks) ? checks : undefined;
   } catch {
     return undefined;
@@ -59,7 +59,7 @@ export function checksIn(records: Records): ChecksNotice | undefined {
 const isWithin = (value: number, min: number, max: number): boolean =>
   Number.isInteger(value) && value >= min && value <= max;
 
-const isValid = ({ chain, start, script, from, confirmations, withdrawal }: ChecksNotice): boolean =>
+const isValid = ({ chain, start, script, from, confirmations, withdrawal }: ChecksActivation): boolean =>
   typeof chain === "string" &&
   typeof script === "string" &&
   /^0x([0-9a-f]{2})+$/.test(script) &&

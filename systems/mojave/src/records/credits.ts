@@ -25,8 +25,9 @@ export const origins = {
   bitcoin: 1n,
   /** A withdrawal that could not be paid on Bitcoin. */
   returned: 2n,
-  /** These two pay nothing. Their accounts are a piece of the notice, and the number of a returned withdrawal (`checks.ts`). */
-  notice: 3n,
+  /** Mints nothing. Its account is a piece of the activation message (`checks.ts`). */
+  activation: 3n,
+  /** Mints nothing. Its account is the number of the withdrawal that the next credit returns. */
   label: 4n,
 } as const;
 
@@ -83,8 +84,8 @@ export function creditsDue(records: Records): readonly Withdrawal[] {
     const found = records.get(recordNames.credit(index));
     if (!found) break;
     const { origin, to, gwei } = decodeCredit(found);
-    // Nodes can read Bitcoin only once they have the notice, so its block must need nothing from there.
-    if (due.at(-1)?.validatorIndex === origins.notice && origin !== origins.notice) break;
+    // Nodes can read Bitcoin only once they have the activation message, so its block must need nothing from there.
+    if (due.at(-1)?.validatorIndex === origins.activation && origin !== origins.activation) break;
     due.push({ index, validatorIndex: origin, address: to, amount: gwei });
   }
   return due;

@@ -28,9 +28,9 @@ export const recordNames = {
   stepDowns: "given-up",
   /** A block's signature, by its height (`leader/seal.ts`). Written together with the block. */
   seal: numbered("seal"),
-  /** Coins that an account receives from Bitcoin or from the network's beginning (`credits.ts`). */
+  /** Coins that are minted for an account, from Bitcoin or from the network's beginning (`credits.ts`). */
   credit: numbered("credit"),
-  /** The notice that switches the checks on, once it has its credits (`records/checks.ts`). */
+  /** The activation message that switches the checks on, once it has its credits (`records/checks.ts`). */
   checks: "checks",
   /** A forced transaction that waits for a block, and one that has had it, by its id (`forced/queue.ts`). */
   forced: (forcedId: string) => `forced/${forcedId}`,
@@ -107,7 +107,7 @@ export const recordNames = {
   testCoins: "test-coins",
   /** A batch's transactions on Bitcoin, by the number of the batch. Written by the committer. */
   commitment: numbered("commitment"),
-  /** The transactions of a commitment to a span, or of a piece of its data, by their position among those. */
+  /** The transactions of a commitment to a span of batches, or of a piece of its data, numbered among those. */
   spanReveal: numbered("post"),
   /** Why the blocks are small, in UTF-8. Exists only while Bitcoin can't keep up (`settlement/backlog.ts`). */
   throttled: "throttled",

@@ -29,6 +29,7 @@ export interface Commitment {
   readonly keyHistory?: KeyHistory;
 }
 
+/** The consecutive batches that one commitment covers. They end with its `batch`. */
 export interface Span {
   /** The number of the batch before the first; 0 at the rollup's beginning. */
   readonly after: bigint;

@@ -2,7 +2,8 @@
  * What the committer knows from Bitcoin's blocks alone: its coins and the chain of its transactions.
  *
  * Each transaction spends the first output of the previous one. So there is only one such "commitment chain", whoever
- * signed its transactions and however often. Commits and reveals alternate on it.
+ * signed its transactions and however often. Commits and reveals alternate on it. A span is the run of batches
+ * that one commitment covers.
  */
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";

@@ -1,5 +1,5 @@
 /**
- * Decides what to publish next, and when. A commitment covers the span of all batches that have their proofs by then:
+ * Decides what to publish next, and when. A commitment covers a "span", all batches that have their proofs by then:
  *
  * - While none is on its way, the next is due at once. So a rollup with few transactions makes one for each block of
  *   Bitcoin at most. An idle rollup waits for `idleCommitMs`.

@@ -7,7 +7,7 @@ import { type Commitment, spanOf } from "./commitment.ts";
 export interface CommitmentProgress {
   /** The last batch so far that belongs to this rollup's chain; 0 if there is none. */
   readonly batch: bigint;
-  /** The number of reveals in the form for spans. Default: 0. */
+  /** The number of reveals that commit to a span of batches, and not to a single one. Default: 0. */
   readonly spanReveals?: number | undefined;
   /** Whether any commitment so far has had its blocks' data. */
   readonly hasData?: boolean | undefined;

@@ -29,7 +29,7 @@ export interface MinedCommitment extends FoundCommitment, TransactionLocation {
 
 export interface RollupIdentity {
   readonly chainId: bigint;
-  /** The sequencers' first account. Undefined: the first one that has published a span after `genesisHash`. */
+  /** The sequencers' first account. Undefined: the first to commit to a span of batches after `genesisHash`. */
   readonly sequencer: Address | undefined;
   readonly genesisHash?: Hash;
   /**

@@ -3,8 +3,8 @@
  * output.
  *
  * Only its script can spend the commit of a single batch. That script follows from the batch, so it is never lost. The
- * script of a span is lost with the sequencers' disks, and would end the commitment chain for good. So the committer's
- * key can spend such a commit too. For that it needs the script's hash, which a second output has.
+ * script for a span of batches is lost with the sequencers' disks, and would end the commitment chain for good. So the
+ * committer's key can spend such a commit too. For that it needs the script's hash, which a second output has.
  */
 import { areEqual, type Bytes, concat } from "@coracle/evm";
 import { p2tr, Transaction } from "@scure/btc-signer";

@@ -42,8 +42,8 @@ const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
 /**
- * The records of spans' reveals have the blocks' data a second time, so they go at this depth. They can be signed
- * again.
+ * Reveals for spans of batches have the blocks' data a second time, so their records go at this depth. They can be
+ * signed again.
  */
 const SPAN_REVEAL_KEPT_BLOCKS = 100;
 

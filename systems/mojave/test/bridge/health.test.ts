@@ -7,7 +7,7 @@ import { rollupOf } from "../../src/bridge/rollup.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { withdrawalTransfer } from "../../src/bridge/transfers.ts";
 import { Supervisor } from "../../src/leader/supervisor.ts";
-import { noticePieces, withPiece } from "../../src/records/checks.ts";
+import { activationPieces, withPiece } from "../../src/records/checks.ts";
 import { afterCredits, creditsDue } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { withdraw } from "../support/withdraw.ts";
@@ -111,6 +111,6 @@ it("with the checks on, the advice for an undone deposit names the account that 
   const advice = () => bridgeHealth({ records, rollup: rollupOf(fixture.node.chain) }).problems.at(-1);
   expect(advice()).toMatch(/undone deposit .* the withdrawal contract makes up for it$/);
   const notice = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
-  for (const piece of noticePieces(notice)) records.write([withPiece(records, piece)]);
+  for (const piece of activationPieces(notice)) records.write([withPiece(records, piece)]);
   expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1\. If they name none/);
 });

@@ -71,7 +71,7 @@ it("a first vault of signers has no address and no credit before the notice of t
   await bridge(ours);
   expect([status().address, status().problem, checksIn(records)?.from]).toEqual([vault.address, undefined, 1]);
   const credits = Array.from(records.list("credit/"), ([, credit]) => decodeCredit(credit).origin);
-  expect([...new Set(credits)]).toEqual([origins.notice, origins.bitcoin]);
+  expect([...new Set(credits)]).toEqual([origins.activation, origins.bitcoin]);
 });
 
 it("rebuilt records take only the first vault that their notice names", async () => {

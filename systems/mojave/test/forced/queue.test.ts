@@ -5,7 +5,7 @@ import { Draft } from "../../src/bridge/draft.ts";
 import { forcedIn, forcedScript, whyIgnored } from "../../src/forced/envelope.ts";
 import { addForced, firstForced, forcedQueueChanges } from "../../src/forced/queue.ts";
 import { bitcoinReferenceOf, epochData, epochOf } from "../../src/leader/epoch.ts";
-import { checksIn, noticePieces, withPiece } from "../../src/records/checks.ts";
+import { activationPieces, checksIn, withPiece } from "../../src/records/checks.ts";
 import { memoryRecords } from "../support/records.ts";
 
 const KEY = new Uint8Array(32).fill(5);
@@ -81,8 +81,8 @@ it("the notice that enables validation against Bitcoin applies once complete and
     for (const piece of pieces) records.write([withPiece(records, piece)]);
     return checksIn(records);
   };
-  expect(read(noticePieces(checks).slice(0, -1))).toBeUndefined();
-  expect(read([...noticePieces(checks), ...noticePieces({ ...checks, confirmations: 1 })])).toEqual(checks);
+  expect(read(activationPieces(checks).slice(0, -1))).toBeUndefined();
+  expect(read([...activationPieces(checks), ...activationPieces({ ...checks, confirmations: 1 })])).toEqual(checks);
   for (const wrong of [null, { ...checks, confirmations: 0 }, { ...checks, script: "0x5" }, { ...checks, start: 10 }])
-    expect(read(noticePieces(wrong))).toBeUndefined();
+    expect(read(activationPieces(wrong))).toBeUndefined();
 });

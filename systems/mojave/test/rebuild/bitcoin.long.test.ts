@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
 import { openNode } from "../../src/node/open.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
-import { noticePieces } from "../../src/records/checks.ts";
+import { activationPieces } from "../../src/records/checks.ts";
 import { encodeCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { policyIn } from "../../src/records/policy.ts";
@@ -123,10 +123,10 @@ it("neither a node nor a rebuild accepts a committed block that mints coins with
   await using rebuilt = await openRollup(false);
   const bitcoin = funded();
   const chain = `regtest ${await bitcoin.hashAt(0)}`;
-  const notice = noticePieces({ chain, start: 1, script: "0x51", from: 1, confirmations: 1, withdrawal: 0 });
+  const notice = activationPieces({ chain, start: 1, script: "0x51", from: 1, confirmations: 1, withdrawal: 0 });
   for (const [number, to] of notice.entries())
     rollup.records.write([
-      [recordNames.credit(BigInt(number)), encodeCredit({ origin: origins.notice, to, gwei: 0n, source: "" })],
+      [recordNames.credit(BigInt(number)), encodeCredit({ origin: origins.activation, to, gwei: 0n, source: "" })],
     ]);
   await commit(rollup, bitcoin);
   rollup.credit(origins.bitcoin, "ab".repeat(32));

@@ -20,8 +20,8 @@ export interface Call<P = unknown, Q = unknown, B = unknown> {
   readonly signal: AbortSignal;
   /** Carries out what must not happen twice when the client repeats its request; see idempotency.ts. */
   once<T>(task: Task<T>): Promise<T>;
-  /** What an earlier request with this key has made. */
-  made(idempotencyKey: string): RequestEffect | undefined;
+  /** The wallet or payment that an earlier request with this key has created. */
+  effectOf(idempotencyKey: string): RequestEffect | undefined;
   /** By which a wallet of this node is known to clients. */
   idOf(name: string): string;
   /** Adds the wallets that other webservers keep. */

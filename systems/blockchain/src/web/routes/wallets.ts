@@ -75,9 +75,9 @@ export const walletRoutes: readonly Route[] = [
     params: schemas.object({ key: { type: "string", minLength: 1, maxLength: 128 } }),
     answer: schemas.walletInfo,
     handle: (call) => {
-      const made = call.made(call.params.key);
-      if (made === undefined || made.txid !== undefined) throw notFound("a wallet of this request");
-      return infoOf(walletOf(call.backend, { name: made.wallet }), call);
+      const effect = call.effectOf(call.params.key);
+      if (effect === undefined || effect.txid !== undefined) throw notFound("a wallet of this request");
+      return infoOf(walletOf(call.backend, { name: effect.wallet }), call);
     },
   }),
   route<WalletParams>({

@@ -17,22 +17,22 @@ const SURVEY_MS = 3_000;
 /** A wallet as another webserver describes it, which may still have an older version during an update. */
 type RemoteWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletView>;
 
-export interface PassOptions extends Pick<ForwardOptions, "isRepeatable"> {
+export interface RoutingOptions extends Pick<ForwardOptions, "isRepeatable"> {
   readonly ownerRule: OwnerRule;
   /** The client's address. */
   readonly client: string;
 }
 
 export interface WalletRouter extends Pick<WebserverClient, "sentByWebserver" | "clientOf"> {
-  /** Lets the owner answer. Resolves with false if this webserver must answer itself. */
-  pass(request: FastifyRequest, reply: FastifyReply, options: PassOptions): Promise<boolean>;
+  /** Relays the request to the wallet's pod. Resolves with false if this webserver must answer itself. */
+  forward(request: FastifyRequest, reply: FastifyReply, options: RoutingOptions): Promise<boolean>;
   /** By which every webserver knows a wallet of this one. */
   idOf(name: string): string;
   /** Adds the wallets of the other webservers to those of this one. */
   withOthers(request: FastifyRequest, own: readonly WalletView[]): Promise<readonly WalletView[]>;
   /** Event streams never end by themselves. */
   endStreams(): void;
-  /** Call this once no request is being answered: it gives up those that were passed on. */
+  /** Call this once no request is being answered: it gives up those that were forwarded. */
   stop(): Promise<void>;
 }
 
@@ -47,7 +47,7 @@ export function createWalletRouter(
     return {
       sentByWebserver,
       clientOf,
-      pass: async () => false,
+      forward: async () => false,
       idOf: (name) => name,
       withOthers: async (_, own) => own,
       endStreams: () => {},
@@ -85,7 +85,7 @@ export function createWalletRouter(
   return {
     sentByWebserver,
     clientOf,
-    pass: async (request, reply, { ownerRule, ...passed }) => {
+    forward: async (request, reply, { ownerRule, ...options }) => {
       const asked = request as WalletRequest;
       const pod = sentByWebserver(request)
         ? self
@@ -102,7 +102,7 @@ export function createWalletRouter(
       const path = asked.params?.name === undefined ? url : urlAtOwner(url, asked.params.name);
       try {
         const response = await call(pod, request, {
-          ...passed,
+          ...options,
           method,
           path,
           body: body ?? undefined,
@@ -144,7 +144,7 @@ async function relay(response: Response, reply: FastifyReply): Promise<void> {
   await reply.serializer((payload: unknown) => payload as string).send(text);
 }
 
-/** Passes events on until either side ends. */
+/** Relays events until either side ends. */
 async function stream({ headers, body }: Response, reply: FastifyReply): Promise<void> {
   reply.hijack();
   for (const [name, value] of Object.entries({ ...securityHeaders, ...reply.getHeaders() }))

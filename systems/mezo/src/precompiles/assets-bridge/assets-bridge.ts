@@ -29,7 +29,7 @@ import { addresses } from "../addresses.ts";
 import { spendAllowance, supplyOf } from "../btc.ts";
 import { event, type MethodCall, precompile, selectorOf, view, write } from "../precompile.ts";
 import { isEmpty, slotsIn } from "../storage.ts";
-import { PoolState } from "../validator-pool/state.ts";
+import { ValidatorPoolState } from "../validator-pool/state.ts";
 import { BridgeState } from "./state.ts";
 
 const own = fromHex(addresses.assetsBridge);
@@ -55,7 +55,7 @@ function requireBtc(token: Address): void {
 }
 
 export function requireOwner({ caller, state }: Pick<MethodCall, "caller" | "state">): void {
-  const owner = new PoolState(slotsIn(state, fromHex(addresses.validatorPool))).owner.address;
+  const owner = new ValidatorPoolState(slotsIn(state, fromHex(addresses.validatorPool))).owner.address;
   if (!areEqual(caller, owner)) refuse(`only the owner of the validator pool may do this, which is ${toHex(owner)}`);
 }
 

@@ -10,7 +10,7 @@ import { addresses } from "../addresses.ts";
 import { event, type MethodCall, precompile, view, write } from "../precompile.ts";
 import { isEmpty } from "../storage.ts";
 import { mayJoin, mayLeave } from "./liveness.ts";
-import { PoolState, privileges } from "./state.ts";
+import { privileges, ValidatorPoolState } from "./state.ts";
 import type { Description, ValidatorList } from "./validator-list.ts";
 
 const description = struct({
@@ -38,16 +38,16 @@ const refuse = (reason: string): never => {
   throw new MezoError("invalid", reason);
 };
 
-const stateOf = ({ slots }: MethodCall): PoolState => new PoolState(slots);
+const stateOf = ({ slots }: MethodCall): ValidatorPoolState => new ValidatorPoolState(slots);
 
-function stateForOwner(call: MethodCall): PoolState {
+function stateForOwner(call: MethodCall): ValidatorPoolState {
   const state = stateOf(call);
   if (!areEqual(call.caller, state.owner.address))
     refuse(`only the pool's owner may do this, which is ${toHex(state.owner.address)}`);
   return state;
 }
 
-function requireRoom({ validators, maxValidators }: PoolState): void {
+function requireRoom({ validators, maxValidators }: ValidatorPoolState): void {
   if (BigInt(validators.size) >= maxValidators.number)
     refuse(`there are ${validators.size} validators; no more may join`);
 }
@@ -93,7 +93,7 @@ function approve(call: MethodCall, operator: Address): void {
   call.emit(ValidatorJoined, operator);
 }
 
-function remove(call: MethodCall, state: PoolState, operator: Address): void {
+function remove(call: MethodCall, state: ValidatorPoolState, operator: Address): void {
   if (!state.validators.has(operator)) refuse(`${toHex(operator)} is no validator`);
   const count = state.count(call.block.number);
   if (count.all === 1) refuse("the last validator has to stay");

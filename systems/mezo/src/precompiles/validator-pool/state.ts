@@ -10,7 +10,7 @@ import { type Candidate, ValidatorList } from "./validator-list.ts";
 /** Privileges by their id. */
 export const privileges: ReadonlyMap<bigint, string> = new Map([[1n, "bridge"]]);
 
-export class PoolState {
+export class ValidatorPoolState {
   readonly owner: Word;
   readonly nextOwner: Word;
   readonly maxValidators: Word;

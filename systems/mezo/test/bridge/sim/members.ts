@@ -107,7 +107,7 @@ export function startValidator(
       const { withdrawals } = world.mezo;
       return { count: BigInt(withdrawals.length), token, get: (place) => withdrawals[Number(place) - 1] as Withdrawal };
     },
-    pool,
+    validatorSet: pool,
     accounts,
     privateKey: (account) =>
       keys.length > 0 ? Uint8Array.of(keys[account ? accounts.indexOf(account) : 0]) : undefined,

@@ -3,7 +3,7 @@
  * are the product's; consensus, the precompile's books and the contract are models.
  */
 import { setImmediate as settle } from "node:timers/promises";
-import type { Books, Direction, Entry } from "@coracle/bridge";
+import type { ChainsSnapshot, Direction, Entry } from "@coracle/bridge";
 import { type BridgeFault, type BridgeWorld, type Loss, simulate } from "@coracle/bridge/simulation";
 import { fromHex, toHex } from "@coracle/evm";
 import type { Random } from "@coracle/sim";
@@ -159,7 +159,7 @@ export class MezoWorld implements BridgeWorld, Surroundings {
       this.#checkTold(random.pick(running)[1], random.pick(this.mezo.withdrawals));
   }
 
-  books(): Books {
+  snapshot(): ChainsSnapshot {
     const { locks, payouts, held } = this.ethereum.head;
     const { credits, withdrawals } = this.mezo;
     return {

@@ -1,5 +1,5 @@
-/** The books of the two models, and the losses in them that no bridge could have prevented. */
-import type { Books, Entry, Payout } from "@coracle/bridge";
+/** The snapshot of the two models, and the losses in them that no bridge could have prevented. */
+import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import type { Loss } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { WITHDRAWALS_ADDRESS, type Withdrawal } from "../../../src/bridge/withdrawals.ts";
@@ -29,7 +29,10 @@ const WEI = 10n ** 10n;
 /** The most that payments add to a change that is too small. */
 const MAX_FILL = 546n;
 
-export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): { books: Books; losses: Loss[] } {
+export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
+  snapshot: ChainsSnapshot;
+  losses: Loss[];
+} {
   const mined = network.chain.flatMap(({ transactions }) => transactions);
   const losses: Loss[] = [];
   const idOf = ({ number, satoshis, to }: Withdrawal): string => {
@@ -75,11 +78,11 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
   // A gift is owed to nobody, even before its credit, so a move may spend it.
   const isOwed = ({ to }: Entry) => to !== toHex(WITHDRAWALS_ADDRESS);
   const inward = { deposits: deposits.filter(isOwed), credits: credits.filter(isOwed) };
-  return { books: { ...inward, withdrawals, payouts, returns, held, circulating, unbacked: 0n }, losses };
+  return { snapshot: { ...inward, withdrawals, payouts, returns, held, circulating, unbacked: 0n }, losses };
 }
 
 /** A transaction of the bridge with one output says where its coins are from then on. */
-function coinsOf(mined: readonly Sent[], first: Bytes): Pick<Books, "deposits" | "held"> {
+function coinsOf(mined: readonly Sent[], first: Bytes): Pick<ChainsSnapshot, "deposits" | "held"> {
   const [deposits, coins] = [[] as Entry[], new Map<string, bigint>()];
   let own = first;
   for (const sent of mined) {

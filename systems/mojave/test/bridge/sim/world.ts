@@ -173,7 +173,7 @@ class World implements BridgeWorld {
     network.minRate = HIGH_FEE_RATE;
     await this.#work();
     network.estimate = HIGH_FEE_RATE;
-    if (this.books().payouts.length > 0 && random.chance(0.5)) this.#restoreBackup();
+    if (this.snapshot().payouts.length > 0 && random.chance(0.5)) this.#restoreBackup();
     const id = String(rollup.count());
     rollup.withdraw(1_000_000n, to);
     for (let step = 0; step < 60; step++) {
@@ -224,13 +224,13 @@ class World implements BridgeWorld {
     this.#truth = undefined;
   }
 
-  books = () => this.#facts().books;
+  snapshot = () => this.#facts().snapshot;
   losses = () => this.#facts().losses;
   health = () => bridgeHealth(this.#view);
   transfer = (_: Direction, id: string) => findTransfers(this.#view, id)[0];
 
   isHopeless(direction: Direction, id: string): boolean {
-    const { deposits, withdrawals, held } = this.books();
+    const { deposits, withdrawals, held } = this.snapshot();
     if (direction === "deposit") return deposits.some((deposit) => deposit.id === id && deposit.to === "");
     return (withdrawals[Number(id)]?.amount ?? 0n) > held;
   }

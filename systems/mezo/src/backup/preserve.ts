@@ -1,6 +1,6 @@
 /**
- * During a restore, preserves what is newer than a backup and is recorded nowhere else: keys, and the withdrawals that
- * were paid by hand.
+ * Preserves what a restore would overwrite, and what is recorded nowhere else: keys that differ from the backup's, and
+ * the "settled" withdrawals, which the operator has paid on Ethereum by hand and listed in app.toml.
  */
 import type { BackupContext } from "@coracle/drill";
 import { isKubeError, nameOf, resources } from "@coracle/kube";
@@ -14,7 +14,7 @@ const APP = "app.toml";
 const SETTLED = "bridge.settled-withdrawals";
 
 /** Copies each Secret in which `saved` would replace a value. Returns what the operator must know, if it copied any. */
-export async function keepSecrets(context: BackupContext, saved: readonly Secret[]): Promise<string | undefined> {
+export async function preserveSecrets(context: BackupContext, saved: readonly Secret[]): Promise<string | undefined> {
   if (saved.length === 0) return undefined;
   const { items } = await context.kube.list(resources.secrets, { namespace: context.namespace });
   const copies: string[] = [];
@@ -22,7 +22,7 @@ export async function keepSecrets(context: BackupContext, saved: readonly Secret
     const present = items.find((one) => nameOf(one) === nameOf(secret))?.data ?? {};
     if (Object.entries(secret.data ?? {}).every(([key, value]) => (present[key] ?? value) === value)) continue;
     const copy = await createCopy(context, nameOf(secret), present);
-    // Said at once, because the restore may fail, and the next one then finds no difference.
+    // Logged at once, because the restore may fail, and the next one then finds no difference.
     context.log(`the keys of ${nameOf(secret)} are not the backup's: keeping them in the Secret ${copy}`);
     copies.push(copy);
   }
@@ -45,7 +45,7 @@ async function createCopy(context: BackupContext, original: string, data: Record
 }
 
 /** Adds the settled withdrawals of the `present` settings to the `saved` ones. `note` is for the operator. */
-export function keepSettled(
+export function mergeSettledWithdrawals(
   saved: ConfigMap,
   present: ConfigMap | undefined,
 ): { readonly map: ConfigMap; readonly note?: string } {
