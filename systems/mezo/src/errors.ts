@@ -9,6 +9,11 @@ export class MezoError extends Error {
   }
 }
 
+/** Throws `invalid`, for input with the wrong content. */
+export const refuse = (reason: string): never => {
+  throw new MezoError("invalid", reason);
+};
+
 /** A provider has refused a request because of their number. That says nothing about the request itself. */
 export class RateLimited extends MezoError {
   constructor(message: string) {

@@ -5,10 +5,8 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { PassThrough } from "node:stream";
-import { text as textOf } from "node:stream/consumers";
-import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
-import { isPodReady, resources } from "@coracle/kube";
+import { type BackupContext, copyOutput, readOutput, saveFolder } from "@coracle/drill";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
 import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import { WhitewaterError } from "./errors.ts";
 
@@ -42,21 +40,18 @@ export async function restore(
   await checkFile(file);
   const name = await memberOf(context);
   context.log(`restoring through ${name}`);
-  const output = new PassThrough();
-  const printed = textOf(output);
   const size = String((await stat(file)).size);
   const command = ["whitewater", "--json", "snapshot", "restore", "-", "--replace", "--size", size];
-  const streams = { input: createReadStream(file), output };
-  const { code, stderr } = await context.pipe({ name, container: CONTAINER }, command, streams);
-  output.end();
-  if (code !== 0) throw new WhitewaterError("refused", stderr.trim() || (await printed).trim());
-  const { keys, revision } = JSON.parse(await printed) as { readonly keys: number; readonly revision: number };
+  const input = createReadStream(file);
+  const { code, stdout, stderr } = await readOutput(context, { name, container: CONTAINER }, command, input);
+  if (code !== 0) throw new WhitewaterError("refused", stderr.trim() || stdout.trim());
+  const { keys, revision } = JSON.parse(stdout) as { readonly keys: number; readonly revision: number };
   return { keys, revision, text: `${keys} keys as of revision ${revision} took the place of all that was there.` };
 }
 
 async function memberOf({ kube, namespace }: BackupContext): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: "app=whitewater" });
   const pod = items.find((each) => isPodReady(each) && each.metadata?.deletionTimestamp === undefined);
-  if (pod) return pod.metadata?.name ?? "";
+  if (pod) return nameOf(pod);
   throw new WhitewaterError("not-found", "No member is ready. See: coracle status whitewater");
 }

@@ -1,11 +1,9 @@
 /** A fault for `coracle drill`: removes Redis. The webservers must keep serving, and report local rate limiting. */
 import { DrillError, type ScenarioContext } from "@coracle/drill";
-import { isKubeError, resource } from "@coracle/kube";
-import type { Deployment } from "kubernetes-types/apps/v1.js";
+import { isKubeError, resources } from "@coracle/kube";
 import type { DrillNode } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";
 
-const deployments = resource<Deployment>("apps/v1", "deployments");
 const REDIS = "redis";
 const CONTAINER = "blockchain-node";
 const PORT = "web";
@@ -33,12 +31,12 @@ async function answerOf(context: ScenarioContext, { name }: DrillNode): Promise<
 }
 
 async function resize({ kube, namespace }: ScenarioContext, replicas: number): Promise<void> {
-  await kube.patch(deployments, REDIS, { spec: { replicas } }, { namespace });
+  await kube.patch(resources.deployments, REDIS, { spec: { replicas } }, { namespace });
 }
 
 async function sizeOf({ kube, namespace }: ScenarioContext): Promise<number> {
   try {
-    const { spec, status } = await kube.get(deployments, REDIS, { namespace });
+    const { spec, status } = await kube.get(resources.deployments, REDIS, { namespace });
     if ((status?.readyReplicas ?? 0) > 0) return spec?.replicas ?? 1;
   } catch (error) {
     if (!isKubeError(error, "not-found")) throw error;

@@ -1,5 +1,5 @@
 /** Converts the gRPC messages of the Ethereum sidecar's method `Payouts`, and checks those that arrive. */
-import { MezoError } from "../errors.ts";
+import { refuse } from "../errors.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { PAGE_SIZE, PAYOUT_STATES, type PayoutsReport, type PayoutsRequest, type Signers } from "./payout-report.ts";
 
@@ -45,9 +45,6 @@ const isNumber = (text: string): boolean => /^(0|[1-9]\d{0,76})$/.test(text);
 const isAccount = (text: string): boolean => /^0x[0-9a-f]{40}$/.test(text);
 const isRising = (accounts: readonly string[]): boolean =>
   accounts.every((account, index) => isAccount(account) && account > (accounts[index - 1] ?? ""));
-const refuse = (reason: string): never => {
-  throw new MezoError("invalid", reason);
-};
 
 export const withdrawalMessage = (
   { sequence, recipient, amount }: Withdrawal,

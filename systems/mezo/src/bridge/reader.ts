@@ -4,7 +4,7 @@
  * audit runs next to one.
  */
 import { type Client, type handleUnaryCall, type Server, type ServiceError, status } from "@grpc/grpc-js";
-import { codeOf, MezoError, messageOf } from "../errors.ts";
+import { codeOf, MezoError, messageOf, refuse } from "../errors.ts";
 import { callError } from "./call-error.ts";
 import { type Deposit, type DepositReport, type DepositSource, isHash } from "./deposits.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
@@ -20,9 +20,6 @@ const MAX_DEPOSITS = 1000;
 const READ_TIMEOUT_MS = 60_000;
 
 const isNumber = (text: unknown): text is string => typeof text === "string" && /^[1-9]\d{0,77}$/.test(text);
-const refuse = (reason: string): never => {
-  throw new MezoError("invalid", reason);
-};
 
 const ANSWERS = {
   Report: ({ deposits }, [first, limit]) =>

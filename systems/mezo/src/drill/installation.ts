@@ -3,8 +3,8 @@
  * that pays.
  */
 import { join } from "node:path";
-import { DrillError, type ScenarioContext } from "@coracle/drill";
-import { isKubeError, resources } from "@coracle/kube";
+import { DrillError, ifFound, type ScenarioContext } from "@coracle/drill";
+import { resources } from "@coracle/kube";
 import { hex } from "@scure/base";
 import { readText } from "../files.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
@@ -51,10 +51,7 @@ async function fileIn(
   name: string,
   file: string,
 ): Promise<string> {
-  const map = await kube.get(resources.configMaps, name, { namespace }).catch((error: unknown) => {
-    if (isKubeError(error, "not-found")) return undefined;
-    throw error;
-  });
+  const map = await kube.get(resources.configMaps, name, { namespace }).catch(ifFound);
   const text = map?.data?.[file];
   if (text !== undefined) return text;
   throw new DrillError("impossible", `there is no ${file} in the ConfigMap ${name}, which a drill needs`);

@@ -33,7 +33,7 @@ const permitsOf = (slots: Slots, owner: Address) => new Word(slots, "permits", o
 /** The total supply. Code that creates or destroys coins must update it. */
 export const supplyOf = (slots: Slots) => new Word(slots, "supply");
 
-const balanceOf = (state: HostState, account: Address): bigint => state.account(account)?.balance ?? 0n;
+export const balanceOf = (state: HostState, account: Address): bigint => state.account(account)?.balance ?? 0n;
 
 function move({ state, emit }: MethodCall, from: Address, to: Address, amount: bigint): void {
   const balance = balanceOf(state, from);

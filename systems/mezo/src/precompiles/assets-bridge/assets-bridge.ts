@@ -2,17 +2,8 @@
  * The AssetsBridge precompile: mints BTC that arrives from Ethereum, and destroys BTC that is sent back. Names, limits
  * and defaults are mezod's, but only the parts for BTC exist here.
  */
-import {
-  type Address,
-  areEqual,
-  type Bytes,
-  fromHex,
-  type HostState,
-  keccak256,
-  SYSTEM_SENDER,
-  toHex,
-} from "@coracle/evm";
-import { MezoError } from "../../errors.ts";
+import { type Address, areEqual, type Bytes, fromHex, keccak256, SYSTEM_SENDER, toHex } from "@coracle/evm";
+import { refuse } from "../../errors.ts";
 import {
   type AbiType,
   address,
@@ -26,7 +17,7 @@ import {
   uint256,
 } from "../abi.ts";
 import { addresses } from "../addresses.ts";
-import { spendAllowance, supplyOf } from "../btc.ts";
+import { balanceOf, spendAllowance, supplyOf } from "../btc.ts";
 import { event, type MethodCall, precompile, selectorOf, view, write } from "../precompile.ts";
 import { isEmpty, slotsIn } from "../storage.ts";
 import { ValidatorPoolState } from "../validator-pool/state.ts";
@@ -44,11 +35,7 @@ const MinBridgeOutAmountSet = event("MinBridgeOutAmountSet", [address], [uint256
 
 const locked = array(struct({ sequenceNumber: uint256, recipient: address, amount: uint256, token: address }));
 
-const refuse = (reason: string): never => {
-  throw new MezoError("invalid", reason);
-};
 const stateOf = ({ slots }: MethodCall): BridgeState => new BridgeState(slots);
-const balanceOf = (state: HostState, account: Address): bigint => state.account(account)?.balance ?? 0n;
 
 function requireBtc(token: Address): void {
   if (!areEqual(token, btc)) refuse(`only BTC can cross the bridge, and ${toHex(token)} is another token`);

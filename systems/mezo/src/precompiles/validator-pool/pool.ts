@@ -4,7 +4,7 @@
  */
 import { type Address, areEqual, type Hash, toHex } from "@coracle/evm";
 import { ed25519 } from "@noble/curves/ed25519.js";
-import { MezoError } from "../../errors.ts";
+import { refuse } from "../../errors.ts";
 import { address, array, bool, bytes32, string, struct, uint8 } from "../abi.ts";
 import { addresses } from "../addresses.ts";
 import { event, type MethodCall, precompile, view, write } from "../precompile.ts";
@@ -33,10 +33,6 @@ const OwnershipTransferStarted = event("OwnershipTransferStarted", [address, add
 const OwnershipTransferred = event("OwnershipTransferred", [address, address], []);
 const PrivilegeAdded = event("PrivilegeAdded", [address, uint8], []);
 const PrivilegeRemoved = event("PrivilegeRemoved", [address, uint8], []);
-
-const refuse = (reason: string): never => {
-  throw new MezoError("invalid", reason);
-};
 
 const stateOf = ({ slots }: MethodCall): ValidatorPoolState => new ValidatorPoolState(slots);
 
