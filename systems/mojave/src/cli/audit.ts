@@ -3,8 +3,9 @@ import type { Command } from "commander";
 import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { MojaveError } from "../errors.ts";
+import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
-import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
+import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";
 
 const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the

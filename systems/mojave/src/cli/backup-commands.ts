@@ -4,8 +4,9 @@ import type { Command } from "commander";
 import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { readBackup } from "../operator/client.ts";
+import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
-import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
+import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";
 
 const ABOUT_BACKUP = `Writes all that the rollup has to standard output, while blocks go on. The sequencers' private key is in it: keep it secret.

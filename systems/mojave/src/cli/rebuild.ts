@@ -13,8 +13,8 @@ import {
   requireBitcoinAddress,
 } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
+import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
-import { NETWORK } from "../sequencer/settings.ts";
 
 const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and writes a backup to standard output. Restore it like any other:
 the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.

@@ -1,6 +1,7 @@
 /** All settings of `mojave-node`. */
 
 import { BITCOIN_OPTIONS, type BitcoinSettings, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
+import { HEALTH_OPTIONS, IGNORED_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { defaultDir } from "../options/data-dir.ts";
 import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
 import { namespaces, RPC_OPTIONS, type RpcSettings } from "../options/rpc.ts";
@@ -38,12 +39,7 @@ export interface NodeSettings extends RpcSettings, BitcoinSettings {
 
 export const NODE_OPTIONS: readonly OptionRow[] = [
   { flags: "--datadir <dir>", env: "ETHREX_DATADIR", help: "folder for the chain", default: defaultDir("node") },
-  {
-    flags: "--network <name|file>",
-    env: "ETHREX_NETWORK",
-    help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
-    default: "testnet",
-  },
+  NETWORK,
   MIN_RETAIN_BLOCKS,
   {
     flags: "--archive [enabled]",
@@ -117,21 +113,11 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
   },
   { flags: "--p2p.addr <address>", help: "address where other nodes get blocks (default: see below)", parse: host },
   { flags: "--p2p.port <port>", help: "port where other nodes get blocks", default: 30_303, parse: port },
-  {
-    flags: "--health.addr <address>",
-    env: "HEALTH_ADDR",
-    help: "address of probes and metrics (default: see below)",
-    parse: host,
-  },
-  { flags: "--health.port <port>", env: "HEALTH_PORT", help: "port of probes and metrics", default: 9595, parse: port },
-  { flags: "--log.level <level>", env: "LOG_LEVEL", help: "debug, info, warn or error", default: "info" },
-  { flags: "--no-daemon", help: "stay in the foreground (always the case in Kubernetes)" },
+  ...HEALTH_OPTIONS,
+  LOG_LEVEL,
+  NO_DAEMON,
   { flags: "--syncmode <mode>", help: "", ignored: "a node executes every block" },
   { flags: "--discovery.addr <address>", help: "", ignored: DEVP2P },
   { flags: "--discovery.port <port>", help: "", ignored: DEVP2P },
-  { flags: "--metrics", help: "", ignored: "metrics are always on the health port" },
-  { flags: "--metrics.addr <address>", help: "", ignored: "metrics are on the health port" },
-  { flags: "--metrics.port <port>", env: "ETHREX_METRICS_PORT", help: "", ignored: "metrics are on the health port" },
-  { flags: "--sponsorable-addresses <file>", help: "", ignored: "nobody else pays for a transaction" },
-  { flags: "--force", help: "", ignored: "data is never removed at a start; empty the folder yourself" },
+  ...IGNORED_OPTIONS,
 ];

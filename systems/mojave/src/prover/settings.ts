@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { host, integer, type OptionRow, port } from "../options/table.ts";
 
 /** The volume in the manifests. */
@@ -28,12 +29,7 @@ export const PROVER_OPTIONS: readonly OptionRow[] = [
     help: "folder for the prover's key",
     default: join(existsSync(VOLUME) ? VOLUME : join(homedir(), ".mojave"), "prover"),
   },
-  {
-    flags: "--network <name|file>",
-    env: "ETHREX_NETWORK",
-    help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
-    default: "testnet",
-  },
+  NETWORK,
   { flags: "--prover.host <address>", help: "address where sequencers send batches (default: see below)", parse: host },
   { flags: "--prover.port <port>", help: "port where sequencers send batches", default: 3900, parse: port },
   {
@@ -46,18 +42,12 @@ export const PROVER_OPTIONS: readonly OptionRow[] = [
     flags: "--prover.private_key <hex>",
     help: "the private key; other users can see it on the command line, so set PRIVATE_KEY or PRIVATE_KEY_FILE instead",
   },
-  {
-    flags: "--health.addr <address>",
-    env: "HEALTH_ADDR",
-    help: "address of probes and metrics (default: see below)",
-    parse: host,
-  },
-  { flags: "--health.port <port>", env: "HEALTH_PORT", help: "port of probes and metrics", default: 9595, parse: port },
-  { flags: "--log.level <level>", env: "LOG_LEVEL", help: "debug, info, warn or error", default: "info" },
+  ...HEALTH_OPTIONS,
+  LOG_LEVEL,
   {
     flags: "--prover.aligned-mode [enabled]",
     help: "",
     ignored: "this prover signs what it has executed, and makes no validity proofs",
   },
-  { flags: "--no-daemon", help: "stay in the foreground (always the case in Kubernetes)" },
+  NO_DAEMON,
 ];

@@ -1,6 +1,7 @@
 /** All settings of `mojave-sequencer`. */
 
 import { BITCOIN_OPTIONS, type BitcoinSettings } from "../bitcoin/access.ts";
+import { HEALTH_OPTIONS, IGNORED_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { CUSTODY, type CustodySettings, SIGNER_URLS } from "../options/custody.ts";
 import { defaultDir } from "../options/data-dir.ts";
 import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
@@ -46,13 +47,6 @@ export const DATADIR: OptionRow = {
   env: "ETHREX_DATADIR",
   help: "folder for the chain and the log",
   default: defaultDir("sequencer"),
-};
-
-export const NETWORK: OptionRow = {
-  flags: "--network <name|file>",
-  env: "ETHREX_NETWORK",
-  help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
-  default: "testnet",
 };
 
 export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
@@ -122,13 +116,7 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
     default: 30_306,
     parse: port,
   },
-  {
-    flags: "--health.addr <address>",
-    env: "HEALTH_ADDR",
-    help: "address of probes and metrics (default: see below)",
-    parse: host,
-  },
-  { flags: "--health.port <port>", env: "HEALTH_PORT", help: "port of probes and metrics", default: 9595, parse: port },
+  ...HEALTH_OPTIONS,
   {
     flags: "--prover.address <urls>",
     env: "PROVER_ADDRESS",
@@ -139,22 +127,18 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
   ...SETTLEMENT_OPTIONS,
   CUSTODY,
   SIGNER_URLS,
-  { flags: "--log.level <level>", env: "LOG_LEVEL", help: "debug, info, warn or error", default: "info" },
+  LOG_LEVEL,
   {
     flags: "--private_key <hex>",
     help: "the private key; other users can see it on the command line, so set PRIVATE_KEY or PRIVATE_KEY_FILE instead",
   },
-  { flags: "--no-daemon", help: "stay in the foreground (always the case in Kubernetes)" },
+  NO_DAEMON,
   { flags: "--bootnodes <enodes...>", help: "", ignored: DEVP2P },
   { flags: "--syncmode <mode>", help: "", ignored: "a sequencer copies what it lacks from the leader" },
   { flags: "--p2p.enabled [enabled]", help: "", parse: boolean, ignored: DEVP2P },
   { flags: "--discovery.addr <address>", help: "", ignored: DEVP2P },
   { flags: "--discovery.port <port>", help: "", ignored: DEVP2P },
-  { flags: "--metrics", help: "", ignored: "metrics are always on the health port" },
-  { flags: "--metrics.addr <address>", help: "", ignored: "metrics are on the health port" },
-  { flags: "--metrics.port <port>", env: "ETHREX_METRICS_PORT", help: "", ignored: "metrics are on the health port" },
-  { flags: "--sponsorable-addresses <file>", help: "", ignored: "nobody else pays for a transaction" },
-  { flags: "--force", help: "", ignored: "data is never removed at a start; empty the folder yourself" },
+  ...IGNORED_OPTIONS,
   { flags: "--full_node.addresses <urls>", help: "", ignored: "nodes ask for blocks themselves" },
   ...["addr", "port", "jwtsecret"].map((name) => ({
     flags: `--authrpc.${name} <${name}>`,

@@ -1,6 +1,7 @@
 /** All settings of `mojave-signer`. */
 import { join } from "node:path";
 import { BITCOIN_OPTIONS, type BitcoinSettings, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
+import { HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { CUSTODY } from "../options/custody.ts";
 import { defaultDir } from "../options/data-dir.ts";
 import { boolean, host, integer, type OptionRow, port } from "../options/table.ts";
@@ -38,12 +39,7 @@ export const SIGNER_OPTIONS: readonly OptionRow[] = [
     help: "folder for the chain, which can be derived again",
     default: defaultDir("signer"),
   },
-  {
-    flags: "--network <name|file>",
-    env: "ETHREX_NETWORK",
-    help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
-    default: "testnet",
-  },
+  NETWORK,
   CUSTODY,
   {
     flags: "--sequencer.address <account>",
@@ -85,13 +81,7 @@ export const SIGNER_OPTIONS: readonly OptionRow[] = [
     parse: host,
   },
   { flags: "--signer.port <port>", help: "port where sequencers ask for signatures", default: 3910, parse: port },
-  {
-    flags: "--health.addr <address>",
-    env: "HEALTH_ADDR",
-    help: "address of probes and metrics (default: see below)",
-    parse: host,
-  },
-  { flags: "--health.port <port>", env: "HEALTH_PORT", help: "port of probes and metrics", default: 9595, parse: port },
-  { flags: "--log.level <level>", env: "LOG_LEVEL", help: "debug, info, warn or error", default: "info" },
-  { flags: "--no-daemon", help: "stay in the foreground (always the case in Kubernetes)" },
+  ...HEALTH_OPTIONS,
+  LOG_LEVEL,
+  NO_DAEMON,
 ];
