@@ -1,12 +1,7 @@
 /** All settings of `mojave-prover`. */
-import { existsSync } from "node:fs";
-import { homedir } from "node:os";
-import { join } from "node:path";
 import { HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
+import { defaultDir } from "../options/data-dir.ts";
 import { host, integer, type OptionRow, port } from "../options/table.ts";
-
-/** The volume in the manifests. */
-const VOLUME = "/data/mojave";
 
 /** The result of commander's `opts()`. */
 export interface ProverSettings {
@@ -27,7 +22,7 @@ export const PROVER_OPTIONS: readonly OptionRow[] = [
     flags: "--datadir <dir>",
     env: "ETHREX_DATADIR",
     help: "folder for the prover's key",
-    default: join(existsSync(VOLUME) ? VOLUME : join(homedir(), ".mojave"), "prover"),
+    default: defaultDir("prover"),
   },
   NETWORK,
   { flags: "--prover.host <address>", help: "address where sequencers send batches (default: see below)", parse: host },
