@@ -1,7 +1,4 @@
-/**
- * The bridge's health: waiting withdrawals, missing coins and problems. Any sequencer computes it without Bitcoin.
- * A credit is a mint on the rollup (`records/credits.ts`).
- */
+/** The bridge's health, from a sequencer's own data: waiting mints (credits) and withdrawals, shortfall, problems. */
 
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";

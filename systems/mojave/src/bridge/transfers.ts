@@ -1,7 +1,4 @@
-/**
- * The state of each deposit and withdrawal, from the records and the rollup's chain. Any sequencer can tell it.
- * A credit is a mint on the rollup (`records/credits.ts`).
- */
+/** The state of each deposit, up to its mint (credit), and of each withdrawal, from any sequencer's own data. */
 import type { Transfer } from "@coracle/bridge";
 import { fromHex, toChecksumAddress } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";

@@ -12,14 +12,14 @@ import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import { addForced, findForced, undoForced } from "../forced/queue.ts";
-import type { ChecksActivation } from "../records/checks.ts";
+import type { Activation } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import type { Records } from "../records/records.ts";
 import { addTo, type CheckerStore, kindOf, names, type Payment, rechecksAfter } from "./accounting.ts";
 
 export interface ReadOptions {
   readonly store: CheckerStore;
-  readonly checks: ChecksActivation;
+  readonly checks: Activation;
   /** Has only the confirmed blocks. */
   readonly bitcoin: BlockSource;
   readonly chainId: bigint;
@@ -40,7 +40,7 @@ export function heightRead(store: Records): number {
 }
 
 /** The script that deposits must pay after that block. */
-export const depositScript = (store: Records, checks: ChecksActivation): Bytes =>
+export const depositScript = (store: Records, checks: Activation): Bytes =>
   store.get(names.script) ?? fromHex(checks.script);
 
 /** Reads the next block, or undoes blocks. Resolves with false if there is nothing new. Rejects with `BitcoinError`. */
@@ -63,7 +63,7 @@ export async function readNext({ store, checks, bitcoin, chainId, pause }: ReadO
 }
 
 /** Keeps what it overwrites, so that the block can be undone. */
-async function enterBlock(outer: Draft, block: BitcoinBlock, checks: ChecksActivation, pause: Pause): Promise<void> {
+async function enterBlock(outer: Draft, block: BitcoinBlock, checks: Activation, pause: Pause): Promise<void> {
   const draft = new Draft(outer);
   let own = depositScript(draft, checks);
   await visitBlock(block, pause, (transaction) => {

@@ -34,7 +34,7 @@ import { BlockRejectedError } from "../errors.ts";
 import { decideInclusion } from "../forced/inclusion.ts";
 import { type ForcedTransaction, firstForced, forcedQueueChanges, isWaiting, neededHeight } from "../forced/queue.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
-import { type ChecksActivation, checksIn } from "../records/checks.ts";
+import { type Activation, checksIn } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { amountIn, type CheckerStore, checkerStoreIn, type Deficit, deficitOf, names } from "./accounting.ts";
@@ -103,7 +103,7 @@ export class Checker {
   readonly #rollup: RollupView;
   readonly #pause: Pause;
   #progress: CheckerProgress = { height: 0, hash: "", needed: 0 };
-  #checks: ChecksActivation | undefined;
+  #checks: Activation | undefined;
   #deficit: Deficit | undefined;
   /** Why the store may lack blocks of Bitcoin. */
   #failure: string | undefined = "it has not asked its Bitcoin node yet";
@@ -291,7 +291,7 @@ export class Checker {
     return firstWithdrawal(this.#store) ?? this.#rollup.count();
   }
 
-  #numbers(checks: ChecksActivation | undefined) {
+  #numbers(checks: Activation | undefined) {
     const [known, open] = [this.#firstKnown, BigInt(checks?.withdrawal ?? 0)];
     return { first: known > open ? known : open, end: this.#rollup.count() };
   }
@@ -351,7 +351,7 @@ export class Checker {
 
 const inSatoshis = (gwei: bigint): number => Number(gwei) / Number(GWEI_PER_SATOSHI);
 
-const lacks = (height: number, { confirmations }: ChecksActivation): string =>
+const lacks = (height: number, { confirmations }: Activation): string =>
   `this node's Bitcoin node lacks block ${height} with ${confirmations} confirmations`;
 
 const leftOut = ({ raw, height, due }: ForcedTransaction): string =>

@@ -5,7 +5,7 @@
 import { areEqual, type Bytes, type Withdrawal as Credit, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/draft.ts";
 import type { Withdrawal } from "../bridge/withdrawals.ts";
-import { type ChecksActivation, checksIn, withPiece } from "../records/checks.ts";
+import { type Activation, checksIn, withPiece } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -57,13 +57,7 @@ function enterPiece(draft: Draft, rules: CreditRules, piece: Bytes): void {
   for (const [, value] of [...draft.list("withdrawal/", after)]) addWithdrawn(draft, rules, checks, decodeJson(value));
 }
 
-function enterReturn(
-  draft: Draft,
-  rules: CreditRules,
-  credit: Credit,
-  checks: ChecksActivation,
-  firstKnown: bigint,
-): void {
+function enterReturn(draft: Draft, rules: CreditRules, credit: Credit, checks: Activation, firstKnown: bigint): void {
   const { address, amount } = credit;
   const label = draft.get(names.label);
   draft.delete(names.label);
@@ -94,16 +88,12 @@ export function enterWithdrawal(draft: Draft, rules: CreditRules, { number, from
   if (checks) addWithdrawn(draft, rules, checks, withdrawal);
 }
 
-function addWithdrawn(draft: Draft, rules: CreditRules, checks: ChecksActivation, withdrawal: StoredWithdrawal): void {
+function addWithdrawn(draft: Draft, rules: CreditRules, checks: Activation, withdrawal: StoredWithdrawal): void {
   const script = scriptFor(rules, checks, withdrawal);
   if (script !== undefined) addTo(draft, names.withdrawn(script), BigInt(withdrawal.gwei));
 }
 
-function scriptFor(
-  { scriptOf }: CreditRules,
-  { chain }: ChecksActivation,
-  { to }: StoredWithdrawal,
-): string | undefined {
+function scriptFor({ scriptOf }: CreditRules, { chain }: Activation, { to }: StoredWithdrawal): string | undefined {
   const script = scriptOf(to, chain.split(" ")[0] ?? "");
   return script && toHex(script);
 }

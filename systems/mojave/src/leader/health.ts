@@ -40,7 +40,7 @@ const FAILING_MS = 30_000;
 /** A sequencer that gave up may lead again after this many blocks. */
 const FORGIVEN_BLOCKS = 600n;
 
-export function assessLeader(health: LeaderHealth): Verdict {
+export function assess(health: LeaderHealth): Verdict {
   const reason = unfitness(health);
   if (reason === undefined) return { isFit: true };
   const tried = triedOf(health);

@@ -4,7 +4,7 @@ import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";
 import { BlockTimer } from "./block-timer.ts";
-import { assessLeader, decodeStepDowns, encodeStepDowns, type LeaderHealth, withStepDown } from "./health.ts";
+import { assess, decodeStepDowns, encodeStepDowns, type LeaderHealth, withStepDown } from "./health.ts";
 import type { IdleTracker } from "./idle.ts";
 import type { Failure } from "./supervisor.ts";
 import type { LeaderTask, Term } from "./task.ts";
@@ -44,7 +44,7 @@ export function createStepDownTask(options: StepDownOptions): LeaderTask {
       try {
         for (; !term.signal.aborted; await pause(pollMs, term.signal)) {
           const health = healthOf(options, term, blockTimer.sinceMs - options.idleTracker.idleMs(term.epoch));
-          const verdict = assessLeader(health);
+          const verdict = assess(health);
           if (verdict.isFit) lastReason = undefined;
           else if (verdict.to !== undefined) await stepDown(options, term, health, verdict.reason, verdict.to);
           else if (lastReason === undefined) {

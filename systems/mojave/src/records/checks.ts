@@ -10,7 +10,7 @@ import { type Address, concat, EMPTY, toInteger, toWord } from "@coracle/evm";
 import { recordNames } from "./names.ts";
 import type { NamedValue, Records } from "./records.ts";
 
-export interface ChecksActivation {
+export interface Activation {
   /** The name and the genesis hash of the chain of Bitcoin, with a space between them. */
   readonly chain: string;
   /** The first block of Bitcoin that the bridge has read, and the bridge's script at that time, in hex. */
@@ -28,7 +28,7 @@ const MAX_BYTES = 600;
 const MAX_HEIGHT = 2 ** 31;
 
 /** The accounts of the credits that carry the activation message. */
-export function activationPieces(checks: ChecksActivation): readonly Address[] {
+export function activationPieces(checks: Activation): readonly Address[] {
   const text = Buffer.from(JSON.stringify(checks));
   const bytes = Buffer.alloc(Math.ceil((2 + text.length) / PIECE_BYTES) * PIECE_BYTES);
   text.copy(bytes, bytes.writeUInt16BE(text.length));
@@ -44,12 +44,12 @@ export function withPiece(records: Records, piece: Address): NamedValue {
 }
 
 /** Undefined unless the records have a complete and valid activation message. */
-export function checksIn(records: Records): ChecksActivation | undefined {
+export function checksIn(records: Records): Activation | undefined {
   const found = records.get(recordNames.checks);
   const end = 2 + Number(toInteger(found?.subarray(0, 2) ?? EMPTY));
   if (!found || found.length < end) return undefined;
   try {
-    const checks: ChecksActivation = JSON.parse(Buffer.from(found.subarray(2, end)).toString());
+    const checks: Activation = JSON.parse(Buffer.from(found.subarray(2, end)).toString());
     return isValid(checks) ? checks : undefined;
   } catch {
     return undefined;
@@ -59,7 +59,7 @@ export function checksIn(records: Records): ChecksActivation | undefined {
 const isWithin = (value: number, min: number, max: number): boolean =>
   Number.isInteger(value) && value >= min && value <= max;
 
-const isValid = ({ chain, start, script, from, confirmations, withdrawal }: ChecksActivation): boolean =>
+const isValid = ({ chain, start, script, from, confirmations, withdrawal }: Activation): boolean =>
   typeof chain === "string" &&
   typeof script === "string" &&
   /^0x([0-9a-f]{2})+$/.test(script) &&

@@ -1,11 +1,5 @@
 import { expect, it } from "vitest";
-import {
-  assessLeader,
-  decodeStepDowns,
-  encodeStepDowns,
-  type StepDowns,
-  withStepDown,
-} from "../../src/leader/health.ts";
+import { assess, decodeStepDowns, encodeStepDowns, type StepDowns, withStepDown } from "../../src/leader/health.ts";
 
 const well = {
   id: "a",
@@ -20,17 +14,17 @@ const well = {
 const stalled = { ...well, sinceBlockMs: 11_000 };
 
 it("a leader steps down when no block is produced, or a vital task keeps failing", () => {
-  expect(assessLeader(well)).toEqual({ isFit: true });
-  expect(assessLeader(stalled)).toEqual({ isFit: false, reason: "no block for 11 s", to: "b" });
+  expect(assess(well)).toEqual({ isFit: true });
+  expect(assess(stalled)).toEqual({ isFit: false, reason: "no block for 11 s", to: "b" });
   // With slow blocks, the leader may first miss ten of them.
-  expect(assessLeader({ ...stalled, blockMs: 5000 })).toEqual({ isFit: true });
+  expect(assess({ ...stalled, blockMs: 5000 })).toEqual({ isFit: true });
   const failing = { reason: "blocks: no", forMs: 31_000 };
-  expect(assessLeader({ ...well, failing })).toMatchObject({ reason: "blocks: no", to: "b" });
-  expect(assessLeader({ ...well, failing: { ...failing, forMs: 1000 } })).toEqual({ isFit: true });
+  expect(assess({ ...well, failing })).toMatchObject({ reason: "blocks: no", to: "b" });
+  expect(assess({ ...well, failing: { ...failing, forMs: 1000 } })).toEqual({ isFit: true });
 });
 
 it("a leader does not step down while no block is due", () => {
-  expect(assessLeader({ ...stalled, excuse: "paused" })).toEqual({ isFit: true });
+  expect(assess({ ...stalled, excuse: "paused" })).toEqual({ isFit: true });
 });
 
 it("leadership does not flap between unhealthy sequencers", () => {
@@ -39,11 +33,11 @@ it("leadership does not flap between unhealthy sequencers", () => {
   for (let leader = "a", left = 10; leader !== undefined && left > 0; left--) {
     seen.push(leader);
     const health = { ...stalled, id: leader, successors: ["a", "b", "c"].filter((id) => id !== leader), stepDowns };
-    const verdict = assessLeader(health);
+    const verdict = assess(health);
     stepDowns = decodeStepDowns(encodeStepDowns(withStepDown(health)));
     leader = verdict.to;
   }
   expect(seen).toEqual(["a", "b", "c"]);
   // Later, members that were given up are considered again.
-  expect(assessLeader({ ...stalled, height: 701n, stepDowns })).toMatchObject({ to: "b" });
+  expect(assess({ ...stalled, height: 701n, stepDowns })).toMatchObject({ to: "b" });
 });
