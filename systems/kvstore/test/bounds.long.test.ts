@@ -3,7 +3,10 @@
  * apart from the server's own meter.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { COMMANDS as SENTINEL_COMMANDS } from "../src/sentinel/commands.ts";
+import { subcommands as sentinelSubcommands } from "../src/sentinel/subcommands.ts";
 import { COMMANDS } from "../src/server/commands/commands.ts";
+import type { Shards } from "../src/shards/types.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";
 import * as calls from "./support/bounded-calls.ts";
 import { send, wordsOf } from "./support/conversation.ts";
@@ -19,9 +22,18 @@ const REFUSAL = /^-ERR the command needs more than .*(MAX_COMMAND_MIB|steps of w
 let solo: SoloServer;
 let readBytes = 0;
 
+/** One shard with all slots. It is on only for CLUSTER, since the other calls have keys of several slots. */
+const shards = {
+  isOn: false,
+  route: () => ({ kind: "serve" }),
+  subscribe: () => {},
+  onSlotsLeft: () => {},
+  bus: { onMessage: () => {} },
+};
+
 beforeAll(async () => {
   const limits = { maxBytes: 2 ** 30, maxSteps: 1e7 };
-  solo = await startSolo({ workLimits: limits });
+  solo = await startSolo({ workLimits: limits }, { shards: shards as unknown as Shards });
   const names = Array.from({ length: MEMBERS }, (_, i) => String(i).padEnd(1000, "x")).concat("small");
   const big = "x".repeat(BIG_BYTES);
   await send(
@@ -76,21 +88,88 @@ function countReads(): void {
 async function costed(line: string): Promise<string> {
   await solo.store.flush();
   readBytes = 0;
+  shards.isOn = line.startsWith("cluster ");
   const [reply = ""] = await send(solo.server.port, wordsOf(line));
   expect(readBytes).toBeLessThan(MAX_READ_BYTES);
   expect(solo.store.use.pendingBytes).toBeLessThan(LIMITS.maxBytes);
   return reply.slice(0, 200);
 }
 
-it("every command is listed under exactly one kind of cost limit", () => {
-  const { BOUNDED_OTHERWISE, ...lists } = calls;
-  const named = [...Object.values(lists), ...Object.values(BOUNDED_OTHERWISE)].flat().map((line) => wordsOf(line)[0]);
-  expect(named.sort()).toEqual(COMMANDS.map(({ name }) => name).sort());
+/** The names of a command's rows: its own, or those of its subcommands. */
+const rowsOf = ({ name, subcommands }: { readonly name: string; readonly subcommands?: object | undefined }) =>
+  subcommands
+    ? Object.keys(subcommands).flatMap((word) => (word === "HELP" ? [] : `${name} ${word.toLowerCase()}`))
+    : [name];
+
+const { BOUNDED_OTHERWISE, SENTINEL_BOUNDS, BUS_BOUNDS: _, ...lists } = calls;
+
+it("every command and subcommand is listed under exactly one kind of cost limit", () => {
+  const containers = new Set(COMMANDS.flatMap(({ name, subcommands }) => (subcommands ? name : [])));
+  const named = [...Object.values(lists), ...Object.values(BOUNDED_OTHERWISE)].flat().map((line) => {
+    const [name = "", word] = wordsOf(line);
+    return containers.has(name) ? `${name} ${word}` : name;
+  });
+  expect(named.sort()).toEqual(COMMANDS.flatMap(rowsOf).sort());
+});
+
+it("every command of Sentinel's port is listed under exactly one kind of cost limit", () => {
+  const rows = [...SENTINEL_COMMANDS.keys()].flatMap((name) =>
+    rowsOf({ name, subcommands: name === "sentinel" ? sentinelSubcommands : undefined }),
+  );
+  expect(Object.values(SENTINEL_BOUNDS).flat().sort()).toEqual(rows.sort());
 });
 
 it("every command that reads or writes data has a worst-case call in this test", () => {
-  const uncalled = new Set([...calls.WITHOUT_KEYS, ...Object.values(calls.BOUNDED_OTHERWISE).flat()]);
-  expect(COMMANDS.filter(({ name, kind }) => uncalled.has(name) && kind !== "session")).toEqual([]);
+  const uncalled = new Set([...calls.WITHOUT_KEYS, ...Object.values(BOUNDED_OTHERWISE).flat()]);
+  const rows = COMMANDS.filter(({ kind }) => kind !== "session").flatMap(rowsOf);
+  expect(rows.filter((row) => uncalled.has(row))).toEqual([]);
+});
+
+it.each(calls.FEW_ARGUMENTS)("%s takes only few and short arguments", async (line) => {
+  const [name = "", word = "", ...args] = wordsOf(line);
+  const repeated = (count: number) => [name, word, ...Array(count).fill(args).flat()];
+  const replies = await send(solo.server.port, repeated(2), repeated(1025), [name, word, "x".repeat(65_537)]);
+  const refusal = expect.stringContaining("at most 1024 arguments");
+  expect(replies).toEqual([expect.not.stringMatching(/^-/), refusal, refusal]);
+});
+
+it("a client's prefixes are limited in length, and in number over all its calls", async () => {
+  const track = (...prefixes: string[]) => [
+    "client",
+    "tracking",
+    "on",
+    "bcast",
+    ...prefixes.flatMap((one) => ["prefix", one]),
+  ];
+  const hundred = Array.from({ length: 100 }, (_, i) => `${i}:`);
+  expect(await send(solo.server.port, track("x".repeat(1901)), track(...hundred), track("more"))).toEqual([
+    expect.stringContaining("at most 1900 bytes"),
+    "+OK",
+    "-ERR more than 100 prefixes",
+  ]);
+});
+
+it("the rules of a user are limited in one call, and over several", async () => {
+  await using own = await startSolo();
+  const add = (letter: string, length: number) => ["acl", "setuser", "u", `~${letter.repeat(length)}`];
+  const refusal = "-ERR the rules of a user may have 256 KiB";
+  const replies = await send(own.server.port, add("a", 300_000), add("b", 200_000), add("c", 200_000));
+  expect(replies).toEqual([refusal, "+OK", refusal]);
+});
+
+it("subscriptions are refused beyond their memory, and free it when they end", async () => {
+  await using own = await startSolo({ workLimits: LIMITS });
+  const [a, b] = ["a".repeat(1900), "b".repeat(1900)];
+  const [, pattern, channel, , again] = await send(
+    own.server.port,
+    ["psubscribe", a],
+    ["psubscribe", b],
+    ["subscribe", "c".repeat(40_000)],
+    ["punsubscribe", a],
+    ["psubscribe", b],
+  );
+  const refusal = expect.stringMatching(/^-ERR the subscriptions of all clients/);
+  expect([pattern, channel, again]).toEqual([refusal, refusal, expect.stringContaining("psubscribe")]);
 });
 
 describe("a command over the cost limit is refused, and adds no log entry:", () => {

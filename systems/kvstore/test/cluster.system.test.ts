@@ -3,7 +3,9 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { program, until } from "@coracle/testing";
 import { Cluster } from "ioredis";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { WireBus } from "../src/shards/bus.ts";
+import { BUS_BOUNDS } from "./support/bounded-calls.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { ShardedStore } from "./support/shards.ts";
 import { TestConnection } from "./support/test-connection.ts";
@@ -14,10 +16,13 @@ const CROSSSLOT = "-CROSSSLOT Keys in request don't hash to the same slot";
 let sharded: ShardedStore;
 /** The first has the keys `b` (slot 3300) and `c` (7365), the second `a` (15495). */
 let ports: [number, number];
+const busTopics = new Set<string>();
 
 beforeAll(async () => {
+  const spies = [vi.spyOn(WireBus.prototype, "onMessage"), vi.spyOn(WireBus.prototype, "onRequest")];
   sharded = await ShardedStore.create({ shards: 2, wanted: 2 });
   await sharded.balanced();
+  for (const { mock } of spies) for (const [topic] of mock.calls) busTopics.add(topic);
   ports = [(await sharded.primary(0)).replica.server.port, (await sharded.primary(1)).replica.server.port];
 }, 120_000);
 beforeEach(() => Promise.all(ports.map((port) => send(port, ["flushall"]))));
@@ -146,6 +151,15 @@ describe("CLUSTER", () => {
       /^-ERR CLUSTER SETSLOT is not supported: .* SHARDS/,
     );
   });
+});
+
+it("every topic of the bus between shards has a bound", () => {
+  expect([...busTopics].sort()).toEqual(Object.keys(BUS_BOUNDS).sort());
+});
+
+it("a transaction can't walk over the keys of a slot", async () => {
+  const replies = await runCommands("multi", "cluster countkeysinslot 3300", "exec");
+  expect(replies.at(-1)).toContain("can't be counted or listed inside MULTI");
 });
 
 it("PUBLISH reaches the subscribers of all shards, and SPUBLISH only those of the channel's shard", async () => {

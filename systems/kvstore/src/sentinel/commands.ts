@@ -141,7 +141,7 @@ function quit(session: SentinelSession): Reply {
   return OK;
 }
 
-const COMMANDS: ReadonlyMap<string, SentinelCommand> = new Map(
+export const COMMANDS: ReadonlyMap<string, SentinelCommand> = new Map(
   Object.entries<SentinelCommand>({
     sentinel: { arity: -2, run: sentinelCommand },
     auth: { arity: -2, isBeforeLogin: true, run: auth },

@@ -84,7 +84,7 @@ const ABSENT = new Set([
   ...["REMOVE", "RESET", "SET", "SIMULATE-FAILURE"],
 ]);
 
-const { subcommands } = container("sentinel", ROWS);
+export const { subcommands } = container("sentinel", ROWS);
 
 export function sentinelCommand(session: SentinelSession, args: Args): Reply | Promise<Reply> {
   const word = keyword(args[0]);

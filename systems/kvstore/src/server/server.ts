@@ -181,7 +181,7 @@ function contextOf(
   const config = new RuntimeConfig();
   const tracking = new Tracking(config);
   const stats = { ...NO_STATS };
-  const channels = new Channels();
+  const channels = new Channels(workLimits.maxBytes);
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
   const watchers = new Watchers();

@@ -1,5 +1,6 @@
 /**
- * The costliest call of each command on the data of bounds.long.test.ts, by what bounds it. There `list`, `hash`,
+ * The costliest call of each command on the data of bounds.long.test.ts, by what bounds it. A command with subcommands has
+ * a row for each, except HELP. There `list`, `hash`,
  * `set`, `zset`, `geo` and `stream` are far larger than a command may be, and so is `big`, a string.
  */
 
@@ -20,13 +21,15 @@ export const REFUSED_READS = lines(`
 /** Reads that walk over everything in another thread, and keep little. */
 export const WALKING_READS = lines(`
   keys *none | scan 0 match none count 10000 | exists big big | touch big big | randomkey | memory usage list samples 0
+  cluster countkeysinslot 0 | cluster getkeysinslot 0 10000
   lpos list none | sintercard 2 set set | zintercard 2 zset zset`);
 
 /** Reads whose cost follows from their request, or from one string. */
 export const SMALL_READS = lines(`
   get big | read big | strlen big | getrange big 0 1 | substr big 0 1 | getbit big 0 | bitcount big | bitpos big 1
   bitfield_ro big get u8 0 | pfcount none | type big | ttl big | pttl big | expiretime big | pexpiretime big
-  object encoding big
+  object encoding big | object refcount big | object idletime none | object freq none
+  xinfo groups stream | xinfo consumers stream group
   dbsize | hget hash small | hmget hash small small | hexists hash small | hstrlen hash small | hlen hash
   httl hash fields 1 small | hpttl hash fields 1 small | hexpiretime hash fields 1 small
   hpexpiretime hash fields 1 small
@@ -43,6 +46,7 @@ export const REFUSED_WRITES = lines(`
   rename big new | renamenx big new | copy list new | move big 1 | spop set 3000
   sinterstore new set set | sunionstore new set | sdiffstore new set none
   xadd stream maxlen 0 * a b | xtrim stream maxlen 0 | xautoclaim stream group other 0 0 count 10000
+  xgroup delconsumer stream group reader
   xgroup destroy stream group | xreadgroup group group reader streams stream 0 | xread streams stream 0
   lpop list 3000 | rpop list 3000 | lmpop 1 list left count 3000 | blmpop 1 1 list left count 3000
   linsert list before none x | lrem list 0 none | ltrim list 0 0 | sort list alpha store new
@@ -64,22 +68,85 @@ export const SMALL_WRITES = lines(`
   sadd set a | smove set other a | srem set a | lpush list a | rpush list a | lpushx list a | rpushx list a
   zadd zset 0 a | zincrby zset 1 a | zrem zset a | bzpopmin zset 1 | bzpopmax zset 1 | geoadd geo 1 1 a
   xclaim stream group other 0 1-1 | xack stream group 1-1 | xdel stream 1-1 | xsetid stream 99999-0
+  xgroup create stream new 0 | xgroup setid stream new 1 | xgroup createconsumer stream new reader
   del list | unlink hash | delete set | swapdb 0 1 | flushdb | flushall`);
+
+/** Subcommands that do much for each argument, and so take only few. The test repeats what follows their name. */
+export const FEW_ARGUMENTS = lines(`
+  command info acl | command docs acl | config get * | latency histogram acl | client kill type master`);
+
+/** Subcommands of one command. */
+const of = (command: string, words: string): readonly string[] =>
+  words
+    .trim()
+    .split(/\s+/)
+    .map((word) => `${command} ${word}`);
 
 /** Commands that have a bound of their own. */
 export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
-  "a dry run of all their writes together": ["exec", "restore", "replacement", "evalsha"],
+  "a dry run of all their writes together": ["exec", "restore", "evalsha"],
+  "their request, and the meter of each step of a restore": of(
+    "replacement",
+    "hold begin part more rows parts more-part do finish",
+  ),
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
   "the size of a transaction": ["multi", "discard", "watch", "unwatch"],
   "the memory for unread output": ["publish", "spublish", "monitor"],
   "a stream that waits for its reader": ["snapshot"],
-  "the size of all stored code": ["script", "function"],
+  "the size of all stored code": [
+    ...of("script", "load flush"),
+    ...of("function", "load delete flush list stats dump restore"),
+  ],
+  "the memory of all subscriptions": [
+    "subscribe",
+    "psubscribe",
+    "ssubscribe",
+    ...of("pubsub", "channels shardchannels numpat"),
+  ],
+  "the number of clients, and the length of their names": of("client", "list unblock"),
+  "the number and length of a client's prefixes": of("client", "tracking trackinginfo"),
+  "the number of users, and the length of their rules": of("acl", "users list getuser setuser deluser dryrun"),
+  "the length of a log, whose entries are cut short": [
+    "acl log",
+    "slowlog get",
+    ...of("latency", "latest history doctor"),
+  ],
+  "the number of members and slots": of("cluster", "info nodes replicas shards slaves slots layout progress"),
 };
 
 /** Commands that touch no keys. They cost what their request does, or walk over the clients, users or settings. */
-export const WITHOUT_KEYS = `
-  subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe pubsub ping echo select auth hello client reset
-  quit info lastsave role wait waitaof failover time status config slowlog latency acl cluster asking readonly readwrite module
-  command`
-  .trim()
-  .split(/\s+/);
+export const WITHOUT_KEYS = [
+  ...`unsubscribe punsubscribe sunsubscribe ping echo select auth hello reset quit info lastsave role wait waitaof failover
+  time status asking readonly readwrite`.split(/\s+/),
+  ...of("acl", "whoami cat genpass load save"),
+  ...of("client", "id getname setname setinfo info reply pause unpause no-evict no-touch caching getredir"),
+  ...of(
+    "cluster",
+    `keyslot myid myshardid addslots addslotsrange delslots delslotsrange flushslots setslot forget meet
+    replicate reset failover bumpepoch saveconfig set-config-epoch count-failure-reports links`,
+  ),
+  ...of("command", "count list getkeys"),
+  ...of("config", "set resetstat rewrite"),
+  ...of("pubsub", "numsub shardnumsub"),
+  ...of("script", "exists kill"),
+  ...of("slowlog", "len reset"),
+  ...["function kill", "latency reset", "module list"],
+];
+
+/** The commands of Sentinel's port, by what bounds them. None reads data, and a request there has at most 8 KiB. */
+export const SENTINEL_BOUNDS: Readonly<Record<string, readonly string[]>> = {
+  "their request": ["auth", "hello", "quit", "ping", "client", "role", "sentinel myid"],
+  "64 subscriptions with short names": ["subscribe", "psubscribe", "unsubscribe", "punsubscribe"],
+  "the number of members": [
+    "info",
+    ...of("sentinel", "get-master-addr-by-name master masters replicas slaves sentinels ckquorum"),
+  ],
+  "a switchover, for which only the caller waits": ["sentinel failover"],
+};
+
+/** The topics of the bus between shards. Only members may send, and a frame is hardly longer than a client's request. */
+export const BUS_BOUNDS: Readonly<Record<string, string>> = {
+  publish: "the memory for unread output, as for PUBLISH",
+  spublish: "the same",
+  slots: "one status or order, or one batch of rows, of which a move has two under way",
+};

@@ -22,6 +22,9 @@ const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ??
 type Handler = (session: Session, args: Args) => Reply | Promise<Reply>;
 
 const MAX_USERS = 10_000;
+/** Each pattern is compiled, which takes far more memory and time than its text. */
+const MAX_RULES_BYTES = 256 * 1024;
+const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
 const FIXED = new ReplyError(
   "ERR the user 'default' may do everything, with the passwords that the server was started with; make other users",
 );
@@ -52,6 +55,7 @@ function joinedRules(words: readonly string[]): {
 const planSet: PlanCommand = (session, [, ...words], context) => {
   const refused = (reply: ReplyError) => ({ reply, operations: [] });
   const { metadata, users } = session.server;
+  if (words.reduce((sum, { length }) => sum + length + 1, 0) > MAX_RULES_BYTES) return refused(TOO_MANY_RULES);
   const [name = "", ...given] = words.map(latin1);
   if (/[\s\0]/.test(name)) return refused(new ReplyError("ERR Usernames can't contain spaces or null characters"));
   if (name === DEFAULT_USER || name === "") return refused(FIXED);
@@ -70,7 +74,10 @@ const planSet: PlanCommand = (session, [, ...words], context) => {
     }
   const refusal = metadata.refusal() ?? (known.size >= MAX_USERS ? new ReplyError("ERR too many users") : undefined);
   if (refusal) return refused(refusal);
-  const operations = metadata.changeNow("users", [[name, textOfUser(user)]], context);
+  const text = textOfUser(user);
+  // A longer user from an earlier version may still lose rules.
+  if (text.length > Math.max(MAX_RULES_BYTES, known.get(name)?.length ?? 0)) return refused(TOO_MANY_RULES);
+  const operations = metadata.changeNow("users", [[name, text]], context);
   return { reply: OK, operations, afterCommit: [() => cutOffListeners(session, user)] };
 };
 

@@ -6,7 +6,7 @@ import { isSubscribed } from "../session/channels.ts";
 import { clientLine } from "../session/client-line.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands } from "./container.ts";
+import { container, type Subcommands, withFewArguments } from "./container.ts";
 import { TRACKING } from "./tracking.ts";
 
 /** The longest name of a client or its library. It is limited because CLIENT LIST shows all of them. */
@@ -57,9 +57,9 @@ function listFilter(args: Args): Filter | ReplyError {
   if (args.length === 1) return () => true;
   if (keyword(args[1]) === "TYPE" && args.length === 3) return typeFilter(args[2]);
   if (keyword(args[1]) !== "ID" || args.length < 3) return SYNTAX_ERROR;
-  const ids = args.slice(2).map(parseInteger);
-  if (ids.includes(undefined)) return new ReplyError("ERR Invalid client ID");
-  return ({ id }) => ids.includes(BigInt(id));
+  const ids = new Set(args.slice(2).map(parseInteger));
+  if (ids.has(undefined)) return new ReplyError("ERR Invalid client ID");
+  return ({ id }) => ids.has(BigInt(id));
 }
 
 /** The filters of CLIENT KILL's newer form, by name. */
@@ -192,7 +192,7 @@ const CLIENT: Subcommands<(session: Session, args: Args) => Reply> = {
   SETINFO: { arity: 4, run: setInfo },
   INFO: { arity: 2, run: (session) => new VerbatimString(clientLine(session)) },
   LIST: { arity: -2, flags: ["admin"], run: list },
-  KILL: { arity: -3, flags: ["admin"], run: kill },
+  KILL: { arity: -3, flags: ["admin"], run: withFewArguments(kill) },
   UNBLOCK: { arity: -3, flags: ["admin"], run: unblock },
   REPLY: { arity: 3, run: setReplies },
   PAUSE: { arity: -3, flags: ["admin"], run: pause },

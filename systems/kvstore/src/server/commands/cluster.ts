@@ -23,6 +23,8 @@ import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const NO_CLUSTER = new ReplyError("ERR This instance has cluster support disabled");
+/** A transaction would walk for all its commands in one turn. */
+const WALK_IN_MULTI = new ReplyError("ERR the keys of a slot can't be counted or listed inside MULTI");
 
 type Handler = (session: Session, args: Args, shards: Shards) => Reply | Promise<Reply>;
 
@@ -70,6 +72,7 @@ const keysInSlot: Handler = (session, args, shards) => {
   if (slot < 0n || slot >= SLOTS || limit < 0n)
     return new ReplyError(isCount ? "ERR Invalid slot" : "ERR Invalid slot or number of keys");
   if (shards.route(Number(slot), false).kind !== "serve") return isCount ? 0 : [];
+  if (session.transaction.isExecuting) return WALK_IN_MULTI;
   const call = { kind: "read", command: SLOT_WALK, name: SLOT_WALK.name, args, isPlain: false } as const;
   return new Promise((resolve, reject) => answerReads(session, [call], ([reply]) => resolve(reply ?? null), reject));
 };

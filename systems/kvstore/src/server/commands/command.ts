@@ -6,7 +6,7 @@ import { compileGlob } from "../glob.ts";
 import { keysOf } from "../keys-of.ts";
 import type { Command, SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container } from "./container.ts";
+import { container, withFewArguments } from "./container.ts";
 
 type All = () => readonly Command[];
 
@@ -15,9 +15,9 @@ export function commandCommand(all: All): SessionCommand {
   const { subcommands, run } = container("command", {
     COUNT: { arity: 2, run: () => all().length },
     LIST: { arity: -2, run: (_: Session, args: Args) => list(all(), args) },
-    INFO: { arity: -2, run: (_: Session, [, ...names]: Args) => info(all(), names) },
+    INFO: { arity: -2, run: withFewArguments((_: Session, [, ...names]) => info(all(), names)) },
     GETKEYS: { arity: -3, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1)) },
-    DOCS: { arity: -2, run: (_: Session, [, ...names]: Args) => docs(all(), names) },
+    DOCS: { arity: -2, run: withFewArguments((_: Session, [, ...names]) => docs(all(), names)) },
   });
   return {
     kind: "session",

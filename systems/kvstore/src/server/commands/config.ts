@@ -9,7 +9,7 @@ import { EVICTION_CONFIG } from "../eviction/settings.ts";
 import { compileGlob } from "../glob.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands } from "./container.ts";
+import { container, type Subcommands, withFewArguments } from "./container.ts";
 
 /** Settings that cannot change while the server runs, in Redis' notation. */
 const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({
@@ -89,7 +89,7 @@ function resetStatistics({ server: { commandStats, counterRates, lookups } }: Se
 }
 
 const CONFIG: Subcommands<(session: Session, args: Args) => Reply> = {
-  GET: { arity: -3, flags: ["admin"], run: get },
+  GET: { arity: -3, flags: ["admin"], run: withFewArguments(get) },
   SET: { arity: -4, flags: ["admin"], run: set },
   RESETSTAT: { arity: 2, flags: ["admin"], run: resetStatistics },
   REWRITE: { arity: 2, flags: ["admin"], run: () => new ReplyError("ERR The server is running without a config file") },

@@ -1,5 +1,5 @@
 /** Commands with subcommands, such as OBJECT, CLIENT and CONFIG. */
-import { type Reply, SimpleString } from "../../reply.ts";
+import { type Reply, ReplyError, SimpleString } from "../../reply.ts";
 import { type Args, keyword, type Subcommand } from "../command.ts";
 
 /** Rows by subcommand, in upper case. `arity` counts the command and the subcommand too. */
@@ -24,3 +24,17 @@ export function container<Context, Rest extends readonly unknown[], R>(
     run: (context, args, ...rest) => subcommands[keyword(args[0])]?.run(context, args, ...rest) ?? null,
   };
 }
+
+const MAX_NAMES = 1024;
+const MAX_NAMES_BYTES = 64 * 1024;
+const TOO_MANY_NAMES = new ReplyError(
+  `ERR this subcommand takes at most ${MAX_NAMES} arguments of ${MAX_NAMES_BYTES} bytes in all`,
+);
+
+/** For a subcommand that compares each argument with a whole table, or gives a long answer for each. */
+export const withFewArguments =
+  <Context>(run: (context: Context, args: Args) => Reply) =>
+  (context: Context, args: Args): Reply =>
+    args.length - 1 > MAX_NAMES || args.slice(1).reduce((sum, { length }) => sum + length, 0) > MAX_NAMES_BYTES
+      ? TOO_MANY_NAMES
+      : run(context, args);

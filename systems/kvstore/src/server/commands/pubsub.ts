@@ -1,5 +1,5 @@
 /** SUBSCRIBE, PUBLISH and related commands. */
-import { MultipleReplies, PushMessage, type Reply, ReplyError } from "../../reply.ts";
+import { MultipleReplies, PushMessage, type Reply, type ReplyError } from "../../reply.ts";
 import { refuseUnlessPrimary } from "../access.ts";
 import { activeShards } from "../backend.ts";
 import { forward } from "../cluster/messages.ts";
@@ -9,8 +9,6 @@ import { type ChannelKind, countOf, isSubscribed } from "../session/channels.ts"
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
-
-const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
 
 const total = (session: Session, kind: ChannelKind): number =>
   kind === "shard" ? session.subscriptions.shard.size : countOf(session);
@@ -24,10 +22,10 @@ const subscribe =
   (session: Session, names: Args): Reply => {
     const refusal = refuseOnReplica(session);
     if (refusal) return refusal;
-    const replies = names.map((name) =>
-      session.server.channels.subscribe(session, kind, name)
-        ? new PushMessage([word, Buffer.from(name), total(session, kind)])
-        : TOO_MANY,
+    const replies = names.map(
+      (name) =>
+        session.server.channels.subscribe(session, kind, name) ??
+        new PushMessage([word, Buffer.from(name), total(session, kind)]),
     );
     return new MultipleReplies(replies);
   };

@@ -7,7 +7,7 @@ import type { Args } from "../command.ts";
 import type { CommandActivity } from "../session/activity.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands } from "./container.ts";
+import { container, type Subcommands, withFewArguments } from "./container.ts";
 
 type Handler = (session: Session, args: Args) => Reply;
 
@@ -103,7 +103,7 @@ const LATENCY: Subcommands<Handler> = {
   LATEST: { arity: 2, flags: ["admin"], run: latest },
   HISTORY: { arity: 3, flags: ["admin"], run: history },
   RESET: { arity: -2, flags: ["admin"], run: reset },
-  HISTOGRAM: { arity: -2, flags: ["admin"], run: histogram },
+  HISTOGRAM: { arity: -2, flags: ["admin"], run: withFewArguments(histogram) },
   DOCTOR: { arity: 2, flags: ["admin"], run: doctor },
 };
 

@@ -5,6 +5,7 @@
 
 import { latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
+import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
 import type { Session } from "../session/session.ts";
@@ -20,6 +21,7 @@ interface Options {
 const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);
 /** The most prefixes that one client may have, because every changed key is compared with each of them. */
 const MAX_PREFIXES = 100;
+const TOO_MANY_PREFIXES = error(`more than ${MAX_PREFIXES} prefixes`);
 
 /** [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
 function optionsIn(session: Session, words: Args): Options | ReplyError {
@@ -36,7 +38,8 @@ function optionsIn(session: Session, words: Args): Options | ReplyError {
       if (!options.target) return error("The client ID you want redirect to does not exist");
     } else if (word === "PREFIX" && value) {
       i++;
-      if (options.prefixes.push(latin1(value)) > MAX_PREFIXES) return error(`more than ${MAX_PREFIXES} prefixes`);
+      if (value.length > MAX_KEY_BYTES) return error(`a prefix has at most ${MAX_KEY_BYTES} bytes, like a key`);
+      if (options.prefixes.push(latin1(value)) > MAX_PREFIXES) return TOO_MANY_PREFIXES;
     } else if (["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].includes(word)) options.words.add(word);
     else return SYNTAX_ERROR;
   }
@@ -54,6 +57,7 @@ function conflict({ words, prefixes }: Options, before: TrackingMode | undefined
     return error(
       "You can't switch BCAST mode on/off before disabling tracking for this client, and then re-enabling it with a different mode.",
     );
+  if (prefixes.length + (before?.prefixes?.size ?? 0) > MAX_PREFIXES) return TOO_MANY_PREFIXES;
   const opt = optOf(words);
   if (isBroadcast && opt) return error("OPTIN and OPTOUT are not compatible with BCAST");
   if (words.has("OPTIN") && words.has("OPTOUT")) return error("You can't specify both OPTIN mode and OPTOUT mode");

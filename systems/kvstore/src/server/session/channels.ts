@@ -2,7 +2,7 @@
  * Publish and subscribe. Messages reach the clients that are connected to this member, which is the primary. They are
  * not stored. In cluster mode they travel on to other members (cluster/messages.ts).
  */
-import { PushMessage, type Reply } from "../../reply.ts";
+import { PushMessage, type Reply, ReplyError } from "../../reply.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import type { Session } from "./session.ts";
 
@@ -17,6 +17,12 @@ interface Subscription {
 
 /** The most subscriptions that one client may have. */
 const MAX_SUBSCRIPTIONS = 65_536;
+const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
+const NO_MEMORY = new ReplyError("ERR the subscriptions of all clients would need more memory than MAX_COMMAND_MIB");
+
+/** An estimate of a channel's memory. A compiled pattern has a bit for each of its characters and each value of a byte. */
+const bytesOf = (kind: ChannelKind, { length }: Buffer): number =>
+  kind === "pattern" ? 1500 + 36 * length : 300 + 2 * length;
 
 export class Channels {
   readonly #kinds: Readonly<Record<ChannelKind, Map<string, Subscription>>> = {
@@ -24,20 +30,29 @@ export class Channels {
     pattern: new Map(),
     shard: new Map(),
   };
+  readonly #maxBytes: number;
+  #sizeBytes = 0;
 
-  /** Returns false when the client has too many subscriptions. */
-  subscribe(session: Session, kind: ChannelKind, name: Buffer): boolean {
+  /** `maxBytes` is for all channels and patterns together. */
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Returns the refusal if the client, or all clients together, have too many subscriptions. */
+  subscribe(session: Session, kind: ChannelKind, name: Buffer): ReplyError | undefined {
     const id = name.toString("latin1");
-    if (session.subscriptions[kind].has(id)) return true;
-    if (countOf(session) >= MAX_SUBSCRIPTIONS) return false;
-    session.subscriptions[kind].add(id);
+    if (session.subscriptions[kind].has(id)) return undefined;
+    if (countOf(session) >= MAX_SUBSCRIPTIONS) return TOO_MANY;
     const known = this.#kinds[kind].get(id);
+    if (!known && this.#sizeBytes + bytesOf(kind, name) > this.#maxBytes) return NO_MEMORY;
+    session.subscriptions[kind].add(id);
     if (known) known.sessions.add(session);
     else {
       const glob = kind === "pattern" ? compileGlob(id) : undefined;
       this.#kinds[kind].set(id, { name: Buffer.from(name), glob, sessions: new Set([session]) });
+      this.#sizeBytes += bytesOf(kind, name);
     }
-    return true;
+    return undefined;
   }
 
   unsubscribe(session: Session, kind: ChannelKind, name: Buffer): void {
@@ -45,7 +60,9 @@ export class Channels {
     const known = this.#kinds[kind].get(id);
     session.subscriptions[kind].delete(id);
     known?.sessions.delete(session);
-    if (known?.sessions.size === 0) this.#kinds[kind].delete(id);
+    if (known?.sessions.size !== 0) return;
+    this.#kinds[kind].delete(id);
+    this.#sizeBytes -= bytesOf(kind, name);
   }
 
   /** Call this when the client has disconnected. */
