@@ -1,12 +1,31 @@
 /** Walks mojave's own methods of JSON-RPC. Each needs a row here, with a check of what bounds its bytes and its time. */
+import { jsonRpc } from "@coracle/base/json-rpc";
 import { encodeRlp, encodeWitness } from "@coracle/evm";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { withTransfers } from "../src/bridge/methods.ts";
+import type { RollupView } from "../src/bridge/rollup.ts";
 import { namespaces } from "../src/options/rpc.ts";
 import { methods, proverMethods } from "../src/prover/methods.ts";
 import { ProofQueue } from "../src/prover/queue.ts";
 import { submissionMethods } from "../src/sequencer/methods.ts";
+import { serveSigner, METHODS as signerMethods } from "../src/signer/server.ts";
+import { Signer } from "../src/signer/signer.ts";
+import { memoryRecords } from "./support/records.ts";
 
-const sequencer = submissionMethods({ take: async (raw) => raw.map(() => ({ hash: new Uint8Array(32) })) });
+/** A million blocks, in which no withdrawal can be found. */
+const rollup = { head: () => 1_000_000n, count: () => 1n, withdrawalsAt: vi.fn(() => []) };
+const sequencer = withTransfers(
+  submissionMethods({ take: async (raw) => raw.map(() => ({ hash: new Uint8Array(32) })) }),
+  { records: memoryRecords(), rollup: rollup as unknown as RollupView },
+);
+
+/** A signer that has not read Bitcoin yet, and a client of its port. */
+async function signer() {
+  const service = new Signer({ key: { publicKey: "own" } } as never);
+  const listener = await serveSigner(service, { host: "127.0.0.1", port: 0, token: undefined });
+  onTestFinished(() => listener.close());
+  return { service, client: jsonRpc(`http://127.0.0.1:${listener.port}`, { timeoutMs: 60_000 }) };
+}
 
 /** A prover with room for two jobs, which never end. */
 function prover() {
@@ -32,6 +51,30 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
     expect(await take(1_000)).toHaveLength(1_000);
     await expect(take(1_001)).rejects.toThrow("at most 1000");
   },
+  // It looks records up, and searches only so many blocks for a withdrawal that has none.
+  moj_getTransfers: async () => {
+    await expect(sequencer.call("moj_getTransfers", ["0"])).rejects.toThrow("has not recorded this withdrawal");
+    expect(rollup.withdrawalsAt).toHaveBeenCalledTimes(1_000);
+  },
+  // It answers from memory.
+  moj_getSignerStatus: async () => {
+    const { client } = await signer();
+    expect(await client.call("moj_getSignerStatus", [])).toMatchObject({ key: "own" });
+    await expect(client.call("moj_getSignerStatus", ["x".repeat(16 << 10)])).rejects.toThrow();
+  },
+  moj_sign: async () => {
+    const { client, service } = await signer();
+    const sign = (length: number) =>
+      client.call("moj_sign", [
+        { kind: "payout", numbers: [...Array(length).keys()], feeRate: 1, txid: "0".repeat(64) },
+      ]);
+    expect(await sign(100)).toHaveProperty("refusal");
+    await expect(sign(101)).rejects.toThrow("at most 100");
+    const answers = await Promise.all(
+      Array.from({ length: 5 }, () => service.sign({ kind: "accept", address: "any" })),
+    );
+    expect(answers[4]).toEqual({ refusal: "it has too many requests" });
+  },
   moj_sendProofInput: () => {
     const { send } = prover();
     send(600);
@@ -51,7 +94,9 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
 };
 
 it("every JSON-RPC method has a test of its resource limit", () => {
-  expect(Object.keys(BOUNDS).sort()).toEqual([...sequencer.methods, ...Object.keys(methods)].sort());
+  expect(Object.keys(BOUNDS).sort()).toEqual(
+    [...sequencer.methods, ...Object.keys(methods), ...signerMethods.keys()].sort(),
+  );
 });
 
 it.each(Object.entries(BOUNDS))("the JSON-RPC method %s stays within its resource limit", (_, check) => check());

@@ -95,12 +95,14 @@ export async function serveFeed(source: FeedSource, options: FeedOptions): Promi
   };
 }
 
+type Handler = (payload: Bytes, signal: AbortSignal) => Promise<Bytes>;
+
 class Feed {
   readonly #source: FeedSource;
   readonly #waiting: WaitingTransactions;
   /** The last answer. Most followers request the same block at the same time. */
   #last: { readonly name: string; readonly response: Bytes } | undefined;
-  readonly #table: Readonly<Record<string, (payload: Bytes, signal: AbortSignal) => Promise<Bytes>>> = {
+  readonly #table: Readonly<Record<string, Handler>> = {
     [methods.blocks]: async (payload, signal) => {
       const from = numberIn(payload);
       if (!this.#blockAt(from)) await waitForEvent(BLOCKS_POLL_MS, signal, (wake) => this.#source.subscribe(wake));
@@ -116,7 +118,7 @@ class Feed {
     [methods.finality]: async () => encodeFinality(finalityOf(this.#source.chain)),
     [methods.tip]: async () => fromInteger(this.#source.minimumTip?.() ?? 0n),
     [methods.seals]: async (payload) => sealsFrom(this.#source, numberIn(payload)),
-  };
+  } satisfies Record<Exclude<keyof typeof methods, "copy">, Handler>;
 
   constructor(source: FeedSource) {
     this.#source = source;

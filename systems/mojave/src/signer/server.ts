@@ -26,11 +26,18 @@ const LIMITS = {
 };
 const METHOD_NOT_FOUND = -32601;
 
+export const METHODS = new Map<string, (signing: SignerService, params: unknown) => SignerStatus | Promise<SignAnswer>>(
+  [
+    [STATUS_METHOD, (signing) => signing.status()],
+    [SIGN_METHOD, (signing, params) => signing.sign(requestIn(params))],
+  ],
+);
+
 /** Rejects with Node's error if the port is in use. */
 export function serveSigner(signing: SignerService, { host, port, token }: ServerOptions): Promise<Listener> {
   const answer = (method: string, params: unknown) => {
-    if (method === STATUS_METHOD) return signing.status();
-    if (method === SIGN_METHOD) return signing.sign(requestIn(params));
+    const run = METHODS.get(method);
+    if (run) return run(signing, params);
     throw new RpcError(METHOD_NOT_FOUND, `the method ${method.slice(0, 100)} does not exist/is not available`);
   };
   // Any host name is accepted, since sequencers use the names of their network. Without a token, a port on loopback

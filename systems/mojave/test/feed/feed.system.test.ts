@@ -5,10 +5,13 @@ import { decodeBlock, hashHeader, keccak256, randomAccounts, toHex } from "@cora
 import { createEndpoint } from "@coracle/wire";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connectFeed, type FeedClient } from "../../src/feed/connect.ts";
-import { type FeedNetwork, networkName, PROTOCOL, SOURCE } from "../../src/feed/protocol.ts";
+import { CopySender } from "../../src/feed/copies.ts";
+import { type FeedNetwork, methods, networkName, PROTOCOL, SOURCE } from "../../src/feed/protocol.ts";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
+import { WaitingTransactions } from "../../src/feed/waiting.ts";
 import { epochOf } from "../../src/leader/epoch.ts";
 import { sealerOf } from "../../src/leader/seal.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { payment, type TestSource, testSource } from "../support/source.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-feed-"));
@@ -60,11 +63,6 @@ describe("the block feed server", () => {
     expect(source.node.pool.size.all).toBe(1);
   });
 
-  it("refuses more transactions than a request may have", async () => {
-    const many = Array.from({ length: 1001 }, () => Uint8Array.of(1));
-    await expect(client.submit(many)).rejects.toMatchObject({ code: "unreachable", message: /1000 transactions/ });
-  });
-
   it("refuses followers of another chain, and tells them why", async () => {
     const other = { ...network, genesisHash: new Uint8Array(32) };
     const stranger = connectFeed({ host: "127.0.0.1", port: server.port }, other);
@@ -72,6 +70,46 @@ describe("the block feed server", () => {
     await stranger.stop();
   });
 });
+
+/** What bounds the answer to each request, and its time. */
+const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
+  blocks: async () => expect((await client.blocks(1n)).blocks).toHaveLength(64),
+  submit: async () => {
+    const many = Array.from({ length: 1001 }, () => Uint8Array.of(1));
+    await expect(client.submit(many)).rejects.toMatchObject({ code: "unreachable", message: /1000 transactions/ });
+  },
+  waiting: () => {
+    const announced = (count: number, encoded: Uint8Array) => {
+      const subscribe = (listener: (event: object) => void) =>
+        listener({ type: "pending", transactions: Array(count).fill(encoded) });
+      return new WaitingTransactions({ pool: { get: () => ({ encoded }) }, service: { subscribe } } as never).since(0n)
+        .raw.length;
+    };
+    expect(announced(300, new Uint8Array(1))).toBe(256);
+    expect(announced(300, new Uint8Array(1 << 20))).toBeLessThanOrEqual(8);
+  },
+  // A copy is a stream that waits for its reader.
+  copy: async () => {
+    const copies = new CopySender(source);
+    const sent = await Promise.allSettled([1, 2, 3].map(() => copies.send(async () => {})));
+    expect(sent.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
+  },
+  seals: async () => {
+    source.records.write(
+      Array.from({ length: 600 }, (_, i) => [recordNames.seal(BigInt(1000 + i)), Uint8Array.of(1)] as const),
+    );
+    expect(await client.seals(1000n)).toHaveLength(512);
+  },
+  // These two answer with numbers that the source has at hand.
+  finality: async () => expect(Object.keys(await client.finality())).toEqual(["safe", "finalized"]),
+  tip: async () => expect(await client.tip()).toBe(0n),
+};
+
+it("every request of the feed has a test of its resource limit", () => {
+  expect(Object.keys(BOUNDS).sort()).toEqual(Object.values(methods).sort());
+});
+
+it.each(Object.entries(BOUNDS))("the feed's request %s stays within its resource limit", (_, check) => check());
 
 describe("the block feed client", () => {
   it("refuses answers that are invalid", async () => {
