@@ -10,8 +10,7 @@
  * ```
  */
 
-export type { OpenRaft } from "./driver/driver.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
 export { openRaft } from "./open.ts";
 export type { LogSink, RaftLimits, RaftMetrics, RaftOptions, RaftTiming } from "./options.ts";
-export type { Entry, Member, MemberChange, Raft, RaftStatus, StateMachine } from "./types.ts";
+export type { Entry, Member, MemberChange, OpenRaft, Raft, RaftStatus, StateMachine } from "./types.ts";

@@ -1,12 +1,13 @@
 import { mkdir } from "node:fs/promises";
 import { Core } from "./core/core.ts";
 import type { CoreConfig, Membership, RestoredState } from "./core/types.ts";
-import { type OpenRaft, RaftDriver } from "./driver/driver.ts";
+import { RaftDriver } from "./driver/driver.ts";
 import { claimFolder, isOwnFolder } from "./driver/identity.ts";
 import { SnapshotStore } from "./driver/snapshot-store.ts";
 import { Storage } from "./driver/storage.ts";
 import { RaftError } from "./errors.ts";
 import { type RaftOptions, resolveSettings, type Settings } from "./options.ts";
+import type { OpenRaft } from "./types.ts";
 
 /**
  * Opens the member in `options.dir`: checks it, repairs what a crash left, and restores the state machine from the last
@@ -88,6 +89,7 @@ function coreConfig({ id, timing, limits, random }: Settings): CoreConfig {
     random,
     electionTicks: ticks(timing.electionMs),
     heartbeatTicks: ticks(timing.heartbeatMs),
+    maxStallTicks: ticks(timing.maxStallMs),
     maxAppendBytes,
     maxInflight,
     maxInflightBytes,

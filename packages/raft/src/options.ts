@@ -27,7 +27,7 @@ export interface RaftMetrics {
 }
 
 export interface RaftTiming {
-  /** Length of a tick. The other two are rounded to ticks; default 50. */
+  /** Length of a tick. All times but `requestMs` are rounded to ticks; default 50. */
   readonly tickMs: number;
   /** Interval of a leader's heartbeats; default 100. */
   readonly heartbeatMs: number;
@@ -38,6 +38,11 @@ export interface RaftTiming {
   readonly electionMs: number;
   /** How long a call waits for a leader, and for its outcome; default 5000. */
   readonly requestMs: number;
+  /**
+   * A leader whose disk or state machine makes no progress for this long, although committed entries wait, hands over
+   * to a voter that does better; default 10 000.
+   */
+  readonly maxStallMs: number;
 }
 
 export interface RaftLimits {
@@ -122,7 +127,13 @@ export interface RaftOptions {
   readonly random?: (() => number) | undefined;
 }
 
-const DEFAULT_TIMING: RaftTiming = { tickMs: 50, heartbeatMs: 100, electionMs: 400, requestMs: 5000 };
+const DEFAULT_TIMING: RaftTiming = {
+  tickMs: 50,
+  heartbeatMs: 100,
+  electionMs: 400,
+  requestMs: 5000,
+  maxStallMs: 10_000,
+};
 
 const DEFAULT_LIMITS: RaftLimits = {
   maxCommandBytes: 16 << 20,

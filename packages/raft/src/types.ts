@@ -35,6 +35,11 @@ export interface StateMachine {
    */
   apply(entries: readonly Entry[]): readonly unknown[] | Promise<readonly unknown[]>;
   /**
+   * A counter that grows whenever an `apply` that returned a promise has got further. Without it, an `apply` that takes
+   * longer than `timing.maxStallMs` counts as a hang.
+   */
+  progress?(): number;
+  /**
    * A consistent copy of the state at `applied()`, taken while writes go on. May be called while an `apply` is under
    * way.
    */
@@ -123,4 +128,11 @@ export interface Raft {
   status(): RaftStatus;
   /** Calls `listener` with the current state, and whenever role, term, leader or membership changes. */
   subscribe(listener: (status: RaftStatus) => void): () => void;
+}
+
+export interface OpenRaft extends Raft {
+  /** Port on which other members reach this one if it listens itself; known once started. */
+  readonly port: number;
+  /** Closes without handing over or telling anyone, and leaves the disk as a crash would. */
+  abandon(): Promise<void>;
 }

@@ -8,8 +8,8 @@
  *
  * Where to read on: `election.ts` decides who leads, `leader.ts` when an entry is committed, `replication.ts` how other
  * members' logs are made equal to the leader's, `follower.ts` what a follower accepts, `reads.ts` when a read is
- * linearizable, `change.ts` how the membership changes, `transfer.ts` how a leader leaves, and `compaction.ts` which
- * entries may be dropped.
+ * linearizable, `change.ts` how the membership changes, `transfer.ts` how a leader leaves, `stall.ts` when it leaves
+ * because its work hangs, and `compaction.ts` which entries may be dropped.
  */
 import type { RaftStatus } from "../types.ts";
 import { onChange } from "./change.ts";
@@ -34,6 +34,7 @@ import {
 } from "./node.ts";
 import { onRead } from "./reads.ts";
 import { onAppendReject, onPeerUp, onSnapshotSent } from "./replication.ts";
+import { isSlow, trackStall } from "./stall.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
 import { onTransfer } from "./transfer.ts";
 import type { Batch, CoreConfig, Input, LogEntry, Membership, RestoredState, SnapshotMeta } from "./types.ts";
@@ -63,6 +64,7 @@ export class Core {
       leading: undefined,
       ack: undefined,
       isToldRemoved: false,
+      stall: { applied, steps: 0, ticks: 0, slowUntil: 0 },
     };
     resetTimer(this.#node);
   }
@@ -153,8 +155,9 @@ type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
 };
 
 const INPUTS: Handlers<Input, []> = {
-  tick: (step) => {
+  tick: (step, { progress }) => {
     step.node.ticks++;
+    trackStall(step, progress ?? { applied: step.node.applyRequested, steps: 0 });
     if (step.node.leading) tickLeader(step, step.node.leading);
     else tickElection(step);
   },
@@ -194,7 +197,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
   "heartbeat-reply": (step, { round }, from) =>
     ifLeading(step, (leading) => onHeartbeatReply(step, leading, from, round)),
   "timeout-now": (step) => {
-    if (mayCampaign(step.node)) campaign(step, false, true);
+    if (mayCampaign(step.node) && !isSlow(step.node)) campaign(step, false, true);
   },
   stale: () => {},
   removed: (step, _, from) => {

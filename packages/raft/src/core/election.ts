@@ -12,6 +12,7 @@ import { becomeLeader } from "./leader.ts";
 import { hasQuorum, votersOf } from "./membership.ts";
 import type { Vote, VoteReply } from "./messages.ts";
 import { mayCampaign, type Node, type Step, send } from "./node.ts";
+import { campaignDelay } from "./stall.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
 
 /** After the connection to the leader ends, an election begins within 1 to this many ticks, drawn at random. */
@@ -27,7 +28,8 @@ const REPEAT_TICKS = CONTENTION_TICKS + LOST_LEADER_TICKS;
 export function tickElection(step: Step): void {
   const { node } = step;
   node.elapsed++;
-  if (node.elapsed >= node.timeout && mayCampaign(node) && !node.isToldRemoved) campaign(step, true, false);
+  const isDue = node.elapsed >= node.timeout + campaignDelay(node);
+  if (isDue && mayCampaign(node) && !node.isToldRemoved) campaign(step, true, false);
   else if (node.role === "pre-candidate" && node.elapsed === REPEAT_TICKS) askAll(step, true, false);
 }
 

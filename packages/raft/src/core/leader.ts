@@ -8,6 +8,7 @@ import { appendEntries, commitTo, type LeaderState, type Node, refusal, type Ste
 import { Progress } from "./progress.ts";
 import { beginEarlyReads, confirmReads, heartbeat } from "./reads.ts";
 import { replicate, replicateToAll } from "./replication.ts";
+import { handOverIfStalled } from "./stall.ts";
 import { becomeFollower } from "./step-down.ts";
 import { bestTransferee, continueTransfer } from "./transfer.ts";
 import type { LogEntry, Refusal } from "./types.ts";
@@ -25,6 +26,8 @@ export function becomeLeader(step: Step): void {
     uncommittedBytes: uncommitted,
     heartbeatElapsed: 0,
     transfer: undefined,
+    offeredTo: [],
+    nextOfferAt: 0,
     round: 0,
     confirmedRound: 0,
     early: [],
@@ -122,6 +125,7 @@ export function tickLeader(step: Step, leading: LeaderState): void {
     return;
   }
   if (++leading.heartbeatElapsed >= heartbeatTicks) heartbeat(step, leading);
+  handOverIfStalled(step, leading);
 }
 
 export function onHeartbeatReply(step: Step, leading: LeaderState, from: string, round: number): void {

@@ -58,6 +58,18 @@ export interface Node {
   ack: { readonly to: string; through: number; sent: number } | undefined;
   /** Whether another member said that this one was removed. */
   isToldRemoved: boolean;
+  readonly stall: StallState;
+}
+
+/** See `stall.ts`. */
+export interface StallState {
+  /** The state machine's progress at the last tick. */
+  applied: number;
+  steps: number;
+  /** For how many ticks it has made none, although committed entries wait. */
+  ticks: number;
+  /** The tick until which this member counts as slow. */
+  slowUntil: number;
 }
 
 export interface LeaderState {
@@ -67,6 +79,9 @@ export interface LeaderState {
   uncommittedBytes: number;
   heartbeatElapsed: number;
   transfer: { readonly to: string; readonly deadline: number; isTold: boolean } | undefined;
+  /** The voters to which this leader has offered the lead because it is stalled, and the tick of its next offer. */
+  offeredTo: string[];
+  nextOfferAt: number;
   /** The latest round of heartbeats, and the last one that a majority answered. */
   round: number;
   confirmedRound: number;
@@ -89,6 +104,7 @@ export class PendingEffects implements Batch {
   readonly reads: { readonly id: number; readonly index: number }[] = [];
   readonly lostReads: number[] = [];
   transferFailed: string | undefined = undefined;
+  stalled: Batch["stalled"] = undefined;
   isChanged = false;
 }
 

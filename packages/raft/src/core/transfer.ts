@@ -32,10 +32,11 @@ export function continueTransfer(step: Step, leading: LeaderState): void {
 }
 
 /** The voter that holds the most, among those that were heard lately. */
-export function bestTransferee(node: Node, leading: LeaderState): string | undefined {
+export function bestTransferee(node: Node, leading: LeaderState, except: readonly string[] = []): string | undefined {
   let best: { readonly id: string; readonly match: number } | undefined;
   for (const [id, peer] of leading.peers) {
     if (memberOf(node.log.membership, id)?.isLearner !== false || !isRecentlyActive(node, peer)) continue;
+    if (except.includes(id)) continue;
     if (!best || peer.match > best.match) best = { id, match: peer.match };
   }
   return best?.id;

@@ -53,6 +53,8 @@ export interface CoreConfig {
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
+  /** A leader hands over once it has applied nothing for this many ticks, although committed entries wait. */
+  readonly maxStallTicks: number;
   /** Returns a random number x, 0 <= x < 1. This is the only source of randomness. */
   readonly random: () => number;
   /** Bytes of entries in one append; a single larger entry is still sent. */
@@ -82,8 +84,16 @@ export interface RestoredState {
   readonly applied: number;
 }
 
+/** How far the state machine has come. */
+export interface ApplyProgress {
+  readonly applied: number;
+  /** Changes whenever a long apply or restore has got further. */
+  readonly steps: number;
+}
+
 export type Input =
-  | { readonly type: "tick" }
+  /** Without `progress`, all that the core asked for counts as applied. */
+  | { readonly type: "tick"; readonly progress?: ApplyProgress }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   /**
    * Commands given together share an append. Answered by `accepted` or `refused`. Also refused if `term` is given but
@@ -154,6 +164,8 @@ export interface Batch {
   /** Reads that this member can't answer any more: ask the new leader. */
   readonly lostReads: readonly number[];
   readonly transferFailed: string | undefined;
+  /** What has held this member up for `maxStallTicks`. Set once for each stall. */
+  readonly stalled: "disk" | "state-machine" | undefined;
   /** Role, term, leader or membership changed. */
   readonly isChanged: boolean;
 }

@@ -1,6 +1,6 @@
 /** Passes committed entries and snapshots to the state machine, in order and without blocking the event loop. */
 import type { Core } from "../core/core.ts";
-import type { LogEntry, SnapshotMeta } from "../core/types.ts";
+import type { ApplyProgress, LogEntry, SnapshotMeta } from "../core/types.ts";
 import type { Entry, StateMachine } from "../types.ts";
 import { commandOf } from "./proposals.ts";
 
@@ -27,6 +27,7 @@ export class Applier {
   #target: number;
   #restore: PendingRestore | undefined;
   #running: Promise<void> | undefined;
+  #restoredChunks = 0;
   #isStopped = false;
   #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
 
@@ -41,6 +42,10 @@ export class Applier {
   /** Last index whose effect is in the state machine. */
   get applied(): number {
     return this.#applied;
+  }
+
+  get progress(): ApplyProgress {
+    return { applied: this.#applied, steps: this.#restoredChunks + (this.#stateMachine.progress?.() ?? 0) };
   }
 
   advance(index: number): void {
@@ -98,11 +103,18 @@ export class Applier {
 
   async #install(): Promise<void> {
     const { meta, chunks } = this.#restore as PendingRestore;
-    await this.#stateMachine.restore(meta.index, chunks());
+    await this.#stateMachine.restore(meta.index, this.#counted(chunks()));
     this.#stateMachine.membersChanged?.(meta.membership.members, meta.index);
     if (this.#restore?.meta === meta) this.#restore = undefined;
     this.#moveTo(meta.index);
     this.#hooks.restored(meta);
+  }
+
+  async *#counted(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      this.#restoredChunks++;
+      yield chunk;
+    }
   }
 
   /**

@@ -8,7 +8,7 @@ import type { Core } from "../core/core.ts";
 import type { Batch, Input, LogEntry, SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
-import type { Member, MemberChange, Raft, RaftStatus } from "../types.ts";
+import type { Member, MemberChange, OpenRaft, RaftStatus } from "../types.ts";
 import { Applier } from "./applier.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
 import { Forwarder } from "./forwarder.ts";
@@ -21,15 +21,9 @@ import { handleRequest, SYSTEM_PREFIX } from "./requests.ts";
 import { SnapshotExchange } from "./snapshot-exchange.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { Snapshotter } from "./snapshotter.ts";
+import { warnOfStall } from "./stall-warning.ts";
 import { Stepper } from "./stepper.ts";
 import type { Storage } from "./storage.ts";
-
-export interface OpenRaft extends Raft {
-  /** Port on which other members reach this one if it listens itself; known once started. */
-  readonly port: number;
-  /** Closes without handing over or telling anyone, and leaves the disk as a crash would. */
-  abandon(): Promise<void>;
-}
 
 export interface DriverDependencies {
   readonly settings: Settings;
@@ -288,7 +282,7 @@ export class RaftDriver implements OpenRaft {
   }
 
   #tick(): void {
-    this.#submit({ type: "tick" });
+    this.#submit({ type: "tick", progress: this.#applier.progress });
     if (this.#proposals.hasWaiting) this.#forwarder.schedule();
   }
 
@@ -319,6 +313,7 @@ export class RaftDriver implements OpenRaft {
     if (applyTo !== undefined) this.#applier.advance(applyTo);
     if (reads.length > 0 || lostReads.length > 0) this.#calls.read(reads, lostReads);
     if (transferFailed !== undefined) this.#calls.transferFailed(transferFailed);
+    if (batch.stalled) warnOfStall(this.#settings, batch.stalled, this.status());
     if (batch.isChanged) this.#changed();
   }
 

@@ -8,6 +8,9 @@ import type { Core } from "../core/core.ts";
 import type { Batch, Input } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 
+/** A disk may hang for hours, and a leader sends a heartbeat for each round of reads. Beyond this many inputs, they are dropped. */
+const MAX_QUEUED_FOR_HEARTBEATS = 4096;
+
 export interface Effects {
   /** Persists what must be durable before the rest of the batch; undefined if there is nothing. */
   persist(batch: Batch): Promise<void> | undefined;
@@ -40,6 +43,8 @@ export class Stepper {
     if (this.#isHalted) return;
     // Ignore ticks while the disk holds everything up. Ticks that pile up would cause a needless election.
     if (input.type === "tick" && this.#isRunning) return;
+    const isHeartbeat = input.type === "message" && input.message.type === "heartbeat";
+    if (isHeartbeat && this.#queue.length >= MAX_QUEUED_FOR_HEARTBEATS) return;
     this.#queue.push({ input, done });
     if (!this.#isRunning) this.#run();
   }

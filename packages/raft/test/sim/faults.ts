@@ -1,7 +1,7 @@
 /** Faults of a simulated group, drawn from a seed, and their end. */
 import type { Network, NetworkFaults, Random, Scheduler } from "@coracle/sim";
 import type { MemberChange } from "../../src/types.ts";
-import type { SimNode } from "./node.ts";
+import type { Part, SimNode } from "./node.ts";
 
 export const ORDINARY_NETWORK: NetworkFaults = { loss: 0.01, duplicate: 0.02, minDelayMs: 0.2, maxDelayMs: 12 };
 const BAD_NETWORK: NetworkFaults = { loss: 0.3, duplicate: 0.2, minDelayMs: 1, maxDelayMs: 300 };
@@ -27,9 +27,11 @@ export class Faults {
   readonly log: string[] = [];
   readonly #group: Faulty;
   readonly #random: Random;
+  readonly #hasHangs: boolean;
   #isHealed = false;
 
-  constructor(group: Faulty, random: Random) {
+  constructor(group: Faulty, random: Random, hasHangs: boolean) {
+    this.#hasHangs = hasHangs;
     this.#group = group;
     this.#random = random;
   }
@@ -39,7 +41,7 @@ export class Faults {
   }
 
   #next(): void {
-    const [name, fault] = this.#random.pick(this.#table);
+    const [name, fault] = this.#random.pick(this.#hasHangs && this.#random.chance(0.4) ? this.#hangs : this.#table);
     const id = this.#random.pick(this.#group.ids);
     this.log.push(
       `${Math.round(this.#group.scheduler.now)} ${name} ${id} (${this.#leaders().map((each) => each.id)} lead)`,
@@ -79,6 +81,13 @@ export class Faults {
     ["move", (id) => this.#change(() => [{ kind: "update", id, name: id, address: `a${this.#random.int(100)}:1` }])],
   ];
 
+  readonly #hangs: readonly (readonly [string, (id: string) => void])[] = [
+    ["disk hangs", (id) => this.#hang(this.#group.node(id), "disk")],
+    ["apply hangs", (id) => this.#hang(this.#group.node(id), "apply")],
+    ["the leader's disk hangs", () => this.#onLeader((node) => this.#hang(node, "disk"))],
+    ["the leader's apply hangs", () => this.#onLeader((node) => this.#hang(node, "apply"))],
+  ];
+
   heal(): void {
     const { network, ids } = this.#group;
     this.#isHealed = true;
@@ -90,6 +99,8 @@ export class Faults {
         node.diskDelay = 1;
         node.operationsLeft = Infinity;
         node.wake();
+        node.release("disk");
+        node.release("apply");
       }
       this.#group.boot(id);
     }
@@ -144,6 +155,11 @@ export class Faults {
   #pause(node: SimNode | undefined): void {
     node?.sleep();
     this.#later(200, 3000, () => node?.wake());
+  }
+
+  #hang(node: SimNode | undefined, part: Part): void {
+    node?.hang(part);
+    this.#later(200, 3000, () => node?.release(part));
   }
 
   #badNetwork(): void {

@@ -51,6 +51,8 @@ export interface World {
   crash(id: string): void;
 }
 
+export type Part = "disk" | "apply";
+
 const REQUEST_MS = 1500;
 const LIMITS = { maxCommandBytes: 10_000, maxPending: 100, maxPendingBytes: 100_000 };
 
@@ -65,6 +67,10 @@ export class SimNode {
   operationsLeft = Infinity;
   readonly values: Map<string, string>;
   applied: number;
+  /** Increased by a long apply that gets further. */
+  applySteps = 0;
+  /** The work that waits for each part that hangs. */
+  readonly #hung = new Map<Part, (() => void)[]>();
   readonly #world: World;
   readonly #proposals: Proposals;
   #queue: { readonly input: Input; readonly done: ((batch: Batch) => void) | undefined }[] = [];
@@ -89,7 +95,7 @@ export class SimNode {
     this.applied = state.meta.index;
     this.core = new Core(config, recover(disk, state.meta));
     this.#every(50, () => {
-      this.submit({ type: "tick" });
+      this.submit({ type: "tick", progress: { applied: this.applied, steps: this.applySteps } });
       this.#proposals.expire(this.clock.now() - REQUEST_MS);
       this.#pump();
     });
@@ -114,6 +120,25 @@ export class SimNode {
   wake(): void {
     this.#isAsleep = false;
     for (const task of this.#backlog.splice(0)) this.#awake(task);
+  }
+
+  /** Nothing that this part does ends any more, while the rest of the member goes on. */
+  hang(part: Part): void {
+    if (!this.#hung.has(part)) this.#hung.set(part, []);
+  }
+
+  release(part: Part): void {
+    this.#awake(() => {
+      const tasks = this.#hung.get(part) ?? [];
+      this.#hung.delete(part);
+      for (const task of tasks) task();
+    });
+  }
+
+  #unlessHung(part: Part, task: () => void): void {
+    const waiting = this.#hung.get(part);
+    if (waiting) waiting.push(task);
+    else task();
   }
 
   receive(from: string, message: Message): void {
@@ -218,8 +243,8 @@ export class SimNode {
       this.#world.network.send(this.id, to, () => this.#world.node(to)?.receive(this.id, message));
     }
     for (const to of snapshots) this.#sendSnapshot(to);
-    if (install) this.#install(this.#incoming as State);
-    if (applyTo !== undefined) this.#apply(applyTo);
+    if (install) this.#restore(this.#incoming as State);
+    if (applyTo !== undefined) this.#unlessHung("apply", () => this.#apply(applyTo));
     for (const { id, index } of reads) this.#answerRead(id, index);
     for (const id of lostReads) this.#answerRead(id, undefined);
     if (batch.isChanged) this.#pump();
@@ -249,7 +274,14 @@ export class SimNode {
       this.#world.scheduler.after(0, () => !this.#isDead && this.#world.crash(this.id));
       return;
     }
-    this.clock.after(this.#world.random.between(0.05, 4) * this.diskDelay, () => this.#awake(done));
+    const ms = this.#world.random.between(0.05, 4) * this.diskDelay;
+    this.clock.after(ms, () => this.#awake(() => this.#unlessHung("disk", done)));
+  }
+
+  /** Entries that still wait to be applied never will be. */
+  #restore(state: State): void {
+    this.#hung.get("apply")?.splice(0);
+    this.#unlessHung("apply", () => this.#install(state));
   }
 
   #install(state: State): void {
@@ -260,6 +292,8 @@ export class SimNode {
   }
 
   #apply(to: number): void {
+    // The log already begins after a snapshot that is about to be restored.
+    if (this.applied < this.core.base.index) return;
     const entries = this.core.entries(this.applied + 1, to);
     for (const entry of entries) {
       const write = this.#world.writeOf(entry);

@@ -28,6 +28,12 @@ export interface RunOptions {
   readonly snapshotEntries?: number;
   /** How long it takes to send a snapshot. Default: up to 300 ms. */
   readonly transferMs?: number;
+  /** Whether disks and state machines hang too, among the other faults. */
+  readonly hasHangs?: boolean;
+  /** Default: the driver's 10 s. */
+  readonly maxStallTicks?: number;
+  /** How many members there are at first. Default: 3 to 5. */
+  readonly size?: number;
 }
 
 export interface ReturnResult {
@@ -60,6 +66,14 @@ const CLIENTS = { timeoutMs: 800, pauseMs: 40, staysWithGood: false };
 
 export function run(options: RunOptions): RunResult {
   return new Run(options).result();
+}
+
+/**
+ * A run whose faults are those of `script`, which also lets the time pass. Linearizability is not checked: a long fault
+ * leaves so many writes without an answer that the search would not end.
+ */
+export function runScript(options: RunOptions, script: (group: Faulty) => void): RunResult {
+  return new Run(options).result(script);
 }
 
 /** A run with one fault: a follower is away until the log has moved on, and returns while clients go on writing. */
@@ -100,21 +114,28 @@ class Run implements World, Faulty {
     this.retainEntries = this.random.pick([0, 5, 30]);
     this.network = new Network(this.scheduler, this.random.fork(), ORDINARY_NETWORK);
     this.#clients = new RegisterClients(this.scheduler, this.random.fork(), this.#service(), CLIENTS);
-    this.#faults = new Faults(this, this.random.fork());
-    this.#form(this.random.pick([3, 3, 4, 5]));
+    this.#faults = new Faults(this, this.random.fork(), options.hasHangs ?? false);
+    this.#form(options.size ?? this.random.pick([3, 3, 4, 5]));
   }
 
-  result(): RunResult {
-    const faultyMs = this.#options.faultyMs ?? 3000;
+  #drawFaults(): void {
+    this.#faults.start();
+    this.scheduler.runUntil(this.#options.faultyMs ?? 3000);
+  }
+
+  result(script?: (group: Faulty) => void): RunResult {
     try {
       this.#clients.start(4);
-      this.#faults.start();
-      this.scheduler.runUntil(faultyMs);
+      if (script) script(this);
+      else this.#drawFaults();
+      const faultyMs = this.scheduler.now;
       this.#faults.heal();
       this.scheduler.runUntil(faultyMs + 1500);
       this.#clients.stop();
       this.scheduler.runUntil(faultyMs + 2300);
-      this.#check();
+      if (!script) this.#checkLinearizable();
+      this.#checkAcknowledged();
+      this.#checkLiveness();
     } catch (error) {
       this.#problems.push(`an invariant broke: ${error instanceof Error ? error.stack : String(error)}`);
     }
@@ -206,6 +227,7 @@ class Run implements World, Faulty {
       id,
       electionTicks: 6,
       heartbeatTicks: 2,
+      maxStallTicks: this.#options.maxStallTicks ?? 200,
       random: () => random.next(),
       maxAppendBytes: 400,
       maxInflight: 4,
@@ -282,7 +304,7 @@ class Run implements World, Faulty {
     this.#problems.push(`${Math.round(this.scheduler.now)}: ${text}`);
   }
 
-  #check(): void {
+  #checkLinearizable(): void {
     const verdict = checkLinearizable(this.#clients.history, registerModel);
     if (!verdict.isLinearizable) {
       const shown = verdict.operations
@@ -293,9 +315,11 @@ class Run implements World, Faulty {
         );
       this.#problem(`not linearizable at ${verdict.key}: ... ${shown.join(" ")}`);
     }
+  }
+
+  #checkAcknowledged(): void {
     for (const id of this.#clients.acknowledged)
       if (!this.#indexOf.has(id)) this.#problem(`write ${id} was acknowledged and never applied`);
-    this.#checkLiveness();
   }
 
   /** After healing, the group must work again, and all its members must hold the same data. */

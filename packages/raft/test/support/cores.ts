@@ -44,6 +44,7 @@ export class Cores {
       id,
       electionTicks: 10,
       heartbeatTicks: 2,
+      maxStallTicks: 200,
       random: () => 0,
       maxAppendBytes: 1000,
       maxInflight: 4,

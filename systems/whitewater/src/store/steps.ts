@@ -20,6 +20,7 @@ interface Job {
   readonly steps: Steps<unknown>;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
+  readonly onTurn: (() => void) | undefined;
 }
 
 /**
@@ -30,12 +31,19 @@ const queues: Readonly<Record<"log" | "read" | "other", Job[]>> = { log: [], rea
 const READS_AT_ONCE = 8;
 let isScheduled = false;
 
-/** Returns the result, or a promise of it if it takes longer. Throws or rejects like the steps. */
-export function runInSlices<T>(steps: Steps<T>, kind: keyof typeof queues = "other"): T | Promise<T> {
+/**
+ * Returns the result, or a promise of it if it takes longer. Throws or rejects like the steps. Calls `onTurn` in each
+ * later turn in which the work goes on.
+ */
+export function runInSlices<T>(
+  steps: Steps<T>,
+  kind: keyof typeof queues = "other",
+  onTurn?: () => void,
+): T | Promise<T> {
   const first = advance(steps, FIRST_KEYS);
   if (first.done === true) return first.value;
   return new Promise<T>((resolve, reject) => {
-    const job: Job = { steps, resolve: (value) => resolve(value as T), reject };
+    const job: Job = { steps, resolve: (value) => resolve(value as T), reject, onTurn };
     queues[kind].push(job);
     schedule();
   });
@@ -77,6 +85,7 @@ function schedule(): void {
 function turnOf(queue: Job[], atOnce = Number.POSITIVE_INFINITY): void {
   const job = queue.shift();
   if (job === undefined) return;
+  job.onTurn?.();
   try {
     const result = advance(job.steps, TURN_KEYS);
     if (result.done === true) job.resolve(result.value);

@@ -44,6 +44,8 @@ class ReplicatedStore implements Store {
     permissionsChanged: () => this.#notifyFollowers((follower) => follower.permissionsChanged()),
   };
   readonly #reclaimer = new Reclaimer(() => this.#state);
+  readonly #countTurn = () => void this.#applyTurns++;
+  #applyTurns = 0;
   #state: State = emptyState();
   #applied = 0;
   #applying: Promise<unknown> | undefined;
@@ -118,9 +120,13 @@ class ReplicatedStore implements Store {
   }
 
   apply(entries: readonly Entry[]): readonly unknown[] | Promise<readonly unknown[]> {
-    const results = runInSlices(this.#performAll(entries), "log");
+    const results = runInSlices(this.#performAll(entries), "log", this.#countTurn);
     this.#applying = results instanceof Promise ? results : undefined;
     return results;
+  }
+
+  progress(): number {
+    return this.#applyTurns;
   }
 
   snapshot(): ReturnType<Store["snapshot"]> {

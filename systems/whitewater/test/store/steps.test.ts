@@ -62,6 +62,14 @@ const removals: readonly (readonly [string, (apply: ReturnType<typeof filled>["a
 ];
 
 describe.each(removals)("%s of very many keys", (_, remove) => {
+  it("reports progress in every turn, so that Raft does not take it for a hang", async () => {
+    const { store, apply } = filled();
+    const reported = [store.progress?.()];
+    await turnsOf(remove(apply), () => reported.push(store.progress?.()));
+    expect(reported.length).toBeGreaterThan(2);
+    expect(new Set(reported).size).toBe(reported.length);
+  });
+
   it("touches a bounded number per event-loop turn, and is atomic for readers", async () => {
     const { store, apply } = filled();
     const { revision } = store;

@@ -1,0 +1,169 @@
+/** Disks and state machines that hang: when the leader changes, and when it must not. `SIM_SEEDS=200` runs more seeds. */
+import { seedCount } from "@coracle/testing";
+import { describe, expect, it } from "vitest";
+import type { Faulty } from "./sim/faults.ts";
+import type { Part, SimNode } from "./sim/node.ts";
+import { type RunOptions, run, runScript } from "./sim/world.ts";
+import { Cores } from "./support/cores.ts";
+
+const DEADLINE_MS = 15_000;
+const PARTS: readonly Part[] = ["disk", "apply"];
+const seedsOf = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
+const SEEDS = seedsOf(seedCount(5));
+
+/** A group under load that has elected a leader. */
+class Scene {
+  readonly group: Faulty;
+  readonly leader: SimNode;
+  readonly followers: readonly SimNode[];
+  readonly #term: number;
+
+  constructor(group: Faulty) {
+    this.group = group;
+    // A lost message may cost a leader its place too, and a hang is to be the only reason here.
+    group.network.faults = { ...group.network.faults, loss: 0 };
+    this.pass(2000);
+    this.leader = this.nodes.find(({ core }) => core.isLeading) as SimNode;
+    this.followers = this.nodes.filter((node) => node !== this.leader);
+    this.#term = this.leader.core.term;
+  }
+
+  get nodes(): readonly SimNode[] {
+    return this.group.ids.flatMap((id) => this.group.node(id) ?? []);
+  }
+
+  get elections(): number {
+    return Math.max(...this.nodes.map(({ core }) => core.term)) - this.#term;
+  }
+
+  /** The member that leads and has applied an entry of its own term. */
+  get successor(): SimNode | undefined {
+    return this.followers.find(({ core, applied }) => core.isLeading && core.termAt(applied) === core.term);
+  }
+
+  pass(ms: number): void {
+    this.group.scheduler.runUntil(this.group.scheduler.now + ms);
+  }
+}
+
+/** Plays the script for each seed, heals the group, and checks all of Raft's promises. */
+function play(options: Omit<RunOptions, "seed">, script: (scene: Scene) => void): void {
+  for (const seed of SEEDS) {
+    const { problems } = runScript({ ...options, seed }, (group) => script(new Scene(group)));
+    expect(problems, `seed ${seed}`).toEqual([]);
+  }
+}
+
+describe.each(PARTS)("a leader whose %s hangs", (part) => {
+  it("is replaced within 15 s, by one election, and not before 9 s", () =>
+    play({}, (scene) => {
+      scene.leader.hang(part);
+      scene.pass(9000);
+      expect(scene.elections).toBe(0);
+      scene.pass(DEADLINE_MS - 9000);
+      expect(scene.successor).toBeDefined();
+      expect(scene.elections).toBe(1);
+    }));
+
+  it("would stay without the limit", () =>
+    play({ maxStallTicks: Infinity }, (scene) => {
+      scene.leader.hang(part);
+      scene.pass(DEADLINE_MS);
+      expect(scene.successor).toBeUndefined();
+    }));
+
+  it("is replaced within 15 s by a voter that works, if the apply of others hangs too", () =>
+    play({ size: 5 }, (scene) => {
+      scene.leader.hang(part);
+      for (const node of scene.followers.slice(0, -1)) node.hang("apply");
+      scene.pass(DEADLINE_MS);
+      expect(scene.successor?.id).toBe(scene.followers.at(-1)?.id);
+      expect(scene.elections).toBe(1);
+    }));
+
+  it.each([1, 3])("stays if that of all %i members does", (size) =>
+    play({ size }, (scene) => {
+      for (const node of scene.nodes) node.hang(part);
+      scene.pass(DEADLINE_MS);
+      expect([scene.leader.core.isLeading, scene.elections]).toEqual([true, 0]);
+    }),
+  );
+});
+
+describe("a leader stays", () => {
+  it("while a long apply gets further", () =>
+    play({}, (scene) => {
+      scene.leader.hang("apply");
+      for (let i = 0; i < 4; i++) {
+        scene.pass(4000);
+        scene.leader.applySteps++;
+      }
+      expect(scene.elections).toBe(0);
+    }));
+
+  it("if all members take longer than the limit for each step, and finish them at different times", () =>
+    play({ size: 3, maxStallTicks: 40 }, (scene) => {
+      for (const node of scene.nodes) node.hang("apply");
+      scene.pass(1500);
+      for (let i = 0; i < 12; i++) {
+        (scene.nodes[i % 3] as SimNode).applySteps++;
+        scene.pass(1000);
+      }
+      expect(scene.elections).toBe(0);
+    }));
+
+  it("if its disk hangs and no other could be elected without its vote", () =>
+    play({ size: 3 }, (scene) => {
+      scene.leader.hang("disk");
+      scene.pass(1000);
+      scene.group.crash(scene.followers[0]?.id as string);
+      scene.pass(DEADLINE_MS);
+      expect([scene.leader.core.isLeading, scene.elections]).toEqual([true, 0]);
+    }));
+
+  it("if all members were paused while it had work to do", () =>
+    play({}, (scene) => {
+      scene.leader.hang("apply");
+      scene.pass(1000);
+      for (const node of scene.nodes) node.sleep();
+      scene.pass(60_000);
+      for (const node of scene.nodes) node.wake();
+      scene.pass(2000);
+      expect(scene.elections).toBe(0);
+    }));
+});
+
+describe("a member whose apply hangs", () => {
+  it("campaigns four election timeouts later than others", () => {
+    const group = new Cores("abc", { maxStallTicks: 4 });
+    group.elect("a");
+    group.tick("a", 2);
+    group.settle();
+    const ticksToCampaign = (id: string, applied: number) => {
+      let ticks = 0;
+      for (; group.get(id).role === "follower"; ticks++)
+        group.step(id, { type: "tick", progress: { applied, steps: 0 } });
+      return ticks;
+    };
+    expect([ticksToCampaign("b", 2), ticksToCampaign("c", 0)]).toEqual([10, 50]);
+  });
+
+  it("leads if only its log can win, and then hands over", () =>
+    play({ size: 3 }, (scene) => {
+      const [stalled, behind] = scene.followers as [SimNode, SimNode];
+      stalled.hang("apply");
+      scene.group.crash(behind.id);
+      scene.pass(12_000);
+      scene.group.crash(scene.leader.id);
+      scene.group.boot(behind.id);
+      scene.pass(DEADLINE_MS);
+      expect(scene.group.node(behind.id)?.core.isLeading).toBe(true);
+    }));
+});
+
+it("Raft's promises hold if hangs come among all other faults", { timeout: 3_600_000 }, () => {
+  for (const seed of seedsOf(seedCount(60))) {
+    const { problems, faults } = run({ seed, hasHangs: true, maxStallTicks: 8 });
+    expect(problems, `seed ${seed}\n${faults.join("\n")}`).toEqual([]);
+  }
+});
