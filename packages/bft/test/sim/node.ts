@@ -40,6 +40,8 @@ export interface World {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly genesis: ChainState;
+  /** The longest time between two ticks. Default: 20. */
+  readonly tickMs?: number;
   /** What this node's clock shows. */
   now(id: string): number;
   send(node: SimNode, to: string | undefined, message: Message): void;
@@ -49,6 +51,8 @@ export interface World {
 export class SimNode {
   readonly id: string;
   readonly core: Core;
+  /** While set, the application answers no call. */
+  isApplicationHung = false;
   readonly #world: World;
   readonly #disk: NodeDisk;
   readonly #inputs: Input[] = [];
@@ -103,9 +107,19 @@ export class SimNode {
   }
 
   #perform({ sends, timers, prepare, process, extend, commit, serve }: Batch): void {
-    const { random } = this.#world;
     for (const { to, message } of sends) this.#world.send(this, to, message);
     for (const { timer, ms } of timers) this.#later(ms, ms, () => this.take({ type: "timeout", timer }));
+    if (!this.isApplicationHung) this.#callApplication({ prepare, process, extend, commit });
+    for (const { to, height } of serve) this.#serve(to, height);
+  }
+
+  #callApplication({
+    prepare,
+    process,
+    extend,
+    commit,
+  }: Pick<Batch, "prepare" | "process" | "extend" | "commit">): void {
+    const { random } = this.#world;
     if (prepare)
       this.#later(0, 1, () =>
         this.take({ type: "prepared", request: prepare, payload: Uint8Array.of(random.int(256)) }),
@@ -114,7 +128,6 @@ export class SimNode {
       this.#later(0, 1, () => this.take({ type: "processed", hash, isAccepted: block.payload.length === 1 }));
     if (extend) this.#later(0, 1, () => this.take({ type: "extended", ...extend, data: `extension of ${this.id}` }));
     if (commit) this.#later(0.1, 1, () => this.#commit(commit));
-    for (const { to, height } of serve) this.#serve(to, height);
   }
 
   #commit({ block, hash, commit }: NonNullable<Batch["commit"]>): void {
@@ -131,7 +144,8 @@ export class SimNode {
   }
 
   #tick(): void {
-    this.#later(10, 20, () => {
+    const { tickMs = 20 } = this.#world;
+    this.#later(tickMs / 2, tickMs, () => {
       this.take({ type: "tick" });
       this.#tick();
     });
