@@ -16,14 +16,17 @@ export interface StepDownOptions {
   readonly failures: () => readonly Failure[];
   readonly blockMs: number;
   readonly idleTracker: Pick<IdleTracker, "idleMs">;
-  /** The time between two checks. Default: 1 s. */
+  /** The time between two checks. Default: 500 ms. */
   readonly pollMs?: number;
   /** The monotonic clock, in milliseconds. */
   readonly now?: () => number;
 }
 
-/** The time allowed for an orderly handover. With a disk that hangs, it never completes. */
-const ORDERLY_MS = 5_000;
+/**
+ * The time allowed for an orderly handover: one write, and the log's 2 s for a switchover. With a disk that hangs, it
+ * never completes. With the 10 s that make a stall and one check, it leaves a successor time to begin within 15 s.
+ */
+const ORDERLY_MS = 3_000;
 
 /** The replicas that have everything and are answering. */
 export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "replicas">): readonly string[] =>
@@ -34,7 +37,7 @@ export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "r
     .map(({ id }) => id);
 
 export function createStepDownTask(options: StepDownOptions): LeaderTask {
-  const { pollMs = 1_000, now = () => performance.now() } = options;
+  const { pollMs = 500, now = () => performance.now() } = options;
   return {
     name: "fitness",
     isVital: false,
