@@ -56,6 +56,11 @@ export class Blocks {
     return block;
   }
 
+  /** The height of the chain's newest block. */
+  get executedHeight(): number {
+    return Number(this.#chain.header(this.#chain.heads().latest)?.number ?? 0n);
+  }
+
   /** Whether the chain still has the block's transactions. */
   isKept(height: number): boolean {
     const { oldest } = this.#chain.heads();

@@ -1,5 +1,6 @@
 /** Follows the chain block by block. Adds each block to the index and then tells the listeners. */
 
+import { pause } from "@coracle/base/async";
 import type { BlockIndex } from "./block-index.ts";
 import type { Blocks } from "./blocks.ts";
 import { hashOf } from "./format/transaction.ts";
@@ -9,6 +10,8 @@ export interface BlockEvent {
   /** The SHA-256 of each transaction. */
   readonly hashes: readonly string[];
 }
+
+const POLL_MS = 20;
 
 export class BlockFeed {
   readonly #blocks: Blocks;
@@ -51,6 +54,11 @@ export class BlockFeed {
       const { height, firstHeight } = await this.#blocks.ask(({ status }) => status());
       for (let next = Math.max(this.#index.last + 1, firstHeight); next <= height && !this.#isStopped; next++)
         await this.#indexBlock(next, firstHeight);
+      // The chain tells of a block before it is on the disk, and consensus counts it only afterwards, without an event.
+      if (height < this.#blocks.executedHeight) {
+        this.#isBehind = true;
+        await pause(POLL_MS);
+      }
     }
   }
 

@@ -1,0 +1,37 @@
+import { expect, it } from "vitest";
+import { Blocks } from "../../src/comet/blocks.ts";
+import { BlockFeed } from "../../src/comet/feed.ts";
+
+/** A chain that has block 1 already. Consensus counts it only after it was asked `lateAnswers` times. */
+function feedOf(lateAnswers: number) {
+  let asked = 0;
+  const consensus = {
+    status: async () => ({ height: ++asked > lateAnswers ? 1 : 0, firstHeight: 1 }),
+    block: async () => ({ commit: { hash: "00" } }),
+  };
+  const hash = new Uint8Array(32);
+  const chain = {
+    heads: () => ({ latest: hash }),
+    header: () => ({ number: 1n }),
+    hashAt: () => hash,
+    block: () => ({ transactions: [] }),
+    receipts: () => [],
+  };
+  const index = { last: 0, add: async () => {} };
+  const feed = new BlockFeed(new Blocks(consensus as never, chain as never), index as never, true);
+  const announced: number[] = [];
+  feed.subscribe(({ height }) => void announced.push(height));
+  return { feed, announced };
+}
+
+it("a block is announced without a further one, even if consensus still waited for the disk at its event", async () => {
+  const { feed, announced } = feedOf(2);
+  await feed.catchUp();
+  expect(announced).toEqual([1]);
+});
+
+it("the feed stops while it waits for consensus", async () => {
+  const { feed, announced } = feedOf(Number.POSITIVE_INFINITY);
+  await Promise.all([feed.catchUp(), feed.stop()]);
+  expect(announced).toEqual([]);
+});
