@@ -1,6 +1,6 @@
 /** The options of a member, and its limits. */
 import type { Duplex } from "node:stream";
-import type { WireLimits, WirePeer, WireProof, WireTls } from "@coracle/wire";
+import type { WireConnectModule, WireLimits, WirePeer, WireProof, WireTls } from "@coracle/wire";
 import { RaftError } from "./errors.ts";
 import type { Member, StateMachine } from "./types.ts";
 
@@ -40,7 +40,7 @@ export interface RaftTiming {
   readonly requestMs: number;
   /**
    * A leader whose disk or state machine makes no progress for this long, although committed entries wait, hands over
-   * to a voter that does better; default 10 000.
+   * to a voter that does better. A member whose event loop is blocked is waited for as long. Default: 10 000.
    */
   readonly maxStallMs: number;
 }
@@ -108,6 +108,11 @@ export interface RaftOptions {
   /** Opens a connection to a member's address; default: TCP, or TLS if `tls` is given. */
   readonly connect?: ((peer: WirePeer, signal: AbortSignal) => Promise<Duplex>) | undefined;
   /**
+   * `connect` for the thread that tells the others when this member's event loop is blocked. With `connect` but without
+   * this, there is no such thread, and a leader that is busy for `electionMs` is replaced.
+   */
+  readonly busyConnect?: WireConnectModule | undefined;
+  /**
    * Files for mutual TLS; false turns encryption off, unless `connect` adds its own. Default: TLS without files if
    * `proof` is given.
    */
@@ -162,6 +167,7 @@ export interface Settings {
   readonly bootstrap: readonly Member[] | undefined;
   readonly listen: RaftOptions["listen"];
   readonly connect: RaftOptions["connect"];
+  readonly busyConnect: WireConnectModule | undefined;
   readonly tls: WireTls | false | undefined;
   readonly proof: WireProof | undefined;
   readonly onRequest: NonNullable<RaftOptions["onRequest"]>;
@@ -177,7 +183,7 @@ const silent: LogSink = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Throws RaftError `invalid`. */
 export function resolveSettings(options: RaftOptions): Settings {
-  const { id, clusterId, dir, stateMachine, listen, connect, tls, proof } = options;
+  const { id, clusterId, dir, stateMachine, listen, connect, busyConnect, tls, proof } = options;
   if (!ID.test(id)) throw invalid(`the id "${id}" is not 16 hex digits`);
   if (clusterId === "" || dir === "") throw invalid("clusterId and dir must be given");
   return {
@@ -187,6 +193,7 @@ export function resolveSettings(options: RaftOptions): Settings {
     stateMachine,
     listen,
     connect,
+    busyConnect,
     tls,
     proof,
     bootstrap: options.bootstrap && checkedBootstrap(options.bootstrap, id),

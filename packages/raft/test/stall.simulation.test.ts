@@ -1,4 +1,4 @@
-/** Disks and state machines that hang: when the leader changes, and when it must not. `SIM_SEEDS=200` runs more seeds. */
+/** Work that hangs or takes long: when the leader changes, and when it must not. `SIM_SEEDS=200` runs more seeds. */
 import { seedCount } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { Faulty } from "./sim/faults.ts";
@@ -121,6 +121,15 @@ describe("a leader stays", () => {
       expect([scene.leader.core.isLeading, scene.elections]).toEqual([true, 0]);
     }));
 
+  it("while the event loops of all its followers are blocked", () =>
+    play({}, (scene) => {
+      for (const node of scene.followers) node.block();
+      scene.pass(5000);
+      for (const node of scene.followers) node.wake();
+      scene.pass(2000);
+      expect([scene.leader.core.isLeading, scene.elections]).toEqual([true, 0]);
+    }));
+
   it("if all members were paused while it had work to do", () =>
     play({}, (scene) => {
       scene.leader.hang("apply");
@@ -131,6 +140,30 @@ describe("a leader stays", () => {
       scene.pass(2000);
       expect(scene.elections).toBe(0);
     }));
+});
+
+describe("a leader whose event loop is blocked", () => {
+  it("stays for 8 s, and is replaced within 15 s even if its busy signal goes on", () =>
+    play({}, (scene) => {
+      scene.leader.block();
+      scene.pass(8000);
+      expect(scene.elections).toBe(0);
+      scene.pass(DEADLINE_MS - 8000);
+      expect(scene.successor).toBeDefined();
+    }));
+
+  it.each<[string, (scene: Scene) => void]>([
+    ["killed", ({ group, leader }) => group.crash(leader.id)],
+    ["cut off", ({ group, leader }) => group.network.isolate(leader.id, group.ids)],
+  ])("is replaced within 2 s once it is %s", (_, fault) =>
+    play({}, (scene) => {
+      scene.leader.block();
+      scene.pass(2000);
+      fault(scene);
+      scene.pass(2000);
+      expect(scene.successor).toBeDefined();
+    }),
+  );
 });
 
 describe("a member whose apply hangs", () => {

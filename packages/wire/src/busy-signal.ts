@@ -47,8 +47,9 @@ export class BusySignal {
   /** Throws WireError `protocol` for options that the thread can't follow. */
   constructor(options: WireOptions, busy: WireBusy) {
     const { protocol, cluster, id, tls, proof, connect } = options;
-    if (connect || (proof && "sign" in proof))
-      throw new WireError("protocol", "`busy` works neither with `connect` nor with a proof by signatures");
+    if (connect && !busy.connect)
+      throw new WireError("protocol", "with `connect`, `busy` needs a `connect` of its own");
+    if (proof && "sign" in proof) throw new WireError("protocol", "`busy` does not work with a proof by signatures");
     this.#options = options;
     const dueAt = new BigInt64Array(new SharedArrayBuffer(8));
     this.#data = { protocol, cluster, id, tls, busy, hasProof: proof !== undefined, dueAt };

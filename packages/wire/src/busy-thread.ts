@@ -1,7 +1,9 @@
 /** The worker thread that tells peers "busy, not dead" while the main event loop is blocked (see `busy-signal.ts`). */
+import type { Duplex } from "node:stream";
 import { parentPort, workerData } from "node:worker_threads";
 import { BUSY_SUFFIX, type BusyThreadData, type BusyThreadUpdate, sharedNow } from "./busy-signal.ts";
 import { createEndpoint } from "./endpoint.ts";
+import type { WireConnectModule, WireOptions, WirePeer } from "./options.ts";
 
 /** Connections stay open for this long after the last signal, because long work often comes in series. */
 const LINGER_MS = 5000;
@@ -16,12 +18,18 @@ const endpoint = createEndpoint({
   cluster,
   id: id + BUSY_SUFFIX,
   listen: false,
+  connect: busy.connect && (await loadConnect(busy.connect)),
   tls,
   proof: hasProof ? { secrets: () => known.secrets, isRequired: () => known.isRequired } : undefined,
   // A peer that is busy itself accepts no connection, and must hear of this one soon after it is done.
   limits: { handshakeMs: busy.maxMs, retryMinMs: busy.everyMs, retryMaxMs: busy.everyMs },
   handlers: { up: (peer) => void (isBusy() && signal(peer)) },
 });
+
+async function loadConnect({ url, data }: WireConnectModule): Promise<WireOptions["connect"]> {
+  const loaded: { connect(peer: WirePeer, signal: AbortSignal, data: unknown): Promise<Duplex> } = await import(url);
+  return (peer, signal) => loaded.connect(peer, signal, data);
+}
 
 const lateMs = (): number => Number(sharedNow() - Atomics.load(dueAt, 0));
 

@@ -15,6 +15,7 @@ export { createEndpoint, type RequestOptions, type WireEndpoint } from "./endpoi
 export { WireError, type WireErrorCode } from "./errors.ts";
 export type {
   WireBusy,
+  WireConnectModule,
   WireHandlers,
   WireIdentity,
   WireLimits,

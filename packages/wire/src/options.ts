@@ -60,6 +60,14 @@ export interface WireBusy {
   readonly everyMs: number;
   /** A loop that is later than this hangs, and peers are told no more. */
   readonly maxMs: number;
+  /** Needed with `WireOptions.connect`, because another thread can't call that function. */
+  readonly connect?: WireConnectModule | undefined;
+}
+
+/** A module whose export `connect` is like `WireOptions.connect`, and gets a copy of `data` as its third argument. */
+export interface WireConnectModule {
+  readonly url: string;
+  readonly data?: unknown;
 }
 
 export interface WireLimits {
@@ -162,7 +170,7 @@ export interface WireOptions {
    */
   readonly tls?: WireTls | false | undefined;
   readonly proof?: WireProof | WireIdentity | undefined;
-  /** Not together with `connect` or a `WireIdentity`. Default: peers are not told. */
+  /** Not together with a `WireIdentity`. Default: peers are not told. */
   readonly busy?: WireBusy | undefined;
   readonly handlers: WireHandlers;
   readonly limits?: Partial<WireLimits> | undefined;

@@ -84,7 +84,7 @@ it("a busy signal with a wrong secret is refused", async () => {
   expect(seen).not.toContain("busy a");
 });
 
-it("the option `busy` can't be combined with a custom `connect`", () => {
+it("the option `busy` needs a module for a custom `connect`", () => {
   const connect = () => Promise.reject(new RangeError("not called"));
-  expect(() => createEndpoint({ ...COMMON, id: "a", connect, handlers: {} })).toThrow(/`busy` works neither/);
+  expect(() => createEndpoint({ ...COMMON, id: "a", connect, handlers: {} })).toThrow(/a `connect` of its own/);
 });

@@ -9,9 +9,11 @@
  * Where to read on: `election.ts` decides who leads, `leader.ts` when an entry is committed, `replication.ts` how other
  * members' logs are made equal to the leader's, `follower.ts` what a follower accepts, `reads.ts` when a read is
  * linearizable, `change.ts` how the membership changes, `transfer.ts` how a leader leaves, `stall.ts` when it leaves
- * because its work hangs, and `compaction.ts` which entries may be dropped.
+ * because its work hangs, `busy.ts` how long a busy member is waited for, and `compaction.ts` which entries may be
+ * dropped.
  */
 import type { RaftStatus } from "../types.ts";
+import { onPeerBusy } from "./busy.ts";
 import { onChange } from "./change.ts";
 import { compact } from "./compaction.ts";
 import { campaign, isSticky, onLeaderLost, onVote, onVoteReply, tickElection } from "./election.ts";
@@ -60,6 +62,7 @@ export class Core {
       elapsed: 0,
       timeout: 0,
       hasLostLeader: false,
+      leaderHeardAt: 0,
       votes: new Map(),
       leading: undefined,
       ack: undefined,
@@ -177,6 +180,7 @@ const INPUTS: Handlers<Input, []> = {
   durable: (step, { write }) => onDurable(step, write),
   "peer-up": (step, { id }) => ifLeading(step, (leading) => onPeerUp(step, leading, id)),
   "peer-down": (step, { id }) => onPeerDown(step, id),
+  "peer-busy": ({ node }, { id }) => onPeerBusy(node, id),
   snapshot: (step, { from, term, meta }) => {
     if (term < step.node.term) return;
     if (term > step.node.term) becomeFollower(step, term, from);

@@ -11,6 +11,7 @@ function follow(step: Step, from: string): void {
   assert(node.role !== "leader", "a term has one leader");
   if (node.role !== "follower" || node.leader !== from) becomeFollower(step, node.term, from);
   node.hasLostLeader = false;
+  node.leaderHeardAt = node.ticks;
   node.isToldRemoved = false;
   resetTimer(node);
 }

@@ -49,6 +49,8 @@ export interface Node {
    * full timeout nor refuses votes for others.
    */
   hasLostLeader: boolean;
+  /** The tick of the leader's last message. */
+  leaderHeardAt: number;
   votes: Map<string, boolean>;
   leading: LeaderState | undefined;
   /**

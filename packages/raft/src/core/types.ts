@@ -116,6 +116,8 @@ export type Input =
    */
   | { readonly type: "peer-up"; readonly id: string }
   | { readonly type: "peer-down"; readonly id: string }
+  /** The peer's process runs, but its event loop is blocked. */
+  | { readonly type: "peer-busy"; readonly id: string }
   /**
    * A snapshot sent by the leader of `term` is complete, checked and durable here. The batch sets `install` if it is to
    * be used.

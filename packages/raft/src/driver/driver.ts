@@ -236,7 +236,9 @@ export class RaftDriver implements OpenRaft {
   }
 
   #createEndpoint(): WireEndpoint {
-    const { id, clusterId, listen, connect, tls, proof, random, limits, wire, logger } = this.#settings;
+    const { id, clusterId, listen, connect, busyConnect, tls, proof, random, timing, limits, wire, logger } =
+      this.#settings;
+    const busy = { everyMs: timing.heartbeatMs, maxMs: timing.maxStallMs, connect: busyConnect };
     return createEndpoint({
       protocol: "raft/1",
       cluster: clusterId,
@@ -246,6 +248,7 @@ export class RaftDriver implements OpenRaft {
       connect,
       tls,
       proof,
+      busy: connect && !busyConnect ? undefined : busy,
       random,
       flush: "turn",
       limits: { maxFrameBytes: limits.maxCommandBytes + limits.maxAppendBytes + 65_536, ...wire },
@@ -261,6 +264,9 @@ export class RaftDriver implements OpenRaft {
           logger.debug({ peer, reason: reason.message }, "no connection to a member");
           this.#submit({ type: "peer-down", id: peer });
         },
+        busy: (peer) => this.#submit({ type: "peer-busy", id: peer }),
+        busyFailed: (error) =>
+          logger.warn({ error: error.message }, "members are no longer told when this one is busy, and may replace it"),
         refused: (address, reason) =>
           logger.warn({ address, reason: reason.message }, "refused a connection that is not from a member"),
       },
@@ -282,6 +288,7 @@ export class RaftDriver implements OpenRaft {
   }
 
   #tick(): void {
+    this.#endpoint.expectTurn(this.#settings.timing.tickMs);
     this.#submit({ type: "tick", progress: this.#applier.progress });
     if (this.#proposals.hasWaiting) this.#forwarder.schedule();
   }

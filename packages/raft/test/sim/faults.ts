@@ -86,6 +86,8 @@ export class Faults {
     ["apply hangs", (id) => this.#hang(this.#group.node(id), "apply")],
     ["the leader's disk hangs", () => this.#onLeader((node) => this.#hang(node, "disk"))],
     ["the leader's apply hangs", () => this.#onLeader((node) => this.#hang(node, "apply"))],
+    ["busy", (id) => this.#block(this.#group.node(id))],
+    ["the leader is busy", () => this.#onLeader((node) => this.#block(node))],
   ];
 
   heal(): void {
@@ -154,6 +156,11 @@ export class Faults {
 
   #pause(node: SimNode | undefined): void {
     node?.sleep();
+    this.#later(200, 3000, () => node?.wake());
+  }
+
+  #block(node: SimNode | undefined): void {
+    node?.block();
     this.#later(200, 3000, () => node?.wake());
   }
 

@@ -54,6 +54,7 @@ export interface World {
 export type Part = "disk" | "apply";
 
 const REQUEST_MS = 1500;
+const BUSY_SIGNAL_MS = 100;
 const LIMITS = { maxCommandBytes: 10_000, maxPending: 100, maxPendingBytes: 100_000 };
 
 export class SimNode {
@@ -77,6 +78,7 @@ export class SimNode {
   #isBusy = false;
   #isDead = false;
   #isAsleep = false;
+  #isBlocked = false;
   #backlog: (() => void)[] = [];
   #sinceSnapshot = 0;
   #incoming: State | undefined;
@@ -117,8 +119,28 @@ export class SimNode {
     this.#isAsleep = true;
   }
 
+  /** Blocks the event loop until `wake`. Another thread tells the others so, here without a limit. */
+  block(): void {
+    this.sleep();
+    if (this.#isBlocked) return;
+    this.#isBlocked = true;
+    const { network, scheduler } = this.#world;
+    const signal = () => {
+      if (this.#isDead || !this.#isBlocked) return;
+      for (const { id } of this.core.membership.members)
+        if (id !== this.id) network.send(this.id, id, () => this.#world.node(id)?.toldBusy(this.id));
+      scheduler.after(BUSY_SIGNAL_MS, signal);
+    };
+    scheduler.after(BUSY_SIGNAL_MS, signal);
+  }
+
+  toldBusy(id: string): void {
+    this.#awake(() => this.submit({ type: "peer-busy", id }));
+  }
+
   wake(): void {
     this.#isAsleep = false;
+    this.#isBlocked = false;
     for (const task of this.#backlog.splice(0)) this.#awake(task);
   }
 

@@ -28,7 +28,7 @@ export interface RunOptions {
   readonly snapshotEntries?: number;
   /** How long it takes to send a snapshot. Default: up to 300 ms. */
   readonly transferMs?: number;
-  /** Whether disks and state machines hang too, among the other faults. */
+  /** Whether disks, state machines and event loops hang too, among the other faults. */
   readonly hasHangs?: boolean;
   /** Default: the driver's 10 s. */
   readonly maxStallTicks?: number;

@@ -8,8 +8,7 @@ import { parsePodReport } from "../membership/parse.ts";
 import type { BootstrapRequest, PodReport } from "../membership/types.ts";
 import { isAllowed } from "./allowed-names.ts";
 import { type MessageMacs, macHeader, macIn, noMacs } from "./message-macs.ts";
-import { PEER_PATH, RAFT_PATH } from "./routes.ts";
-import { RAFT_PROTOCOL } from "./server.ts";
+import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
 import { readTls, type TlsFiles } from "./tls.ts";
 
 /** A report names every member at most twice. */

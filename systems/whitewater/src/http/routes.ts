@@ -7,12 +7,10 @@ import { addMember, cluster, listMembers, moveLeader, promoteMember, removeMembe
 import type { HttpContext, RunningMember } from "./context.ts";
 import { deleteKey, getKey, putKey } from "./kv-routes.ts";
 import { macHeader, macIn, noMacs } from "./message-macs.ts";
+import { PEER_PATH } from "./peer-paths.ts";
 import { failure, json, type RouteResponse } from "./response.ts";
 import { addPart, beginRestore, dropRestore, finishRestore } from "./restore-routes.ts";
 import { watchKey } from "./watch-route.ts";
-
-export const PEER_PATH = "/peer/membership";
-export const RAFT_PATH = "/peer/raft";
 
 export interface Route {
   readonly method: string;

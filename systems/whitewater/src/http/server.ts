@@ -13,8 +13,9 @@ import { messageOf, WhitewaterError } from "../errors.ts";
 import { isAllowed } from "./allowed-names.ts";
 import { type RouteRequest, readBody } from "./call.ts";
 import { contextForCaller, type HttpContext } from "./context.ts";
+import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
 import { errorResponse, failure, type RouteResponse, write } from "./response.ts";
-import { findRoute, PEER_PATH, RAFT_PATH, type Route } from "./routes.ts";
+import { findRoute, type Route } from "./routes.ts";
 import { followTls, readTls, type TlsFiles } from "./tls.ts";
 
 export interface HttpLimits {
@@ -43,8 +44,6 @@ export interface HttpServer {
   stop(): Promise<void>;
 }
 
-/** Name of the protocol that members switch to. */
-export const RAFT_PROTOCOL = "whitewater-raft";
 /** Time for sending a request's headers. A slower client would only occupy the connection. */
 const HEADERS_MS = 10_000;
 const MAX_HEAD_BYTES = 16_384;

@@ -1,6 +1,7 @@
 /** Starts a member once it belongs to a cluster: Raft log, store, client ports, and the membership reconciler. */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { compiledUrl } from "@coracle/base/threads";
 import { type Discovery, type Logger, listenHost } from "@coracle/pod";
 import { type Member, openRaft, type Raft, type RaftMetrics, type RaftOptions } from "@coracle/raft";
 import { type Auth, createAuth } from "../auth/auth.ts";
@@ -32,6 +33,8 @@ import { logSink } from "./log-sink.ts";
 import type { PeerAuth } from "./peer-auth.ts";
 import { progressInterval } from "./progress-interval.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
+
+const BUSY_DIAL = compiledUrl("../http/busy-dial.js", import.meta.url);
 
 export interface MemberOptions {
   readonly self: OwnPod;
@@ -187,6 +190,7 @@ const raftOptions = (
     stateMachine: store,
     bootstrap: hasMember(roster, identity.id) ? roster.seats : undefined,
     connect: (peer, signal) => dial(memberOf(raft(), peer.id), `${peer.host}:${peer.port}`, locations, tls, signal),
+    busyConnect: { url: BUSY_DIAL.href, data: tls },
     onRequest: async (_from, method, payload) => {
       if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));

@@ -1,0 +1,14 @@
+/**
+ * Tells a busy member from a dead one. While a member's event loop is blocked, as by a long garbage collection, a thread
+ * of its own says so. That only delays elections, so safety does not depend on it. A member that was killed, paused or
+ * cut off sends no such signal, and is replaced as soon as without it.
+ */
+import type { Node } from "./node.ts";
+
+export function onPeerBusy(node: Node, id: string): void {
+  const peer = node.leading?.peers.get(id);
+  if (peer && !peer.isDown) peer.heardAt = node.ticks;
+  // Bounded here too, because the signal has a connection of its own, which may work when the leader's does not.
+  const isAwaited = node.ticks - node.leaderHeardAt < node.config.maxStallTicks;
+  if (node.role === "follower" && node.leader === id && !node.hasLostLeader && isAwaited) node.elapsed = 0;
+}

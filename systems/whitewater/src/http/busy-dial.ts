@@ -1,0 +1,8 @@
+/** How the thread that says "busy" connects to other members (`RaftOptions.busyConnect`). */
+import type { Duplex } from "node:stream";
+import type { WirePeer } from "@coracle/wire";
+import { dialRaft } from "./dial.ts";
+import type { TlsFiles } from "./tls.ts";
+
+export const connect = ({ host, port }: WirePeer, signal: AbortSignal, tls: TlsFiles | undefined): Promise<Duplex> =>
+  dialRaft(host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`, tls, signal);
