@@ -2,6 +2,7 @@
  * The plug-in for the fault-injection test `coracle drill whitewater`: a client, its operations, and the register model
  * against which each key's history is checked.
  */
+import { joinHostPort } from "@coracle/base/address";
 import {
   type Access,
   type DrillClient,
@@ -94,8 +95,7 @@ async function targetOf(access: Access, { host, port, servesTls }: Member, timeo
   const { ca, session } = await credentialsOf(access);
   // A Secret may have a CA for other purposes, such as the port for etcd's clients.
   const isSecured = servesTls ?? ca !== undefined;
-  const address = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-  const endpoint = `${isSecured ? "https" : "http"}://${address}`;
+  const endpoint = `${isSecured ? "https" : "http"}://${joinHostPort(host, port)}`;
   return { endpoints: [endpoint], timeoutMs, session, ...(isSecured && { ca }) };
 }
 

@@ -1,5 +1,7 @@
 /** Builds a `DrillPlugin` for a user's own service from a few options: its protocol or client, port and leader rule. */
+
 import { randomUUID } from "node:crypto";
+import { joinHostPort } from "@coracle/base/address";
 import { DrillError, isDrillError } from "../errors.ts";
 import type { Access, DrillClient, DrillPlugin, LeaderRule, Member, Outcome } from "../plugin.ts";
 import type { RegisterOutput } from "../register.ts";
@@ -132,9 +134,9 @@ class Session {
   readMs: number | undefined;
 
   constructor(connection: Connection, access: Access, member: Member) {
-    const host = member.host.includes(":") ? `[${member.host}]` : member.host;
+    const url = `http://${joinHostPort(member.host, member.port)}`;
     this.#connection = connection;
-    this.#target = { ...member, url: `http://${host}:${member.port}`, secret: (name, key) => access.secret(name, key) };
+    this.#target = { ...member, url, secret: (name, key) => access.secret(name, key) };
   }
 
   /** True if the client can't tell. */

@@ -1,6 +1,7 @@
 import { createReadStream, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { joinHostPort } from "@coracle/base/address";
 import { parseJson, readTextSync } from "@coracle/base/text";
 import type { Chain } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
@@ -129,7 +130,7 @@ async function serve(values: Values, service: NodeService, resources: NodeResour
     throw error;
   });
   const url = (scheme: string, at: { host: string; port: number } | undefined) =>
-    at && `${scheme}://${at.host.includes(":") ? `[${at.host}]` : at.host}:${at.port}`;
+    at && `${scheme}://${joinHostPort(at.host, at.port)}`;
   output.ready({
     http: url("http", server.http) as string,
     ws: url("ws", server.ws),

@@ -1,6 +1,8 @@
 /** In-cluster configuration: how a pod reaches the Kubernetes API server with its service account. */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { joinHostPort } from "@coracle/base/address";
 import { KubeError } from "../errors.ts";
 import { tokenFileCredentials } from "./credentials.ts";
 import { followFile } from "./followed-file.ts";
@@ -32,7 +34,7 @@ export async function inCluster(env: Env = process.env, dir = SERVICE_ACCOUNT_DI
   });
   const namespace = await readFile(join(dir, "namespace"), "utf8").catch(() => "");
   return {
-    server: `https://${host.includes(":") ? `[${host}]` : host}:${env.KUBERNETES_SERVICE_PORT}`,
+    server: `https://${joinHostPort(host, env.KUBERNETES_SERVICE_PORT ?? "")}`,
     namespace: env.POD_NAMESPACE || env.NAMESPACE || namespace.trim() || "default",
     tls: { ca, currentCa: () => caFile.read() },
     credentials: tokenFileCredentials(join(dir, "token")),

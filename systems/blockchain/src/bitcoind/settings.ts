@@ -1,6 +1,8 @@
 /** Translates the options of `bitcoind` to this node's own settings. */
+
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
+import { joinHostPort } from "@coracle/base/address";
 import { loadConfig } from "@coracle/pod";
 import { SOFT_FORKS, type SoftForkHeights } from "../consensus/soft-forks.ts";
 import { BlockchainError } from "../errors.ts";
@@ -32,7 +34,7 @@ export function settingsOf(options: Options): NodeSettings {
     "tree-dir": options.datadir,
     "blocks-tree": NETWORK_FOLDER,
     "wallet-file": join(nodeFolder(options), "wallets", "wallets.dat"),
-    "node-addr": host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`,
+    "node-addr": joinHostPort(host, port),
     "node-connect-nodes": peers.map((address) => withPort(address, P2P_PORT)).join(",") || undefined,
     "rpc-host": options.rpcallowip && options.rpcbind?.[0] ? hostOf(options.rpcbind[0]) : undefined,
     "rpc-port": portOf(options.rpcbind?.[0]) ?? options.rpcport ?? RPC_PORT,

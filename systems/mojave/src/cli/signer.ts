@@ -1,4 +1,5 @@
 /** The commands and options of `mojave-signer`. */
+import { joinHostPort } from "@coracle/base/address";
 import { podIdentity } from "@coracle/pod";
 import { Command } from "commander";
 import type { SignerStatus } from "../custody/client.ts";
@@ -89,7 +90,7 @@ async function status(settings: SignerSettings): Promise<string> {
 
 async function fetchStatus({ "health.addr": host, "health.port": port }: SignerSettings): Promise<SignerStatus> {
   const name = host === undefined || host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
-  const url = `http://${name.includes(":") ? `[${name}]` : name}:${port}/status`;
+  const url = `http://${joinHostPort(name, port)}/status`;
   const answer = (await fetch(url, { signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) })
     .then((response) => response.json())
     .catch(() => undefined)) as (SignerStatus & { readonly role: string }) | undefined;

@@ -4,7 +4,7 @@
  */
 
 import { lookup } from "node:dns/promises";
-import { isIPv6 } from "node:net";
+import { joinHostPort } from "@coracle/base/address";
 import { pause } from "@coracle/base/async";
 import { codeOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
@@ -101,7 +101,7 @@ export class Sources {
   }
 }
 
-const nameOf = ({ host, port }: FeedAddress): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+const nameOf = ({ host, port }: FeedAddress): string => joinHostPort(host, port);
 
 const NOBODY = ["ECONNREFUSED", "ENOTFOUND", "ENODATA"];
 

@@ -1,5 +1,5 @@
 /** Opens a sequencer as a member of a replicated group, and connects it to its environment (`environment.ts`). */
-import { isIPv6 } from "node:net";
+import { joinHostPort } from "@coracle/base/address";
 import type { LogMetrics } from "@coracle/lease-log";
 import type { Logger, Phase } from "@coracle/pod";
 import { batchLimits } from "../leader/batches.ts";
@@ -75,5 +75,5 @@ const rpcAddresses =
   ({ hostOf }: Pick<ClusterEnvironment, "hostOf">, port: number) =>
   (id: string): string | undefined => {
     const host = hostOf(id);
-    return host && `http://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+    return host && `http://${joinHostPort(host, port)}`;
   };

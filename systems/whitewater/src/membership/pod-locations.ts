@@ -3,7 +3,9 @@
  * DNS repeats one answer to everyone for half a minute, even if it was "no such name" or an address that the pod has
  * left.
  */
+
 import { isIP } from "node:net";
+import { joinHostPort } from "@coracle/base/address";
 import type { Peer } from "@coracle/pod";
 import type { PodLocation } from "./types.ts";
 
@@ -88,5 +90,4 @@ const locationOf = ({ name, address, at }: PodLocation): PodLocation => ({
 const isNumeric = (address: string): boolean =>
   isIP(address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "")) !== 0;
 
-export const addressOf = ({ host, port }: Pick<Peer, "host" | "port">): string =>
-  host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+export const addressOf = ({ host, port }: Pick<Peer, "host" | "port">): string => joinHostPort(host, port);

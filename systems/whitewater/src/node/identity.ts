@@ -1,5 +1,7 @@
 /** This pod's name, the address at which others reach it, and the pods that form the first cluster. */
+
 import { createHash } from "node:crypto";
+import { joinHostPort } from "@coracle/base/address";
 import { podIdentity } from "@coracle/pod";
 import type { MemberIdentity } from "../membership/types.ts";
 import type { ServerSettings } from "./settings.ts";
@@ -52,7 +54,8 @@ export function ownPodOf(
     set: isOneOfASet ? set : undefined,
     ordinal: isOneOfASet ? ordinal : undefined,
     address: settings.advertise ?? addressOf(settings, name, namespace, podIp),
-    at: settings.advertise === undefined && settings.podIp !== undefined ? numeric(podIp, settings.port) : undefined,
+    at:
+      settings.advertise === undefined && settings.podIp !== undefined ? joinHostPort(podIp, settings.port) : undefined,
     rendezvous: rendezvousIn(settings.rendezvous),
     first: isOneOfASet ? podsFrom(set, firstOrdinal, initialClusterSize) : [name],
     inKubernetes,
@@ -71,10 +74,8 @@ function addressOf(
   ip: string,
 ): string {
   if (serviceName !== undefined) return `${name}.${serviceName}.${namespace}.svc.${clusterDomain}:${port}`;
-  return numeric(ip, port);
+  return joinHostPort(ip, port);
 }
-
-const numeric = (ip: string, port: number): string => (ip.includes(":") ? `[${ip}]:${port}` : `${ip}:${port}`);
 
 /**
  * Reads the address that manifests build from variables. If the Service does not exist, a variable is not replaced, and
@@ -82,7 +83,7 @@ const numeric = (ip: string, port: number): string => (ip.includes(":") ? `[${ip
  */
 function rendezvousIn(text: string | undefined): string | undefined {
   const [, host, port] = /^\[?([\w.:-]+?)\]?:(\d{1,5})$/.exec(text ?? "") ?? [];
-  return host === undefined ? undefined : numeric(host, Number(port));
+  return host === undefined ? undefined : joinHostPort(host, Number(port));
 }
 
 /** The names by which clients and members know this pod, besides those that every server in a cluster answers to. */

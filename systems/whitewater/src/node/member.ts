@@ -1,6 +1,8 @@
 /** Starts a member once it belongs to a cluster: Raft log, store, client ports, and the membership reconciler. */
+
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { joinHostPort } from "@coracle/base/address";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Discovery, type Logger, listenHost } from "@coracle/pod";
 import { type Member, openRaft, type Raft, type RaftMetrics, type RaftOptions } from "@coracle/raft";
@@ -189,7 +191,8 @@ const raftOptions = (
     dir: raftDir(settings.dataDir),
     stateMachine: store,
     bootstrap: hasMember(roster, identity.id) ? roster.seats : undefined,
-    connect: (peer, signal) => dial(memberOf(raft(), peer.id), `${peer.host}:${peer.port}`, locations, tls, signal),
+    connect: (peer, signal) =>
+      dial(memberOf(raft(), peer.id), joinHostPort(peer.host, peer.port), locations, tls, signal),
     busyConnect: { url: BUSY_DIAL.href, data: tls },
     onRequest: async (_from, method, payload) => {
       if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);

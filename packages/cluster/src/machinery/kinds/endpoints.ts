@@ -1,5 +1,5 @@
 /** The Kubernetes kind Endpoints: its defaults, validation and columns in `kubectl get`. */
-import { isIPv6 } from "node:net";
+import { joinHostPort } from "@coracle/base/address";
 import type { Endpoints } from "kubernetes-types/core/v1.js";
 import { defaultPortProtocols, items } from "../defaulting.ts";
 import { ageColumn, column, firstThree, NONE, nameColumn, printer } from "../print/columns.ts";
@@ -44,7 +44,7 @@ function formatEndpoints({ subsets = [] }: Endpoints): string {
   const all = subsets.flatMap(({ addresses = [], ports = [] }) =>
     ports.length === 0
       ? addresses.map(({ ip }) => ip)
-      : ports.flatMap(({ port }) => addresses.map(({ ip }) => (isIPv6(ip) ? `[${ip}]:${port}` : `${ip}:${port}`))),
+      : ports.flatMap(({ port }) => addresses.map(({ ip }) => joinHostPort(ip, port))),
   );
   return all.length === 0 ? NONE : firstThree(all);
 }
