@@ -166,6 +166,20 @@ describe("a leader whose event loop is blocked", () => {
   );
 });
 
+it("a leader does not hand over to a follower whose event loop is blocked", () => {
+  const group = new Cores("abc");
+  group.elect("a");
+  for (let i = 0; i < 12; i++) {
+    group.tick("a", 1);
+    group.mail = group.mail.filter(({ to }) => to !== "b");
+    group.settle();
+    group.step("a", { type: "peer-busy", id: "b" });
+  }
+  group.step("a", { type: "transfer", to: undefined });
+  group.settle();
+  expect(group.get("c").role).toBe("leader");
+});
+
 describe("a member whose apply hangs", () => {
   it("campaigns four election timeouts later than others", () => {
     const group = new Cores("abc", { maxStallTicks: 4 });

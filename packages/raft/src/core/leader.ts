@@ -119,7 +119,7 @@ export function tickLeader(step: Step, leading: LeaderState): void {
   // Check-quorum (thesis 6.2): a leader that can't reach a majority steps down. Otherwise it would keep clients
   // waiting, and keep its followers from electing another.
   const isReached = (voter: string) =>
-    voter === id || node.ticks - (leading.peers.get(voter)?.heardAt ?? -Infinity) <= electionTicks;
+    voter === id || node.ticks - (leading.peers.get(voter)?.aliveAt ?? -Infinity) <= electionTicks;
   if (!hasQuorum(node.log.membership, isReached)) {
     becomeFollower(step, node.term, undefined);
     return;

@@ -25,6 +25,8 @@ export class Progress {
   isWaiting = false;
   /** Tick at which the member was last heard; -Infinity if never. */
   heardAt = -Infinity;
+  /** Tick at which it last said that it is busy. That keeps the leader's quorum, but does not make it a successor. */
+  busyAt = -Infinity;
   /** Whether its connection ended and nothing was heard since. */
   isDown = false;
   /** The last round of heartbeats that the member answered. */
@@ -36,6 +38,10 @@ export class Progress {
 
   constructor(next: number) {
     this.next = next;
+  }
+
+  get aliveAt(): number {
+    return Math.max(this.heardAt, this.busyAt);
   }
 
   get flights(): number {

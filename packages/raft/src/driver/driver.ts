@@ -1,7 +1,4 @@
-/**
- * A running Raft member: wires the pure core to disk, network and state machine. Each of them has a file of its own;
- * this one shows who calls whom.
- */
+/** A running Raft member: wires the pure core to disk, network and state machine, and shows who calls whom. */
 import type { Duplex } from "node:stream";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
