@@ -18,6 +18,8 @@ const CHANGE_BYTES = 120;
 const RESORT_RATIO = 8;
 /** What it takes to find out whether a changed key is new. */
 const PEEK_STEPS = 3;
+/** What it takes to sort a changed key among the others. */
+const SORT_STEPS = 0.5;
 
 /** An overlay on its way to another thread. */
 export interface OverlayImage extends RowImage {
@@ -233,10 +235,12 @@ export class Overlay {
    * which `sort` finds in order and only merges with them.
    */
   #inOrder(): SortedIds {
-    if (!this.#sorted)
-      this.#sorted = new SortedIds(Array.from(this.#rows.positions(), (position) => this.#rows.idAt(position)));
-    else if (this.#unsorted.length * RESORT_RATIO > this.#rows.count)
-      this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
+    const rows = this.#rows;
+    const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
+    // Charged first, so that a command moves to another thread before it sorts the rows of a long write.
+    if (!this.#sorted || areManyNew) chargeSteps(SORT_STEPS * rows.count);
+    if (!this.#sorted) this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.idAt(position)));
+    else if (areManyNew) this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
     else for (const id of this.#unsorted) this.#sorted.add(id);
     this.#unsorted = [];
     return this.#sorted;
