@@ -1,12 +1,14 @@
 import { expect, it } from "vitest";
-import { LONG, metered, NO_LIMITS, unlessLong, WorkMeter } from "../src/store/meter.ts";
+import { LONG, metered, unlessLong, WorkMeter } from "../src/store/meter.ts";
 import { Overlay } from "../src/store/overlay.ts";
 
-const LIMITS = { ...NO_LIMITS, longSteps: 1000 };
+const LIMITS = { maxBytes: 1 << 28, maxSteps: 4_000_000, longSteps: 100_000 };
+const VERY_MANY = 101_000;
 const VALUE = Buffer.alloc(1);
 
-function change(overlay: Overlay, from: number, count: number): void {
+function change(overlay: Overlay, from: number, count: number): Overlay {
   for (let n = from; n < from + count; n++) overlay.set(Buffer.from(`k${n}`), VALUE);
+  return overlay;
 }
 
 /** What the thread that serves clients gets for the first changed key. */
@@ -14,18 +16,16 @@ const firstKey = (overlay: Overlay) =>
   unlessLong(LIMITS, () => metered(new WorkMeter(LIMITS), () => String(overlay.within().next().value.key)));
 
 it("a walk that would first have to sort very many changes counts as long, and one that need not does not", () => {
-  const overlay = new Overlay();
-  change(overlay, 0, 100);
+  const overlay = change(new Overlay(), 0, 100);
   expect(firstKey(overlay)).toBe("k0");
-  change(overlay, 100, 2000);
-  expect(firstKey(overlay)).toBe(LONG);
+  expect(firstKey(change(overlay, 100, VERY_MANY))).toBe(LONG);
   overlay.within().next();
-  change(overlay, 2100, 10);
-  expect(firstKey(overlay)).toBe("k0");
+  expect(firstKey(change(overlay, 100 + VERY_MANY, 10))).toBe("k0");
 });
 
-it("the first walk over very many changes counts as long", () => {
-  const overlay = new Overlay();
-  change(overlay, 0, 2000);
-  expect(firstKey(overlay)).toBe(LONG);
+it.each([
+  ["the store's", false, LONG],
+  ["a dry run's own", true, "k0"],
+])("the first walk over very many changes counts as long only in the store: %s", (_, isScratch, outcome) => {
+  expect(firstKey(change(new Overlay({ isScratch }), 0, VERY_MANY))).toBe(outcome);
 });

@@ -199,7 +199,7 @@ export class LayeredRows implements PartsTable, KeyRows {
   /** A throwaway overlay of the rows, for a dry run that nobody else sees. */
   scratch(): LayeredRows {
     const lmdb = { forgetAll: () => {}, size: this.#isUnused ? 0 : 1 };
-    return new LayeredRows(new Layer(new Overlay(), this.#layer), lmdb);
+    return new LayeredRows(new Layer(new Overlay({ isScratch: true }), this.#layer), lmdb);
   }
 
   /** Call this after something else has written to LMDB. */

@@ -18,8 +18,9 @@ const CHANGE_BYTES = 120;
 const RESORT_RATIO = 8;
 /** What it takes to find out whether a changed key is new. */
 const PEEK_STEPS = 3;
-/** What it takes to sort a changed key among the others. */
+/** What it takes to sort a changed key among the others. Up to this many, that is not charged. */
 const SORT_STEPS = 0.5;
+const MAX_FREE_SORT_ROWS = 100_000;
 
 /** An overlay on its way to another thread. */
 export interface OverlayImage extends RowImage {
@@ -48,6 +49,15 @@ export class Overlay {
   #unsorted: string[] = [];
   #expiring = 0;
   #hidesLower = false;
+  readonly #isScratch: boolean;
+
+  /**
+   * Sorting a scratch overlay is never charged. It is not written to LMDB, so each later command of a script would move
+   * to another thread and sort it again.
+   */
+  constructor({ isScratch = false } = {}) {
+    this.#isScratch = isScratch;
+  }
 
   get count(): number {
     return this.#rows.count;
@@ -238,7 +248,8 @@ export class Overlay {
     const rows = this.#rows;
     const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
     // Charged first, so that a command moves to another thread before it sorts the rows of a long write.
-    if (!this.#sorted || areManyNew) chargeSteps(SORT_STEPS * rows.count);
+    const isLongSort = (!this.#sorted || areManyNew) && rows.count > MAX_FREE_SORT_ROWS;
+    if (isLongSort && !this.#isScratch) chargeSteps(SORT_STEPS * rows.count);
     if (!this.#sorted) this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.idAt(position)));
     else if (areManyNew) this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
     else for (const id of this.#unsorted) this.#sorted.add(id);
