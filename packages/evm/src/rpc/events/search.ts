@@ -19,7 +19,7 @@ const TURN_MS = 20;
 
 /**
  * Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. Throws if it
- * was pruned.
+ * may have such logs and was pruned.
  */
 export function* logsOfBlock(
   chain: ChainReader,
@@ -27,8 +27,9 @@ export function* logsOfBlock(
   test: LogTest,
   { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: ResponseBudget } = {},
 ): Generator<Json> {
+  const bloom = chain.logsBloom?.(hash) ?? chain.header(hash)?.logsBloom;
+  if (bloom && !(test.mayHave(bloom) && bloom.some((byte) => byte !== 0))) return;
   const header = chain.header(hash);
-  if (header && !test.mayHave(header.logsBloom)) return;
   const block = chain.block(hash);
   const receipts = chain.receipts(hash);
   if (!header || !block || !receipts) throw pruned();
@@ -65,7 +66,9 @@ async function searchOnce(
   const test = logTest(query);
   const budget = new ResponseBudget(limits, "search fewer blocks, or name addresses and topics");
   if (query.blockHash) {
-    if (!chain.header(query.blockHash)) throw failed("unknown block");
+    const number = chain.header(query.blockHash)?.number;
+    if (number === undefined) throw failed("unknown block");
+    if (number > 0n && number < oldestNumber(chain)) throw pruned();
     return [...logsOfBlock(chain, query.blockHash, test, { budget })];
   }
   const { first, last } = rangeOf(chain, query, limits.blockRangeCap);
@@ -74,10 +77,8 @@ async function searchOnce(
   for (let number = first; number <= last; number++) {
     const hash = chain.hashAt(number);
     if (!hash && number < oldestNumber(chain)) throw pruned();
-    const bloom = hash && (chain.logsBloom?.(hash) ?? chain.header(hash)?.logsBloom);
-    if (!hash || !bloom) break;
-    const isCandidate = test.mayHave(bloom) && bloom.some((byte) => byte !== 0);
-    for (const log of isCandidate ? logsOfBlock(chain, hash, test, { budget }) : []) {
+    if (!hash) break;
+    for (const log of logsOfBlock(chain, hash, test, { budget })) {
       if (found.length === limits.logsCap)
         throw invalidParameters(`query returned more than ${limits.logsCap} results`);
       found.push(log);
