@@ -2,9 +2,12 @@
  * Calls from the JSON-RPC thread to the chain's thread. What the first can't read from the stores, it requests over a
  * MessagePort. Each call is a message with a number, and its answer has the same number. Events are sent as they
  * happen.
+ *
+ * A call waits while the chain's thread executes a block. Small reads must not, so they are answered from a mirror of
+ * the pool, and from the node's status as it was last sent.
  */
-import type { MessagePort } from "node:worker_threads";
-import type { Backend, ChainEvent, UnsignedTransaction } from "../backend.ts";
+import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import type { Backend, ChainEvent, PoolAccess, UnsignedTransaction } from "../backend.ts";
 import { fromText, toText } from "../bytes/text.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import { batchedPost } from "./batched-post.ts";
@@ -17,13 +20,28 @@ import {
   unpackTransaction,
   unpackTransactions,
 } from "./codec.ts";
+import { LastKnown } from "./last-known.ts";
+import { type MirroredPool, PoolMirror, type PoolUpdate, sendUpdates } from "./pool-mirror.ts";
 import type { StoredBlock } from "./store.ts";
 
 /** The parts of the backend that only the chain's thread can provide. */
 export type NodeService = Pick<Backend, "pool" | "signer" | "extension" | "subscribe" | "network"> & {
   /** Like `Chain.settled`. Answers and events wait for it, because their receiver reads the files. */
   readonly settled?: () => Promise<void> | undefined;
+  /**
+   * The pool behind `pool`. If given, JSON-RPC keeps a copy of it and no longer calls `pool.nonce` and `pool.status`,
+   * nor `pool.transaction` for small transactions. It also gets the minimum tip and the network's status with each
+   * block, and uses these while this thread is busy.
+   */
+  readonly mirroredPool?: MirroredPool | undefined;
 };
+
+const nodeStatusOf = async ({ pool, network }: NodeService) => ({
+  minimumTip: (await pool.minimumTip?.()) ?? 0n,
+  peerCount: (await network?.peerCount()) ?? 0,
+  syncing: await network?.syncing(),
+});
+type NodeStatus = Awaited<ReturnType<typeof nodeStatusOf>>;
 
 /**
  * What is sent for each transaction is sent as text, because an array takes several times as long: it gets memory of
@@ -46,12 +64,10 @@ const calls = {
     return { pending: packTransactions(pending), queued: packTransactions(queued) };
   },
   pendingBlock: async ({ pool }: NodeService): Promise<StoredBlock> => packBlock(await pool.pendingBlock()),
-  minimumTip: async ({ pool }: NodeService) => (await pool.minimumTip?.()) ?? 0n,
   accounts: async ({ signer }: NodeService) => (await signer?.accounts()) ?? [],
   send: ({ signer }: NodeService, transaction: UnsignedTransaction) => signer?.send(transaction),
   sign: ({ signer }: NodeService, address: Address, digest: Hash) => signer?.sign(address, digest),
-  peerCount: ({ network }: NodeService) => network?.peerCount(),
-  syncing: ({ network }: NodeService) => network?.syncing(),
+  nodeStatus: nodeStatusOf,
   extension: ({ extension }: NodeService, method: string, parameters: readonly unknown[]) =>
     extension?.call(method, parameters),
 } as const;
@@ -60,6 +76,7 @@ type Calls = typeof calls;
 type CallName = keyof Calls;
 type Rest<F> = F extends (service: NodeService, ...rest: infer R) => unknown ? R : never;
 type Answer<F> = F extends (...all: never[]) => infer R ? Awaited<R> : never;
+type Call = <C extends CallName>(call: C, ...values: Rest<Calls[C]>) => Promise<Answer<Calls[C]>>;
 
 interface Request {
   readonly id: number;
@@ -73,11 +90,17 @@ type Reply =
       readonly error: { readonly code: unknown; readonly message: string; readonly data: unknown };
     }
   | { readonly pending: readonly string[] }
-  | { readonly event: ChainEvent };
+  | { readonly event: ChainEvent }
+  | { readonly nodeStatus: NodeStatus }
+  /** Follows the updates with which a mirror begins. */
+  | { readonly isMirrored: true }
+  | PoolUpdate;
 
 /** Answers calls from the port until the returned function is called. */
 export function serveNode(service: NodeService, port: MessagePort): () => void {
-  const reply = afterWrites(service, batchedPost<Reply>(port));
+  const post = batchedPost<Reply>(port);
+  const reply = afterWrites(service, post);
+  const stopMirror = service.mirroredPool && feedMirror(service, service.mirroredPool, post, reply);
   const answer = async ({ id, call, values }: Request) => {
     try {
       const run = calls[call] as (service: NodeService, ...values: readonly unknown[]) => unknown;
@@ -95,7 +118,28 @@ export function serveNode(service: NodeService, port: MessagePort): () => void {
   );
   return () => {
     unsubscribe();
+    stopMirror?.();
     port.close();
+  };
+}
+
+type Post = (reply: Reply) => void;
+
+/** Keeps the other thread able to answer small reads, until the returned function is called. */
+function feedMirror(service: NodeService, pool: MirroredPool, atOnce: Post, afterWrites: Post): () => void {
+  // If this fails, so does the next call for the status, and its client gets the error.
+  const sendStatus = () =>
+    void nodeStatusOf(service).then(
+      (nodeStatus) => afterWrites({ nodeStatus }),
+      () => undefined,
+    );
+  const unwatch = sendUpdates(pool, { atOnce, afterWrites });
+  afterWrites({ isMirrored: true });
+  sendStatus();
+  const unsubscribe = service.subscribe(({ type }) => type !== "pending" && sendStatus());
+  return () => {
+    unwatch();
+    unsubscribe();
   };
 }
 
@@ -140,48 +184,47 @@ export interface NodeCapabilities {
 
 /**
  * Connects to `serveNode`. `onMessage` is called before each message takes effect, so that everything the chain had
- * stored by then can be read.
+ * stored by then can be read. `storedNonce` reads an account's nonce after the newest block, if the files have its state.
  */
 export function connectNode(
   port: MessagePort,
   { hasSigner, hasNetwork, hasMinimumTip, methods }: NodeCapabilities,
   onMessage: () => void,
+  storedNonce: (address: Address) => bigint | undefined = () => undefined,
 ): NodeService {
-  const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  const { call, settle } = callerOf(port);
   const listeners = new Set<(event: ChainEvent) => void>();
-  let count = 0;
+  const mirror = new PoolMirror();
+  const lastKnown = new LastKnown(() => call("nodeStatus"));
+  let isMirrored = false;
   const notify = (event: ChainEvent) => {
     for (const listener of listeners) listener(event);
   };
   const take = (reply: Reply) => {
-    if ("pending" in reply) return notify({ type: "pending", transactions: reply.pending.map(fromText) });
-    if ("event" in reply) return notify(reply.event);
-    const call = waiting.get(reply.id);
-    waiting.delete(reply.id);
-    if ("error" in reply) call?.reject(new RemoteError(reply.error));
-    else call?.resolve(reply.result);
+    if (isUpdate(reply)) mirror.apply(reply);
+    else if ("id" in reply) settle(reply);
+    else if ("pending" in reply) notify({ type: "pending", transactions: reply.pending.map(fromText) });
+    else if ("event" in reply) notify(reply.event);
+    else if ("nodeStatus" in reply) lastKnown.value = reply.nodeStatus;
+    else isMirrored = true;
   };
-  port.on("message", (replies: readonly Reply[]) => {
+  const receive = (replies: readonly Reply[]) => {
     onMessage();
     for (const reply of replies) take(reply);
-  });
-  const post = batchedPost<Request>(port);
-  const call = <C extends CallName>(call: C, ...values: Rest<Calls[C]>): Promise<Answer<Calls[C]>> =>
-    new Promise((resolve, reject) => {
-      const id = count++;
-      waiting.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      post({ id, call, values });
-    });
+  };
+  port.on("message", receive);
+  /** A client may know of a change whose message is still in the port: it may have heard of it by another way. */
+  const currentMirror = async () => {
+    // The caller may be a listener, and the rest of its message must come first.
+    await undefined;
+    for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) receive(next.message);
+    return isMirrored ? mirror : undefined;
+  };
   return {
     pool: {
       add: async (raw, sender) => fromText(await call("add", asText(raw), sender && asText(sender))),
-      transaction: async (hash) => {
-        const found = await call("transaction", hash);
-        return found && unpackTransaction(found);
-      },
-      nonce: (address) => call("nonce", address),
-      status: () => call("status"),
-      ...(hasMinimumTip && { minimumTip: () => call("minimumTip") }),
+      ...poolReads(call, currentMirror, storedNonce),
+      ...(hasMinimumTip && { minimumTip: async () => (await lastKnown.read()).minimumTip }),
       content: async (address) => {
         const { pending, queued } = await call("content", address);
         return { pending: unpackTransactions(pending), queued: unpackTransactions(queued) };
@@ -199,12 +242,60 @@ export function connectNode(
       },
     }),
     ...(hasNetwork && {
-      network: { peerCount: () => call("peerCount") as Promise<number>, syncing: () => call("syncing") },
+      network: {
+        peerCount: async () => (await lastKnown.read()).peerCount,
+        syncing: async () => (await lastKnown.read()).syncing,
+      },
     }),
     extension: { methods, call: (method, parameters) => call("extension", method, parameters) },
     subscribe(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
+  };
+}
+
+/** Sends calls. Pass their answers to `settle`. */
+function callerOf(port: MessagePort) {
+  const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  const post = batchedPost<Request>(port);
+  let count = 0;
+  const call: Call = (call, ...values) =>
+    new Promise((resolve, reject) => {
+      const id = count++;
+      waiting.set(id, { resolve: resolve as (value: unknown) => void, reject });
+      post({ id, call, values });
+    });
+  const settle = (reply: Extract<Reply, { id: number }>) => {
+    const caller = waiting.get(reply.id);
+    waiting.delete(reply.id);
+    if ("error" in reply) caller?.reject(new RemoteError(reply.error));
+    else caller?.resolve(reply.result);
+  };
+  return { call, settle };
+}
+
+const isUpdate = (reply: Reply): reply is PoolUpdate => Array.isArray(reply);
+
+/** Asks the chain's thread only for what no mirror can tell. */
+function poolReads(
+  call: Call,
+  currentMirror: () => Promise<PoolMirror | undefined>,
+  storedNonce: (address: Address) => bigint | undefined,
+): Pick<PoolAccess, "transaction" | "nonce" | "status"> {
+  return {
+    transaction: async (hash) => {
+      const mirror = await currentMirror();
+      const copied = mirror ? mirror.transaction(hash) : "not-copied";
+      if (copied !== "not-copied") return copied;
+      const found = await call("transaction", hash);
+      return found && unpackTransaction(found);
+    },
+    nonce: async (address) => {
+      const mirror = await currentMirror();
+      const stored = mirror && storedNonce(address);
+      return mirror && stored !== undefined ? mirror.nextNonce(address, stored) : call("nonce", address);
+    },
+    status: async () => (await currentMirror())?.status ?? call("status"),
   };
 }

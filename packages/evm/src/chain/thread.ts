@@ -10,6 +10,7 @@ import { ForkSchedule, type GenesisConfig } from "../forks/schedule.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import { openStateStore } from "../state/store.ts";
+import type { Address } from "../types.ts";
 import { connectNode, type NodeCapabilities, type NodeService, serveNode } from "./gateway.ts";
 import { StoredChain } from "./reader.ts";
 import { ChainStore } from "./store.ts";
@@ -63,7 +64,12 @@ export async function createBackend(data: unknown): Promise<Backend> {
     store.refresh();
     states.refresh();
   };
-  const service = connectNode(port, offer, refresh);
+  const chain = new StoredChain(store, states, ForkSchedule.from(config));
+  const storedNonce = (address: Address) => {
+    const state = chain.state(chain.heads().latest);
+    return state && (state.account(address)?.nonce ?? 0n);
+  };
+  const service = connectNode(port, offer, refresh, storedNonce);
   // A further thread needs new heads only to let go of old pages.
   const subscribe: NodeService["subscribe"] = (listener) =>
     service.subscribe((event) => event.type === "head" && listener(event));
@@ -71,7 +77,7 @@ export async function createBackend(data: unknown): Promise<Backend> {
     ...service,
     source: backendSource({ ...service, subscribe }, { dir, config, ...(machine && { machine }) }),
     refresh,
-    chain: new StoredChain(store, states, ForkSchedule.from(config)),
+    chain,
     machine: { precompiles, ...own?.machine },
     ...(own?.methods && { methods: own.methods }),
   };

@@ -20,6 +20,13 @@ export interface AddResult<T extends PoolTransaction> {
   readonly replaced: T | undefined;
 }
 
+/** Is told of each change as it happens. `nextNonce` is the sender's after the change. */
+export interface PoolWatcher<T extends PoolTransaction> {
+  added(entry: Entry<T>, nextNonce: bigint): void;
+  /** The sender has lost transactions, or its account has changed. `nextNonce` is undefined if it has none left. */
+  changed(sender: string, nextNonce: bigint | undefined, removed: readonly Entry<T>[]): void;
+}
+
 /**
  * Transactions that wait for a block. It contains only transactions that are valid after the newest block, so call
  * `advance` for each new block. If it refuses something, it throws a `PoolError` and is unchanged. Callers give the
@@ -31,6 +38,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
   #head: PoolHead;
   readonly #senders = new Map<string, SenderQueue<T>>();
   readonly #byHash = new Map<string, Entry<T>>();
+  readonly #watchers = new Set<PoolWatcher<T>>();
   #bytes = 0;
   #pending = 0;
   #order = 0;
@@ -67,6 +75,14 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
       pending: take(({ entries, pendingCount }) => entries.slice(0, pendingCount)),
       queued: take(({ entries, pendingCount }) => entries.slice(pendingCount)),
     };
+  }
+
+  /** Reports each transaction as added, and then every change until the returned function is called. */
+  watch(watcher: PoolWatcher<T>): () => void {
+    for (const { entries, nextNonce } of this.#senders.values())
+      for (const entry of entries) watcher.added(entry, nextNonce);
+    this.#watchers.add(watcher);
+    return () => this.#watchers.delete(watcher);
   }
 
   /** Selects transactions for the next block. */
@@ -164,6 +180,10 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     this.#bytes += entry.size - (old?.size ?? 0);
     this.#pending += sender.pendingCount - before;
     this.#evictions?.changed(sender);
+    for (const watcher of this.#watchers) {
+      watcher.added(entry, sender.nextNonce);
+      if (old) watcher.changed(sender.address, sender.nextNonce, [old]);
+    }
   }
 
   #open(entry: Entry<T>): SenderQueue<T> {
@@ -200,7 +220,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     sender.remove(entry);
     this.#bytes -= entry.size;
     this.#pending += sender.pendingCount - before;
-    this.#updateSender(sender);
+    this.#updateSender(sender, [entry]);
   }
 
   #refresh(sender: SenderQueue<T>): readonly T[] {
@@ -213,12 +233,15 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
       this.#bytes -= entry.size;
     }
     this.#pending += sender.pendingCount - before;
-    this.#updateSender(sender);
+    this.#updateSender(sender, dropped);
     return dropped.map(({ transaction }) => transaction);
   }
 
-  #updateSender(sender: SenderQueue<T>): void {
-    if (sender.entries.length === 0) this.#senders.delete(sender.address);
+  #updateSender(sender: SenderQueue<T>, removed: readonly Entry<T>[]): void {
+    const isEmpty = sender.entries.length === 0;
+    if (isEmpty) this.#senders.delete(sender.address);
     this.#evictions?.changed(sender);
+    for (const watcher of this.#watchers)
+      watcher.changed(sender.address, isEmpty ? undefined : sender.nextNonce, removed);
   }
 }

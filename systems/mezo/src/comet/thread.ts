@@ -44,6 +44,7 @@ export async function serveComet({
   // Don't forward events for new transactions: they are not needed here, and each would be a message.
   const quiet: NodeService = {
     ...service,
+    mirroredPool: undefined,
     extension: extensionOf(consensus),
     subscribe: (listener) => service.subscribe((event) => event.type === "head" && listener(event)),
   };

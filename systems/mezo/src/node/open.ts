@@ -162,7 +162,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       publicKey,
       bridge,
       surplus: () => application.surplus,
-      service: { ...service, pool, network, subscribe, extension: bridgeMethods(bridge) },
+      service: { ...service, pool, mirroredPool: node.pool, network, subscribe, extension: bridgeMethods(bridge) },
       stop,
     };
   } catch (error) {

@@ -199,6 +199,7 @@ export class MojaveNode {
     return {
       ...service,
       pool: { ...service.pool, add, minimumTip: async () => this.#tip.value },
+      mirroredPool: this.node.pool,
       network: { peerCount: async () => this.sources.length, syncing: async () => this.#progress },
       subscribe: (listener) => {
         const ends = [

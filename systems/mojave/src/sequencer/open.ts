@@ -190,5 +190,6 @@ function serviceOf(node: ChainNode, submission: Submission, records: RecordStore
     throw Object.assign(new MojaveError("refused", submitted?.error.message ?? ""), submitted?.error);
   };
   const extension = withTransfers(submissionMethods(submission), { records, rollup: rollupOf(node.chain) });
-  return { ...service, pool: { ...service.pool, add, minimumTip: async () => suggestedTip(records) }, extension };
+  const pool = { ...service.pool, add, minimumTip: async () => suggestedTip(records) };
+  return { ...service, pool, mirroredPool: node.pool, extension };
 }

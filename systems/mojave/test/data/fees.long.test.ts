@@ -66,6 +66,8 @@ it.runIf(load)(
     onTestFinished(() => provider.destroy());
     const wallet = new Wallet(toHex(KEY), provider);
 
+    // While the chain's thread is late, JSON-RPC tells the tip as of the last block.
+    await expect.poll(() => client.estimateMaxPriorityFeePerGas(), SOON).toBe(suggestedTip(leader.records));
     const cheap = client.sendTransaction({ to, maxPriorityFeePerGas: 10n ** 9n, maxFeePerGas: 10n ** 11n });
     await expect(cheap).rejects.toThrow(`minimum needed ${tipFor(FEE_RATE, 100)}`);
     const { reward } = await client.getFeeHistory({ blockCount: 1, rewardPercentiles: [20] });

@@ -25,6 +25,14 @@ function findWithBlock({ chain }: Context, transactionHash: Hash) {
   return position && block && transaction ? { ...position, value: block, transaction } : undefined;
 }
 
+/** Returns a transaction of the chain with its block, or one that waits. */
+async function findAnywhere(context: Context, wanted: Hash) {
+  const mined = findWithBlock(context, wanted);
+  const waiting = mined ? undefined : await context.backend.pool.transaction(wanted);
+  // It may have been mined while the pool was asked.
+  return waiting ? { transaction: waiting } : (mined ?? findWithBlock(context, wanted));
+}
+
 function receiptOf(context: Context, wanted: Hash) {
   const found = findWithBlock(context, wanted);
   if (!found) return null;
@@ -98,19 +106,14 @@ async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise
 /** Methods to find transactions by hash and to send new ones. */
 export const transactionMethods: Methods = {
   eth_getTransactionByHash: method([hash], async (context, wanted) => {
-    const found = findWithBlock(context, wanted);
-    if (found)
-      return formatTransaction(found.transaction, {
-        header: found.value.header,
-        hash: found.block,
-        index: found.index,
-      });
-    const waiting = await context.backend.pool.transaction(wanted);
-    return waiting ? formatTransaction(waiting) : null;
+    const found = await findAnywhere(context, wanted);
+    if (!found) return null;
+    if (!("block" in found)) return formatTransaction(found.transaction);
+    return formatTransaction(found.transaction, { header: found.value.header, hash: found.block, index: found.index });
   }),
   eth_getRawTransactionByHash: method([hash], async (context, wanted) => {
-    const transaction = findWithBlock(context, wanted)?.transaction ?? (await context.backend.pool.transaction(wanted));
-    return transaction ? toHex(transaction.encoded) : "0x";
+    const found = await findAnywhere(context, wanted);
+    return found ? toHex(found.transaction.encoded) : "0x";
   }),
   eth_getTransactionReceipt: method([hash], receiptOf),
   /** Cosmos chains with an EVM have this method. */

@@ -1,0 +1,91 @@
+/**
+ * A copy of the pool on the thread of JSON-RPC, so that wallets get nonces and waiting transactions while the chain's
+ * thread executes a block.
+ *
+ * 1. Every change is sent before the answer to the call that made it. So whoever has sent a transaction finds it here.
+ * 2. An addition is sent at once. Any other change waits until the files have the chain's blocks: a transaction that
+ *    leaves the mirror because it was mined must be found in them.
+ * 3. So an addition can overtake earlier changes. Updates are numbered, and an older one never undoes a newer one.
+ */
+import { fromHex, toHex } from "../bytes/hex.ts";
+import { fromText, toText } from "../bytes/text.ts";
+import type { Pool } from "../pool/pool.ts";
+import { decodeTransaction } from "../transaction/codec.ts";
+import type { Transaction } from "../transaction/transaction.ts";
+import type { Address, Hash } from "../types.ts";
+
+export type MirroredPool = Pick<Pool<Transaction>, "watch" | "size">;
+
+/** Of a larger transaction the mirror knows only the hash. So it stays small, however many bytes the pool has. */
+const MAX_COPIED_BYTES = 2_048;
+
+/** A tuple of plain values, because there are two for each transaction, and these are the fastest to send. */
+export type PoolUpdate = readonly [
+  version: number,
+  pending: number,
+  all: number,
+  sender: string,
+  /** Undefined if the sender has no transaction left. */
+  nextNonce: bigint | undefined,
+  /** The hash of the added transaction, or those of the removed ones. */
+  hashes: string | readonly string[],
+  raw?: string,
+];
+
+interface UpdateSinks {
+  readonly atOnce: (update: PoolUpdate) => void;
+  readonly afterWrites: (update: PoolUpdate) => void;
+}
+
+/** Sends the pool's content, and then its changes until the returned function is called. */
+export function sendUpdates(pool: MirroredPool, { atOnce, afterWrites }: UpdateSinks): () => void {
+  let version = 0;
+  return pool.watch({
+    added: ({ sender, hash, size, transaction }, nextNonce) => {
+      const { pending, all } = pool.size;
+      const raw = size <= MAX_COPIED_BYTES ? toText(transaction.encoded, "latin1") : "";
+      atOnce([++version, pending, all, sender, nextNonce, hash, raw]);
+    },
+    changed: (sender, nextNonce, removed) => {
+      const { pending, all } = pool.size;
+      afterWrites([++version, pending, all, sender, nextNonce, removed.map(({ hash }) => hash)]);
+    },
+  });
+}
+
+export class PoolMirror {
+  /** The newest update of each sender, the one that added each transaction, and the newest of all. */
+  readonly #senders = new Map<string, PoolUpdate>();
+  readonly #transactions = new Map<string, PoolUpdate>();
+  #newest: PoolUpdate | undefined;
+
+  apply(update: PoolUpdate): void {
+    const [version, , , sender, nextNonce, hashes] = update;
+    const isNewerThan = (known: PoolUpdate | undefined) => known === undefined || known[0] < version;
+    if (isNewerThan(this.#newest)) this.#newest = update;
+    if (typeof hashes === "string") this.#transactions.set(hashes, update);
+    else for (const hash of hashes) if (isNewerThan(this.#transactions.get(hash))) this.#transactions.delete(hash);
+    if (!isNewerThan(this.#senders.get(sender))) return;
+    if (nextNonce === undefined) this.#senders.delete(sender);
+    else this.#senders.set(sender, update);
+  }
+
+  get status(): { readonly pending: number; readonly queued: number } {
+    const [, pending = 0, all = 0] = this.#newest ?? [];
+    return { pending, queued: all - pending };
+  }
+
+  /** `stored` is the account's nonce in the files, which may have a block that the mirror has not heard of yet. */
+  nextNonce(address: Address, stored: bigint): bigint {
+    const [, , , , nextNonce = 0n] = this.#senders.get(toHex(address)) ?? [];
+    return nextNonce > stored ? nextNonce : stored;
+  }
+
+  /** Returns `not-copied` for a transaction that only the chain's thread has. */
+  transaction(hash: Hash): Transaction | "not-copied" | undefined {
+    const added = this.#transactions.get(toHex(hash));
+    if (!added) return undefined;
+    const [, , , sender, , , raw] = added;
+    return raw ? decodeTransaction(fromText(raw), fromHex(sender)) : "not-copied";
+  }
+}

@@ -1,0 +1,106 @@
+import { setImmediate as turn } from "node:timers/promises";
+import { MessageChannel } from "node:worker_threads";
+import { Random } from "@coracle/sim";
+import { expect, it, onTestFinished } from "vitest";
+import { toHex } from "../../src/bytes/hex.ts";
+import { connectNode, serveNode } from "../../src/chain/gateway.ts";
+import { ChainNode } from "../../src/chain/node.ts";
+import { openChain } from "../../src/chain/open.ts";
+import { PoolError } from "../../src/pool/errors.ts";
+import type { Transaction } from "../../src/transaction/transaction.ts";
+import type { Address } from "../../src/types.ts";
+import { accounts, folder, genesis, transfer } from "./support.ts";
+
+const alice = accounts[0]!;
+
+/** A node with one waiting transaction, and its other thread. That one sees no state that the disk has not taken. */
+async function connected() {
+  const dir = folder();
+  const chain = await openChain({ dir: dir.path, genesis, isTemporary: true });
+  const node = new ChainNode(chain, { limits: { transactions: 5 } });
+  node.submit(transfer(alice, 0).encoded);
+  let stall: { readonly written: Promise<void>; readonly end: () => void; readonly head: Uint8Array } | undefined;
+  const disk = {
+    stall() {
+      let end = () => {};
+      const written = new Promise<void>((resolve) => (end = resolve));
+      stall ??= { written, end, head: chain.headHash };
+    },
+    resume() {
+      stall?.end();
+      stall = undefined;
+    },
+  };
+  const storedNonce = (address: Address) => chain.reader.state(stall?.head ?? chain.headHash)!.account(address)!.nonce;
+  const { port1, port2 } = new MessageChannel();
+  const close = serveNode({ ...node.service, mirroredPool: node.pool, settled: () => stall?.written }, port1);
+  const capabilities = { hasSigner: false, hasNetwork: false, methods: [] };
+  const { pool, extension } = connectNode(port2, capabilities, () => undefined, storedNonce);
+  onTestFinished(async () => {
+    close();
+    await chain.close();
+    dir.remove();
+  });
+  /** Resolves once everything that was sent before has arrived. */
+  const caughtUp = () => extension!.call("nothing", []);
+  await caughtUp();
+  return { node, pool, disk, caughtUp, mine: () => node.mine({ timestamp: chain.head.timestamp + 1n }) };
+}
+
+it("a mined transaction keeps its nonce and stays in the mirror until the files have its block", async () => {
+  const { node, pool, disk, caughtUp, mine } = await connected();
+  const [first, second] = [transfer(alice, 0), transfer(alice, 1)];
+  disk.stall();
+  mine();
+  await turn();
+  expect([await pool.nonce(alice.address), (await pool.transaction(first.hash))?.nonce]).toEqual([1n, 0n]);
+
+  node.submit(second.encoded);
+  await turn();
+  expect(await pool.nonce(alice.address)).toBe(2n);
+
+  disk.resume();
+  await caughtUp();
+  expect([await pool.nonce(alice.address), await pool.transaction(first.hash)]).toEqual([2n, undefined]);
+  expect(await pool.status()).toEqual({ pending: 1, queued: 0 });
+});
+
+it("a transaction that is too large for the mirror is fetched from the chain's thread", async () => {
+  const { pool } = await connected();
+  const large = transfer(alice, 1, { data: new Uint8Array(3_000), gasLimit: 100_000n });
+  await pool.add(large.encoded);
+  expect((await pool.transaction(large.hash))?.data).toHaveLength(3_000);
+});
+
+it("the mirror agrees with the pool after additions, replacements, evictions, blocks and stalls of the disk", async () => {
+  const { node, pool, disk, caughtUp, mine } = await connected();
+  const random = new Random(1);
+  const known: Transaction[] = [];
+  const submit = (transaction: Transaction) => {
+    try {
+      node.submit(transaction.encoded, transaction.sender);
+    } catch (error) {
+      if (!(error instanceof PoolError)) throw error;
+    }
+  };
+  const send = () => {
+    const [from, price] = [random.pick(accounts), random.pick([2n, 4n, 8n]) * 10n ** 9n];
+    const nonce = Math.max(0, Number(node.pool.nextNonce(from.address)) + random.pick([-1, 0, 0, 1]));
+    known.push(transfer(from, nonce, { maxFeePerGas: price, maxPriorityFeePerGas: price }));
+    submit(known.at(-1)!);
+  };
+  const recent = () => random.pick(known.slice(-4));
+  const steps = [send, send, send, mine, disk.stall, turn, () => submit(recent()), () => node.pool.remove(recent())];
+  send();
+  for (let round = 0; round < 25; round++) {
+    for (let step = 0; step < 10; step++) await random.pick(steps)();
+    disk.resume();
+    await caughtUp();
+    expect(await pool.status()).toEqual(await node.service.pool.status());
+    for (const { address } of accounts) expect(await pool.nonce(address)).toBe(node.pool.nextNonce(address));
+    for (const { hash } of known) {
+      const [copied, original] = [await pool.transaction(hash), node.pool.get(hash)];
+      expect(copied && toHex(copied.encoded)).toBe(original && toHex(original.encoded));
+    }
+  }
+});
