@@ -34,7 +34,7 @@ export interface VaultStatus {
 }
 
 export interface SignerClient extends RemoteSigner {
-  status(): Promise<SignerStatus>;
+  status(signal?: AbortSignal): Promise<SignerStatus>;
 }
 
 const STATUS_TIMEOUT_MS = 10_000;
@@ -55,6 +55,6 @@ export function connectSigner(url: string, token: string | undefined): SignerCli
   return {
     name: url,
     sign: (request, signal) => call(SIGN_METHOD, [request], SIGN_TIMEOUT_MS, signal),
-    status: () => call(STATUS_METHOD, [], STATUS_TIMEOUT_MS),
+    status: (signal) => call(STATUS_METHOD, [], STATUS_TIMEOUT_MS, signal),
   };
 }

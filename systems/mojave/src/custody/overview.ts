@@ -33,11 +33,11 @@ export interface CustodyOverview extends CustodyRecords {
   readonly problem?: string;
 }
 
-export function querySigners(urls: readonly string[]): Promise<readonly SignerReport[]> {
+export function querySigners(urls: readonly string[], signal?: AbortSignal): Promise<readonly SignerReport[]> {
   const token = readToken("SIGNER_TOKEN");
   const query = (url: string) =>
     connectSigner(url, token)
-      .status()
+      .status(signal)
       .then(
         (status) => reportOf(url, status),
         (error: unknown) => ({ url, problem: printable(`no answer: ${messageOf(error)}`) }),

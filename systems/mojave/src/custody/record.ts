@@ -3,12 +3,14 @@
  * agree on it, and never fall back to their own key.
  */
 import { toHex } from "@coracle/evm";
+import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { laterScripts, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
 import { checksIn } from "../records/checks.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
+import type { CustodyRecords } from "./overview.ts";
 import { checkCustody, parseCustody, scriptsOf } from "./setting.ts";
 
 const textIn = (records: Records, name: string): string | undefined => {
@@ -18,6 +20,18 @@ const textIn = (records: Records, name: string): string | undefined => {
 
 /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
 export const custodyIn = (records: Records): string | undefined => textIn(records, recordNames.custody);
+
+/** Throws `refused` if the bridge has not begun. */
+export function custodyRecords(records: Records): CustodyRecords {
+  const [address, locator] = [records.get(recordNames.bridgeAddress), records.get(recordNames.bridgeLocator)];
+  const [chain] = Buffer.from(records.get(recordNames.bitcoinChain) ?? [])
+    .toString()
+    .split(" ");
+  if (!address || !locator || !chain)
+    throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
+  const fromHeight = (decodeLocator(locator).at(-1)?.height ?? 0) + 1;
+  return { address: Buffer.from(address).toString(), chain, fromHeight, custody: custodyIn(records) };
+}
 
 /** What a restore must know to find the right `CUSTODY`. Scripts are in hex. */
 export interface RecordedVaults {

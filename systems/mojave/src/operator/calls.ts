@@ -3,16 +3,14 @@
 import { pause } from "@coracle/base/async";
 import { fromInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { decodeLocator } from "../bitcoin/follow.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { findTransfers } from "../bridge/transfers.ts";
-import type { CustodyRecords } from "../custody/overview.ts";
-import { custodyIn } from "../custody/record.ts";
+import { custodyRecords } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsOf } from "../leader/step-down.ts";
 import { recordNames } from "../records/names.ts";
-import type { RecordChange, Records } from "../records/records.ts";
+import type { RecordChange } from "../records/records.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
 import { committerAddress, settlementStatus } from "../settlement/status.ts";
@@ -81,17 +79,6 @@ export const calls: Readonly<Record<string, Call>> = {
     return pay(sources.sequencer, to, coins);
   },
 };
-
-function custodyRecords(records: Records): CustodyRecords {
-  const [address, locator] = [records.get(recordNames.bridgeAddress), records.get(recordNames.bridgeLocator)];
-  const [chain] = Buffer.from(records.get(recordNames.bitcoinChain) ?? [])
-    .toString()
-    .split(" ");
-  if (!address || !locator || !chain)
-    throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
-  const fromHeight = (decodeLocator(locator).at(-1)?.height ?? 0) + 1;
-  return { address: Buffer.from(address).toString(), chain, fromHeight, custody: custodyIn(records) };
-}
 
 /** Changes the records, so that the change also applies to all later leaders. */
 async function record(sources: OperatorSources, changes: readonly RecordChange[]): Promise<void> {

@@ -4,6 +4,7 @@ import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { connectSigner } from "../custody/client.ts";
 import { checkCustody } from "../custody/setting.ts";
+import { createSignerCheck } from "../custody/signer-check.ts";
 import { createCustodyBridge } from "../custody/task.ts";
 import { MojaveError } from "../errors.ts";
 import { createForcedTask } from "../forced/task.ts";
@@ -87,6 +88,7 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
     createTestCoins(address),
     createCommitter({ bitcoin, confirmations, maxFeeRate }),
     createForcedTask(bitcoin),
+    createSignerCheck(settings["signer.urls"] ?? []),
     createCustodyBridge({
       ...custodyOf(settings),
       bitcoin,
