@@ -23,7 +23,7 @@ import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { liveness, readiness } from "../sequencer/health.ts";
-import { followLeadership, type Leadership } from "../sequencer/leadership.ts";
+import { followLeadership } from "../sequencer/leadership.ts";
 import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
@@ -54,10 +54,11 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const member = await openMember({ settings, network, host, metrics: metrics.log, logger });
   const { sequencer } = member;
 
-  const failures = () => leadership.failures;
-  const tasks = leaderTasks({ ...member, settings, network, failures, logger });
+  const tasks = leaderTasks({ ...member, settings, network, logger });
+  const watchdog = { election: member.election, blockMs: settings.block_time };
   const { testCoins } = network;
-  const leadership: Leadership = followLeadership({ sequencer, tasks, configuredKey: key, testCoins, logger });
+  const leadership = followLeadership({ sequencer, tasks, watchdog, configuredKey: key, testCoins, logger });
+  const failures = () => leadership.failures;
   const blockTimer = new BlockTimer(sequencer.node.chain);
   const sources = { sequencer, failures, sinceBlockMs: () => blockTimer.sinceMs, blockMs: settings.block_time };
   const status = () => statusOf(sources);

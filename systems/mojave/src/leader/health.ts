@@ -16,7 +16,7 @@ export interface StepDowns {
 export interface LeaderHealth {
   readonly id: string;
   readonly height: bigint;
-  /** The time since the last block, or since this term began, without what an idle leader may wait. */
+  /** The time since the last block, the term's beginning, or the last moment at which no block was due. */
   readonly sinceBlockMs: number;
   readonly blockMs: number;
   /** Why vital tasks are failing, and for how long. */

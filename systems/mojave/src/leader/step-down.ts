@@ -1,4 +1,4 @@
-/** The leader's task that watches its own health, and hands over to another sequencer if it can't do its work. */
+/** The leader's watchdog: checks its own health, and hands over to another sequencer if it can't do its work. */
 import { pause } from "@coracle/base/async";
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
@@ -7,7 +7,10 @@ import { BlockTimer } from "./block-timer.ts";
 import { assess, decodeStepDowns, encodeStepDowns, type LeaderHealth, withStepDown } from "./health.ts";
 import type { IdleTracker } from "./idle.ts";
 import type { Failure } from "./supervisor.ts";
-import type { LeaderTask, Term } from "./task.ts";
+import type { Term } from "./task.ts";
+
+/** What there is of a term as soon as the sequencer holds the Lease. */
+export type WatchedTerm = Omit<Term, "key" | "nextChange">;
 
 export interface StepDownOptions {
   readonly id: string;
@@ -16,6 +19,8 @@ export interface StepDownOptions {
   readonly failures: () => readonly Failure[];
   readonly blockMs: number;
   readonly idleTracker: Pick<IdleTracker, "idleMs">;
+  /** Whether anybody waits for the next block. */
+  readonly hasWork: () => boolean;
   /** The time between two checks. Default: 500 ms. */
   readonly pollMs?: number;
   /** The monotonic clock, in milliseconds. */
@@ -28,64 +33,80 @@ export interface StepDownOptions {
  */
 const ORDERLY_MS = 3_000;
 
-/** The replicas that have everything and are answering. */
+/** The in-sync replicas that are answering, the one that lacks least first. Under load, all lack the newest entries. */
 export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "replicas">): readonly string[] =>
   replicas
-    .filter(
-      ({ id, state, isFull, lagEntries }) => inSync.includes(id) && state === "streaming" && !isFull && lagEntries <= 1,
-    )
+    .filter(({ id, state, isFull }) => inSync.includes(id) && state === "streaming" && !isFull)
+    .sort((a, b) => a.lagEntries - b.lagEntries)
     .map(({ id }) => id);
 
-export function createStepDownTask(options: StepDownOptions): LeaderTask {
+/**
+ * Watches the leader until its term ends. This is not one of the term's tasks: they begin only after those of the last
+ * term have ended and the log is read, and either may hang.
+ */
+export async function watchLeader(options: StepDownOptions, term: WatchedTerm): Promise<void> {
   const { pollMs = 500, now = () => performance.now() } = options;
-  return {
-    name: "fitness",
-    isVital: false,
-    async run(term) {
-      const blockTimer = new BlockTimer(term.chain, now);
-      let lastReason: string | undefined;
-      try {
-        for (; !term.signal.aborted; await pause(pollMs, term.signal)) {
-          const health = healthOf(options, term, blockTimer.sinceMs - options.idleTracker.idleMs(term.epoch));
-          const verdict = assess(health);
-          if (verdict.isFit) lastReason = undefined;
-          else if (verdict.to !== undefined) await stepDown(options, term, health, verdict.reason, verdict.to);
-          else if (lastReason === undefined) {
-            lastReason = verdict.reason;
-            term.logger.error("this leader can't do its work, and neither could another", {
-              ...lineOf(term),
-              reason: lastReason,
-            });
-          }
-        }
-      } finally {
-        blockTimer.stop();
-      }
-    },
+  const blockTimer = new BlockTimer(term.chain, now);
+  let excusedAt = Number.NEGATIVE_INFINITY;
+  let lastReason: string | undefined;
+  let replicas: LogStatus["replicas"] = [];
+  const check = async () => {
+    const status = options.log.status();
+    const successors = successorsOf({ ...status, replicas: withoutStuck(status.replicas, replicas) });
+    replicas = status.replicas;
+    if (!isBlockDue(options, term, blockTimer.sinceMs)) excusedAt = now();
+    const sinceBlockMs = Math.min(blockTimer.sinceMs, now() - excusedAt);
+    const health = { ...healthOf(options, term), sinceBlockMs, successors };
+    const verdict = assess(health);
+    if (verdict.isFit) lastReason = undefined;
+    else if (verdict.to !== undefined) await stepDown(options, term, health, verdict.reason, verdict.to);
+    else if (lastReason === undefined) {
+      lastReason = verdict.reason;
+      term.logger.error("this leader can't do its work, and neither could another", {
+        ...lineOf(term),
+        reason: lastReason,
+      });
+    }
   };
+  for (; !term.signal.aborted; await pause(pollMs, term.signal))
+    await check().catch((error: unknown) => term.logger.warn("the leader could not check itself", { error }));
+  blockTimer.stop();
 }
 
-const lineOf = ({ epoch, chain }: Term) => ({ epoch, height: String(chain.head.number) });
+/** A replica that has written nothing of what it lacked at the last check may be the reason why no block comes. */
+const withoutStuck = (replicas: LogStatus["replicas"], before: LogStatus["replicas"]): LogStatus["replicas"] =>
+  replicas.filter(
+    ({ id, durableIndex }) =>
+      !before.some((was) => was.id === id && was.lagEntries > 0 && was.durableIndex === durableIndex),
+  );
 
-function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: Term, sinceBlockMs: number): LeaderHealth {
+/** An idle leader may wait with its next block, but only while nobody needs one. */
+const isBlockDue = ({ log, idleTracker, hasWork }: StepDownOptions, term: WatchedTerm, sinceBlockMs: number): boolean =>
+  excuseOf(log, term) === undefined && (sinceBlockMs >= idleTracker.idleMs(term.epoch) || hasWork());
+
+function excuseOf(log: StepDownOptions["log"], { records }: WatchedTerm): string | undefined {
+  if (records.get(recordNames.pause)) return "paused";
+  return log.refusal()?.code === "blocked" ? "too few are in sync" : undefined;
+}
+
+const lineOf = ({ epoch, chain }: WatchedTerm) => ({ epoch, height: String(chain.head.number) });
+
+function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: WatchedTerm) {
   const failing = failures().find(({ isVital }) => isVital);
   const stepDowns = term.records.get(recordNames.stepDowns);
-  const isBlocked = log.refusal()?.code === "blocked";
   return {
     id,
     height: term.chain.head.number,
-    sinceBlockMs,
     blockMs,
     failing: failing && { reason: `${failing.task}: ${failing.reason}`, forMs: performance.now() - failing.since },
-    excuse: term.records.get(recordNames.pause) ? "paused" : isBlocked ? "too few are in sync" : undefined,
-    successors: successorsOf(log.status()),
+    excuse: excuseOf(log, term),
     stepDowns: stepDowns && decodeStepDowns(stepDowns),
   };
 }
 
 async function stepDown(
   { log, election }: StepDownOptions,
-  term: Term,
+  term: WatchedTerm,
   health: LeaderHealth,
   reason: string,
   to: string,

@@ -1,6 +1,15 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
 import { pause } from "@coracle/base/async";
-import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
+import {
+  addressOfKey,
+  type Block,
+  type Candidate,
+  type ChainNode,
+  EMPTY,
+  encodeBlock,
+  hashHeader,
+  toInteger,
+} from "@coracle/evm";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
 import { planBlock } from "../forced/inclusion.ts";
@@ -15,6 +24,7 @@ import { sealBlock } from "../leader/seal.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { creditsDue } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
 import type { Sequencer } from "./open.ts";
 
@@ -49,7 +59,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
         if (now < due) await pause(due - now, term.signal);
         else if (term.records.get(recordNames.nextKey)) await adoptNextKey(term);
         else if (term.records.get(recordNames.pause)) await term.nextChange(blockMs);
-        else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer))
+        else if (idleLeftMs(term) > 0 && !hasWork(term.records, sequencer.node))
           await term.nextChange(Math.max(1, idleLeftMs(term)));
         else {
           due = dueAfter(due, now, blockMs);
@@ -63,11 +73,11 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
 }
 
 /** Whether anybody waits for the next block: a sender, a depositor, or an operator who has ended the batch. */
-const hasWork = ({ records, chain }: Term, { node }: BlockOptions["sequencer"]): boolean =>
+export const hasWork = (records: Records, node: ChainNode): boolean =>
   node.hasPending() ||
   creditsDue(records).length > 0 ||
   firstForced(records) !== undefined ||
-  toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > chain.head.number;
+  toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > node.chain.head.number;
 
 /**
  * When the next block is due. Small delays do not accumulate. Larger ones are not made up for, since that would produce

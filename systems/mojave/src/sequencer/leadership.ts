@@ -3,10 +3,12 @@ import { pause } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
+import { type StepDownOptions, type WatchedTerm, watchLeader } from "../leader/step-down.ts";
 import { type Failure, Supervisor } from "../leader/supervisor.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { waitForEvent } from "../leader/wait-for-event.ts";
 import type { RecordChange } from "../records/records.ts";
+import { hasWork } from "./block-producer.ts";
 import { sequencersKey } from "./bootstrap.ts";
 import type { Sequencer } from "./open.ts";
 import { propose } from "./propose.ts";
@@ -14,6 +16,7 @@ import { propose } from "./propose.ts";
 export interface LeadershipOptions {
   readonly sequencer: Sequencer;
   readonly tasks: readonly LeaderTask[];
+  readonly watchdog: Pick<StepDownOptions, "election" | "blockMs" | "pollMs" | "now">;
   readonly configuredKey: Bytes | undefined;
   readonly testCoins: bigint;
   readonly logger: Logger;
@@ -29,6 +32,12 @@ export interface Leadership {
 export function followLeadership(options: LeadershipOptions): Leadership {
   const { sequencer, logger } = options;
   const supervisor = new Supervisor(options.tasks);
+  const watchdog: StepDownOptions = {
+    ...sequencer,
+    ...options.watchdog,
+    failures: () => supervisor.failures,
+    hasWork: () => hasWork(sequencer.records, sequencer.node),
+  };
   let current: { readonly epoch: number; readonly end: AbortController } | undefined;
   let work: Promise<unknown> = Promise.resolve();
   const finish = (why: string) => {
@@ -43,8 +52,9 @@ export function followLeadership(options: LeadershipOptions): Leadership {
     if (role !== "primary") return;
     const end = new AbortController();
     current = { epoch, end };
+    const term = termOf(options, epoch, end.signal);
     // Wait for the tasks of the last term, which may take a moment to end.
-    work = work.then(() => lead(options, supervisor, epoch, end.signal));
+    work = Promise.all([work.then(() => lead(options, supervisor, term)), watchLeader(watchdog, term)]);
   });
   return {
     get failures() {
@@ -63,16 +73,11 @@ const heightOf = ({ node }: Sequencer): string => String(node.chain.head.number)
 const RETRY_MS = 250;
 
 /** Runs until the term ends. If the term can't begin, for instance because the disk is full, it tries again. */
-async function lead(
-  options: LeadershipOptions,
-  supervisor: Supervisor,
-  epoch: number,
-  signal: AbortSignal,
-): Promise<void> {
+async function lead(options: LeadershipOptions, supervisor: Supervisor, term: WatchedTerm): Promise<void> {
+  const { epoch, signal } = term;
   while (!signal.aborted) {
     try {
-      const term = await beginTerm(options, epoch, signal);
-      return await supervisor.run(term);
+      return await supervisor.run(await beginTerm(options, term));
     } catch (error) {
       if (signal.aborted) return;
       options.logger.warn("the term has not begun yet", { epoch, reason: messageOf(error) });
@@ -81,17 +86,21 @@ async function lead(
   }
 }
 
-async function beginTerm(options: LeadershipOptions, epoch: number, signal: AbortSignal): Promise<Term> {
-  const { sequencer, logger } = options;
-  const { log, node, records, state } = sequencer;
-  // After this, everything that earlier leaders acknowledged is here.
-  await log.readBarrier();
+function termOf({ sequencer, logger }: LeadershipOptions, epoch: number, signal: AbortSignal): WatchedTerm {
+  const { log, node, records } = sequencer;
   const record = async (changes: readonly RecordChange[]): Promise<void> => {
     if (signal.aborted) throw new MojaveError("not-leader", "The term is over.");
     await propose(log, { kind: "records", changes });
   };
-  const key = await sequencersKey({ ...options, records, record });
-  logger.info("leads", { epoch, height: heightOf(sequencer), reason: "holds the Lease" });
-  const nextChange = (maxMs: number) => waitForEvent(maxMs, signal, (wake) => state.subscribe(wake));
-  return { epoch, signal, key, chain: node.chain, records, logger, record, nextChange };
+  return { epoch, signal, chain: node.chain, records, logger, record };
+}
+
+async function beginTerm(options: LeadershipOptions, term: WatchedTerm): Promise<Term> {
+  const { sequencer, logger } = options;
+  // After this, everything that earlier leaders acknowledged is here.
+  await sequencer.log.readBarrier();
+  const key = await sequencersKey({ ...options, ...term });
+  logger.info("leads", { epoch: term.epoch, height: heightOf(sequencer), reason: "holds the Lease" });
+  const nextChange = (maxMs: number) => waitForEvent(maxMs, term.signal, (wake) => sequencer.state.subscribe(wake));
+  return { ...term, key, nextChange };
 }

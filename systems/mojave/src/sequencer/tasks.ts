@@ -11,7 +11,6 @@ import { createForcedTask } from "../forced/task.ts";
 import { batchLimits, createBatchProducer } from "../leader/batches.ts";
 import { ChainClock } from "../leader/clock.ts";
 import { createPolicyTask } from "../leader/policy.ts";
-import { createStepDownTask, type StepDownOptions } from "../leader/step-down.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { readToken } from "../options/token.ts";
@@ -25,7 +24,7 @@ import { SEQUENCER_VERSION } from "./command.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
-export interface TaskSources extends Pick<StepDownOptions, "election" | "failures"> {
+export interface TaskSources {
   readonly sequencer: Sequencer;
   readonly settings: SequencerSettings;
   readonly network: Network;
@@ -36,13 +35,12 @@ export interface TaskSources extends Pick<StepDownOptions, "election" | "failure
 
 /** Throws `config`. */
 export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
-  const { sequencer, settings, network, times, logger, election, failures } = sources;
+  const { sequencer, settings, network, times, logger } = sources;
   const { block_time: blockMs, batch_time: batchMs, datadir: dir, "prover.address": provers } = settings;
   const clock = new ChainClock({ chain: sequencer.node.chain, others: times, logger });
   return [
     createBlockProducer({ sequencer, blockMs, clock, idleTracker: sequencer.idleTracker }),
     createBatchProducer({ batchMs, limits: batchLimits(batchMs, blockMs) }),
-    createStepDownTask({ ...sequencer, election, failures, blockMs }),
     proofTask({
       provers,
       dir,

@@ -9,7 +9,6 @@ import type { Bytes } from "@coracle/evm";
 import type { PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
 import { createElection, type Election, type LeaseAccess, type Logger, memoryLease, silentLogger } from "@coracle/pod";
 import { MojaveError } from "../../src/errors.ts";
-import { createStepDownTask } from "../../src/leader/step-down.ts";
 import type { LeaderTask } from "../../src/leader/task.ts";
 import { type Network, readNetwork } from "../../src/network/network.ts";
 import { createBlockProducer } from "../../src/sequencer/block-producer.ts";
@@ -115,20 +114,10 @@ export class TestSequencers implements AsyncDisposable {
       timing: { bootstrapWaitMs: 200 },
     });
     sequencer = opened;
-    const leadership: Leadership = followLeadership({
+    const leadership = followLeadership({
       sequencer: opened,
-      tasks: [
-        createBlockProducer({ sequencer: opened, blockMs }),
-        createStepDownTask({
-          ...opened,
-          election,
-          failures: () => leadership.failures,
-          blockMs,
-          pollMs: blockMs,
-          ...(now && { now }),
-        }),
-        ...tasks(opened),
-      ],
+      tasks: [createBlockProducer({ sequencer: opened, blockMs }), ...tasks(opened)],
+      watchdog: { election, blockMs, pollMs: blockMs, ...(now && { now }) },
       configuredKey: key,
       testCoins: this.#network.testCoins,
       logger,
