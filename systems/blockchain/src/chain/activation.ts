@@ -1,10 +1,12 @@
 /** Moves the tip to the best block, disconnecting and connecting as many blocks as that takes. */
 import type { Logger } from "@coracle/pod";
 import type { Rejection as Refusal } from "../consensus/rejection.ts";
-import type { Block } from "../primitives/block.ts";
+import { type Block, hashTransactions } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
+import { inSlices } from "../time-slices.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { damagedError, forkPrunedError } from "./errors.ts";
+import type { Followers } from "./followers.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Lookahead } from "./lookahead.ts";
 import type { Verdict } from "./rules.ts";
@@ -19,6 +21,7 @@ export interface ActivationDependencies {
   readonly store: ChainStore;
   readonly tipWriter: TipWriter;
   readonly ahead: Lookahead;
+  readonly followers: Followers;
   readonly disk: DiskWatch;
   readonly logger: Logger;
   readonly settled: Listeners<readonly [tip: ChainEntry, change: { readonly reorganised: boolean }]>;
@@ -89,12 +92,13 @@ export class ChainActivator {
 
   /** Does the work, then tells the listeners once if the tip moved. */
   async #withTipNotification(work: () => Promise<void>): Promise<void> {
-    const { tree, settled } = this.#deps;
+    const { tree, settled, followers } = this.#deps;
     const before = tree.tip;
     try {
       await work();
     } finally {
       if (tree.tip !== before) settled.notify(tree.tip, { reorganised: !tree.isActive(before) });
+      await followers.cleanUp();
     }
   }
 
@@ -137,8 +141,14 @@ export class ChainActivator {
   /** The block that was read in advance, or else the block from disk. */
   async #takeBlock(entry: Entry): Promise<Block> {
     const read = this.#forgetRead();
-    const block = read?.entry === entry ? read.block : await this.#deps.store.block(entry);
+    const block = read?.entry === entry ? read.block : await this.#readBlock(entry);
     if (!block) throw damagedError(`the block at height ${entry.height} is missing`);
+    return block;
+  }
+
+  async #readBlock(entry: Entry): Promise<Block | undefined> {
+    const block = await this.#deps.store.block(entry);
+    if (block) await inSlices(hashTransactions(block));
     return block;
   }
 
@@ -148,6 +158,7 @@ export class ChainActivator {
     // Ignore errors here: they are reported when the block is connected.
     const block = entry && (await store.block(entry).catch(() => undefined));
     if (!block) return;
+    await ahead.precompute(block);
     this.#read = { entry, block };
     ahead.expect(block);
   }

@@ -2,29 +2,27 @@
 import { medianTimePast } from "../consensus/difficulty.ts";
 import type { Network } from "../consensus/params.ts";
 import { BlockchainError } from "../errors.ts";
-import { type Block, type BlockHeader, hashTransactions } from "../primitives/block.ts";
+import type { Block, BlockHeader } from "../primitives/block.ts";
 import { hashKey, hashText } from "../primitives/hash.ts";
 import { type OutPoint, txid as txidOf } from "../primitives/transaction.ts";
-import { inSlices } from "../time-slices.ts";
 import { BlockAcceptor } from "./accept-block.ts";
 import { ChainActivator } from "./activation.ts";
 import { CoinSet } from "./coins/coin-set.ts";
 import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.ts";
 import { DiskWatch, logState } from "./disk-watch.ts";
 import { closedError, notUndoableError } from "./errors.ts";
+import { Followers } from "./followers.ts";
 import { Listeners } from "./listeners.ts";
 import { formatMark } from "./load.ts";
 import { Lookahead } from "./lookahead.ts";
 import { findFork, locator, missingBlocks, tips } from "./navigation.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { blockBytes, compactPruned, freeSpace, Pruner } from "./prune/pruner.ts";
-import { ScriptQueries } from "./queries.ts";
+import { findTransaction, ScriptQueries } from "./queries.ts";
 import { refuse, toRejection } from "./rules.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SnapshotLoader } from "./snapshot/start.ts";
 import { ChainStore } from "./store/chain-store.ts";
-import { transactionKey } from "./store/keys.ts";
-import { decodeTxPosition } from "./store/records.ts";
 import type { WriteBehind } from "./store/write-behind.ts";
 import { TipWriter } from "./tip-writer.ts";
 import { type Entry, forkOf } from "./tree/entry.ts";
@@ -54,6 +52,7 @@ export class NodeChain implements api.Chain {
   readonly #settled: Listeners<Parameters<api.TipListener>>;
   readonly #refused: Listeners<Parameters<api.RefusedListener>>;
   readonly #states: Listeners<readonly [api.ChainState]>;
+  readonly #followers: Followers;
   #closing: Promise<void> | undefined;
 
   constructor(options: ResolvedOptions, database: WriteBehind, tree: HeaderTree) {
@@ -67,6 +66,7 @@ export class NodeChain implements api.Chain {
     this.#settled = new Listeners(logger);
     this.#refused = new Listeners(logger);
     this.#states = new Listeners(logger);
+    this.#followers = new Followers(logger);
     this.#coins = new CoinSet(database, options.coinCacheBytes);
     this.#scripts = new ScriptQueries(database, indexes);
     this.#disk = new DiskWatch({
@@ -91,7 +91,7 @@ export class NodeChain implements api.Chain {
     this.#pruner.hold({ neededFrom: () => validatedHeight() + 1 });
     const nowSeconds = (): number => Math.floor(clock.wallMs() / 1000);
     this.#ahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
-    const shared = { tree, store: this.#store, rules, ahead: this.#ahead };
+    const shared = { tree, store: this.#store, rules, ahead: this.#ahead, followers: this.#followers };
     this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#events });
     const hooks = { settled: this.#settled, refused: this.#refused };
     const writing = { tipWriter: this.#tipWriter, disk: this.#disk };
@@ -196,7 +196,7 @@ export class NodeChain implements api.Chain {
   async addBlock(block: Block, options: api.AddOptions = {}): Promise<api.BlockResult> {
     if (this.snapshot.isAwaited) return refuse("refused", "awaits-snapshot", "this new node waits for its snapshot");
     // Compute the ids now, while threads may be checking the block before. The block keeps its place in the queue.
-    const hashed = inSlices(hashTransactions(block)).then(() => this.#ahead.expect(block));
+    const hashed = this.#ahead.precompute(block).then(() => this.#ahead.expect(block));
     try {
       return await this.#change(() => hashed.then(() => this.#acceptor.block(block, options)));
     } catch (error) {
@@ -215,7 +215,7 @@ export class NodeChain implements api.Chain {
 
   testBlock(block: Block): Promise<{ readonly ok: true } | api.Rejection> {
     return this.#change(async () => {
-      await inSlices(hashTransactions(block));
+      await this.#ahead.precompute(block);
       const { tip } = this.#tree;
       if (!block.header.previous.equals(tip.hash)) return refuse("refused", "inconclusive-not-best-prevblk");
       const verdict = this.#options.rules.checkBlock(block, tip);
@@ -303,15 +303,8 @@ export class NodeChain implements api.Chain {
     return blockBytes(this.#store.database);
   }
 
-  async transaction(txid: Buffer): Promise<api.FoundTransaction | undefined> {
-    const bytes = await this.#store.database.get(transactionKey(txid));
-    if (!bytes) return undefined;
-    const { height, offset, position } = decodeTxPosition(bytes);
-    const entry = this.#tree.at(height);
-    const inBlock = entry && (await this.#store.transactionAt(entry, offset));
-    const tx = inBlock ?? (await this.#store.kept(txid))?.tx;
-    // A reorganisation may have happened between the two reads.
-    return entry && tx && txidOf(tx).equals(txid) ? { tx, entry, position } : undefined;
+  transaction(txid: Buffer): Promise<api.FoundTransaction | undefined> {
+    return findTransaction(this.#store, this.#tree, txid);
   }
 
   scriptSummary(script: Buffer): api.ScriptSummary {
@@ -341,6 +334,10 @@ export class NodeChain implements api.Chain {
 
   subscribe(listener: api.ChainListener): () => void {
     return this.#events.add(listener);
+  }
+
+  follow(follower: api.ChainFollower): () => void {
+    return this.#followers.add(follower);
   }
 
   onSettled(listener: api.TipListener): () => void {

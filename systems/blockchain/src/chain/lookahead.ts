@@ -11,8 +11,9 @@
  */
 
 import type { Rejection } from "../consensus/rejection.ts";
-import type { Block } from "../primitives/block.ts";
+import { type Block, hashTransactions } from "../primitives/block.ts";
 import { hashKey } from "../primitives/hash.ts";
+import { inSlices } from "../time-slices.ts";
 import type { CoinChanges } from "./coins/changes.ts";
 import type { Verdict } from "./rules.ts";
 import type { Entry } from "./tree/entry.ts";
@@ -47,6 +48,11 @@ export class Lookahead {
 
   constructor(deps: LookaheadDependencies) {
     this.#deps = deps;
+  }
+
+  /** Computes in slices what `expect` and `checkBlock` would compute in one step. */
+  precompute(block: Block): Promise<void> {
+    return inSlices(this.#deps.rules.precheck?.(block) ?? hashTransactions(block));
   }
 
   /** Announces a block that will be connected soon. Call `forget` afterwards. */

@@ -1,15 +1,33 @@
-/** Paginated queries of the script index, so that a page costs the same for a million coins as for ten. */
+/** Queries of the indexes. Lists come in pages, so that a page costs the same for a million coins as for ten. */
 import { BlockchainError } from "../errors.ts";
+import { txid as txidOf } from "../primitives/transaction.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
+import type { ChainStore } from "./store/chain-store.ts";
 import { decodeCoin } from "./store/coins.ts";
 import type { Database, Range } from "./store/database.ts";
-import { endOf, historyPosition, outpointAtEnd, scriptName, summaryKey, TABLES } from "./store/keys.ts";
-import { decodeSummary } from "./store/records.ts";
-import type { CoinItem, HistoryItem, Page, PageOptions, ScriptSummary } from "./types.ts";
+import { endOf, historyPosition, outpointAtEnd, scriptName, summaryKey, TABLES, transactionKey } from "./store/keys.ts";
+import { decodeSummary, decodeTxPosition } from "./store/records.ts";
+import type { HeaderTree } from "./tree/tree.ts";
+import type { CoinItem, FoundTransaction, HistoryItem, Page, PageOptions, ScriptSummary } from "./types.ts";
 
 const DEFAULT_LIMIT = 100;
 const MAX_LIMIT = 1000;
 const CURSOR = /^(?:[0-9a-f]{2}){1,80}$/;
+
+export async function findTransaction(
+  store: ChainStore,
+  tree: HeaderTree,
+  txid: Buffer,
+): Promise<FoundTransaction | undefined> {
+  const bytes = await store.database.get(transactionKey(txid));
+  if (!bytes) return undefined;
+  const { height, offset, position } = decodeTxPosition(bytes);
+  const entry = tree.at(height);
+  const inBlock = entry && (await store.transactionAt(entry, offset));
+  const tx = inBlock ?? (await store.kept(txid))?.tx;
+  // A reorganisation may have happened between the two reads.
+  return entry && tx && txidOf(tx).equals(txid) ? { tx, entry, position } : undefined;
+}
 
 export class ScriptQueries {
   readonly #database: Database;

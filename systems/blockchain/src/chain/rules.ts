@@ -4,6 +4,7 @@
  */
 import type { Blame, Rejection as Refusal } from "../consensus/rejection.ts";
 import type { Block, BlockHeader } from "../primitives/block.ts";
+import type { Steps } from "../time-slices.ts";
 import type { ChainEntry, Coin, Rejection } from "./types.ts";
 
 /** Undefined if nothing is wrong. */
@@ -12,6 +13,8 @@ export type Verdict = Refusal | undefined;
 export interface Rules {
   /** Proof of work, target, time and version of a header on `parent`. */
   checkHeader(header: BlockHeader, parent: ChainEntry, nowSeconds: number): Verdict;
+  /** Computes the ids of the transactions, and whatever else makes `checkBlock` quick. */
+  precheck?(block: Block): Steps<void>;
   /** All checks of a block that need no coins. The header is checked separately. */
   checkBlock(block: Block, parent: ChainEntry): Verdict;
   /** Checks amounts, maturity, locks, signature operations, subsidy and scripts. `spent` is as in `ChainEvent`. */

@@ -4,7 +4,7 @@
  */
 
 import type { Rejection } from "../consensus/rejection.ts";
-import type { Block } from "../primitives/block.ts";
+import { type Block, hashTransactions } from "../primitives/block.ts";
 import { inSlices, TimeSlicer } from "../time-slices.ts";
 import { collectRows } from "./blocks/collect.ts";
 import {
@@ -19,11 +19,13 @@ import {
 import { type CoinChanges, type ConnectResult, disconnectChanges } from "./coins/changes.ts";
 import { type CoinSet, operationsOf } from "./coins/coin-set.ts";
 import { damagedError } from "./errors.ts";
+import type { Followers } from "./followers.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Lookahead } from "./lookahead.ts";
 import type { Verdict } from "./rules.ts";
 import { blockRows, type ChainStore, tipRow, undoRow } from "./store/chain-store.ts";
 import type { Operation, WriteOptions } from "./store/database.ts";
+import { getManyInSlices } from "./store/get-many.ts";
 import { summaryKey } from "./store/keys.ts";
 import type { Entry } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
@@ -42,6 +44,7 @@ export interface TipWriterDependencies {
   readonly store: ChainStore;
   readonly coins: CoinSet;
   readonly ahead: Lookahead;
+  readonly followers: Followers;
   readonly indexes: IndexOptions;
   readonly events: Listeners<readonly [ChainEvent]>;
 }
@@ -86,7 +89,8 @@ export class TipWriter {
     if (slicer.isOver) await slicer.next();
     ahead.begin(entry, changes);
     if (slicer.isOver) await slicer.next();
-    const rows = [undoRow(entry, spent), tipRow(entry)];
+    const rows = [await undoRow(entry, spent), tipRow(entry)];
+    if (slicer.isOver) await slicer.next();
     if (!isStored) rows.push(...blockRows(entry, block));
     const move: TipMove = { direction: "connect", entry, block, spent, changes, rows, moreFollow };
     // Prepare the rows while threads check the scripts. An error in preparing them counts only if the block is valid.
@@ -108,6 +112,7 @@ export class TipWriter {
     const parent = entry.parent as Entry;
     const [block, spent] = await Promise.all([store.block(entry), store.spent(entry)]);
     if (!block || !spent) throw damagedError(`what undoes the block at height ${entry.height} is missing`);
+    await inSlices(hashTransactions(block));
     const changes = await inSlices(disconnectChanges(block, entry.height, spent));
     const move: TipMove = { direction: "disconnect", entry, block, spent, changes, rows: [tipRow(parent)] };
     await this.#move(move, await this.#operations(move), () => tree.setTip(parent));
@@ -126,12 +131,16 @@ export class TipWriter {
   }
 
   async #move(move: TipMove, operations: readonly Operation[], done: () => void, verifyMs = 0): Promise<void> {
-    const { coins, store, events } = this.#deps;
+    const { coins, store, events, followers } = this.#deps;
     const { direction, entry, block, spent, changes } = move;
-    const options = this.#writeOptions(move);
-    await coins.commit(changes, () => store.database.write(operations, options), done);
     const kind = direction === "connect" ? "connected" : "disconnected";
-    events.notify({ kind, block, entry, height: entry.height, hash: entry.hash, spent, verifyMs });
+    const event: ChainEvent = { kind, block, entry, height: entry.height, hash: entry.hash, spent, verifyMs };
+    await followers.prepare(event);
+    const write = () => store.database.write(operations, this.#writeOptions(move));
+    await coins.commit(changes, write, () => {
+      done();
+      events.notify(event);
+    });
   }
 
   async #operations({ direction, entry, block, spent, changes, rows }: TipMove): Promise<readonly Operation[]> {
@@ -141,7 +150,7 @@ export class TipWriter {
     if (indexes.scripts) {
       const names = new ScriptNames();
       const deltas = await inSlices(scriptDeltas(block, spent, names));
-      const stored = await store.database.getMany([...deltas.values()].map(({ name }) => summaryKey(name)));
+      const stored = await getManyInSlices(store.database, [...deltas.values()], ({ name }) => summaryKey(name));
       sources.push(scriptRows(block, entry.height, deltas, stored, direction), scriptCoinRows(changes, names));
     }
     return collectRows(...sources, rows);

@@ -10,6 +10,7 @@
 import type { Network } from "../consensus/params.ts";
 import type { Block, BlockHeader } from "../primitives/block.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
+import type { Steps } from "../time-slices.ts";
 
 /** An unspent output. */
 export interface Coin {
@@ -58,6 +59,17 @@ export interface ChainEvent {
   readonly spent: readonly (readonly Coin[])[];
   /** How long finding and checking the spent coins took; 0 when a block is disconnected. */
   readonly verifyMs: number;
+}
+
+/** A block that is about to be connected or disconnected. */
+export type TipChange = Pick<ChainEvent, "kind" | "block" | "height" | "spent">;
+
+/** Does in slices what would make a listener hold the thread. The chain waits for it. */
+export interface ChainFollower {
+  /** Called before a valid block is written. Readers must notice nothing: if the write fails, no event follows. */
+  prepare(change: TipChange): Steps<void>;
+  /** Called when the tip has stopped moving. Several blocks may have been prepared since the last call. */
+  cleanUp?(): Steps<void>;
 }
 
 export type ChainListener = (event: ChainEvent) => void;
@@ -293,6 +305,7 @@ export interface Chain extends ChainView {
    * function that unsubscribes.
    */
   subscribe(listener: ChainListener): () => void;
+  follow(follower: ChainFollower): () => void;
   onSettled(listener: TipListener): () => void;
   onRefused(listener: RefusedListener): () => void;
   onStateChange(listener: (state: ChainState) => void): () => void;

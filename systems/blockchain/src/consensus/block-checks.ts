@@ -4,12 +4,13 @@
  * The order matters. Anyone can alter the transactions or witnesses in a copy of a valid block without changing its
  * hash. So the checks that find such changes come first; only then may an error be held against the block's hash.
  */
-import { type Block, blockBaseSize, blockWeight } from "../primitives/block.ts";
+import { type Block, blockBaseSize, blockWeight, hashTransactions } from "../primitives/block.ts";
 import { sha256d } from "../primitives/hash.ts";
-import { committedWitness, txMerkleRoot, witnessMerkleRoot } from "../primitives/merkle.ts";
+import { committedWitness, prepareMerkle, txMerkleRoot, witnessMerkleRoot } from "../primitives/merkle.ts";
 import { hasWitness, isCoinbase, type Transaction } from "../primitives/transaction.ts";
 import { pushNumber } from "../script/parse.ts";
 import { legacySigOps } from "../script/sigops.ts";
+import { ITEMS_PER_STEP, runToEnd, type Steps } from "../time-slices.ts";
 import { type ChainNode, medianTimePast } from "./difficulty.ts";
 import { MAX_BLOCK_SIG_OP_COST, MAX_BLOCK_WEIGHT, WITNESS_SCALE_FACTOR } from "./limits.ts";
 import { isFinal } from "./locks.ts";
@@ -17,11 +18,34 @@ import { type Rejection, rejection } from "./rejection.ts";
 import { isActiveAt, type SoftForkHeights } from "./soft-forks.ts";
 import { checkTransaction } from "./transaction-checks.ts";
 
+/** What `precheckBlock` found. Blocks never change, so it stays true. */
+const prechecked = new WeakMap<
+  Block,
+  { readonly wrong: Rejection | undefined; readonly witnessRoot: Buffer | undefined }
+>();
+
+/** Does most of the work of `checkBlock` and `checkBlockOn` in steps, before they are called. */
+export function* precheckBlock(block: Block): Steps<void> {
+  yield* hashTransactions(block);
+  yield* prepareMerkle(block.transactions.length);
+  const wrong = yield* checkBlockSteps(block);
+  yield;
+  const witnessRoot = !wrong && committedWitness(block) ? witnessMerkleRoot(block.transactions) : undefined;
+  prechecked.set(block, { wrong, witnessRoot });
+  yield;
+}
+
 /** The checks that need only the block. Proof of work is checked separately. */
 export function checkBlock(block: Block): Rejection | undefined {
+  const known = prechecked.get(block);
+  return known ? known.wrong : runToEnd(checkBlockSteps(block));
+}
+
+function* checkBlockSteps(block: Block): Steps<Rejection | undefined> {
   const mutated = checkMerkleRoot(block);
   if (mutated) return mutated;
-  const wrong = checkSize(block) ?? checkCoinbase(block) ?? checkTransactions(block);
+  yield;
+  const wrong = checkSize(block) ?? checkCoinbase(block) ?? (yield* checkTransactions(block));
   return wrong && { ...wrong, blame: "content" };
 }
 
@@ -47,9 +71,10 @@ function checkCoinbase({ transactions }: Block): Rejection | undefined {
   return others.some(isCoinbase) ? rejection("bad-cb-multiple", "more than one coinbase") : undefined;
 }
 
-function checkTransactions({ transactions }: Block): Rejection | undefined {
+function* checkTransactions({ transactions }: Block): Steps<Rejection | undefined> {
   let sigOps = 0;
-  for (const tx of transactions) {
+  for (const [position, tx] of transactions.entries()) {
+    if (position % ITEMS_PER_STEP === 0) yield;
     const wrong = checkTransaction(tx);
     if (wrong !== undefined) return wrong;
     sigOps += legacySigOps(tx);
@@ -99,7 +124,8 @@ function checkWitness(block: Block, isSegwit: boolean): Rejection | undefined {
   if (stack.length !== 1 || reserved?.length !== 32) {
     return rejection("bad-witness-nonce-size", "the reserved value is not 32 bytes", "mutated");
   }
-  const actual = sha256d(Buffer.concat([witnessMerkleRoot(block.transactions), reserved]));
+  const root = prechecked.get(block)?.witnessRoot ?? witnessMerkleRoot(block.transactions);
+  const actual = sha256d(Buffer.concat([root, reserved]));
   return actual.equals(committed)
     ? undefined
     : rejection("bad-witness-merkle-match", "witnesses differ from those committed to", "mutated");

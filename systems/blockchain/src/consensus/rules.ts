@@ -1,7 +1,8 @@
 /** All consensus rules in one object, for the chain. */
 import type { Block, BlockHeader } from "../primitives/block.ts";
 import { blockFailure } from "../script/error-text.ts";
-import { checkBlock, checkBlockOn } from "./block-checks.ts";
+import { inSlices, type Steps } from "../time-slices.ts";
+import { checkBlock, checkBlockOn, precheckBlock } from "./block-checks.ts";
 import type { ChainNode } from "./difficulty.ts";
 import { checkHeader } from "./header-checks.ts";
 import type { Network } from "./params.ts";
@@ -13,6 +14,8 @@ import { invalidScriptText, type Verifier } from "./verifier.ts";
 export interface ConsensusRules {
   /** Proof of work, target, time and version of a header on `parent`. */
   checkHeader(header: BlockHeader, parent: ChainNode, nowSeconds: number): Rejection | undefined;
+  /** Does most of the work of `checkBlock` in steps, before that is called. */
+  precheck(block: Block): Steps<void>;
   /** All checks of a block that need no coins. Its header is checked by `checkHeader`. */
   checkBlock(block: Block, parent: ChainNode): Rejection | undefined;
   /**
@@ -29,9 +32,10 @@ export interface ConsensusRules {
 /** The caller must close the verifier. */
 export const consensusRules = (network: Network, verifier: Verifier): ConsensusRules => ({
   checkHeader: (header, parent, nowSeconds) => checkHeader(network, header, parent, nowSeconds),
+  precheck: precheckBlock,
   checkBlock: (block, parent) => checkBlock(block) ?? checkBlockOn(block, parent, network.softForks),
   checkInputs: async (block, parent, spent) =>
-    checkBlockSpends(network, block, parent, spent) ??
+    (await inSlices(checkBlockSpends(network, block, parent, spent))) ??
     (await checkScripts(verifier, block, spent, scriptFlagsAt(network.softForks, parent.height + 1))),
 });
 

@@ -2,6 +2,7 @@
 import type { Block } from "../primitives/block.ts";
 import type { Transaction } from "../primitives/transaction.ts";
 import { sigOpCost } from "../script/sigops.ts";
+import { ITEMS_PER_STEP, type Steps } from "../time-slices.ts";
 import type { ChainNode } from "./difficulty.ts";
 import { isMoney, MAX_BLOCK_SIG_OP_COST } from "./limits.ts";
 import { locksAllow, relativeLocks } from "./locks.ts";
@@ -64,16 +65,17 @@ export const scriptsOf = (spent: readonly SpentCoin[]): Buffer[] => spent.map(({
  *
  * A transaction that is only too early makes a block invalid for ever, unlike in the mempool.
  */
-export function checkBlockSpends(
+export function* checkBlockSpends(
   network: Network,
   block: Block,
   parent: ChainNode,
   spent: readonly (readonly SpentCoin[])[],
-): Rejection | undefined {
+): Steps<Rejection | undefined> {
   const flags = scriptFlagsAt(network.softForks, parent.height + 1);
   let fees = 0;
   let sigOps = 0;
   for (const [i, tx] of block.transactions.entries()) {
+    if (i % ITEMS_PER_STEP === 0) yield;
     const coins = spent[i] ?? [];
     const fee = i === 0 ? 0 : spendInBlock(network, tx, coins, parent);
     if (typeof fee !== "number") return { ...fee, blame: "consensus" };

@@ -6,21 +6,23 @@ import type { Coin } from "../chain/types.ts";
 import type { Block } from "../primitives/block.ts";
 import { hashKey, sha256d } from "../primitives/hash.ts";
 import { op } from "../script/opcodes.ts";
+import { eachSteps, type Steps } from "../time-slices.ts";
 import { encodeSet, hasAny } from "./coded-set.ts";
 
 const KEY_BYTES = 16;
 const keyOf = (blockHash: Buffer): Buffer => blockHash.subarray(0, KEY_BYTES);
 
 /** `spent` are the coins that each transaction spends. */
-export function basicFilter(block: Block, blockHash: Buffer, spent: readonly (readonly Coin[])[]): Buffer {
+export function* basicFilter(block: Block, blockHash: Buffer, spent: readonly (readonly Coin[])[]): Steps<Buffer> {
   const scripts = new Map<string, Buffer>();
   const add = (script: Buffer): void => {
     if (script.length > 0) scripts.set(hashKey(script), script);
   };
-  for (const { outputs } of block.transactions)
+  yield* eachSteps(block.transactions, ({ outputs }, position) => {
     for (const { script } of outputs) if (script[0] !== op.OP_RETURN) add(script);
-  for (const coins of spent) for (const { script } of coins) add(script);
-  return encodeSet([...scripts.values()], keyOf(blockHash));
+    for (const { script } of spent[position] ?? []) add(script);
+  });
+  return yield* encodeSet([...scripts.values()], keyOf(blockHash));
 }
 
 /** Whether the filter probably has any of the scripts. */

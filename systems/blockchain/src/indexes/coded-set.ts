@@ -7,22 +7,27 @@
  */
 import { ByteReader, ByteWriter, compactSizeLength } from "../primitives/bytes.ts";
 import { siphash64 } from "../primitives/siphash.ts";
+import { eachSteps, runToEnd, type Steps } from "../time-slices.ts";
 
 const REMAINDER_BITS = 19;
 const DIVISOR = 2 ** REMAINDER_BITS;
 const RANGE_PER_MEMBER = 784_931;
 
 /** The numbers of the members in ascending order. `count` is the size of the whole set. */
-function numbersOf(members: readonly Buffer[], key: Buffer, count: number): Float64Array {
+function* numbersOf(members: readonly Buffer[], key: Buffer, count: number): Steps<Float64Array> {
   const hash = siphash64(key);
   const range = BigInt(count) * BigInt(RANGE_PER_MEMBER);
-  // The product's upper half is the hash scaled to the range, without a division.
-  return Float64Array.from(members, (member) => Number((hash(member) * range) >> 64n)).sort();
+  const numbers = new Float64Array(members.length);
+  yield* eachSteps(members, (member, i) => {
+    // The product's upper half is the hash scaled to the range, without a division.
+    numbers[i] = Number((hash(member) * range) >> 64n);
+  });
+  return numbers.sort();
 }
 
 /** The members must differ from each other. The key has 16 bytes. */
-export function encodeSet(members: readonly Buffer[], key: Buffer): Buffer {
-  const numbers = numbersOf(members, key, members.length);
+export function* encodeSet(members: readonly Buffer[], key: Buffer): Steps<Buffer> {
+  const numbers = yield* numbersOf(members, key, members.length);
   const differences = numbers.map((number, i) => number - (numbers[i - 1] ?? 0));
   const bits = differences.reduce((sum, each) => sum + Math.floor(each / DIVISOR) + 1 + REMAINDER_BITS, 0);
   const writer = new ByteWriter(compactSizeLength(members.length) + Math.ceil(bits / 8));
@@ -33,11 +38,11 @@ export function encodeSet(members: readonly Buffer[], key: Buffer): Buffer {
     waiting = (waiting << size) | value;
     for (count += size; count >= 8; count -= 8) writer.u8((waiting >>> (count - 8)) & 0xff);
   };
-  for (const difference of differences) {
+  yield* eachSteps(differences, (difference) => {
     for (let ones = Math.floor(difference / DIVISOR); ones > 0; ones--) put(1, 1);
     put(0, 1);
     put(difference % DIVISOR, REMAINDER_BITS);
-  }
+  });
   if (count > 0) put(0, 8 - count);
   return writer.take();
 }
@@ -63,7 +68,7 @@ export function hasAny(set: Buffer, key: Buffer, candidates: readonly Buffer[]):
   const reader = new ByteReader(set);
   const count = reader.compactSize();
   if (count === 0 || candidates.length === 0) return false;
-  const wanted = numbersOf(candidates, key, count);
+  const wanted = runToEnd(numbersOf(candidates, key, count));
   let at = 0;
   for (const number of decodeNumbers(reader, count)) {
     while ((wanted[at] as number) < number) if (++at === wanted.length) return false;

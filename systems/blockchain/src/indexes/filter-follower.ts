@@ -7,6 +7,7 @@
  */
 import type { Logger } from "@coracle/pod";
 import type { Chain, ChainEntry, ChainEvent } from "../chain/types.ts";
+import { inSlices } from "../time-slices.ts";
 import { basicFilter } from "./basic-filter.ts";
 import { DURABLE_EVERY, type FilterStore } from "./filter-store.ts";
 import type { FilterIndex } from "./types.ts";
@@ -127,7 +128,7 @@ export class FilterFollower implements FilterIndex {
     const content = this.#fresh.get(entry) ?? (await this.#read(entry));
     this.#fresh.delete(entry);
     if (!content) return false;
-    await this.#store.add(entry, basicFilter(content.block, entry.hash, content.spent));
+    await this.#store.add(entry, await inSlices(basicFilter(content.block, entry.hash, content.spent)));
     this.#best = entry;
     return true;
   }

@@ -138,12 +138,17 @@ export class Admission {
   /**
    * Creates the entry of a transaction whose coins are known. Checks what it spends, but neither fees nor scripts.
    *
-   * Set `isReturning` for a transaction from a disconnected block. Its locks and the maturity of coinbases are then
-   * checked only after the reorganisation.
+   * For a transaction from a disconnected block, set `returningFrom` to that block's height. Its locks and the maturity
+   * of coinbases are then checked only after the reorganisation.
    */
-  entryOf(tx: Transaction, coins: readonly Coin[], { isReturning = false } = {}): PoolEntry | AcceptFailure {
+  entryOf(
+    tx: Transaction,
+    coins: readonly Coin[],
+    { returningFrom }: { readonly returningFrom?: number } = {},
+  ): PoolEntry | AcceptFailure {
     const { chain, policy, now, feeDelta } = this.#deps;
     const { tip } = chain;
+    const isReturning = returningFrom !== undefined;
     if (!isReturning && !locksSatisfied(tx, coins, tip)) return refused("non-BIP68-final");
     const height = isReturning ? Number.POSITIVE_INFINITY : tip.height + 1;
     const fee = checkSpend(chain.network, tx, coins, height);
@@ -161,7 +166,7 @@ export class Admission {
       sigopCost,
       bytesPerSigop: policy.bytesPerSigop,
       time: now(),
-      height: tip.height,
+      height: isReturning ? returningFrom - 1 : tip.height,
     });
     entry.feeDelta = feeDelta(entry.txid);
     entry.ancestors.fees = entry.modifiedFee;

@@ -1,9 +1,9 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
-import { hashFromKey, hashKey } from "../primitives/hash.ts";
+import { hashFromKey } from "../primitives/hash.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
-import { eachSteps, inSlices, TimeSlicer } from "../time-slices.ts";
+import { eachSteps, inSlices, type Steps, TimeSlicer } from "../time-slices.ts";
 import { readPool, type SavedTransaction, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
 import { type MempoolOptions, type ResolvedMempoolOptions, resolve } from "./options.ts";
@@ -32,6 +32,7 @@ export class NodeMempool implements api.Mempool {
     this.#options = options;
     this.#pool = new Pool(options);
     this.#unsubscribe = [
+      chain.follow({ prepare: (change) => this.#pool.prepare(change), cleanUp: () => this.#pool.cleanUp() }),
       chain.subscribe((event) => this.#pool.onEvent(event)),
       chain.onSettled((_, change) => this.#pool.onSettled(change)),
     ];
@@ -58,7 +59,7 @@ export class NodeMempool implements api.Mempool {
   }
 
   has(txid: Buffer): boolean {
-    return this.#pool.graph.entries.has(hashKey(txid));
+    return this.#pool.graph.get(txid) !== undefined;
   }
 
   hasOrphan(wtxid: Buffer): boolean {
@@ -74,11 +75,15 @@ export class NodeMempool implements api.Mempool {
   }
 
   entries(): IterableIterator<api.MempoolEntry> {
-    return this.#pool.graph.entries.values();
+    return this.#pool.graph.entries();
   }
 
   byAncestorRate(): IterableIterator<api.MempoolEntry> {
     return this.#pool.graph.byAncestorRate();
+  }
+
+  rank(): Steps<void> {
+    return this.#pool.graph.rank();
   }
 
   spender(outpoint: OutPoint): api.MempoolEntry | undefined {
@@ -156,7 +161,7 @@ export class NodeMempool implements api.Mempool {
     return [...deltas].map(([key, feeDelta]) => ({
       txid: hashFromKey(key),
       feeDelta,
-      entry: graph.entries.get(key),
+      entry: graph.byKey(key),
     }));
   }
 
@@ -182,7 +187,7 @@ export class NodeMempool implements api.Mempool {
     const { graph, deltas, estimator } = this.#pool;
     await writePool(path, {
       // Write parents before children. After a reorganisation, a parent may have come later.
-      waiting: [...graph.entries.values()]
+      waiting: [...graph.entries()]
         .sort((a, b) => a.ancestors.count - b.ancestors.count)
         .map(({ tx, time }) => ({ tx, time })),
       deltas: [...deltas].map(([key, delta]) => [hashFromKey(key), delta] as const),

@@ -18,7 +18,7 @@ export interface MempoolOptions {
 }
 
 /** The parts of the chain that the pool uses. */
-export type MempoolChain = ChainView & Pick<Chain, "subscribe" | "onSettled">;
+export type MempoolChain = ChainView & Pick<Chain, "subscribe" | "follow" | "onSettled">;
 
 export type ResolvedMempoolOptions = Required<Omit<MempoolOptions, "dir" | "policy">> & {
   readonly dir: string | undefined;

@@ -61,13 +61,16 @@ export class Orphans {
   }
 
   /**
-   * Drops the orphans that are in a block, or that spend the same outputs as its transactions. Returns how many these
-   * were.
+   * Drops the orphans that spend the same outputs as a block's transactions, and returns how many these were. `spends`
+   * has keys of `outPointKey`.
    */
-  forgetConflicts(transactions: readonly Transaction[]): number {
+  forgetSpenders(transactions: readonly { readonly spends: readonly string[] }[]): number {
     if (this.#all.size === 0) return 0;
-    const spent = new Set(transactions.flatMap((tx) => tx.inputs.map(({ prevout }) => outPointKey(prevout))));
-    return this.#removeWhere(({ tx }) => tx.inputs.some(({ prevout }) => spent.has(outPointKey(prevout))));
+    const keysOf = ({ tx }: Orphan): string[] => tx.inputs.map(({ prevout }) => outPointKey(prevout));
+    const wanted = new Set([...this.#all.values()].flatMap(keysOf));
+    const spent = new Set<string>();
+    for (const { spends } of transactions) for (const key of spends) if (wanted.has(key)) spent.add(key);
+    return spent.size === 0 ? 0 : this.#removeWhere((orphan) => keysOf(orphan).some((key) => spent.has(key)));
   }
 
   expire(now: number): void {

@@ -5,17 +5,20 @@
  * maturity of coinbases are checked only once a reorganisation is complete, not at each of its blocks.
  */
 import { Listeners } from "../chain/listeners.ts";
-import type { ChainEvent, Coin } from "../chain/types.ts";
+import type { ChainEvent, Coin, TipChange } from "../chain/types.ts";
 import { isFinal } from "../consensus/locks.ts";
 import { locksSatisfied } from "../consensus/spend-checks.ts";
 import { INLINE_BYTES } from "../consensus/verifier.ts";
 import { hashKey } from "../primitives/hash.ts";
-import { isCoinbase, type OutPoint, type Transaction, totalSize, txid as txidOf } from "../primitives/transaction.ts";
-import { Admission, refused } from "./admission.ts";
+import { type OutPoint, type Transaction, totalSize, txid as txidOf } from "../primitives/transaction.ts";
+import type { Steps } from "../time-slices.ts";
+import { Admission, type AdmissionDependencies, refused } from "./admission.ts";
+import { BlockUpdates } from "./block-updates.ts";
 import { FeeEstimator, MAX_TARGET } from "./fees/estimator.ts";
 import { RollingMinimum } from "./fees/rolling-minimum.ts";
 import { PoolEntry } from "./graph/entry.ts";
-import { PoolGraph, totalOf } from "./graph/graph.ts";
+import { PoolGraph } from "./graph/graph.ts";
+import { totalOf } from "./graph/relatives.ts";
 import type { ResolvedMempoolOptions } from "./options.ts";
 import { Orphans } from "./orphans.ts";
 import {
@@ -35,6 +38,9 @@ const MAX_ADOPTED = 100;
 /** Looking for old entries goes through the whole pool, so it is not done for every new one. */
 const EXPIRY_EVERY_SECONDS = 5;
 
+/** How much is evicted in one step after a disconnected block has overfilled the pool. */
+const EVICTED_BYTES_PER_STEP = 64 * 1024;
+
 const isLarge = (tx: Transaction): boolean => totalSize(tx) > INLINE_BYTES;
 
 export class Pool {
@@ -43,6 +49,7 @@ export class Pool {
   readonly #options: ResolvedMempoolOptions;
   readonly #admission: Admission;
   readonly #orphans: Orphans;
+  readonly #blocks: BlockUpdates;
   readonly #rolling: RollingMinimum;
   readonly #listeners: Listeners<readonly [api.MempoolEvent]>;
   /** Fee deltas, by key of the transaction id. The transaction may not be in the pool yet. */
@@ -50,6 +57,10 @@ export class Pool {
   sequence = 0;
   /** When old entries were last looked for. */
   #expiredAt = 0;
+  /** No entry came before this time. */
+  #earliestTime = Number.POSITIVE_INFINITY;
+  /** By how much a disconnected block has overfilled the pool. `cleanUp` evicts that, not the next transaction. */
+  #excessBytes = 0;
 
   constructor(options: ResolvedMempoolOptions) {
     const { chain, policy, scripts } = options;
@@ -57,7 +68,7 @@ export class Pool {
     this.#orphans = new Orphans(policy.maxOrphans);
     this.#rolling = new RollingMinimum(policy.incrementalFeeRate);
     this.#listeners = new Listeners(options.logger);
-    this.#admission = new Admission({
+    const admission: AdmissionDependencies = {
       chain,
       graph: this.graph,
       policy,
@@ -65,7 +76,11 @@ export class Pool {
       now: () => this.now,
       rollingMinimum: () => this.#rollingMinimum,
       feeDelta: (id) => this.deltas.get(hashKey(id)) ?? 0,
-    });
+    };
+    this.#admission = new Admission(admission);
+    const { graph, estimator, deltas } = this;
+    const notify = (event: api.MempoolEvent): void => this.#notify(event);
+    this.#blocks = new BlockUpdates({ admission, graph, estimator, deltas, orphans: this.#orphans, notify });
   }
 
   get now(): number {
@@ -73,7 +88,7 @@ export class Pool {
   }
 
   get size(): number {
-    return this.graph.entries.size;
+    return this.graph.size;
   }
 
   get #rollingMinimum(): number {
@@ -223,8 +238,7 @@ export class Pool {
 
   /** Removes the entries and all their descendants, the descendants first. */
   remove(roots: Iterable<PoolEntry>, reason: api.RemovalReason): void {
-    const all = [...this.graph.withDescendants(roots)].sort((a, b) => b.ancestors.count - a.ancestors.count);
-    for (const entry of all) this.#removeOne(entry, reason);
+    for (const entry of this.graph.descendantsFirst(roots)) this.#removeOne(entry, reason);
   }
 
   estimateFee(blocks: number, mode: "economical" | "conservative"): api.FeeEstimate {
@@ -239,9 +253,22 @@ export class Pool {
     return { feeRate: undefined, blocks: target, errors: ["Insufficient data or no feerate found"] };
   }
 
-  onEvent({ kind, block, height }: ChainEvent): void {
-    if (kind === "connected") this.#connected(block.transactions, height);
-    else this.#disconnected(block.transactions);
+  *prepare(change: TipChange): Steps<void> {
+    yield* this.cleanUp();
+    yield* this.#blocks.prepare(change);
+  }
+
+  onEvent(event: ChainEvent): void {
+    if (event.kind === "connected") this.#connected(event);
+    else this.#disconnected(event);
+  }
+
+  *cleanUp(): Steps<void> {
+    yield* this.#blocks.cleanUp();
+    for (; this.#excessBytes > 0; yield) {
+      this.#excessBytes = Math.max(0, this.#excessBytes - EVICTED_BYTES_PER_STEP);
+      this.#trim();
+    }
   }
 
   /**
@@ -257,10 +284,11 @@ export class Pool {
   #expire(): void {
     this.#expiredAt = this.now;
     const oldest = this.now - this.#options.policy.expirySeconds;
-    this.remove(
-      [...this.graph.entries.values()].filter(({ time }) => time <= oldest),
-      "expired",
-    );
+    if (this.#earliestTime > oldest) return;
+    const old = this.graph.filter(({ time }) => time <= oldest);
+    this.remove(old, "expired");
+    this.#earliestTime = Number.POSITIVE_INFINITY;
+    for (const { time } of this.graph.entries()) this.#earliestTime = Math.min(this.#earliestTime, time);
   }
 
   subscribe(listener: (event: api.MempoolEvent) => void): () => void {
@@ -298,23 +326,29 @@ export class Pool {
 
   #insert(entry: PoolEntry): void {
     this.graph.add(entry);
-    this.sequence++;
     const rate = (entry.fee * 1000) / entry.vsize;
     if (entry.parents.size === 0) this.estimator.added(entry.key, rate, this.#options.chain.tip.height);
-    this.#listeners.notify({ kind: "added", entry });
+    this.#notify({ kind: "added", entry });
   }
 
   #removeOne(entry: PoolEntry, reason: api.RemovalReason): void {
     this.graph.remove(entry);
+    this.estimator.removed(entry.key);
+    this.#notify({ kind: "removed", entry, reason });
+  }
+
+  #notify(event: api.MempoolEvent): void {
     this.sequence++;
-    if (reason !== "block") this.estimator.removed(entry.key);
-    this.#listeners.notify({ kind: "removed", entry, reason });
+    if (event.kind === "added") this.#earliestTime = Math.min(this.#earliestTime, event.entry.time);
+    this.#listeners.notify(event);
   }
 
   /** Evicts entries until the pool is small enough. The fee rate of evicted entries sets the minimum for new ones. */
   #trim(): void {
-    const { maxSizeBytes } = this.#options.policy;
-    for (let worst = this.graph.worst; worst && this.graph.usageBytes > maxSizeBytes; worst = this.graph.worst) {
+    const maxBytes = this.#options.policy.maxSizeBytes + this.#excessBytes;
+    while (this.graph.usageBytes > maxBytes) {
+      const { worst } = this.graph;
+      if (!worst) return;
       const leaving = totalOf(this.graph.withDescendants([worst]));
       const rate = (leaving.fees * 1000) / leaving.vsize;
       this.#rolling.evicted(rate, this.now);
@@ -323,34 +357,16 @@ export class Pool {
     }
   }
 
-  #connected(transactions: readonly Transaction[], height: number): void {
-    const keys = transactions.map((tx) => hashKey(txidOf(tx)));
-    this.estimator.block(height, keys);
-    for (const [i, tx] of transactions.entries()) {
-      const entry = this.graph.entries.get(keys[i]!);
-      if (entry) this.#removeOne(entry, "block");
-      else this.#removeConflicts(tx);
-      this.deltas.delete(keys[i]!);
-    }
-    this.#rolling.blockConnected(this.now);
-    const orphans = this.#orphans.forgetConflicts(transactions);
+  #connected(event: ChainEvent): void {
+    const orphans = this.#blocks.connected(event);
     if (orphans > 0) this.#options.logger.debug("orphans dropped for a block", { count: orphans });
-    this.adopt(transactions);
+    this.#rolling.blockConnected(this.now);
+    this.adopt(event.block.transactions);
   }
 
-  #removeConflicts(tx: Transaction): void {
-    if (isCoinbase(tx)) return;
-    const conflicts = tx.inputs.flatMap(({ prevout }) => this.graph.spender(prevout) ?? []);
-    if (conflicts.length > 0) this.remove(conflicts, "conflict");
-  }
-
-  /**
-   * Returns the transactions of a disconnected block to the pool. Removes what spends its coinbase, which no longer
-   * exists.
-   */
-  #disconnected(transactions: readonly Transaction[]): void {
-    for (const tx of transactions) if (!this.#comeBack(tx)) this.#removeSpenders(tx);
-    this.#trim();
+  #disconnected(event: ChainEvent): void {
+    this.#blocks.disconnected(event);
+    this.#excessBytes = Math.max(0, this.graph.usageBytes - this.#options.policy.maxSizeBytes);
   }
 
   /**
@@ -360,30 +376,8 @@ export class Pool {
   #removeStale(): void {
     const { chain } = this.#options;
     const medianTime = chain.medianTimePast(chain.tip);
-    const stale = [...this.graph.entries.values()].filter(
-      (entry) => entry.isReorgSensitive && !this.#isValidAtTip(entry, medianTime),
-    );
+    const stale = this.graph.filter((entry) => entry.isReorgSensitive && !this.#isValidAtTip(entry, medianTime));
     this.remove(stale, "reorganisation");
-  }
-
-  /**
-   * Returns a confirmed transaction to the pool. Its scripts were valid in the block, so neither they nor the fees are
-   * checked again.
-   */
-  #comeBack(tx: Transaction): boolean {
-    if (isCoinbase(tx) || this.graph.get(txidOf(tx))) return false;
-    const coins = tx.inputs.map(({ prevout }) => this.coin(prevout));
-    if (!coins.every((coin) => coin !== undefined)) return false;
-    const entry = this.#admission.entryOf(tx, coins as Coin[], { isReturning: true });
-    if ("ok" in entry || this.#admission.chainFault(entry)) return false;
-    this.#insert(entry);
-    return true;
-  }
-
-  #removeSpenders(tx: Transaction): void {
-    const hash = txidOf(tx);
-    const spenders = [...tx.outputs.keys()].flatMap((index) => this.graph.spender({ hash, index }) ?? []);
-    if (spenders.length > 0) this.remove(spenders, "reorganisation");
   }
 
   #isValidAtTip({ tx, coins }: PoolEntry, medianTime: number): boolean {

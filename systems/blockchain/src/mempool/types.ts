@@ -2,6 +2,7 @@
 
 import type { Coin } from "../chain/types.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
+import type { Steps } from "../time-slices.ts";
 
 /** Rates are in satoshis per 1000 virtual bytes, as in Bitcoin Core. */
 export interface MempoolPolicy {
@@ -42,7 +43,8 @@ export interface MempoolPolicy {
 export type RemovalReason = "block" | "conflict" | "replaced" | "expired" | "evicted" | "reorganisation" | "requested";
 
 export type MempoolEvent =
-  | { readonly kind: "added"; readonly entry: MempoolEntry }
+  /** `isReturning` if it was in a block that was disconnected. Thousands of those come at once. */
+  | { readonly kind: "added"; readonly entry: MempoolEntry; readonly isReturning?: true }
   | { readonly kind: "removed"; readonly entry: MempoolEntry; readonly reason: RemovalReason };
 
 /**
@@ -152,6 +154,8 @@ export interface Mempool {
   entries(): IterableIterator<MempoolEntry>;
   /** All entries, the best ancestor fee rate first, as they were at the first step. Does not sort all. */
   byAncestorRate(): IterableIterator<MempoolEntry>;
+  /** Ranks what a block has just changed. Otherwise `byAncestorRate` does that, in one step. */
+  rank(): Steps<void>;
   /** The transaction in the pool that spends the output. */
   spender(outpoint: OutPoint): MempoolEntry | undefined;
   /** The output as a new transaction would see it: in the pool or the chain, and not yet spent in the pool. */

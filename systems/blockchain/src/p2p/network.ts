@@ -11,7 +11,7 @@ import { onStoredBlockInvalid } from "./handlers/blocks.ts";
 import { handleMessage } from "./handlers/handlers.ts";
 import { announcePool, sendPing, sendVersion } from "./handlers/handshake.ts";
 import { announceTip } from "./handlers/headers.ts";
-import { queueTransaction } from "./handlers/inventory.ts";
+import { announceAdditions, queueTransaction } from "./handlers/inventory.ts";
 import { inactivityAction } from "./inactivity.ts";
 import { findInboundSlot } from "./inbound-slots.ts";
 import { Misbehaviour } from "./misbehaviour.ts";
@@ -110,7 +110,7 @@ export class PeerNetwork implements Network {
       chain.subscribe(({ kind, block }) => kind === "connected" && this.#state.latestBlock.set(block)),
       chain.onSettled((tip) => this.#onTip(tip)),
       chain.onRefused(({ key }, refusal) => onStoredBlockInvalid(this.#state, key, refusal)),
-      mempool.subscribe((event) => event.kind === "added" && this.announce(event.entry.txid)),
+      announceAdditions(mempool, (txid) => this.announce(txid)),
     );
     this.#timer = setInterval(() => this.tick(), this.#timing.tickMs);
     this.tick();

@@ -67,6 +67,8 @@ export class Peer {
   announcesCompactSinceMs: number | undefined;
   /** A compact block for which some transactions were requested. One at a time. */
   rebuilding: { readonly entry: ChainEntry; readonly reconstruction: Reconstruction } | undefined;
+  /** The compact block from this peer whose transactions are being looked for in the mempool. */
+  matching: ChainEntry | undefined;
   /** Keys of the blocks for which a compact block from this peer was tried. Each is tried only once. */
   readonly compactTried = new BoundedSet<string>(COMPACT_REMEMBERED);
   hasSentAddresses = false;

@@ -86,10 +86,11 @@ function fetchBlocks(net: NetState): void {
   const ready = [...net.peers.values()].filter((peer) => isAhead(net, peer));
   if (!ready.some(({ id }) => net.downloads.hasFreeSlots(id))) return;
   const targets = new Set(ready.map(({ best }) => best as ChainEntry).sort((a, b) => (a.work > b.work ? -1 : 1)));
+  const matching = new Set(ready.map((peer) => peer.matching));
   for (const target of targets) {
     const entries = new Map<string, ChainEntry>();
     for (const entry of net.chain.missing(DOWNLOAD_WINDOW, target))
-      if (!net.inHand.has(entry.key)) entries.set(entry.key, entry);
+      if (!net.inHand.has(entry.key) && !matching.has(entry)) entries.set(entry.key, entry);
     const wanted = [...entries.values()].map(({ key, height }): WantedBlock => ({ key, height }));
     const sources = ready.map(
       (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => has(net, peer, entries.get(key)) }),

@@ -1,4 +1,5 @@
 /** Merkle roots of a block's transaction ids and witnesses. */
+import type { Steps } from "../time-slices.ts";
 import type { Block } from "./block.ts";
 import { sha256d, zeroHash } from "./hash.ts";
 import { MAX_HASHES, pairHasher } from "./lanes/pairs.ts";
@@ -34,6 +35,13 @@ export function merkleRoot(leaves: readonly Buffer[]): MerkleRoot {
 const HASH_BYTES = 32;
 /** For smaller trees, nothing is gained that would be worth compiling the code for hashing four pairs at once. */
 const MIN_HASHES = 8;
+
+/** Gives the compilation that the first large tree needs a step of its own. */
+export function* prepareMerkle(leafCount: number): Steps<void> {
+  yield;
+  if (leafCount >= MIN_HASHES) pairHasher();
+  yield;
+}
 
 /** Whether two equal hashes are about to be combined. */
 function hasTwins(hashes: Buffer, count: number): boolean {

@@ -99,6 +99,9 @@ export class LedgerSync {
       this.#options.chain.subscribe((event) => this.#onEvent({ of: "chain", event: essentialFields(event) })),
       this.#options.pool.subscribe((event) => this.#onEvent({ of: "pool", event })),
     );
+    const { chain, keyPool } = this.#options;
+    const stop = chain.beforeBlock?.((block) => this.#ledger.screen(block, () => keyPool.version));
+    if (stop) this.#stops.push(stop);
     await this.#scanAll({ first: Number.POSITIVE_INFINITY }, remembered, notes);
   }
 

@@ -16,6 +16,7 @@ export function walletChain(chain: Chain): WalletChain {
   return {
     tip: () => chain.tip,
     subscribe: (listener) => chain.subscribe(listener),
+    beforeBlock: (prepare) => chain.follow({ prepare: ({ block }) => prepare(block) }),
     transaction: async (txid) => (await chain.transaction(txid))?.tx,
     historyOf: (script, fromHeight) => historyOf(chain, script, fromHeight),
     isUsed: (script) => isUsed(chain.scriptSummary(script)),

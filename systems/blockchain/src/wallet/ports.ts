@@ -1,6 +1,7 @@
 /** What a wallet needs from the node, and nothing more. The node passes adapters; tests pass a simple chain. */
 import type { Block } from "../primitives/block.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
+import type { Steps } from "../time-slices.ts";
 
 /** Events come in order, each after the chain has written its own change. */
 export interface ChainEvent {
@@ -24,6 +25,8 @@ export interface WalletChain {
   /** `time` is in seconds since 1970. */
   tip(): { readonly height: number; readonly hash: Buffer; readonly time: number };
   subscribe(listener: (event: ChainEvent) => void): () => void;
+  /** Has the chain take these steps before it connects or disconnects a block. They only save time later. */
+  beforeBlock?(prepare: (block: Block) => Steps<void>): () => void;
   /** All confirmed transactions from this height on that pay to the script or spend from it. */
   historyOf(script: Buffer, fromHeight: number): AsyncIterable<ConfirmedTransaction>;
   transaction(txid: Buffer): Promise<Transaction | undefined>;

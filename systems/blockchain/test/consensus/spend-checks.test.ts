@@ -5,6 +5,7 @@ import { regtest } from "../../src/consensus/params.ts";
 import { checkBlockSpends, checkSpend, locksSatisfied, type SpentCoin } from "../../src/consensus/spend-checks.ts";
 import { checkTransaction } from "../../src/consensus/transaction-checks.ts";
 import type { Transaction } from "../../src/primitives/transaction.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { anyoneCanSpend, blockOn, coinbaseOf, inputOf, pointOf, transactionOf } from "./blocks.ts";
 import { nodesAt } from "./chain-nodes.ts";
 
@@ -121,7 +122,7 @@ describe("checkBlockSpends", () => {
   const parent = nodesAt(regtest, ...Array.from({ length: 110 }, (_, i) => 2_000_000_000 + i * 600));
   const height = 111;
   const reason = (transactions: readonly Transaction[], ...spent: readonly (readonly SpentCoin[])[]) =>
-    checkBlockSpends(regtest, blockOn(parent, transactions), parent, [[], ...spent])?.reason;
+    runToEnd(checkBlockSpends(regtest, blockOn(parent, transactions), parent, [[], ...spent]))?.reason;
   const taking = (value: number): Transaction => coinbaseOf(height, { outputs: [{ value, script: anyoneCanSpend }] });
 
   test("lets the coinbase take subsidy and fees, and not more", () => {
@@ -135,7 +136,7 @@ describe("checkBlockSpends", () => {
   test("rejects a premature coinbase spend as a consensus failure of the block", () => {
     const spent = [coin(5000, { isCoinbase: true, height: 50 })];
     const block = blockOn(parent, [taking(50e8), transactionOf()]);
-    const wrong = checkBlockSpends(regtest, block, parent, [[], spent]);
+    const wrong = runToEnd(checkBlockSpends(regtest, block, parent, [[], spent]));
     expect(wrong).toMatchObject({ reason: "bad-txns-premature-spend-of-coinbase", blame: "consensus" });
   });
 

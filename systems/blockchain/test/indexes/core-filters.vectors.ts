@@ -4,6 +4,7 @@ import type { Coin } from "../../src/chain/types.ts";
 import { basicFilter, filterHash, filterHeader } from "../../src/indexes/basic-filter.ts";
 import { decodeBlock } from "../../src/primitives/block.ts";
 import { hashFromText, hashText } from "../../src/primitives/hash.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { rowsOf, vectorPath } from "../script/core-vectors.ts";
 
 type Row = [
@@ -25,7 +26,7 @@ test.skipIf(path === undefined)("blockfilters.json: each block has its filter an
     const coins = spent.map(
       (script): Coin => ({ script: Buffer.from(script, "hex"), value: 0, height: 0, isCoinbase: false }),
     );
-    const filter = basicFilter(decodeBlock(Buffer.from(block, "hex")), hashFromText(hash) as Buffer, [coins]);
+    const filter = runToEnd(basicFilter(decodeBlock(Buffer.from(block, "hex")), hashFromText(hash) as Buffer, [coins]));
     const header = filterHeader(filterHash(filter), hashFromText(previous) as Buffer);
     return [filter.toString("hex"), hashText(header)];
   });

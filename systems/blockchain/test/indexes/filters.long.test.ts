@@ -17,6 +17,7 @@ import { openFilters } from "../../src/indexes/open-filters.ts";
 import type { Block } from "../../src/primitives/block.ts";
 import { zeroHash } from "../../src/primitives/hash.ts";
 import { txid } from "../../src/primitives/transaction.ts";
+import { runToEnd } from "../../src/time-slices.ts";
 import { genesis, makeBlock, makeLine, payment, SUBSIDY, scriptOf, simpleRules } from "../chain/support/blocks.ts";
 import { Random } from "../chain/support/random.ts";
 
@@ -42,7 +43,7 @@ async function expectWhole(index: FilterFollower): Promise<void> {
   expect(index.best).toBe(chain.tip);
   let header = zeroHash;
   for (let entry: ChainEntry | undefined = chain.genesis; entry; entry = chain.at(entry.height + 1)) {
-    const filter = basicFilter((await chain.block(entry))!, entry.hash, (await chain.spent(entry)) ?? []);
+    const filter = runToEnd(basicFilter((await chain.block(entry))!, entry.hash, (await chain.spent(entry)) ?? []));
     header = filterHeader(filterHash(filter), header);
     expect(await index.filters([entry])).toEqual([filter]);
     expect(await index.rows([entry])).toEqual([{ hash: filterHash(filter), header }]);

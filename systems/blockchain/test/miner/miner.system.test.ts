@@ -167,8 +167,9 @@ describe("a miner", () => {
     node.mempool.accept(spend([coin!], [{ value: 49e8, owner: 1 }]));
     const [entry] = node.mempool.entries();
     const countOf = async (weight: number): Promise<number> => {
-      const heavy = Object.create(entry!, { weight: { value: weight } });
-      const pool = { byAncestorRate: () => [heavy].values(), ancestorsOf: () => [], descendantsOf: () => [] };
+      const heavy = { ...entry!, ancestors: entry!.ancestors, weight };
+      const none = () => [];
+      const pool = { byAncestorRate: () => [heavy].values(), rank: none, ancestorsOf: none, descendantsOf: none };
       return (await createTemplate({ chain: node.chain, pool: pool as never, minFeeRate: 0, nowSeconds: 0 })).entries
         .length;
     };

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "@coracle/testing";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { consensusRules } from "../../src/consensus/rules.ts";
 import { createVerifier } from "../../src/consensus/verifier.ts";
@@ -15,6 +15,8 @@ import type { MessageOf } from "../../src/p2p/wire/types.ts";
 import { type Block, blockHash, blockTotalSize, encodeBlock } from "../../src/primitives/block.ts";
 import { siphash48 } from "../../src/primitives/siphash.ts";
 import { type Transaction, txid, wtxid } from "../../src/primitives/transaction.ts";
+import { runToEnd } from "../../src/time-slices.ts";
+import { shortSlices } from "../rpc/support/turns.ts";
 import { extend, makeBlock, makeLine, OPEN_SCRIPT } from "./support/blocks.ts";
 import { anyScripts } from "./support/mempool.ts";
 import { agree, type TestNode, TestNodes } from "./support/node.ts";
@@ -115,7 +117,7 @@ describe("reconstructing a compact block", () => {
         fc.subarray([...block.transactions.slice(1)]),
         fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
         (had, nonce) => {
-          const begun = Reconstruction.begin(compactBlock(block, nonce)!, poolOf([...strangers, ...had]));
+          const begun = runToEnd(Reconstruction.begin(compactBlock(block, nonce)!, poolOf([...strangers, ...had])));
           if (!(begun instanceof Reconstruction)) throw expect.unreachable(begun);
           expect(begun.missing).toHaveLength(20 - had.length);
           const rest = begun.missing.map((place) => block.transactions[place]!);
@@ -130,17 +132,17 @@ describe("reconstructing a compact block", () => {
   it("requests a transaction if two in the mempool match its short id", () => {
     const [, first] = block.transactions;
     const twice = [...poolOf([first!]), { tx: block.transactions[2]!, wtxid: wtxid(first!) }];
-    const begun = Reconstruction.begin(compactBlock(block, 1n)!, twice);
+    const begun = runToEnd(Reconstruction.begin(compactBlock(block, 1n)!, twice));
     expect(begun instanceof Reconstruction && begun.missing).toHaveLength(20);
   });
 
   it("fails if two of its short ids are equal, or its indexes are invalid", () => {
     const body = compactBlock(block, 1n)!;
     const shortIds = [body.shortIds[1]!, ...body.shortIds.slice(1)];
-    expect(Reconstruction.begin({ ...body, shortIds }, [])).toBe("ambiguous");
+    expect(runToEnd(Reconstruction.begin({ ...body, shortIds }, []))).toBe("ambiguous");
     const [coinbase] = body.prefilled;
-    expect(Reconstruction.begin({ ...body, prefilled: [{ ...coinbase!, index: 21 }] }, [])).toBe("malformed");
-    expect(Reconstruction.begin({ ...body, shortIds: [], prefilled: [] }, [])).toBe("malformed");
+    expect(runToEnd(Reconstruction.begin({ ...body, prefilled: [{ ...coinbase!, index: 21 }] }, []))).toBe("malformed");
+    expect(runToEnd(Reconstruction.begin({ ...body, shortIds: [], prefilled: [] }, []))).toBe("malformed");
   });
 });
 
@@ -153,6 +155,29 @@ describe("a received compact block", () => {
     await until(() => last(raw).announce, "sendcmpct");
     expect(raw.received.some(({ command }) => command === "getblocktxn" || command === "getdata")).toBe(false);
     expect(node.mempool.size).toBe(0);
+  });
+
+  it("is matched with a large mempool in slices, and not requested meanwhile", async () => {
+    const { node, txs, block, raw } = await ready(2);
+    for (const tx of txs) node.mempool.accept(tx);
+    const entries = [...node.mempool.entries()];
+    const stranger = { ...entries[0]!, wtxid: Buffer.alloc(32) };
+    const order: string[] = [];
+    vi.spyOn(node.mempool, "entries").mockImplementation(function* () {
+      setImmediate(() => {
+        order.push("tick");
+        node.network.tick();
+      });
+      for (let i = 0; i < 5_000; i++) yield stranger;
+      order.push("matched");
+      yield* entries;
+    });
+    shortSlices();
+    raw.send(compact(block));
+    await until(() => last(raw).announce, "sendcmpct");
+    expect(isTip(node, block)).toBe(true);
+    expect(order).toEqual(["tick", "matched"]);
+    expect(raw.received.some(({ command }) => command === "getdata")).toBe(false);
   });
 
   it("is completed by getblocktxn for the transactions that the mempool lacks", async () => {

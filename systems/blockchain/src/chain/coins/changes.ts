@@ -21,7 +21,8 @@ const SMALL_TRANSACTION = 16;
 
 /** The coins that a block spends but does not create itself, as keys of `outPointKey`. */
 export function* neededCoins(block: Block): Steps<string[]> {
-  const own = new Set(block.transactions.map((tx) => hashKey(txid(tx))));
+  const own = new Set<string>();
+  yield* eachSteps(block.transactions, (tx) => own.add(hashKey(txid(tx))));
   const needed: string[] = [];
   yield* eachSteps(block.transactions.slice(1), (tx) => {
     for (const { prevout } of tx.inputs) if (!own.has(hashKey(prevout.hash))) needed.push(outPointKey(prevout));

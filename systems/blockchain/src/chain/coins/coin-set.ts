@@ -3,11 +3,14 @@
  * written through to LevelDB, so a block is one batch, and the end of the process loses nothing.
  *
  * Readers must never see one tip with the coins of another. LevelDB has a batch slightly before this process learns
- * that it was written. Until then, `#held` answers readers with the coins as they were before the batch.
+ * that it was written. Until then, `#held` answers readers with the coins as they were before the batch. So the
+ * cache can take the changes beforehand, in slices.
  */
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
+import { eachSteps, inSlices } from "../../time-slices.ts";
 import { decodeCoin, encodeCoin } from "../store/coins.ts";
 import type { Database, Operation } from "../store/database.ts";
+import { getManyInSlices } from "../store/get-many.ts";
 import { coinKey, TABLES } from "../store/keys.ts";
 import type { Coin } from "../types.ts";
 import type { CoinChange } from "./changes.ts";
@@ -63,8 +66,8 @@ export class CoinSet {
       else missing.push(key);
     }
     if (missing.length === 0) return found;
-    const stored = await this.#database.getMany(missing.map((key) => coinKey(key, this.#table)));
-    for (const [i, bytes] of stored.entries()) if (bytes) found.set(missing[i]!, decodeCoin(bytes));
+    const stored = await getManyInSlices(this.#database, missing, (key) => coinKey(key, this.#table));
+    await inSlices(eachSteps(stored, (bytes, i) => bytes && found.set(missing[i]!, decodeCoin(bytes))));
     return found;
   }
 
@@ -75,17 +78,20 @@ export class CoinSet {
   async commit(changes: ReadonlyMap<string, CoinChange>, write: () => Promise<void>, done: () => void): Promise<void> {
     this.#held = changes;
     try {
+      await inSlices(eachSteps(changes, ([key, { after }]) => this.#replace(key, after)));
       await write();
     } catch (error) {
-      this.#held = undefined;
+      for (const key of changes.keys()) this.#drop(key);
       throw error;
+    } finally {
+      this.#held = undefined;
     }
-    for (const [key, { after }] of changes) {
-      this.#drop(key);
-      if (after) this.#keep(key, after);
-    }
-    this.#held = undefined;
     done();
+  }
+
+  #replace(key: string, coin: Coin | undefined): void {
+    this.#drop(key);
+    if (coin) this.#keep(key, coin);
   }
 
   #keep(key: string, coin: Coin): Coin {

@@ -91,7 +91,7 @@ export class BackgroundValidation {
       throw badSnapshot(`block ${entry.height} before it is invalid (${refusal.reason})`, store.database.dir);
     const { changes, spent } = validated as ValidatedBlock;
     const rows = await collectRows(
-      [undoRow(entry, spent), { type: "put", key: META_KEYS.checked, value: entry.hash }],
+      [await undoRow(entry, spent), { type: "put", key: META_KEYS.checked, value: entry.hash }],
       operationsOf(changes, TABLES.checkedCoins),
       await this.#indexRows(block, entry.height, spent),
     );

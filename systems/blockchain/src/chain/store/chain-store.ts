@@ -61,7 +61,7 @@ export class ChainStore {
 
   async spent(entry: Entry): Promise<readonly (readonly Coin[])[] | undefined> {
     const bytes = await this.database.get(undoKey(entry.hash));
-    return bytes && decodeUndo(entry.hash, bytes);
+    return bytes && inSlices(decodeUndo(entry.hash, bytes));
   }
 
   /**
@@ -168,8 +168,8 @@ export function* blockRows(entry: Entry, block: Block): Generator<Operation> {
 
 export const tipRow = (entry: Entry): Operation => ({ type: "put", key: META_KEYS.tip, value: entry.hash });
 
-export const undoRow = (entry: Entry, spent: readonly (readonly Coin[])[]): Operation => ({
+export const undoRow = async (entry: Entry, spent: readonly (readonly Coin[])[]): Promise<Operation> => ({
   type: "put",
   key: undoKey(entry.hash),
-  value: encodeUndo(entry.hash, spent),
+  value: await inSlices(encodeUndo(entry.hash, spent)),
 });

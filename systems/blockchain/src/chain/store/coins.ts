@@ -27,8 +27,8 @@ export function encodeCoin(coin: Coin): Buffer {
 
 export function decodeCoin(bytes: Buffer): Coin {
   const cursor = { offset: 0 };
-  const head = readHead(bytes, cursor);
-  return { ...head, script: bytes.subarray(cursor.offset) };
+  const { value, height, isCoinbase } = readHead(bytes, cursor);
+  return { value, script: bytes.subarray(cursor.offset), height, isCoinbase };
 }
 
 /** The length of a coin inside a longer record, where the script's length precedes the script. */
@@ -47,10 +47,10 @@ export function skipNestedCoin(bytes: Buffer, cursor: Cursor): void {
 }
 
 export function readNestedCoin(bytes: Buffer, cursor: Cursor): Coin {
-  const head = readHead(bytes, cursor);
+  const { value, height, isCoinbase } = readHead(bytes, cursor);
   const length = readVarint(bytes, cursor);
   const start = cursor.offset;
   if (!(start + length <= bytes.length)) throw damagedError("a spent coin can't be read");
   cursor.offset += length;
-  return { ...head, script: bytes.subarray(start, start + length) };
+  return { value, script: bytes.subarray(start, start + length), height, isCoinbase };
 }

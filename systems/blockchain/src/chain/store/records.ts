@@ -2,6 +2,7 @@
 import { type BlockHeader, decodeHeader, encodeHeader, HEADER_SIZE } from "../../primitives/block.ts";
 import { sha256 } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
+import { eachSteps, ITEMS_PER_STEP, runToEnd, type Steps } from "../../time-slices.ts";
 import { damagedError } from "../errors.ts";
 import type { Coin, ScriptSummary } from "../types.ts";
 import { nestedCoinLength, readNestedCoin, skipNestedCoin, writeNestedCoin } from "./coins.ts";
@@ -50,26 +51,29 @@ const checksum = (hash: Buffer, content: Buffer): Buffer =>
   sha256(Buffer.concat([hash, content])).subarray(0, CHECKSUM_BYTES);
 
 /** The checksum also covers the block's `hash`. */
-export function encodeUndo(hash: Buffer, spent: SpentCoins): Buffer {
+export function* encodeUndo(hash: Buffer, spent: SpentCoins): Steps<Buffer> {
   let length = varintLength(spent.length);
-  for (const coins of spent) {
+  yield* eachSteps(spent, (coins) => {
     length += varintLength(coins.length);
     for (const coin of coins) length += nestedCoinLength(coin);
-  }
+  });
   const bytes = Buffer.allocUnsafe(CHECKSUM_BYTES + length);
   let at = writeVarint(bytes, spent.length, CHECKSUM_BYTES);
-  for (const coins of spent) {
+  yield* eachSteps(spent, (coins) => {
     at = writeVarint(bytes, coins.length, at);
     for (const coin of coins) at = writeNestedCoin(bytes, coin, at);
-  }
+  });
   checksum(hash, bytes.subarray(CHECKSUM_BYTES)).copy(bytes);
   return bytes;
 }
 
-export function decodeUndo(hash: Buffer, bytes: Buffer): SpentCoins {
+export function* decodeUndo(hash: Buffer, bytes: Buffer): Steps<SpentCoins> {
   const content = checkedUndo(hash, bytes);
   const cursor = { offset: 0 };
-  return Array.from({ length: readVarint(content, cursor) }, () => readSpent(content, cursor));
+  const count = readVarint(content, cursor);
+  const spent: Coin[][] = [];
+  while (spent.length < count) if (spent.push(readSpent(content, cursor)) % ITEMS_PER_STEP === 0) yield;
+  return spent;
 }
 
 /** The coins that one transaction spent. Skips those of the others without creating objects. */
@@ -100,7 +104,7 @@ export interface KeptTransaction {
 
 /** The length of what the transaction spent, that itself as in the record of a block, then the transaction. */
 export function encodeKeptTransaction(tx: Transaction, spent: readonly Coin[]): Buffer {
-  const undo = encodeUndo(txid(tx), [spent]);
+  const undo = runToEnd(encodeUndo(txid(tx), [spent]));
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32LE(undo.length);
   return Buffer.concat([length, undo, encodeTransaction(tx)]);
@@ -108,7 +112,7 @@ export function encodeKeptTransaction(tx: Transaction, spent: readonly Coin[]): 
 
 export function decodeKeptTransaction(id: Buffer, bytes: Buffer): KeptTransaction {
   const end = 4 + bytes.readUInt32LE(0);
-  const [spent = []] = decodeUndo(id, bytes.subarray(4, end));
+  const [spent = []] = runToEnd(decodeUndo(id, bytes.subarray(4, end)));
   return { tx: decodeTransaction(bytes.subarray(end)), spent };
 }
 

@@ -83,7 +83,9 @@ export class FeeEstimator {
     if (!tx) return;
     this.#watched.delete(key);
     const waited = Math.min(this.#height - tx.height, MAX_TARGET);
-    for (let target = 1; target <= waited; target++) this.#count(tx.bucket, "failed", target);
+    if (waited < 1) return;
+    increment((this.#buckets[tx.bucket] as Bucket).failed, 1, waited);
+    this.#used.add(tx.bucket);
   }
 
   /**
@@ -158,15 +160,7 @@ export class FeeEstimator {
     this.#used.add(tx.bucket);
     bucket.confirmed++;
     bucket.rates += tx.rate;
-    for (let target = Math.max(1, height - tx.height); target <= MAX_TARGET; target++) {
-      this.#count(tx.bucket, "within", target);
-    }
-  }
-
-  #count(bucket: number, kind: "within" | "failed", target: number): void {
-    const counts = (this.#buckets[bucket] as Bucket)[kind];
-    counts[target] = (counts[target] as number) + 1;
-    this.#used.add(bucket);
+    increment(bucket.within, Math.max(1, height - tx.height), MAX_TARGET);
   }
 
   /**
@@ -180,6 +174,10 @@ export class FeeEstimator {
     }
     return counts;
   }
+}
+
+function increment(counts: number[], first: number, last: number): void {
+  for (let target = first; target <= last; target++) counts[target] = (counts[target] as number) + 1;
 }
 
 function decay(bucket: Bucket): void {

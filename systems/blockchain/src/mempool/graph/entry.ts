@@ -3,7 +3,8 @@ import type { Coin } from "../../chain/types.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type Transaction, totalSize, txid, txWeight, wtxid } from "../../primitives/transaction.ts";
 import { defaultPolicy } from "../default-policy.ts";
-import type { MempoolEntry, PackageTotals } from "../types.ts";
+import type { MempoolEntry } from "../types.ts";
+import { type MutablePackageTotals, totalOf, withAncestors, withDescendants } from "./relatives.ts";
 
 /**
  * The memory that an entry takes besides its transaction's bytes: objects, sets, places in maps and heaps. Measured and
@@ -27,8 +28,6 @@ export interface EntryFields {
   readonly height: number;
 }
 
-export type MutablePackageTotals = { -readonly [K in keyof PackageTotals]: PackageTotals[K] };
-
 /** The size on which fees are based. A transaction with very many signature checks counts for more than its bytes. */
 export const virtualSize = (tx: Transaction, sigopCost: number, bytesPerSigop = defaultPolicy.bytesPerSigop): number =>
   Math.ceil(Math.max(txWeight(tx), sigopCost * bytesPerSigop) / 4);
@@ -48,13 +47,18 @@ export class PoolEntry implements MempoolEntry {
   readonly coins: readonly Coin[];
   readonly parents = new Set<PoolEntry>();
   readonly children = new Set<PoolEntry>();
-  readonly ancestors: MutablePackageTotals;
-  readonly descendants: MutablePackageTotals;
+  readonly usageBytes: number;
   /** Whether the entry may become invalid on another tip, because it spends a coinbase or has a lock time. */
   readonly isReorgSensitive: boolean;
   /** Whether it says itself that it may be replaced (BIP 125). */
   readonly signals: boolean;
   feeDelta = 0;
+  /** Whether it is in the pool. The graph also has entries that readers must not see yet, or no longer. */
+  isVisible = false;
+  /** Whether a block has changed its relatives. Its totals are then counted again when they are next read. */
+  isStale = false;
+  #ancestors: MutablePackageTotals;
+  #descendants: MutablePackageTotals;
 
   constructor({ tx, coins, fee, sigopCost, bytesPerSigop, time, height }: EntryFields) {
     this.tx = tx;
@@ -69,8 +73,9 @@ export class PoolEntry implements MempoolEntry {
     this.height = height;
     this.coins = coins;
     const own = { count: 1, vsize: this.vsize, fees: fee, sigopCost };
-    this.ancestors = { ...own };
-    this.descendants = { ...own };
+    this.#ancestors = { ...own };
+    this.#descendants = { ...own };
+    this.usageBytes = usageOf(tx);
     this.signals = tx.inputs.some(({ sequence }) => sequence < REPLACEABLE_BELOW);
     this.isReorgSensitive =
       tx.lockTime !== 0 ||
@@ -80,6 +85,22 @@ export class PoolEntry implements MempoolEntry {
 
   get modifiedFee(): number {
     return this.fee + this.feeDelta;
+  }
+
+  get ancestors(): MutablePackageTotals {
+    if (this.isStale) this.recount();
+    return this.#ancestors;
+  }
+
+  get descendants(): MutablePackageTotals {
+    if (this.isStale) this.recount();
+    return this.#descendants;
+  }
+
+  recount(): void {
+    this.#ancestors = totalOf(withAncestors<PoolEntry>([this]));
+    this.#descendants = totalOf(withDescendants<PoolEntry>([this]));
+    this.isStale = false;
   }
 
   get isReplaceable(): boolean {
@@ -92,17 +113,13 @@ export class PoolEntry implements MempoolEntry {
     }
     return false;
   }
-
-  get usageBytes(): number {
-    const { inputs, outputs } = this.tx;
-    return (
-      ENTRY_OVERHEAD_BYTES +
-      totalSize(this.tx) +
-      inputs.length * INPUT_OVERHEAD_BYTES +
-      outputs.length * OUTPUT_OVERHEAD_BYTES
-    );
-  }
 }
+
+const usageOf = (tx: Transaction): number =>
+  ENTRY_OVERHEAD_BYTES +
+  totalSize(tx) +
+  tx.inputs.length * INPUT_OVERHEAD_BYTES +
+  tx.outputs.length * OUTPUT_OVERHEAD_BYTES;
 
 /** What counts for mining: the fee rate of the entry with its ancestors in the pool, or its own if that is lower. */
 export const ancestorScore = ({ modifiedFee, vsize, ancestors }: PoolEntry): number =>

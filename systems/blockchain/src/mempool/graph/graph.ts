@@ -2,18 +2,26 @@
  * The dependency graph of the mempool's transactions. It maintains totals over each entry's ancestors and descendants,
  * since limits, eviction and mining need them all the time.
  *
- * Invariants, which `assertConsistent` checks in tests:
+ * A block adds or removes ten thousand entries in one step, which has no time for maps, heaps and totals. It only
+ * changes which entries are visible. Those that come are put into the maps before (`stage`); those that go are taken
+ * out later (`cleanUp`). Ranks and totals are brought up to date later too, or as soon as somebody needs them.
+ *
+ * Invariants of the visible entries, which `assertConsistent` checks in tests:
  * 1. `parents` and `children` mirror each other and the spent outputs.
  * 2. The totals match the actual ancestors and descendants.
  * 3. No output is spent twice.
  */
 import { hashKey } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
-import { ancestorScore, descendantScore, type MutablePackageTotals, type PoolEntry } from "./entry.ts";
+import { runToEnd, type Steps } from "../../time-slices.ts";
+import { ancestorScore, descendantScore, type PoolEntry } from "./entry.ts";
 import { IndexedHeap } from "./heap.ts";
+import { addTo, closure, withAncestors, withDescendants } from "./relatives.ts";
+
+const ifVisible = (entry: PoolEntry | undefined): PoolEntry | undefined => (entry?.isVisible ? entry : undefined);
 
 export class PoolGraph {
-  readonly entries = new Map<string, PoolEntry>();
+  readonly #byTxid = new Map<string, PoolEntry>();
   readonly #byWtxid = new Map<string, PoolEntry>();
   /** By the output that they spend. */
   readonly #spenders = new Map<string, PoolEntry>();
@@ -22,29 +30,58 @@ export class PoolGraph {
     (entry) => -descendantScore(entry),
     (a, b) => a.time > b.time,
   );
+  #staged: PoolEntry[] = [];
+  /** Staged entries whose outputs are or were spent by a visible one. */
+  readonly #stagedParents = new Set<PoolEntry>();
+  /** Withdrawn entries that still have relatives. */
+  #stillLinked: PoolEntry[] = [];
+  /** Entries whose place in the heaps is out of date. */
+  readonly #unranked: PoolEntry[] = [];
+  /** Entries that have left but are still in the maps. */
+  readonly #gone: PoolEntry[] = [];
+  size = 0;
   vbytes = 0;
   usageBytes = 0;
   totalFee = 0;
 
   get(txid: Buffer): PoolEntry | undefined {
-    return this.entries.get(hashKey(txid));
+    return this.byKey(hashKey(txid));
+  }
+
+  byKey(key: string): PoolEntry | undefined {
+    return ifVisible(this.#byTxid.get(key));
   }
 
   getByWtxid(wtxid: Buffer): PoolEntry | undefined {
-    return this.#byWtxid.get(hashKey(wtxid));
+    return ifVisible(this.#byWtxid.get(hashKey(wtxid)));
   }
 
   spender(outpoint: OutPoint): PoolEntry | undefined {
-    return this.#spenders.get(outPointKey(outpoint));
+    return this.spenderByKey(outPointKey(outpoint));
+  }
+
+  spenderByKey(outpoint: string): PoolEntry | undefined {
+    return ifVisible(this.#spenders.get(outpoint));
+  }
+
+  /** In the order in which they came. */
+  *entries(): Generator<PoolEntry> {
+    for (const entry of this.#byTxid.values()) if (entry.isVisible) yield entry;
+  }
+
+  filter(isWanted: (entry: PoolEntry) => boolean): PoolEntry[] {
+    return [...this.#byTxid.values()].filter((entry) => entry.isVisible && isWanted(entry));
   }
 
   /** The entry that is worth least together with its descendants. */
   get worst(): PoolEntry | undefined {
+    runToEnd(this.rank());
     return this.#eviction.first;
   }
 
-  byAncestorRate(): IterableIterator<PoolEntry> {
-    return this.#mining.inOrder();
+  *byAncestorRate(): Generator<PoolEntry> {
+    runToEnd(this.rank());
+    yield* this.#mining.inOrder();
   }
 
   /** All ancestors in the pool of a transaction with these inputs. Undefined if there are more than `limit`. */
@@ -58,70 +95,154 @@ export class PoolGraph {
 
   /** The entries and all their descendants. */
   withDescendants(roots: Iterable<PoolEntry>): Set<PoolEntry> {
-    return closure(roots, (entry) => entry.children) as Set<PoolEntry>;
+    return withDescendants(roots);
+  }
+
+  /** As `withDescendants`, in an order in which they can leave. */
+  descendantsFirst(roots: Iterable<PoolEntry>): PoolEntry[] {
+    const all = [...withDescendants(roots)].filter(({ isVisible }) => isVisible);
+    return all.sort((a, b) => b.ancestors.count - a.ancestors.count);
   }
 
   withAncestors(root: PoolEntry): Set<PoolEntry> {
-    return closure([root], (entry) => entry.parents) as Set<PoolEntry>;
+    return withAncestors([root]);
   }
 
-  /** Adds an entry. None of the outputs that it spends may already be spent in the pool. */
+  /** Adds an entry that has no children in the pool. None of the outputs that it spends may already be spent there. */
   add(entry: PoolEntry): void {
-    this.entries.set(entry.key, entry);
-    this.#byWtxid.set(hashKey(entry.wtxid), entry);
+    this.#index(entry);
     for (const { prevout } of entry.tx.inputs) {
-      this.#spenders.set(outPointKey(prevout), entry);
-      const parent = this.get(prevout.hash);
-      if (parent) link(parent, entry);
+      const parent = this.#byTxid.get(hashKey(prevout.hash));
+      if (parent?.isVisible) link(parent, entry);
+      else if (parent && this.#staged.length > 0) this.#stagedParents.add(parent);
     }
-    // Its children can already be in the pool, if a disconnected block has just returned this transaction.
-    for (const index of entry.tx.outputs.keys()) {
-      const child = this.spender({ hash: entry.txid, index });
-      if (child) link(entry, child);
-    }
-    this.vbytes += entry.vsize;
-    this.usageBytes += entry.usageBytes;
-    this.totalFee += entry.fee;
-    this.#addToTotals(entry);
+    this.#setVisible(entry, true);
+    entry.recount();
+    this.#mining.add(entry);
+    this.#eviction.add(entry);
+    for (const other of this.withAncestors(entry)) if (other !== entry) this.#adjust(other, "descendants", entry, 1);
   }
 
   /** Removes an entry but not its descendants. */
   remove(entry: PoolEntry): void {
     if (entry.parents.size + entry.children.size > 0) this.#removeFromTotals(entry);
-    this.entries.delete(entry.key);
-    this.#byWtxid.delete(hashKey(entry.wtxid));
-    for (const { prevout } of entry.tx.inputs) this.#spenders.delete(outPointKey(prevout));
-    this.vbytes -= entry.vsize;
-    this.usageBytes -= entry.usageBytes;
-    this.totalFee -= entry.fee;
-    this.#mining.remove(entry);
-    this.#eviction.remove(entry);
+    this.#setVisible(entry, false);
+    this.#unindex(entry);
+    this.#rerank(entry);
+  }
+
+  /** As `remove`, for many entries at once. Call `unlinkWithdrawn` after the last, in the same step. */
+  withdraw(entry: PoolEntry): void {
+    this.#setVisible(entry, false);
+    this.#unranked.push(entry);
+    this.#gone.push(entry);
+    if (entry.parents.size + entry.children.size > 0) this.#stillLinked.push(entry);
+  }
+
+  /** Links between two withdrawn entries can wait for `cleanUp`. */
+  unlinkWithdrawn(): void {
+    const parents: PoolEntry[] = [];
+    const children: PoolEntry[] = [];
+    for (const entry of this.#stillLinked) {
+      for (const parent of entry.parents) if (parent.isVisible && parent.children.delete(entry)) parents.push(parent);
+      for (const child of entry.children) if (child.isVisible && child.parents.delete(entry)) children.push(child);
+    }
+    this.#stillLinked = [];
+    this.#markStale(parents, children);
+  }
+
+  /**
+   * Adds a transaction of the tip's block, invisible until `publishStaged`. It must already be linked to its relatives
+   * in that block. Since it is confirmed, no visible entry can have its id or its inputs.
+   */
+  stage(entry: PoolEntry): void {
+    entry.isVisible = false;
+    this.#index(entry);
+    this.#staged.push(entry);
+    if (this.#spendersOf(entry).length > 0) this.#stagedParents.add(entry);
+  }
+
+  publishStaged(): void {
+    const parents = [...this.#stagedParents];
+    const children: PoolEntry[] = [];
+    for (const parent of parents) {
+      for (const child of this.#spendersOf(parent)) {
+        link(parent, child);
+        children.push(child);
+      }
+    }
+    for (const entry of this.#takeStaged()) {
+      this.#setVisible(entry, true);
+      this.#unranked.push(entry);
+    }
+    this.#markStale(parents, children);
+  }
+
+  discardStaged(): void {
+    for (const entry of this.#takeStaged()) this.#gone.push(entry);
+  }
+
+  /** Brings the heaps up to date. Several callers may do so at once. */
+  *rank(): Steps<void> {
+    for (; this.#unranked.length > 0; yield) this.#rerank(this.#unranked.pop() as PoolEntry);
+  }
+
+  /** Does all that blocks have left for later. */
+  *cleanUp(): Steps<void> {
+    yield* this.rank();
+    for (; this.#gone.length > 0; yield) {
+      const entry = this.#gone.pop() as PoolEntry;
+      this.#unindex(entry);
+      this.#unlink(entry);
+    }
   }
 
   /** Adds to the fee that determines the entry's rank. */
   prioritise(entry: PoolEntry, feeDelta: number): void {
     entry.feeDelta += feeDelta;
-    entry.ancestors.fees += feeDelta;
-    entry.descendants.fees += feeDelta;
-    this.#rank(entry);
-    for (const other of this.withAncestors(entry)) if (other !== entry) this.#recount(other);
-    for (const other of this.withDescendants([entry])) if (other !== entry) this.#recount(other);
+    for (const other of new Set([...withAncestors([entry]), ...withDescendants([entry])])) this.#recount(other);
   }
 
-  /**
-   * Sets the totals of a new entry and its relatives. A heap stays valid only if one rank changes at a time and its
-   * item is moved at once. So the order matters: first the new entry's totals, then its place in the heaps, then the
-   * others.
-   */
-  #addToTotals(entry: PoolEntry): void {
-    const ancestors = this.withAncestors(entry);
-    Object.assign(entry.ancestors, totalOf(ancestors));
-    Object.assign(entry.descendants, totalOf(this.withDescendants([entry])));
-    this.#mining.add(entry);
-    this.#eviction.add(entry);
-    for (const other of ancestors) if (other !== entry) this.#recountOrAdd(other, entry);
-    if (entry.children.size === 0) return;
-    for (const other of this.withDescendants([entry])) if (other !== entry) this.#recount(other);
+  #takeStaged(): readonly PoolEntry[] {
+    const staged = this.#staged;
+    this.#staged = [];
+    this.#stagedParents.clear();
+    return staged;
+  }
+
+  #spendersOf({ tx, txid: hash }: PoolEntry): PoolEntry[] {
+    return tx.outputs.flatMap((_, index) => this.spender({ hash, index }) ?? []);
+  }
+
+  #setVisible(entry: PoolEntry, isVisible: boolean): void {
+    const sign = isVisible ? 1 : -1;
+    entry.isVisible = isVisible;
+    this.size += sign;
+    this.vbytes += sign * entry.vsize;
+    this.usageBytes += sign * entry.usageBytes;
+    this.totalFee += sign * entry.fee;
+  }
+
+  #index(entry: PoolEntry): void {
+    this.#byTxid.set(entry.key, entry);
+    this.#byWtxid.set(hashKey(entry.wtxid), entry);
+    for (const { prevout } of entry.tx.inputs) this.#spenders.set(outPointKey(prevout), entry);
+  }
+
+  /** A newer entry may have taken over a key since this one was withdrawn. */
+  #unindex(entry: PoolEntry): void {
+    const forget = (map: Map<string, PoolEntry>, key: string): boolean => map.get(key) === entry && map.delete(key);
+    forget(this.#byTxid, entry.key);
+    forget(this.#byWtxid, hashKey(entry.wtxid));
+    for (const { prevout } of entry.tx.inputs) forget(this.#spenders, outPointKey(prevout));
+  }
+
+  /** `parents` have gained or lost children, and `children` parents. */
+  #markStale(parents: readonly PoolEntry[], children: readonly PoolEntry[]): void {
+    for (const entry of [...withAncestors(parents), ...withDescendants(children)]) {
+      entry.isStale = true;
+      this.#unranked.push(entry);
+    }
   }
 
   #removeFromTotals(entry: PoolEntry): void {
@@ -136,29 +257,28 @@ export class PoolGraph {
     }
   }
 
-  /** Updates an ancestor of a new entry. If the new entry has no descendants, adding it to the totals is enough. */
-  #recountOrAdd(ancestor: PoolEntry, entry: PoolEntry): void {
-    if (entry.children.size > 0) this.#recount(ancestor);
-    else this.#adjust(ancestor, "descendants", entry, 1);
-  }
-
   #recount(entry: PoolEntry): void {
-    Object.assign(entry.ancestors, totalOf(this.withAncestors(entry)));
-    Object.assign(entry.descendants, totalOf(this.withDescendants([entry])));
-    this.#rank(entry);
+    entry.recount();
+    this.#rerank(entry);
   }
 
   #adjust(entry: PoolEntry, side: "ancestors" | "descendants", other: PoolEntry, sign: 1 | -1): void {
+    // It waits in `#unranked`, and will be counted from its links.
+    if (entry.isStale) return;
     addTo(entry[side], other, sign);
-    this.#rank(entry);
+    this.#rerank(entry);
   }
 
-  #rank(entry: PoolEntry): void {
-    this.#mining.update(entry);
-    this.#eviction.update(entry);
+  #rerank(entry: PoolEntry): void {
+    for (const heap of [this.#mining, this.#eviction]) {
+      if (!entry.isVisible) heap.remove(entry);
+      else if (heap.has(entry)) heap.update(entry);
+      else heap.add(entry);
+    }
   }
 
   #unlink(entry: PoolEntry): void {
+    if (entry.parents.size + entry.children.size === 0) return;
     for (const parent of entry.parents) parent.children.delete(entry);
     for (const child of entry.children) child.parents.delete(entry);
     entry.parents.clear();
@@ -169,31 +289,4 @@ export class PoolGraph {
 function link(parent: PoolEntry, child: PoolEntry): void {
   parent.children.add(child);
   child.parents.add(parent);
-}
-
-function addTo(totals: MutablePackageTotals, entry: PoolEntry, sign: 1 | -1): void {
-  totals.count += sign;
-  totals.vsize += sign * entry.vsize;
-  totals.fees += sign * entry.modifiedFee;
-  totals.sigopCost += sign * entry.sigopCost;
-}
-
-export function totalOf(entries: Iterable<PoolEntry>): MutablePackageTotals {
-  const totals = { count: 0, vsize: 0, fees: 0, sigopCost: 0 };
-  for (const entry of entries) addTo(totals, entry, 1);
-  return totals;
-}
-
-function closure(
-  roots: Iterable<PoolEntry>,
-  next: (entry: PoolEntry) => Iterable<PoolEntry>,
-  limit = Number.POSITIVE_INFINITY,
-): Set<PoolEntry> | undefined {
-  const found = new Set(roots);
-  // Iterating over a set also visits what is added meanwhile.
-  for (const entry of found) {
-    if (found.size > limit) return undefined;
-    for (const other of next(entry)) found.add(other);
-  }
-  return found.size > limit ? undefined : found;
 }

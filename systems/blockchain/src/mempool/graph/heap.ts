@@ -33,6 +33,10 @@ export class IndexedHeap<T> {
     return this.#slots[0]?.item;
   }
 
+  has(item: T): boolean {
+    return this.#byItem.has(item);
+  }
+
   add(item: T): void {
     const slot = { item, index: this.#slots.length };
     this.#byItem.set(item, slot);

@@ -7,7 +7,7 @@ import { blockSubsidy } from "../../consensus/subsidy.ts";
 import type { Mempool } from "../../mempool/types.ts";
 import type { Block } from "../../primitives/block.ts";
 import { zeroHash } from "../../primitives/hash.ts";
-import { witnessCommitment, witnessCommitmentScript } from "../../primitives/merkle.ts";
+import { prepareMerkle, witnessCommitment, witnessCommitmentScript } from "../../primitives/merkle.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
 import { pushNumber, pushOf } from "../../script/parse.ts";
 import { inSlices, runToEnd, type Steps } from "../../time-slices.ts";
@@ -58,6 +58,7 @@ function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateDepende
     minFeeRate: minFeeRate ?? Math.min(USUAL_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
   };
   const none = { entries: [], fees: 0, weight: 0, sigopCost: 0 };
+  if (pool) yield* pool.rank();
   const selection = pool ? yield* selectTransactions(pool, room) : none;
   const { tip, network } = chain;
   const height = tip.height + 1;
@@ -99,9 +100,11 @@ export interface BodyOptions {
 
 /** The transactions of a block and the coinbases for it. */
 export function* createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyOptions) {
+  yield* prepareMerkle(transactions.length + 1);
   // The witness commitment counts the coinbase as zero, so any coinbase will do to compute it.
   const any = coinbaseOf(height, [], 0);
   const commitmentScript = witnessCommitmentScript(witnessCommitment([any, ...transactions]));
+  yield;
   const branch = yield* merkleBranch(transactions.map(txid));
   const coinbase = (script: Buffer, extraNonce: number): Transaction =>
     coinbaseOf(

@@ -6,11 +6,13 @@ import { type Block, type BlockHeader, encodeHeader } from "../../primitives/blo
 import { sha256 } from "../../primitives/hash.ts";
 import { siphash48 } from "../../primitives/siphash.ts";
 import { type Transaction, wtxid } from "../../primitives/transaction.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { CompactBlockBody } from "../wire/types.ts";
 
 export const COMPACT_VERSION = 2n;
 /** The positions of transactions are 16-bit numbers. */
 const MAX_TRANSACTIONS = 0xffff;
+const HASHES_PER_STEP = 2_048;
 /**
  * How far below the tip a block is still sent as a compact block, and how far its transactions are sent one by one.
  * Nobody has the transactions of deeper blocks in the mempool.
@@ -63,14 +65,19 @@ export class Reconstruction {
    * Returns `malformed` if no honest peer would send this, and `ambiguous` if two of the block's short ids are equal.
    * An ambiguous block must be fetched in full.
    */
-  static begin(body: CompactBlockBody, pool: Iterable<PoolTransaction>): Reconstruction | "malformed" | "ambiguous" {
+  static *begin(
+    body: CompactBlockBody,
+    pool: Iterable<PoolTransaction>,
+  ): Steps<Reconstruction | "malformed" | "ambiguous"> {
     const positions = positionsOf(body);
     if (positions === undefined) return "malformed";
     if (positions.byId.size < body.shortIds.length) return "ambiguous";
     const { transactions, byId } = positions;
     const idOf = shortIds(body.header, body.nonce);
     const disputed = new Set<number>();
+    let seen = 0;
     for (const { tx, wtxid: id } of byId.size > 0 ? pool : []) {
+      if (++seen % HASHES_PER_STEP === 0) yield;
       const index = byId.get(idOf(id));
       if (index === undefined) continue;
       if (transactions[index] !== undefined) disputed.add(index);

@@ -2,6 +2,8 @@
 import { randomBytes } from "node:crypto";
 import type { ChainEntry } from "../../chain/types.ts";
 import { messageOf } from "../../errors.ts";
+import { hashTransactions } from "../../primitives/block.ts";
+import { inSlices } from "../../time-slices.ts";
 import { COMPACT_DEPTH, COMPACT_VERSION, compactBlock, TRANSACTIONS_DEPTH } from "../compact/compact-block.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
@@ -25,6 +27,7 @@ function payloadOf({ chain, compactCache }: NetState, entry: ChainEntry): Promis
 
   async function encoded(): Promise<Buffer | undefined> {
     const block = await chain.block(entry);
+    if (block) await inSlices(hashTransactions(block));
     const body = block && compactBlock(block, randomBytes(8).readBigUInt64LE());
     return body && encodePayload({ command: "cmpctblock", ...body });
   }

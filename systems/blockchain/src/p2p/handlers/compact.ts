@@ -5,6 +5,7 @@
 import type { ChainEntry } from "../../chain/types.ts";
 import { txMerkleRoot } from "../../primitives/merkle.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
+import { inSlices } from "../../time-slices.ts";
 import { Reconstruction } from "../compact/compact-block.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
@@ -36,9 +37,12 @@ const isWanted = ({ chain, inHand }: NetState, entry: ChainEntry): boolean =>
   entry.height <= chain.tip.height + MAX_ABOVE_TIP;
 
 async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: CompactBlockBody): Promise<void> {
-  const found = Reconstruction.begin(body, net.mempool.entries());
+  peer.matching = entry;
+  const found = await inSlices(Reconstruction.begin(body, net.mempool.entries()));
+  peer.matching = undefined;
   if (found === "malformed") return net.punish(peer, "cmpctblock: places that are not its own");
-  if (found === "ambiguous") return net.downloads.refused(entry.key, peer.id);
+  if (peer.isClosed) return;
+  if (found === "ambiguous" || !isWanted(net, entry)) return net.downloads.refused(entry.key, peer.id);
   const { missing } = found;
   if (missing.length === 0) return complete(net, peer, entry, found);
   if (!net.downloads.claim(entry.key, peer.id, net.clock.now()) && !mayHelp(net, peer, entry)) return;

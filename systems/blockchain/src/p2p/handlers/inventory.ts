@@ -1,6 +1,7 @@
 /** Handles peers' announcements (`inv`) and requests (`getdata`) of blocks and transactions. */
+import { Backlog } from "../../backlog.ts";
 import type { ChainEntry } from "../../chain/types.ts";
-import type { MempoolEntry } from "../../mempool/types.ts";
+import type { Mempool, MempoolEntry } from "../../mempool/types.ts";
 import { encodeBlock } from "../../primitives/block.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
@@ -141,6 +142,19 @@ export function queueTransaction(peer: Peer, entry: Ids & Pick<MempoolEntry, "fe
   const key = hashKey(hash);
   if (peer.known.has(key) || peer.known.has(hashKey(txid))) return;
   peer.outbox.set(key, { type: peer.wantsWtxids ? INVENTORY.witnessTransactionId : INVENTORY.transaction, hash });
+}
+
+/**
+ * Announces what enters the mempool: new transactions at once, and the thousands of a disconnected block in slices.
+ * Returns a function that stops this.
+ */
+export function announceAdditions(mempool: Pick<Mempool, "subscribe">, announce: (txid: Buffer) => void): () => void {
+  const returned = new Backlog(announce);
+  return mempool.subscribe((event) => {
+    if (event.kind !== "added") return;
+    if (event.isReturning) returned.add(event.entry.txid);
+    else announce(event.entry.txid);
+  });
 }
 
 /** Whether this node wants transactions from the peer, and so may ask for them. */

@@ -86,6 +86,7 @@ export class KeyPool {
   /** The lengths of all our scripts. Most scripts of a block can be told by that alone. */
   readonly #lengths = new Set<number>();
   #size = 0;
+  #version = 0;
 
   constructor(branches: readonly BranchOptions[] = []) {
     for (const branch of branches) this.add(branch);
@@ -98,6 +99,11 @@ export class KeyPool {
   /** The number of scripts. */
   get size(): number {
     return this.#size;
+  }
+
+  /** Increases with each new script. */
+  get version(): number {
+    return this.#version;
   }
 
   /** Replaces the branch with the same descriptor, if there is one. */
@@ -270,6 +276,7 @@ export class KeyPool {
         const owned = { branch, index: branch.end, script, publicKey };
         branch.scripts.push(owned);
         this.#size += 1;
+        this.#version += 1;
         this.#lengths.add(script.length);
         this.#byScript.set(scriptKey(script), owned);
       }

@@ -8,17 +8,26 @@
  * Invariants:
  * 1. A transaction is in at most one block, which is on the active chain. A transaction in a block has no conflicts.
  * 2. For a transaction in no block, `conflicts` names every known block of the active chain in which another
- * transaction
- *    spends one of its inputs.
+ *    transaction spends one of its inputs.
  * 3. `#open` contains exactly the credits that no transaction in a block spends.
  */
 import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
-import type { OwnedScript } from "../keys/key-pool.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { ConfirmedTransaction } from "../ports.ts";
+import { type LedgerOptions, MAX_DROPPED } from "./options.ts";
+import { Screening } from "./screening.ts";
 import { Timeline } from "./timeline.ts";
-import { type BlockPosition, type Credit, copyBytes, type TxNote, type WalletTx, walletTxOf } from "./wallet-tx.ts";
+import {
+  type BlockPosition,
+  type Credit,
+  copyBytes,
+  outpointAt,
+  type TxNote,
+  type WalletTx,
+  walletTxOf,
+} from "./wallet-tx.ts";
 
 export interface OwnCoin {
   readonly outpoint: string;
@@ -33,21 +42,6 @@ export interface TxChange {
   readonly wtx: WalletTx;
   readonly kind: "payment" | "confirmed" | "unconfirmed" | "dropped";
 }
-
-export interface LedgerOptions {
-  readonly ownerOf: (script: Buffer) => OwnedScript | undefined;
-  /** Called for every key that receives a payment. May add scripts. */
-  readonly onPaid?: (owner: OwnedScript) => void;
-  /** In milliseconds. */
-  readonly now: () => number;
-  /**
-   * The most payments from others to keep after they left the mempool unconfirmed. Only the newest are kept: anyone can
-   * create them at no cost, by replacing one with another.
-   */
-  readonly maxDropped?: number;
-}
-
-const MAX_DROPPED = 1_000;
 
 export class Ledger {
   readonly #options: LedgerOptions;
@@ -66,6 +60,8 @@ export class Ledger {
   /** Caches which transactions can no longer be confirmed. Cleared by every change. */
   #dead = new Map<string, boolean>();
   #version = 0;
+  /** Of the block that is about to be connected or disconnected. */
+  #screening: Screening | undefined;
   readonly timeline: Timeline = new Timeline(this);
 
   constructor(options: LedgerOptions) {
@@ -128,14 +124,24 @@ export class Ledger {
     return { value, all: wtx.inputs.length > 0 && foreign === 0 };
   }
 
+  /** Makes the block's events quick, and changes nothing else. See `Screening`. */
+  screen({ transactions }: Block, scriptsVersion: () => number): Steps<void> {
+    const conflicts = ({ inputs }: Transaction): boolean =>
+      this.#spenders.size > 0 && inputs.some(({ prevout }) => this.#spenders.has(outPointKey(prevout)));
+    this.#screening = new Screening(scriptsVersion);
+    return this.#screening.screen(transactions, (tx) => this.#concerns(tx) || conflicts(tx));
+  }
+
   connect(block: Block, height: number, hash: Buffer): TxChange[] {
     const changes: TxChange[] = [];
     const own = copyBytes(hash);
     for (const [index, transaction] of block.transactions.entries()) {
+      if (this.#screening?.isUnrelated(transaction)) continue;
       const position = { hash: own, height, time: block.header.time, index };
       const change = this.#confirm(transaction, position);
       if (change) changes.push(change);
     }
+    this.#screening = undefined;
     return changes;
   }
 
@@ -145,6 +151,7 @@ export class Ledger {
   }
 
   disconnect(block: Block, hash: Buffer): TxChange[] {
+    this.#screening = undefined;
     const blockKey = hashKey(hash);
     const touched = this.#blocks.get(blockKey);
     if (!touched) return [];
@@ -166,7 +173,7 @@ export class Ledger {
 
   /** A transaction entered the mempool. */
   poolAdded(transaction: Transaction): TxChange | undefined {
-    if (!this.#concerns(transaction)) return undefined;
+    if (this.#screening?.isUnrelated(transaction) || !this.#concerns(transaction)) return undefined;
     const known = this.#wtxs.get(hashKey(txid(transaction)));
     const wtx = known ?? this.#add(transaction);
     const isNew = this.#unsent.delete(wtx) || !known;
@@ -289,6 +296,7 @@ export class Ledger {
   #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): WalletTx {
     const wtx = walletTxOf(transaction, this.#options.ownerOf, received);
     this.#wtxs.set(wtx.key, wtx);
+    if (!this.#screening?.foresees(wtx.key)) this.#screening = undefined;
     for (const { owner } of wtx.credits) this.#options.onPaid?.(owner);
     for (const credit of wtx.credits) this.#addCoin(wtx, credit);
     for (const outpoint of wtx.inputs) this.#addSpender(wtx, outpoint);
@@ -382,5 +390,3 @@ export class Ledger {
     if (spenders?.size === 0) this.#spenders.delete(outpoint);
   }
 }
-
-export const outpointAt = ({ txid: hash }: WalletTx, index: number): string => outPointKey({ hash, index });

@@ -125,3 +125,5 @@ export function walletTxOf(
     note: noNote,
   };
 }
+
+export const outpointAt = ({ txid: hash }: WalletTx, index: number): string => outPointKey({ hash, index });

@@ -4,8 +4,9 @@ import { type Transaction, type TxOutput, txVsize } from "../../primitives/trans
 import { mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletDefaults } from "../config.ts";
-import { type Ledger, outpointAt } from "../ledger/ledger.ts";
+import type { Ledger } from "../ledger/ledger.ts";
 import type { WalletTx } from "../ledger/wallet-tx.ts";
+import { outpointAt } from "../ledger/wallet-tx.ts";
 import type { SentPayment } from "../types.ts";
 import { type BuiltTransaction, buildTransaction } from "./build.ts";
 import { feeRateFor } from "./fee-rate.ts";

@@ -2,33 +2,39 @@
  * An index of the unconfirmed transactions that touch a script. It follows the mempool's events. Searching the whole
  * mempool for each request would let anyone stall the node.
  */
-import type { Mempool, MempoolEntry } from "../../mempool/types.ts";
-import { hashKey } from "../../primitives/hash.ts";
+import { Backlog } from "../../backlog.ts";
+import type { Mempool, MempoolEntry, MempoolEvent } from "../../mempool/types.ts";
 
 export interface PoolIndex {
   of(script: Buffer): readonly MempoolEntry[];
   stop(): void;
 }
 
-export function indexPool(mempool: Pick<Mempool, "entries" | "subscribe">): PoolIndex {
-  const byScript = new Map<string, Map<string, MempoolEntry>>();
+export function indexPool(mempool: Pick<Mempool, "entries" | "get" | "subscribe">): PoolIndex {
+  const byScript = new Map<string, Set<MempoolEntry>>();
   const add = (entry: MempoolEntry): void => {
-    for (const key of scriptKeys(entry)) {
-      const entries = byScript.get(key) ?? new Map<string, MempoolEntry>();
-      byScript.set(key, entries.set(hashKey(entry.txid), entry));
-    }
+    for (const key of scriptKeys(entry)) byScript.set(key, (byScript.get(key) ?? new Set()).add(entry));
   };
   const remove = (entry: MempoolEntry): void => {
     for (const key of scriptKeys(entry)) {
       const entries = byScript.get(key);
-      entries?.delete(hashKey(entry.txid));
+      entries?.delete(entry);
       if (entries?.size === 0) byScript.delete(key);
     }
   };
   for (const entry of mempool.entries()) add(entry);
-  const stop = mempool.subscribe(({ kind, entry }) => (kind === "added" ? add(entry) : remove(entry)));
-  return { of: (script) => [...(byScript.get(script.toString("latin1"))?.values() ?? [])], stop };
+  const backlog = new Backlog<MempoolEvent>(({ kind, entry }) => (kind === "added" ? add(entry) : remove(entry)));
+  // A block brings thousands of events at once. The index lags behind them, but its answers don't.
+  const of = (script: Buffer): MempoolEntry[] => {
+    const added = backlog.waiting.filter(({ kind, entry }) => kind === "added" && touches(entry, script));
+    const all = [...(byScript.get(script.toString("latin1")) ?? []), ...added.map(({ entry }) => entry)];
+    return all.filter((entry) => mempool.get(entry.txid) === entry);
+  };
+  return { of, stop: mempool.subscribe((event) => backlog.add(event)) };
 }
+
+const touches = ({ tx, coins }: MempoolEntry, script: Buffer): boolean =>
+  tx.outputs.some((output) => output.script.equals(script)) || coins.some((coin) => coin.script.equals(script));
 
 const scriptKeys = ({ tx, coins }: MempoolEntry): Set<string> =>
   new Set([...tx.outputs, ...coins].map(({ script }) => script.toString("latin1")));

@@ -1,0 +1,47 @@
+/**
+ * The tip, the coins, the mempool and the wallets change in one step, so that no reader sees them disagree. With a full
+ * block, that step would hold the thread for half a second. So followers do in slices, before and after it, all that
+ * readers can't notice.
+ */
+import type { Logger } from "@coracle/pod";
+import { inSlices, type Steps, TimeSlicer } from "../time-slices.ts";
+import type { ChainFollower, TipChange } from "./types.ts";
+
+const MAX_STEPS_AT_ONCE = 128;
+
+/** As with listeners, an error in one follower is logged, and the others are still called. */
+export class Followers {
+  readonly #logger: Logger;
+  readonly #all = new Set<ChainFollower>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  add(follower: ChainFollower): () => void {
+    this.#all.add(follower);
+    return () => void this.#all.delete(follower);
+  }
+
+  prepare(change: TipChange): Promise<void> {
+    return inSlices(this.#each((follower) => follower.prepare(change)));
+  }
+
+  /** What a small block leaves is done at once. A large one has had the thread long enough, so others go first. */
+  async cleanUp(): Promise<void> {
+    const steps = this.#each((follower) => follower.cleanUp?.());
+    for (let step = 0; step < MAX_STEPS_AT_ONCE; step++) if (steps.next().done) return;
+    await new TimeSlicer().next();
+    await inSlices(steps);
+  }
+
+  *#each(work: (follower: ChainFollower) => Steps<void> | undefined): Steps<void> {
+    for (const follower of this.#all) {
+      try {
+        yield* work(follower) ?? [];
+      } catch (error) {
+        this.#logger.error("a follower of the chain failed", { error });
+      }
+    }
+  }
+}

@@ -1,0 +1,16 @@
+import type { OwnedScript } from "../keys/key-pool.ts";
+
+export interface LedgerOptions {
+  readonly ownerOf: (script: Buffer) => OwnedScript | undefined;
+  /** Called for every key that receives a payment. May add scripts. */
+  readonly onPaid?: (owner: OwnedScript) => void;
+  /** In milliseconds. */
+  readonly now: () => number;
+  /**
+   * The most payments from others to keep after they left the mempool unconfirmed. Only the newest are kept: anyone can
+   * create them at no cost, by replacing one with another.
+   */
+  readonly maxDropped?: number;
+}
+
+export const MAX_DROPPED = 1_000;

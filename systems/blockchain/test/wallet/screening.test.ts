@@ -1,0 +1,61 @@
+import { describe, expect, it } from "vitest";
+import { type Transaction, txid } from "../../src/primitives/transaction.ts";
+import { runToEnd } from "../../src/time-slices.ts";
+import type { OwnedScript } from "../../src/wallet/keys/key-pool.ts";
+import { Ledger } from "../../src/wallet/ledger/ledger.ts";
+import { coinbase, genesis, makeBlock, payment, scriptOf } from "../chain/support/blocks.ts";
+
+const [OURS, NEXT, THEIRS] = [1, 2, 3];
+
+const pay = (from: Transaction, owner: number): Transaction =>
+  payment([{ hash: txid(from), index: 0 }], [{ value: 1, script: scriptOf(owner) }]);
+
+/** The ledger has screened a block of these transactions. Once `OURS` is paid, `NEXT` is its own too. */
+function screened(transactions: readonly Transaction[], before: readonly Transaction[] = []) {
+  const owners = new Set([OURS]);
+  const lookups = { count: 0 };
+  const ownerOf = (script: Buffer) => {
+    lookups.count++;
+    const isOurs = [...owners].some((owner) => scriptOf(owner).equals(script));
+    return isOurs ? ({ branch: { isChange: false }, script } as unknown as OwnedScript) : undefined;
+  };
+  const ledger = new Ledger({ now: () => 0, ownerOf, onPaid: () => void owners.add(NEXT) });
+  for (const tx of before) ledger.poolAdded(tx);
+  const block = makeBlock(genesis, { transactions });
+  runToEnd(ledger.screen(block, () => owners.size));
+  lookups.count = 0;
+  const connect = () => ledger.connect(block, 1, Buffer.alloc(32, 1)).map(({ wtx }) => wtx.txid);
+  return { ledger, lookups, connect };
+}
+
+describe("a ledger that has screened a block", () => {
+  const known = pay(coinbase(THEIRS), OURS);
+
+  it("does not look at the transactions of others again", () => {
+    const other = pay(coinbase(THEIRS), THEIRS);
+    const { ledger, lookups, connect } = screened([other]);
+    ledger.poolAdded(other);
+    expect(connect()).toEqual([]);
+    expect(lookups.count).toBe(0);
+  });
+
+  it("finds a coin that is received and spent in the block", () => {
+    const received = pay(coinbase(THEIRS), OURS);
+    const both = [received, pay(received, THEIRS)];
+    expect(screened(both, [known]).connect()).toEqual(both.map(txid));
+  });
+
+  it("finds a payment to a script that an earlier payment in the block has added", () => {
+    const both = [pay(coinbase(THEIRS), OURS), pay(coinbase(THEIRS), NEXT)];
+    expect(screened(both).connect()).toEqual(both.map(txid));
+  });
+
+  it.each(["before", "after"])("finds the conflict with a payment that came %s the screening", (when) => {
+    const source = coinbase(THEIRS);
+    const lost = pay(source, OURS);
+    const { ledger, connect } = screened([pay(source, THEIRS)], when === "before" ? [known, lost] : [known]);
+    if (when === "after") ledger.poolAdded(lost);
+    connect();
+    expect([...ledger.wtxs()].map((wtx) => ledger.state(wtx))).toEqual(["mempool", "conflicted"]);
+  });
+});
