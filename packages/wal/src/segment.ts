@@ -25,6 +25,11 @@ const OPEN = constants.O_RDWR | DURABLE_WRITES;
  */
 const AHEAD_MIN_BYTES = 4096;
 const AHEAD_MAX_BYTES = 256 << 10;
+/**
+ * Zeros at the end that no record may take. On a full disk, the log can only get shorter by beginning a new segment, and
+ * this is the room for its header: at least one whole block of the file system.
+ */
+const SPARE_BYTES = 8192;
 
 const segmentName = (firstIndex: number): string => `${firstIndex.toString(16).padStart(14, "0")}.wal`;
 const firstIndexOf = (path: string): number => Number.parseInt(basename(path), 16);
@@ -160,23 +165,25 @@ export class Segment {
   async append(records: readonly Buffer[]): Promise<void> {
     const batch = records.length === 1 ? (records[0] as Buffer) : Buffer.concat(records);
     const end = this.end + batch.length;
-    if (end + this.#reserveBytes > this.#fileBytes) await this.#extend(end);
+    if (end + this.#reserveBytes + SPARE_BYTES > this.#fileBytes) await this.#extend(end);
     await this.#writeAll(batch, this.end);
     if (DURABLE_WRITES === 0) await this.#file.datasync();
     for (const record of records) this.#advance(record.length);
   }
 
   /**
-   * Fills the file with zeros ahead of the records, for speed and for the reserve. If the disk is too full for that,
-   * records are still appended.
+   * Fills the file with zeros ahead of the records, for speed and for the reserve. If the disk is too full for all of
+   * that, it rejects only if records up to `needed` would not fit.
    */
   async #extend(needed: number): Promise<void> {
     const from = this.#fileBytes;
-    const to = needed + this.#reserveBytes + Math.min(Math.max(needed, AHEAD_MIN_BYTES), AHEAD_MAX_BYTES);
+    const aheadBytes = Math.min(Math.max(needed, AHEAD_MIN_BYTES), AHEAD_MAX_BYTES);
+    const to = needed + this.#reserveBytes + SPARE_BYTES + aheadBytes;
     this.#fileBytes = to;
-    await this.#writeAll(Buffer.alloc(to - from), from).catch(async () => {
-      // Note how much of the reserve really exists. The next append then tries again to fill it.
-      if (this.#reserveBytes > 0) this.#fileBytes = (await this.#file.stat()).size;
+    await this.#writeAll(Buffer.alloc(to - from), from).catch(async (error: unknown) => {
+      // Note how much really exists. The next append then tries again to fill the reserve.
+      this.#fileBytes = (await this.#file.stat()).size;
+      if (needed > this.end && needed + SPARE_BYTES > this.#fileBytes) throw error;
     });
   }
 
@@ -185,9 +192,10 @@ export class Segment {
     if (this.#reserveBytes > 0) await this.#extend(this.end);
   }
 
-  /** Gives back the space after the records. */
+  /** Gives back the space after the records, with whatever a failed append left there; resolves once that is durable. */
   async trim(): Promise<void> {
     await this.#file.truncate(this.end);
+    await this.#file.sync();
     this.#fileBytes = this.end;
   }
 
@@ -235,9 +243,7 @@ export class Segment {
     this.end = await this.#offsetOf(index + 1);
     this.nextIndex = index + 1;
     this.#marks = this.#marks.filter((mark) => mark.index <= index);
-    await this.#file.truncate(this.end);
-    await this.#file.sync();
-    this.#fileBytes = this.end;
+    await this.trim();
   }
 
   close(): Promise<void> {

@@ -53,8 +53,8 @@ export interface Wal {
   /** Drops whole segments whose records are all before `index`. `firstIndex` becomes that of the first segment kept. */
   dropBefore(index: number): Promise<void>;
   /**
-   * Ends the newest segment unless it is empty, so that `dropBefore` can drop it once there is a newer record. Does
-   * nothing if the disk is full.
+   * Ends the newest segment unless it is empty, so that `dropBefore` can drop it. Each segment keeps a little room for
+   * that. If the disk is too full even so, this does nothing.
    */
   roll(): Promise<void>;
   /** Drops everything; the next record gets `nextIndex`. */

@@ -315,8 +315,9 @@ class SegmentedWal implements Wal {
 
   async #roll(): Promise<void> {
     const { dir, reserveBytes } = this.#options;
-    // The next segment has a reserve of its own. On a full disk, that must come from this one's.
-    if (reserveBytes > 0) await this.#last.trim();
+    // On a full disk, the room for the next segment and its reserve must come from this one. And what a failed append
+    // left would count as damage once another segment follows.
+    await this.#last.trim();
     const next = await Segment.create(dir, this.#last.nextIndex, reserveBytes);
     this.#segments.push(next);
     await syncFolder(this.#options.dir);

@@ -2,7 +2,7 @@
  * Tests a loss of power at any moment: acknowledged records must survive, and dropped ones must stay away. Also tests
  * writes that fail completely or in part.
  */
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
@@ -129,7 +129,6 @@ describe("a write", () => {
   it("waits while the disk is full, and reports that", async () => {
     const told: boolean[] = [];
     const wal = await openWal({ dir, retryMs: 1, onFull: (isFull) => told.push(isFull) });
-    // The first error concerns the room ahead of the records, which is not essential.
     disk.faults = ["ENOSPC", "ENOSPC", "ENOSPC"];
     await wal.append([Buffer.from("late")]);
     expect(told).toEqual([true, false]);
@@ -152,6 +151,31 @@ describe("a write", () => {
     await wal.close();
   });
 
+  it("that waits for disk space leaves nothing of itself in a segment that is ended meanwhile", async () => {
+    disk.watch(dir);
+    const wal = await openWal({ dir, retryMs: 1 });
+    await wal.append([Buffer.from("old")]);
+    disk.faults = ["half", ...Array(1000).fill("ENOSPC")];
+    const late = wal.append([Buffer.from("x".repeat(1000))]);
+    await wal.roll();
+    await expectWithin(disk.image(), { first: 1, records: ["old"], least: 1 }, "rolled");
+    disk.faults = [];
+    await late;
+    await wal.close();
+  });
+
+  it("leaves a block of its segment free on a full disk, as room for the next segment", async () => {
+    const told: boolean[] = [];
+    const wal = await openWal({ dir, retryMs: 1, onFull: (isFull) => told.push(isFull) });
+    await wal.append([Buffer.from("old")]);
+    const { size } = await stat(join(dir, "00000000000001.wal"));
+    // The file can't grow, but what it has would hold the record.
+    disk.faults = ["ENOSPC"];
+    await wal.append([Buffer.alloc(size - wal.sizeBytes - 4096)]);
+    expect(told).toEqual([true, false]);
+    await wal.close();
+  });
+
   it.each([
     ["a truncation", (wal: Wal) => wal.truncateAfter(1), ["old"]],
     ["a reset", (wal: Wal) => wal.reset(1), []],
@@ -159,10 +183,9 @@ describe("a write", () => {
     const told: boolean[] = [];
     const wal = await openWal({ dir, retryMs: 1, onFull: (isFull) => told.push(isFull) });
     await wal.append([Buffer.from("old")]);
-    // The first error concerns the room ahead of the records. Then the first two records reach the file completely, and
-    // the third does not.
-    const records = ["lost 1", "lost 2", "x".repeat(100_000)].map((text) => Buffer.from(text));
-    disk.faults = ["ENOSPC", "half", ...Array(1000).fill("ENOSPC")];
+    // The first two records reach the file completely, and the third does not.
+    const records = ["lost 1", "lost 2", "x".repeat(1000)].map((text) => Buffer.from(text));
+    disk.faults = ["half", ...Array(1000).fill("ENOSPC")];
     const late = wal.append(records);
     await drop(wal);
     await late;
