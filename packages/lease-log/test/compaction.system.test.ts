@@ -2,8 +2,12 @@
 import { describe, expect, it } from "vitest";
 import { systemClock } from "../src/driver/clock.ts";
 import { Compaction } from "../src/driver/compaction.ts";
+import { DiskFullTracker } from "../src/driver/disk-full.ts";
 
 const CORE = { base: { epoch: 0, index: 0 }, neededAfter: Infinity };
+const nothing = () => {};
+const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
+const newDisk = () => new DiskFullTracker("dir", systemClock, SILENT);
 
 /** A compaction whose flushes end when the test decides. */
 function compactionOf() {
@@ -21,7 +25,7 @@ function compactionOf() {
     flush: () => new Promise<void>((resolve, reject) => flushes.push({ resolve, reject })),
   };
   const settings = { stateMachine: machine, limits: { retainBytes: 0 }, isShort: () => false, clock: systemClock };
-  const compaction = new Compaction(CORE, storage, settings, async () => undefined);
+  const compaction = new Compaction(CORE, storage, settings, newDisk(), async () => undefined);
   return { compaction, flushes };
 }
 
@@ -49,7 +53,7 @@ it.each([
       isFull: () => isFull,
       clock: systemClock,
     };
-    const compaction = new Compaction(CORE, storage, settings, async ({ length }) => {
+    const compaction = new Compaction(CORE, storage, settings, newDisk(), async ({ length }) => {
       calls.push(`propose ${length} bytes`);
       last++;
     });
@@ -59,6 +63,31 @@ it.each([
     expect(compaction.isDue).toBe(false);
   },
 );
+
+it("compaction drops the newest applied entry too if no other entry fits on the disk", async () => {
+  const storage = {
+    bytesAfter: () => 0,
+    indexOfLast: () => 0,
+    dropBefore: async (index: number) => {
+      storage.firstIndex = index;
+    },
+    roll: async () => {},
+    firstIndex: 1,
+    sizeBytes: 2 ** 21,
+  };
+  const stateMachine = { applied: () => ({ epoch: 1, index: 5 }), flush: async () => {} };
+  const settings = {
+    stateMachine,
+    limits: { retainBytes: 0 },
+    isShort: () => true,
+    isFull: () => true,
+    clock: systemClock,
+  };
+  const disk = newDisk();
+  const waitsForRoom = () => new Promise(() => setImmediate(disk.setWaiting, true));
+  expect(await new Compaction(CORE, storage, settings, disk, waitsForRoom).run()).toBe(5);
+  expect(storage.firstIndex).toBe(6);
+});
 
 it("compaction keeps the log pinned for a snapshot transfer after another at the same index has ended", async () => {
   const dropped: number[] = [];
@@ -73,7 +102,7 @@ it("compaction keeps the log pinned for a snapshot transfer after another at the
   };
   const stateMachine = { applied: () => ({ epoch: 1, index }), flush: async () => {} };
   const settings = { stateMachine, limits: { retainBytes: 0 }, isShort: () => false, clock: systemClock };
-  const compaction = new Compaction(CORE, storage, settings, async () => undefined);
+  const compaction = new Compaction(CORE, storage, settings, newDisk(), async () => undefined);
   const unpins = [compaction.pin(), compaction.pin()];
   index = 9;
   for (const unpin of unpins) {
@@ -96,7 +125,7 @@ it("compaction keeps the entries that a lagging replica needs, even beyond retai
   const stateMachine = { applied: () => ({ epoch: 1, index: 100 }), flush: async () => {} };
   const settings = { stateMachine, limits: { retainBytes: 1 }, isShort: () => false, clock: systemClock };
   for (const neededAfter of [20, Infinity])
-    await new Compaction({ ...CORE, neededAfter }, storage, settings, async () => undefined).run();
+    await new Compaction({ ...CORE, neededAfter }, storage, settings, newDisk(), async () => undefined).run();
   expect(dropped).toEqual([20, 90]);
 });
 

@@ -118,6 +118,15 @@ describe("recovery of a log that is consistent with the state machine", () => {
       cached: [12],
     },
     {
+      name: "cut on a full disk: the state is the base",
+      first: 10,
+      records: THREE,
+      applied: { epoch: 4, index: 9 },
+      base: { epoch: 4, index: 9 },
+      last: 12,
+      cached: [10, 11, 12],
+    },
+    {
       name: "read in several parts",
       first: 10,
       records: [encodeBase({ epoch: 4, index: 10 }), ...[4, 4, 4, 6].flatMap((epoch) => entry(epoch, 3 << 20))],
@@ -136,13 +145,32 @@ describe("recovery of a log that is consistent with the state machine", () => {
   });
 });
 
+it("recovery keeps a disk complete whose log was cut to nothing when it was full", async () => {
+  await writeMeta(metaPath(), META);
+  await writeLog(10, []);
+  const applied = { epoch: 4, index: 9 };
+  expect(await start(applied)).toMatchObject({ base: applied, last: 9, meta: META, warning: undefined });
+});
+
 describe("recovery of a log that is inconsistent with the state machine", () => {
+  it("resets a log that begins right after the state if a snapshot was being installed", async () => {
+    await writeMeta(metaPath(), { ...META, isComplete: false });
+    await writeLog(10, entry(3));
+    expect(await start({ epoch: 4, index: 9 })).toMatchObject({ last: 9, warning: expect.any(String) });
+  });
+
   it.each([
     { name: "lost, with the state", first: 1, records: [], applied: NOWHERE },
     { name: "lost, but for the state", first: 1, records: [], applied: { epoch: 4, index: 3 } },
     { name: "shorter than the state", first: 1, records: entry(4), applied: { epoch: 4, index: 2 } },
     { name: "of another epoch than the state", first: 1, records: entry(4), applied: { epoch: 3, index: 1 } },
-    { name: "beginning behind the state", first: 10, records: entry(4), applied: { epoch: 4, index: 9 } },
+    { name: "beginning behind the state", first: 10, records: entry(4), applied: { epoch: 4, index: 8 } },
+    {
+      name: "beginning with a snapshot that the state lacks",
+      first: 10,
+      records: [encodeBase({ epoch: 4, index: 10 })],
+      applied: { epoch: 4, index: 9 },
+    },
   ])("resets a log that is $name, and marks the disk incomplete, also across a restart", async (row) => {
     const { first, records, applied } = row;
     await writeMeta(metaPath(), META);

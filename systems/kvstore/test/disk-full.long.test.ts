@@ -97,6 +97,31 @@ it("a disk that is nearly filled by a data file with free pages keeps accepting 
   for (let i = 0; i < 40; i++) await accepted(`new:${i}`);
 });
 
+it("a disk without a single free block accepts writes again once the log has been cut", {
+  timeout: 60_000,
+}, async (context) => {
+  if (!isMounted) return context.skip();
+  // A member writes its data file when it stops. So all that follows fits into the free pages of that.
+  for (const value of ["x".repeat(1_000_000), "small", "smaller", "last"]) {
+    server = await startProcess(join(disk, "data"));
+    await using client = await open(server.port);
+    for (let i = 0; i < 7; i++) await client.call("SET", "key", value);
+    await server.kill("SIGTERM");
+  }
+  server = await startProcess(join(disk, "data"));
+  const client = await open(server.port);
+  // Otherwise the log could be cut meanwhile, and the filler would take that room too.
+  server.child.kill("SIGSTOP");
+  fill();
+  server.child.kill("SIGCONT");
+  const freeMib = async () => statfs(disk).then(({ bavail, bsize }) => (bavail * bsize) / 2 ** 20);
+  await expect.poll(freeMib, SOON).toBeGreaterThan(4);
+  await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
+  await server.kill("SIGKILL");
+  server = await startProcess(join(disk, "data"));
+  expect(await (await open(server.port)).call("MGET", "key", "after").then(String)).toBe("last,1");
+});
+
 it("a disk that fills without warning makes writes wait or fail, never get lost, and they resume once there is room", {
   timeout: 60_000,
 }, async (context) => {

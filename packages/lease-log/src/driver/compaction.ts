@@ -5,6 +5,7 @@
 import type { Core } from "../core/core.ts";
 import type { LogLimits } from "../options.ts";
 import type { StateMachine } from "../types.ts";
+import type { DiskFullTracker } from "./disk-full.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
@@ -29,6 +30,7 @@ type CompactedStorage = Pick<
 >;
 type RetentionState = Pick<Core, "base" | "neededAfter">;
 type FlushableState = Pick<StateMachine, "applied" | "flush">;
+type DiskState = Pick<DiskFullTracker, "problem" | "waitUnlessFull">;
 
 type CompactionSettings = Pick<Settings, "isShort" | "isFull" | "clock"> & {
   readonly stateMachine: FlushableState;
@@ -39,6 +41,7 @@ export class Compaction {
   readonly #core: RetentionState;
   readonly #storage: CompactedStorage;
   readonly #settings: CompactionSettings;
+  readonly #disk: DiskState;
   readonly #propose: (nothing: Uint8Array) => Promise<unknown>;
   readonly #pins = new Set<{ readonly index: number }>();
   #flushedIndex = 0;
@@ -52,11 +55,13 @@ export class Compaction {
     core: RetentionState,
     storage: CompactedStorage,
     settings: CompactionSettings,
+    disk: DiskState,
     propose: (nothing: Uint8Array) => Promise<unknown>,
   ) {
     this.#core = core;
     this.#storage = storage;
     this.#settings = settings;
+    this.#disk = disk;
     this.#propose = propose;
   }
 
@@ -98,7 +103,7 @@ export class Compaction {
     }
   }
 
-  /** Returns the new first index if something was dropped. */
+  /** Returns the index of the log's new base if something was dropped. */
   async run(): Promise<number | undefined> {
     if (this.#running || this.#isHeld) return undefined;
     const running = this.#flushAndDrop();
@@ -120,17 +125,21 @@ export class Compaction {
     this.#flushedIndex = applied;
     const kept = isShort() ? applied : Math.min(this.#storage.indexOfLast(limits.retainBytes), this.#core.neededAfter);
     const before = Math.min(applied, kept, ...Array.from(this.#pins, ({ index }) => index));
-    if (before <= this.#core.base.index) return undefined;
-    await this.#storage.dropBefore(before);
-    return this.#storage.firstIndex > this.#core.base.index ? this.#storage.firstIndex : undefined;
+    // The base normally stays in the log. But if no newer entry fits on the disk, keeping it would keep its whole
+    // segment, and the disk would stay full for good. Recovery then takes the base from the state.
+    const first = before === applied && this.#disk.problem !== undefined ? before + 1 : before;
+    if (first <= this.#core.base.index) return undefined;
+    await this.#storage.dropBefore(first);
+    const base = Math.min(this.#storage.firstIndex, before);
+    return base > this.#core.base.index ? base : undefined;
   }
 
   /**
-   * Begins a new segment, because only whole segments can be dropped, and never the one with the newest entry. If no
-   * other entry comes, an empty one is proposed. Only a primary can do that; its replicas receive it from there.
+   * Begins a new segment, because only whole segments can be dropped, and proposes an empty entry to be its base. Only a
+   * primary can do that; its replicas receive it from there.
    */
   async #beginSegment(): Promise<void> {
     await this.#storage.roll();
-    await this.#propose(NOTHING).catch(() => {});
+    await this.#disk.waitUnlessFull(this.#propose(NOTHING));
   }
 }

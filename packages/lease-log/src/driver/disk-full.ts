@@ -16,6 +16,7 @@ export class DiskFullTracker {
   #fullSince: number | undefined;
   #isFlushed = true;
   #isStopped = false;
+  readonly #onFull = new Set<() => void>();
 
   constructor(dir: string, clock: LogClock, logger: LogSink) {
     this.#dir = dir;
@@ -42,6 +43,7 @@ export class DiskFullTracker {
     this.#remember();
     const isFull = this.#waiting > 0;
     if (isFull === wasFull) return;
+    if (isFull) for (const listener of this.#onFull) listener();
     if (isFull) this.#logger.error({ dir: this.#dir }, "the disk is full: writes wait, reads continue");
     else this.#logger.info({ dir: this.#dir }, "the disk has room again: writes continue");
   };
@@ -93,6 +95,17 @@ export class DiskFullTracker {
         await new Promise<void>((resolve) => void this.#clock.after(RETRY_MS, resolve));
       }
     }
+  }
+
+  /** Waits for `write` to succeed or fail, but only until writes begin to wait for room. */
+  async waitUnlessFull(write: Promise<unknown>): Promise<void> {
+    let onFull = (): void => {};
+    await new Promise<void>((resolve) => {
+      onFull = () => resolve();
+      this.#onFull.add(onFull);
+      write.then(onFull, onFull);
+    });
+    this.#onFull.delete(onFull);
   }
 
   stop(): void {

@@ -69,7 +69,7 @@ export class LogDriver implements OpenReplicatedLog {
     );
     this.#proposals = new Proposals(settings.limits);
     const submit = (input: Input, payload?: InputPayload) => this.#stepper.submit(input, payload);
-    this.#compaction = new Compaction(core, storage, settings, (nothing) => this.propose(nothing));
+    this.#compaction = new Compaction(core, storage, settings, diskFull, (nothing) => this.propose(nothing));
     this.#snapshots = new SnapshotExchange(settings, storage, {
       pin: () => this.#compaction.pin(),
       isWanted: (from, epoch) =>
@@ -349,11 +349,11 @@ export class LogDriver implements OpenReplicatedLog {
 
   #compact(): void {
     this.#compaction.run().then(
-      (first) => {
+      (index) => {
         this.#diskFull.recordFlush();
-        const epoch = first === undefined ? undefined : this.#core.epochAt(first);
-        if (first !== undefined && epoch !== undefined)
-          this.#stepper.submit({ type: "compacted", base: { epoch, index: first } });
+        const epoch = index === undefined ? undefined : this.#core.epochAt(index);
+        if (index !== undefined && epoch !== undefined)
+          this.#stepper.submit({ type: "compacted", base: { epoch, index } });
       },
       (error: unknown) => {
         if (isNoSpace(error)) this.#diskFull.recordFlush(error);

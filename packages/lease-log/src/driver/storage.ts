@@ -61,7 +61,7 @@ export class Storage {
   ): Promise<{ readonly restored: RecoveredState; readonly warning: string | undefined }> {
     const found = await readMeta(this.#metaPath);
     const meta = found ?? emptyMeta(freshDataId);
-    const log = await this.#scan(applied.index);
+    const log = await this.#scan(applied, meta.isComplete);
     if (!found && (log.last > 0 || applied.index > 0)) {
       throw new LeaseLogError(
         "corrupt",
@@ -82,19 +82,24 @@ export class Storage {
     };
   }
 
-  async #scan(applied: number) {
+  /**
+   * The log's first record is its base, unless the log was cut on a full disk and begins right after the state
+   * (compaction.ts). That is not assumed of an incomplete disk, where an interrupted snapshot may have left the same.
+   */
+  async #scan(applied: Position, isComplete: boolean) {
     const first = this.#wal.firstIndex;
-    let base: Position = { epoch: 0, index: 0 };
+    const hasNoBase = first === 1 || (isComplete && first === applied.index + 1);
+    let base: Position = hasNoBase && first > 1 ? applied : { epoch: 0, index: 0 };
     const runs: { epoch: number; first: number }[] = [];
     for (let index = first; index <= this.#wal.lastIndex; ) {
       const records = await this.#wal.read(index, READ_BYTES);
       for (const [i, record] of records.entries()) {
         const epoch = epochOf(record);
-        const isFirst = index + i === first && (first > 1 || isBase(record));
+        const isFirst = index + i === first && (!hasNoBase || isBase(record));
         if (isFirst) base = { epoch, index: first };
         else if ((runs.at(-1)?.epoch ?? base.epoch) !== epoch) runs.push({ epoch, first: index + i });
       }
-      const skipped = Math.max(0, applied + 1 - index);
+      const skipped = Math.max(0, applied.index + 1 - index);
       if (skipped < records.length) this.#remember(blockOf(index + skipped, records.slice(skipped)));
       index += records.length;
     }
