@@ -66,13 +66,18 @@ it("a replica that prepares a long entry applies all entries, once each, before 
   expect(replica.machine.list).toEqual([...ALL, "next"]);
 });
 
-it("a replica stops waiting for a long entry's preparation after maxBusyMs only if another is queued", async () => {
-  const { primary, replica } = await preparing({ timing: { maxBusyMs: 300 } });
+it("a replica that is behind by maxBusyMs and another long entry acknowledges nothing until it catches up", async () => {
+  const { primary, replica, calls, cancel } = await preparing({ timing: { maxBusyMs: 300, slowReplicaMs: 600_000 } });
   const since = runningMs();
   await until(() => runningMs() - since > 400, "that time to pass");
   expect(replica.machine.list).toEqual(["before"]);
   await primary.log.propose(bytes("long"));
-  await until(() => replica.machine.list.length === 3, "the first long entry");
+  await until(() => replica.log.status().commitIndex === primary.log.status().commitIndex, "the replica to commit");
+  const held = primary.log.propose(bytes("held"));
+  await until(() => (primary.log.status().replicas[0]?.lagMs ?? 0) > 300, "the primary to wait");
+  expect([primary.machine.list.at(-1), replica.machine.list, cancel.mock.calls]).toEqual(["long", ["before"], []]);
+  calls[0]?.resolve();
+  await held;
   expect(replica.machine.list).toEqual(ALL);
 });
 

@@ -203,7 +203,7 @@ describe("a replica's promise not to take the Lease", () => {
 describe("a primary with fast failover", () => {
   /** `a` leads epoch 5 with `b`, and has committed its opening entry. */
   function primary(keepsPromises: boolean): Stepper {
-    const node = new Stepper({ config: FAST });
+    const node = new Stepper({ config: { ...FAST, timing: { ...FAST.timing, maxBusyMs: 10_000 } } });
     node.now = 10_000;
     node.lead(5, ["a", "b"]);
     node.step({ type: "durable", index: 11 });
@@ -226,6 +226,23 @@ describe("a primary with fast failover", () => {
     expect(node.core.isLeading).toBe(true);
     node.ack("b", 5, 11, { confirms: node.now + 800 });
     expect(canRead(node)).toBe(true);
+  });
+
+  it("bases reads on its Lease term while a replica is too busy to renew its promise", () => {
+    const node = primary(true);
+    node.step({ type: "tick" });
+    node.step({ type: "recorded", version: 1, isWritten: true });
+    const records = [];
+    for (let i = 0; i < 9; i++) {
+      node.now += 100;
+      records.push(node.step({ type: "busy", id: "b" }).record, node.step({ type: "tick" }).record);
+    }
+    expect(records.filter(Boolean)).toEqual([setOf(5, ["a", "b"], 2)]);
+    expect(canRead(node)).toBe(false);
+    node.step({ type: "recorded", version: 2, isWritten: true });
+    expect(canRead(node)).toBe(true);
+    const record = node.ack("b", 5, 11, { confirms: node.now + 800 }).record ?? node.step({ type: "tick" }).record;
+    expect(record).toEqual({ ...setOf(5, ["a", "b"], 3), isPromised: true });
   });
 
   it("bases reads on its Lease term while the replicas' promises keep lapsing, until they hold again", () => {

@@ -193,7 +193,8 @@ export function mayRecordPromises({ node, at }: Step, leading: LeaderState, heal
   const keeps = (replica: ReplicaProgress | undefined): boolean =>
     replica?.keepsPromises === true &&
     !lapsesOften(replica, at.now) &&
-    (recorded.isPromised === true || replica.confirmedUntil > at.now);
+    // A busy replica stays in the set for long, and can't renew its promise. Reads must not wait for it.
+    (replica.confirmedUntil > at.now || (recorded.isPromised === true && replica.busyAt <= replica.heardAt));
   if (!node.config.fastFailover || healthy.length < 2) return false;
   return healthy.every((id) => id === node.config.id || keeps(replicas.get(id)));
 }

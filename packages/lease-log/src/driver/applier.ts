@@ -4,11 +4,13 @@
  * applied, so it is never truncated, and the state is behind only as it is after a crash. It catches up without waiting
  * before the member leads or takes a snapshot.
  *
- * Bounds: a replica that is slower than its primary would fall ever further behind. So an entry is applied unprepared
- * once `cacheBytes` of the log have come behind it, or once it has waited for `maxBusyMs` and a later long one waits too.
- * Time alone is no reason: a preparation that is slow because the machine is busy would be no faster on this thread.
+ * Bounds: a replica that is slower than its primary would fall ever further behind. So once an entry has waited for
+ * `maxBusyMs` and a later long one waits too, the replica acknowledges nothing more: the primary waits for it, or removes
+ * it from the in-sync set. Applying the entry unprepared would be no faster, and would hold up reads. That happens only
+ * to bound the memory, once `cacheBytes` of the log have come behind it.
  */
 import type { Core } from "../core/core.ts";
+import type { Message } from "../core/messages.ts";
 import type { EffectBatch } from "../core/types.ts";
 import type { Entry, LogStatus, LongEntryPreparer } from "../types.ts";
 import type { Proposals } from "./proposals.ts";
@@ -74,6 +76,19 @@ export class Applier {
     return this.#due.length === 0 ? undefined : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
   }
 
+  /** The message to send in place of this one. To acknowledge too little is as safe as an acknowledgement that is lost. */
+  limit<M extends Message>(message: M): M {
+    if (message.type !== "ack" || !this.#isFarBehind) return message;
+    return { ...message, matched: Math.min(message.matched, this.#applied) };
+  }
+
+  get #isFarBehind(): boolean {
+    const { clock, timing } = this.#settings;
+    const oldest = this.#due[0];
+    if (!oldest || clock.now() - oldest.since < timing.maxBusyMs) return false;
+    return this.#due.some((pending) => pending.hasLong && pending !== oldest);
+  }
+
   #noteDue(to: number, longEntries: LongEntryPreparer): void {
     const last = this.#due.at(-1);
     const behind = last ? this.#storage.cache.entries(last.to + 1, to) : [];
@@ -100,13 +115,10 @@ export class Applier {
 
   /** The last index that may wait no longer; 0 if there is none. */
   #overdue(): number {
-    const { clock, timing, limits } = this.#settings;
     if (this.#due.length === 1) return 0;
-    const lastLong = this.#due.findLastIndex(({ hasLong }) => hasLong);
     let index = 0;
-    for (const [position, { to, since }] of this.#due.entries()) {
-      const isLate = position < lastLong && clock.now() - since >= timing.maxBusyMs;
-      if (!isLate && this.#storage.bytesAfter(to) <= limits.cacheBytes) break;
+    for (const { to } of this.#due) {
+      if (this.#storage.bytesAfter(to) <= this.#settings.limits.cacheBytes) break;
       index = to;
     }
     return index;

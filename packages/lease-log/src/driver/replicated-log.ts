@@ -317,7 +317,7 @@ export class LogDriver implements OpenReplicatedLog {
     this.#ticker.onInput(input);
     if (batch.append) this.#appender.append(batch.append, payload);
     else if (payload.proposals) this.#refuseAll(payload);
-    for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, message);
+    for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, this.#applier.limit(message));
     this.#feeder.feed(batch.feeds);
     this.#applier.advance(batch);
     if (batch.lost !== undefined) this.#lose(batch.lost);

@@ -308,7 +308,8 @@ export class SimNode {
   #perform(input: Input, batch: EffectBatch, records: readonly LogRecord[]): void {
     this.#beat.onInput(input);
     if (batch.append) this.#append(batch.append, records);
-    for (const { to, message } of batch.sends) this.#send(to, { message, records: [] });
+    for (const { to, message } of batch.sends)
+      this.#send(to, { message: this.#applier?.limit(message) ?? message, records: [] });
     for (const feed of batch.feeds) this.#feed(feed);
     if (this.#applier) this.#advance(this.#applier, batch);
     else if (batch.applyTo !== undefined) this.#apply(batch.applyTo);
