@@ -8,6 +8,7 @@ import { lagOf } from "../../store/collections/streams/progress.ts";
 import { entryReply } from "../../store/collections/streams/replies.ts";
 import { BLOCK, readStream, type StreamReader } from "../../store/collections/streams/stream.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
+import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../../store/meter.ts";
 import type { ReadCommand } from "../command.ts";
 import { container, type Subcommands } from "./container.ts";
 
@@ -114,10 +115,33 @@ const infoStream: Info = (space, [word, key, ...words]) => {
 
 const first = (stream: StreamReader, isReverse: boolean) => [...stream.range({ limit: 1, isReverse })][0];
 
+function firstOf<T>(items: Iterable<T>, count: number): readonly T[] {
+  const found: T[] = [];
+  if (count === 0) return found;
+  chargeSteps(WALK_STEPS);
+  for (const item of items) if (found.push(item) === count) break;
+  return found;
+}
+
+/** The description of a group or consumer costs much more than its row, to make and to encode. */
+function chargeMap(): void {
+  chargeSteps(MAP_STEPS);
+  chargeMemory(MAP_BYTES);
+}
+
+/** For beginning a walk, however few rows it reads. */
+const WALK_STEPS = 30;
+const MAP_STEPS = 30;
+const MAP_BYTES = 3 * OBJECT_BYTES;
+
+/** Reads only the pending entries that it shows. */
 function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, limit: number): Reply {
-  const waiting = [...groups.pending(group.name)];
+  let total = 0;
   const consumers = groups.consumers(group.name).map(({ name, seenAt, activeAt, pending: owned }): Reply => {
-    const entries = waiting.filter(({ consumer }) => consumer.equals(name)).slice(0, limit);
+    chargeMap();
+    total += owned;
+    const ids = firstOf(groups.owned(group.name, name), Math.min(limit, owned));
+    const entries = ids.flatMap((id) => groups.pendingAt(group.name, id) ?? []);
     return new ReplyMap([
       ["name", name],
       ["seen-time", seenAt],
@@ -126,17 +150,17 @@ function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, lim
       ["pending", entries.map(({ id, deliveredAt, deliveries }) => [textOfId(id), deliveredAt, deliveries])],
     ]);
   });
+  const waiting = firstOf(groups.pending(group.name), Math.min(limit, total));
+  chargeMap();
   return new ReplyMap([
     ["name", group.name],
     ["last-delivered-id", textOfId(group.lastId)],
     ["entries-read", group.read ?? null],
     ["lag", lagOf(stream, group) ?? null],
-    ["pel-count", waiting.length],
+    ["pel-count", total],
     [
       "pending",
-      waiting
-        .slice(0, limit)
-        .map(({ id, consumer, deliveredAt, deliveries }) => [textOfId(id), consumer, deliveredAt, deliveries]),
+      waiting.map(({ id, consumer, deliveredAt, deliveries }) => [textOfId(id), consumer, deliveredAt, deliveries]),
     ],
     ["consumers", consumers],
   ]);
@@ -147,6 +171,7 @@ const infoGroups: Info = (space, [, key]) => {
   if (!stream) return new ReplyError("ERR no such key");
   const groups = new GroupsReader(stream.parts);
   return groups.all().map((group): Reply => {
+    chargeMap();
     const consumers = groups.consumers(group.name);
     return new ReplyMap([
       ["name", group.name],
@@ -164,15 +189,15 @@ const infoConsumers: Info = (space, [, key, name]) => {
   if (!stream) return new ReplyError("ERR no such key");
   const groups = new GroupsReader(stream.parts);
   if (!groups.get(name as Buffer)) throw noGroupOf(key, name);
-  return groups.consumers(name as Buffer).map(
-    ({ name: who, pending: owned, seenAt, activeAt }): Reply =>
-      new ReplyMap([
-        ["name", who],
-        ["pending", owned],
-        ["idle", space.now - seenAt],
-        ["inactive", activeAt ? space.now - activeAt : -1],
-      ]),
-  );
+  return groups.consumers(name as Buffer).map(({ name: who, pending: owned, seenAt, activeAt }): Reply => {
+    chargeMap();
+    return new ReplyMap([
+      ["name", who],
+      ["pending", owned],
+      ["idle", space.now - seenAt],
+      ["inactive", activeAt ? space.now - activeAt : -1],
+    ]);
+  });
 };
 
 const INFO: Subcommands<Info> = {
