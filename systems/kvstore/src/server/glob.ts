@@ -1,55 +1,161 @@
 /**
  * Redis' patterns: `*`, `?`, `[a-z]`, `[^a]`, and `\` before a literal character.
  *
- * All possible matches are followed at the same time, with one bit for each step of the pattern: bit i is set when the
- * text so far matches the first i steps. The cost is the length of the text times one word for every 32 steps, whatever
- * the pattern is. So a pattern like `a*a*a*a*b` cannot block the server.
+ * Most patterns are literal text with at most one star, and are compared with the two ends of the text. The others scan
+ * it. All possible matches are then followed at the same time, with one bit for each step of the pattern: bit i is set
+ * when the text so far matches the first i steps. The cost is the length of the text times one word for every 32 steps,
+ * whatever the pattern is. So a pattern like `a*a*a*a*b` cannot block the server.
+ *
+ * The tables for a scan take a kilobyte or more, and users and subscribers may have very many patterns. So all patterns
+ * share one set of tables, which holds the one that has scanned last.
  */
+import { fromLatin1, latin1 } from "../buffers.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { chargeSteps } from "../store/meter.ts";
 
-export interface Glob {
+const CHARACTERS = 256;
+const WORD_BITS = 32;
+const MAX_WORDS = Math.ceil((MAX_KEY_BYTES + 1) / WORD_BITS);
+/** How many characters are compared, or words advanced, in one step of the meter. */
+const WORDS_PER_STEP = 128;
+const MATCH_STEPS = 0.1;
+
+const SPECIAL = /[*?[\\]/;
+const AT_MOST_ONE_STAR = /^[^*?[\\]*(?:\*[^*?[\\]*)?$/;
+
+export class Glob {
   /** The literal text with which every match begins. */
   readonly prefix: string;
-  matches(text: string): boolean;
-}
+  /** At most how many passes over a text a match takes: one for every 32 characters after the prefix, or none. */
+  readonly scans: number;
+  readonly #rest: string;
 
-const CHARACTERS = 256;
-const WORDS_PER_STEP = 128;
-const STAR = "star";
-/** A star, or the characters that the step accepts. */
-type Step = typeof STAR | Uint8Array;
+  constructor(pattern: string) {
+    const isLong = pattern.length > MAX_KEY_BYTES;
+    // A copy, since a slice would keep the whole pattern in memory.
+    const head = isLong ? latin1(fromLatin1(pattern.slice(0, MAX_KEY_BYTES + 1))) : pattern;
+    const end = head.search(SPECIAL);
+    this.prefix = end < 0 ? head : head.slice(0, end);
+    this.#rest = pattern.slice(this.prefix.length);
+    this.scans = !isLong && AT_MOST_ONE_STAR.test(this.#rest) ? 0 : Math.ceil(this.#rest.length / WORD_BITS);
+  }
+
+  matches(text: string): boolean {
+    const { prefix } = this;
+    const rest = this.#rest;
+    chargeSteps(MATCH_STEPS + (prefix.length + (this.scans > 0 ? 0 : rest.length)) / WORDS_PER_STEP);
+    if (!text.startsWith(prefix)) return false;
+    if (this.scans > 0) return SCANNER.matches(rest, text, prefix.length);
+    if (rest === "") return text.length === prefix.length;
+    const offset = text.length - rest.length;
+    if (offset + 1 < prefix.length) return false;
+    for (let at = rest.length - 1; at > 0; at--) if (text.charCodeAt(offset + at) !== rest.charCodeAt(at)) return false;
+    return true;
+  }
+}
 
 /**
- * Pattern and texts are Latin-1 strings of bytes. Texts are keys or shorter, so a pattern that needs a longer text
- * matches nothing.
+ * Pattern and texts are Latin-1 strings of bytes. A pattern that needs more characters after its prefix than a key can
+ * have matches nothing.
  */
-export function compileGlob(pattern: string): Glob {
-  const prefix = /^[^*?[\\]*/.exec(pattern.slice(0, MAX_KEY_BYTES + 1))?.[0] ?? "";
-  const steps = stepsOf(pattern);
-  return { prefix, matches: steps ? matcher(steps) : () => false };
+export const compileGlob = (pattern: string): Glob => new Glob(pattern);
+
+class Scanner {
+  /** For each word and character, the bits that may be set after the character. */
+  readonly #reached = new Int32Array(MAX_WORDS * CHARACTERS);
+  /** Bits that may be set after any character. */
+  readonly #wild = new Int32Array(MAX_WORDS);
+  /** Bits that stay set after any character, because a star follows. */
+  readonly #stays = new Int32Array(MAX_WORDS);
+  readonly #state = new Int32Array(MAX_WORDS);
+  readonly #taken = new Uint8Array(CHARACTERS);
+  #pattern: string | undefined;
+  /** The bit of the last step. */
+  #last = 0;
+
+  /** Whether the text from `start` on matches. */
+  matches(pattern: string, text: string, start: number): boolean {
+    if (pattern !== this.#pattern) this.#load(pattern);
+    const last = this.#last;
+    if (last > MAX_KEY_BYTES || text.length - start < last) return false;
+    const words = (last >>> 5) + 1;
+    chargeSteps(((text.length - start) * words) / WORDS_PER_STEP);
+    const lastWord = words === 1 ? this.#scanWord(text, start) : this.#scanWords(text, start, words);
+    return ((lastWord >>> (last & 31)) & 1) === 1;
+  }
+
+  #load(pattern: string): void {
+    chargeSteps(MATCH_STEPS + pattern.length / WORD_BITS);
+    this.#clear(0);
+    let bit = 0;
+    let classes = 0;
+    for (let at = 0; at < pattern.length; at++) {
+      const character = pattern[at];
+      if (character === "*") {
+        set(this.#stays, bit >>> 5, bit);
+        continue;
+      }
+      if (++bit > MAX_KEY_BYTES) break;
+      const word = bit >>> 5;
+      if ((bit & 31) === 0) this.#clear(word);
+      if (character === "?") set(this.#wild, word, bit);
+      else if (character === "[") {
+        at = readClass(pattern, at + 1, this.#taken);
+        for (let i = 0; i < CHARACTERS; i++) if (this.#taken[i]) set(this.#reached, word * CHARACTERS + i, bit);
+        classes++;
+      } else {
+        if (character === "\\" && at + 1 < pattern.length) at++;
+        set(this.#reached, word * CHARACTERS + pattern.charCodeAt(at), bit);
+      }
+    }
+    this.#pattern = pattern;
+    this.#last = bit;
+    chargeSteps(classes);
+  }
+
+  #clear(word: number): void {
+    this.#reached.fill(0, word * CHARACTERS, (word + 1) * CHARACTERS);
+    this.#wild[word] = 0;
+    this.#stays[word] = 0;
+  }
+
+  /** Like `#scanWords` for one word, which then stays in a register. */
+  #scanWord(text: string, start: number): number {
+    const reached = this.#reached;
+    const wild = this.#wild[0] as number;
+    const stays = this.#stays[0] as number;
+    let state = 1;
+    for (let at = start; at < text.length && state !== 0; at++)
+      state = ((state << 1) & ((reached[text.charCodeAt(at)] as number) | wild)) | (state & stays);
+    return state;
+  }
+
+  /** Returns the last word of the state after the text. */
+  #scanWords(text: string, start: number, words: number): number {
+    const [reached, wild, stays, state] = [this.#reached, this.#wild, this.#stays, this.#state];
+    state.fill(0, 1, words);
+    state[0] = 1;
+    for (let at = start, any = 1; at < text.length && any !== 0; at++) {
+      const character = text.charCodeAt(at);
+      let carry = 0;
+      any = 0;
+      for (let word = 0; word < words; word++) {
+        const before = state[word] as number;
+        const allowed = (reached[word * CHARACTERS + character] as number) | (wild[word] as number);
+        const next = (((before << 1) | carry) & allowed) | (before & (stays[word] as number));
+        carry = before >>> 31;
+        state[word] = next;
+        any |= next;
+      }
+    }
+    return state[words - 1] as number;
+  }
 }
 
-function stepsOf(pattern: string): Step[] | undefined {
-  const steps: Step[] = [];
-  let length = 0;
-  for (let at = 0; at < pattern.length; at++) {
-    const character = pattern[at];
-    if (character === "*") {
-      if (steps.at(-1) !== STAR) steps.push(STAR);
-      continue;
-    }
-    if (++length > MAX_KEY_BYTES) return undefined;
-    const taken = new Uint8Array(CHARACTERS);
-    if (character === "?") taken.fill(1);
-    else if (character === "[") at = readClass(pattern, at + 1, taken);
-    else {
-      if (character === "\\" && at + 1 < pattern.length) at++;
-      taken[pattern.charCodeAt(at)] = 1;
-    }
-    steps.push(taken);
-  }
-  return steps;
+const SCANNER = new Scanner();
+
+function set(words: Int32Array, at: number, bit: number): void {
+  words[at] = (words[at] as number) | (1 << (bit & 31));
 }
 
 /**
@@ -58,60 +164,16 @@ function stepsOf(pattern: string): Step[] | undefined {
  */
 function readClass(pattern: string, start: number, taken: Uint8Array): number {
   const isNegated = pattern[start] === "^";
+  const mark = isNegated ? 0 : 1;
+  taken.fill(1 - mark);
   let at = isNegated ? start + 1 : start;
   for (; at < pattern.length && pattern[at] !== "]"; at++) {
-    if (pattern[at] === "\\" && at + 1 < pattern.length) taken[pattern.charCodeAt(++at)] = 1;
+    if (pattern[at] === "\\" && at + 1 < pattern.length) taken[pattern.charCodeAt(++at)] = mark;
     else if (pattern[at + 1] === "-" && at + 2 < pattern.length) {
       const [a, b] = [pattern.charCodeAt(at), pattern.charCodeAt(at + 2)];
-      taken.fill(1, Math.min(a, b), Math.max(a, b) + 1);
+      taken.fill(mark, Math.min(a, b), Math.max(a, b) + 1);
       at += 2;
-    } else taken[pattern.charCodeAt(at)] = 1;
+    } else taken[pattern.charCodeAt(at)] = mark;
   }
-  if (isNegated) for (let i = 0; i < CHARACTERS; i++) taken[i] = taken[i] ? 0 : 1;
   return at;
-}
-
-function matcher(steps: readonly Step[]): (text: string) => boolean {
-  const last = steps.filter((step) => step !== STAR).length;
-  const words = (last >>> 5) + 1;
-  /** For each character, the bits that may be set after it. */
-  const reached = new Uint32Array(CHARACTERS * words);
-  /** Bits that stay set after any character, because a star follows. */
-  const stays = new Uint32Array(words);
-  let bit = 0;
-  for (const step of steps) {
-    if (step === STAR) set(stays, 0, bit);
-    else {
-      bit++;
-      for (let i = 0; i < CHARACTERS; i++) if (step[i]) set(reached, i * words, bit);
-    }
-  }
-  const state = new Uint32Array(words);
-  return (text) => {
-    chargeSteps((text.length * words) / WORDS_PER_STEP);
-    state.fill(0);
-    state[0] = 1;
-    for (let at = 0; at < text.length; at++)
-      if (!advance(state, reached, text.charCodeAt(at) * words, stays)) return false;
-    return (((state[last >>> 5] as number) >>> (last & 31)) & 1) === 1;
-  };
-}
-
-function set(bits: Uint32Array, from: number, bit: number): void {
-  const at = from + (bit >>> 5);
-  bits[at] = (bits[at] as number) | (1 << (bit & 31));
-}
-
-/** Processes one character. Returns whether a match is still possible. */
-function advance(state: Uint32Array, reached: Uint32Array, from: number, stays: Uint32Array): boolean {
-  let carry = 0;
-  let any = 0;
-  for (let word = 0; word < state.length; word++) {
-    const before = state[word] as number;
-    const next = (((before << 1) | carry) & (reached[from + word] as number)) | (before & (stays[word] as number));
-    carry = before >>> 31;
-    state[word] = next;
-    any |= next;
-  }
-  return any !== 0;
 }

@@ -35,8 +35,14 @@ const all = (session: Session): Readonly<Record<string, string>> => ({
 });
 
 function get(session: Session, args: Args): Reply {
-  const globs = args.slice(1).map((pattern) => compileGlob(pattern.toString("latin1").toLowerCase()));
-  return new ReplyMap(Object.entries(all(session)).filter(([name]) => globs.some((glob) => glob.matches(name))));
+  const settings = Object.entries(all(session));
+  const found = new Set<string>();
+  // One pattern after the other, since each change of pattern fills a table.
+  for (const pattern of args.slice(1)) {
+    const glob = compileGlob(pattern.toString("latin1").toLowerCase());
+    for (const [name] of settings) if (glob.matches(name)) found.add(name);
+  }
+  return new ReplyMap(settings.filter(([name]) => found.has(name)));
 }
 
 const WRONG_EVENTS = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
