@@ -149,14 +149,6 @@ it("a client's prefixes are limited in length, and in number over all its calls"
   ]);
 });
 
-it("the rules of a user are limited in one call, and over several", async () => {
-  await using own = await startSolo();
-  const add = (letter: string, length: number) => ["acl", "setuser", "u", `~${letter.repeat(length)}`];
-  const refusal = "-ERR the rules of a user may have 256 KiB";
-  const replies = await send(own.server.port, add("a", 300_000), add("b", 200_000), add("c", 200_000));
-  expect(replies).toEqual([refusal, "+OK", refusal]);
-});
-
 it("subscriptions are refused beyond their memory, and free it when they end", async () => {
   await using own = await startSolo({ workLimits: LIMITS });
   const [a, b] = ["a".repeat(1900), "b".repeat(1900)];

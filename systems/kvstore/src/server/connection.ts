@@ -21,8 +21,9 @@ import { callOf } from "./calls.ts";
 import { hasFlag } from "./command.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call } from "./session/call.ts";
+import { isScript } from "./session/command.ts";
 import { isLeftUnanswered } from "./session/read-access.ts";
-import type { Session } from "./session/session.ts";
+import { MAX_PUSHED_BYTES, type Session } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { drained } from "./sockets.ts";
 
@@ -30,13 +31,12 @@ import { drained } from "./sockets.ts";
 const MAX_GROUP_CALLS = 1024;
 /** The most scripts in one group. Their replies may be large, and more would not fit into one log entry anyway. */
 const MAX_SCRIPTS = 32;
+/** A group also ends once checking it against the rules of its user has taken so many steps. */
+const MAX_GROUP_STEPS = 5000;
 /** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
 /** The same limit for clients that have not logged in. */
 const UNAUTHENTICATED_OUTPUT_BYTES = 16 * 1024;
-
-/** A client is disconnected when more than this much output is waiting for it. */
-const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
 /**
  * How long to wait after a MOVED reply, so that requests which the client sent meanwhile are still answered, and after
@@ -80,6 +80,7 @@ export class Connection {
   #aheadBytes = 0;
   /** How many clients share the memory of the last message. */
   #sharers = 1;
+  #turnEndsAt: number | undefined;
   #isRunning = false;
   #isRetiring = false;
   #isSending = false;
@@ -195,21 +196,30 @@ export class Connection {
   #run(): void {
     this.#isRunning = true;
     try {
-      let turnEndsAt: number | undefined;
       for (let group = this.#collect(); group; group = this.#collect()) {
         if (!this.#execute(group) || !this.#follow()) return;
-        if (this.#left.length === 0 && this.pendingBytes === 0) break;
-        turnEndsAt ??= performance.now() + TURN_MS;
-        if (performance.now() < turnEndsAt) continue;
-        this.#sendSoon();
-        setImmediate(() => this.#run());
-        return;
+        if (!this.#hasRequests) break;
+        if (this.#yields()) return;
       }
       this.#pause();
     } catch (error) {
       this.session.server.logger.warn("connection dropped", { client: this.session.address, error });
       this.#socket.destroy();
     }
+  }
+
+  get #hasRequests(): boolean {
+    return this.#left.length > 0 || this.pendingBytes > 0;
+  }
+
+  /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
+  #yields(): boolean {
+    this.#turnEndsAt ??= performance.now() + TURN_MS;
+    if (performance.now() < this.#turnEndsAt) return false;
+    this.#turnEndsAt = undefined;
+    this.#sendSoon();
+    setImmediate(() => this.#run());
+    return true;
   }
 
   /**
@@ -219,6 +229,7 @@ export class Connection {
   #pause(): void {
     if (this.#broken) writeReply(this.#output, new ReplyError(`ERR ${this.#broken.message}`), 2);
     this.#isRunning = false;
+    this.#turnEndsAt = undefined;
     const isLast = this.#broken !== undefined || this.#isRetiring;
     if (isLast) this.#send();
     else this.#sendSoon();
@@ -232,11 +243,14 @@ export class Connection {
   #execute(group: CallGroup): boolean {
     let isWaiting = false;
     let isAnswered = false;
+    if (group.kind === "session") this.#turnEndsAt ??= performance.now() + TURN_MS;
     this.session.execute(group.kind, group.calls, (replies) => {
       this.#answer(group, replies);
       this.session.pushHeld();
       isAnswered = true;
-      if (isWaiting && this.#follow()) this.#run();
+      if (!isWaiting || !this.#follow()) return;
+      // Only writes have certainly let others run meanwhile.
+      if (group.kind === "write" || !this.#hasRequests || !this.#yields()) this.#run();
     });
     isWaiting = !isAnswered;
     // Send the replies that are ready, instead of holding them back until this group is done.
@@ -309,11 +323,13 @@ export class Connection {
     if (this.#socket.destroyed) return undefined;
     const maxCalls = Math.min(MAX_GROUP_CALLS, this.session.server.backend.store.maxOperations);
     let group: CallGroup | undefined;
-    while (group === undefined || group.calls.length < maxCalls) {
+    const { client } = this.session;
+    client.checkSteps = 0;
+    while (group === undefined || (group.calls.length < maxCalls && client.checkSteps < MAX_GROUP_STEPS)) {
       const call = this.#nextCall();
       if (!call) break;
       const isAlone =
-        call.kind === "session" ? !isScript(call) : call.kind === "read" && !hasFlag(call.command, "fast");
+        call.kind === "session" ? !isScript(call.command) : call.kind === "read" && !hasFlag(call.command, "fast");
       if (group && (isAlone || (call.kind !== group.kind && call.kind !== "reply" && group.kind !== "reply"))) {
         this.#left.push(call);
         break;
@@ -376,8 +392,6 @@ export class Connection {
     this.session.server.outputBudget.update(this);
   }
 }
-
-const isScript = (call: Call & { kind: "session" }): boolean => call.command.planLong !== undefined;
 
 /** Whether the reply is a message or confirms a subscription; CLIENT REPLY does not affect these. */
 const isMessage = (reply: Reply): boolean => reply instanceof PushMessage || reply instanceof MultipleReplies;

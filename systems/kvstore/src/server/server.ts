@@ -35,7 +35,7 @@ import { LookupCounter } from "./session/lookup-counter.ts";
 import { Monitors } from "./session/monitors.ts";
 import { ClientPause } from "./session/pause.ts";
 import { Router } from "./session/router.ts";
-import { Session } from "./session/session.ts";
+import { Session, stopMessages } from "./session/session.ts";
 import { notifySlotsMoved } from "./session/slots-moved.ts";
 import { Tracking } from "./session/tracking.ts";
 import { Users } from "./session/users.ts";
@@ -44,6 +44,7 @@ import { onSharedBuffer } from "./shared-buffer.ts";
 import { isEncrypted, listen, rejectConnection } from "./sockets.ts";
 import type { ServerStats } from "./stats.ts";
 import type { TlsTerminator } from "./tls-terminator.ts";
+import { TurnQueue } from "./turns.ts";
 import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
 import { LongWrites } from "./writes/long-writes.ts";
@@ -239,6 +240,7 @@ function contextOf(
     cursors: options.cursors,
     scripts: new ScriptCache(),
     channels,
+    afterCommit: new TurnQueue(),
     events,
     waiters,
     watchers,
@@ -296,13 +298,11 @@ function accept(
     context.inputBudget.forget(connection);
     context.outputBudget.forget(connection);
     connections.delete(session);
-    context.channels.forget(session);
-    context.monitors.remove(session);
+    stopMessages(session);
     context.waiters.end(session, null);
     context.pause.forget(session);
     // An EXEC that is under way must still learn of changes; it ends the watching itself.
     if (!session.transaction.isExecuting) session.transaction.unwatch();
-    if (session.client.tracking) context.tracking.stop(session);
     session.movePause?.abort();
     if (session.restoreId !== undefined) void abandonRestore(context, session.restoreId);
   });

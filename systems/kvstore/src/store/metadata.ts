@@ -45,6 +45,12 @@ export function* walkMetadata(
     if (key.length > 0) yield [key.toString("latin1"), value];
 }
 
+/** The names in order. Their texts are not read. */
+export const metadataNames = (parts: ReadablePartsTable, kind: MetadataKind): readonly string[] =>
+  Array.from(new PartsReader(parts, SYSTEM_ID).range(KINDS[kind], { keysOnly: true }), ({ key }) =>
+    key.toString("latin1"),
+  ).filter((name) => name !== "");
+
 export const readMetadata = (parts: ReadablePartsTable, kind: MetadataKind, name: string): Buffer | undefined =>
   new PartsReader(parts, SYSTEM_ID).get(KINDS[kind], Buffer.from(name, "latin1"));
 

@@ -90,8 +90,9 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
     "hold begin part more rows parts more-part do finish",
   ),
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
-  "the size of a transaction": ["multi", "discard", "watch", "unwatch"],
-  "the memory for unread output": ["publish", "spublish", "monitor"],
+  "the size of a transaction, whose commands of the session run in turns": ["multi", "discard", "watch", "unwatch"],
+  "the memory for unread output": ["spublish", "monitor"],
+  "the same, and the patterns that one channel is searched for": ["publish"],
   "a stream that waits for its reader": ["snapshot"],
   "the size of all stored code": [
     ...of("script", "load flush"),
@@ -105,7 +106,9 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   ],
   "the number of clients, and the length of their names": of("client", "list unblock"),
   "the number and length of a client's prefixes": of("client", "tracking trackinginfo"),
-  "the number of users, and the length of their rules": of("acl", "users list getuser setuser deluser dryrun"),
+  "the length of one user's rules": of("acl", "getuser setuser"),
+  "the number and size of all users": of("acl", "users list deluser"),
+  "the steps of one check, as for any command of a user": ["acl dryrun"],
   "the length of a log, whose entries are cut short": [
     "acl log",
     "slowlog get",

@@ -1,5 +1,6 @@
 /** Whether a command reads or writes each of its keys, for users who may only read some keys and write others. */
-import { type Args, type CommandSpec, subcommandOf } from "../command.ts";
+import { latin1 } from "../../buffers.ts";
+import { type Args, type CommandSpec, fullNameOf, subcommandOf } from "../command.ts";
 import type { KeyAccess } from "../command-flags.ts";
 import { keysOf } from "../keys-of.ts";
 
@@ -11,9 +12,48 @@ export type Access = 0 | 1 | 2 | 3;
 
 const BITS: Readonly<Record<KeyAccess, Access>> = { none: 0, r: READ, w: WRITE, rw: BOTH };
 
-/** The keys that a command names, each with what the command does with it. */
-export function accessedKeys(command: CommandSpec, args: Args): readonly (readonly [Buffer, Access])[] {
+/** A command with its arguments, as selectors look at it. Each part is worked out once, since a user may have many. */
+export class CheckedCall {
+  readonly command: CommandSpec;
+  /** With the subcommand, if there is one. */
+  readonly name: string;
+  readonly #args: Args;
+  #firstWord: string | undefined;
+  #readsPatterns: boolean | undefined;
+  #keys: readonly (readonly [string, Access])[] | undefined;
+  #channels: readonly string[] | undefined;
+
+  constructor(command: CommandSpec, args: Args) {
+    this.command = command;
+    this.name = fullNameOf(command, args);
+    this.#args = args;
+  }
+
+  /** In lower case. */
+  get firstWord(): string {
+    this.#firstWord ??= this.#args[0]?.toString("latin1").toLowerCase() ?? "";
+    return this.#firstWord;
+  }
+
+  get readsPatterns(): boolean {
+    this.#readsPatterns ??= this.command.readsPatterns?.(this.#args) === true;
+    return this.#readsPatterns;
+  }
+
+  /** The keys that the command names, each with what the command does with it. */
+  get keys(): readonly (readonly [key: string, access: Access])[] {
+    this.#keys ??= accessedKeys(this.command, this.#args);
+    return this.#keys;
+  }
+
+  get channels(): readonly string[] {
+    this.#channels ??= (this.command.channelArgs === "first" ? this.#args.slice(0, 1) : this.#args).map(latin1);
+    return this.#channels;
+  }
+}
+
+function accessedKeys(command: CommandSpec, args: Args): readonly (readonly [string, Access])[] {
   const access = subcommandOf(command, args)?.access ?? command.access ?? [command.kind === "read" ? "r" : "rw"];
   const byKey = typeof access === "function" ? access(args) : access;
-  return keysOf(command, args).map((key, i) => [key, BITS[byKey[i] ?? byKey.at(-1) ?? "rw"]]);
+  return keysOf(command, args).map((key, i) => [latin1(key), BITS[byKey[i] ?? byKey.at(-1) ?? "rw"]]);
 }

@@ -4,7 +4,10 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Args, CommandSpec } from "../command.ts";
-import { type CommandCatalog, type Denial, Selector, wrongRule } from "./selector.ts";
+import { CheckedCall } from "./access.ts";
+import type { CommandCatalog } from "./catalog.ts";
+import { wrongRule } from "./rule-errors.ts";
+import { type Denial, Selector } from "./selector.ts";
 
 const HASH = /^[0-9a-f]{64}$/;
 
@@ -53,23 +56,18 @@ export class User {
   get words(): readonly string[] {
     const [own, ...others] = this.#selectors;
     const inner = others.map(({ words }) => `(${words.join(" ")})`);
-    return [...this.flags, ...this.hashes.map((hash) => `#${hash}`), ...own.words, ...inner];
+    const hashes = this.hashes.map((hash) => `#${hash}`);
+    return this.flags.concat(hashes, own.words, inner);
   }
 
   /** Applies a rule. Throws `bad-arguments` with the reason if the rule is invalid. */
   apply(rule: string): void {
-    const word = rule.toLowerCase();
-    if (rule === "") return;
-    if (word === "on" || word === "off") this.#isOn = word === "on";
-    else if (word === "sanitize-payload" || word === "skip-sanitize-payload") this.#sanitizes = word;
-    else if (word === "nopass" || word === "resetpass") {
-      this.#needsNoPassword = word === "nopass";
-      this.#hashes = new Set();
-    } else if (/^[>#<!]/.test(rule)) this.#setPassword(rule);
-    else if (/^\(.*\)$/s.test(rule)) this.#addSelector(rule.slice(1, -1));
-    else if (word === "clearselectors") this.#selectors = [this.#selectors[0]];
-    else if (word === "reset") this.#reset();
-    else this.#selectors[0].apply(rule);
+    const mark = rule[0];
+    if (mark === undefined) return;
+    if ("~%&+-".includes(mark)) this.#selectors[0].apply(rule);
+    else if ("><#!".includes(mark)) this.#setPassword(rule);
+    else if (mark === "(" && rule.endsWith(")")) this.#addSelector(rule.slice(1, -1));
+    else this.#applyWord(rule.toLowerCase());
   }
 
   /** Whether the user may log in with this password. Takes the same time for every wrong password. */
@@ -81,12 +79,13 @@ export class User {
 
   /**
    * Why the user may not run the command; undefined if it may. Of several reasons, the one that came furthest is
-   * returned, as in Redis.
+   * returned, as in Redis. Charges its work to the meter in use.
    */
   denial(command: CommandSpec, args: Args): Denial | undefined {
+    const call = new CheckedCall(command, args);
     let found: Denial | undefined;
     for (const selector of this.#selectors) {
-      const denial = selector.denial(command, args);
+      const denial = selector.denial(call);
       if (!denial) return undefined;
       if (!found || isFurther(denial, found)) found = denial;
     }
@@ -95,6 +94,17 @@ export class User {
 
   mayListen(channel: string, isPattern: boolean): boolean {
     return this.#selectors.some((selector) => selector.mayListen(channel, isPattern));
+  }
+
+  #applyWord(word: string): void {
+    if (word === "on" || word === "off") this.#isOn = word === "on";
+    else if (word === "sanitize-payload" || word === "skip-sanitize-payload") this.#sanitizes = word;
+    else if (word === "nopass" || word === "resetpass") {
+      this.#needsNoPassword = word === "nopass";
+      this.#hashes = new Set();
+    } else if (word === "clearselectors") this.#selectors = [this.#selectors[0]];
+    else if (word === "reset") this.#reset();
+    else this.#selectors[0].apply(word);
   }
 
   #setPassword(rule: string): void {

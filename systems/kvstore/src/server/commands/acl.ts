@@ -3,18 +3,21 @@ import { randomBytes } from "node:crypto";
 import { fromLatin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
-import { readAllMetadata } from "../../store/metadata.ts";
+import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import type { MetadataChange } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
-import { namesIn } from "../acl/selector.ts";
+import { storedUser, textOfRules, type UserTotals } from "../acl/stored-users.ts";
 import type { User } from "../acl/user.ts";
 import { type Args, fullNameOf, hasArity, keyword } from "../command.ts";
+import { countOf } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import { textOfUser } from "../session/users.ts";
+import { checked, checkMeterFor } from "../session/users.ts";
+import { andThen, mapInTurns } from "../turns.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";
@@ -22,9 +25,14 @@ const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ??
 type Handler = (session: Session, args: Args) => Reply | Promise<Reply>;
 
 const MAX_USERS = 10_000;
-/** Each pattern is compiled, which takes far more memory and time than its text. */
+/** As ACL LIST shows them. A user is parsed in one piece, which takes some hundredths of a second at this size. */
 const MAX_RULES_BYTES = 256 * 1024;
 const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
+const MAX_USERS_BYTES = 16 * 1024 * 1024;
+const NO_ROOM = new ReplyError(`ERR all users together may have ${MAX_USERS_BYTES / 2 ** 20} MiB; delete some first`);
+/** A name is the key of a row. */
+const LONG_NAME = new ReplyError(`ERR the name of a user may have ${MAX_KEY_BYTES} bytes`);
+const TOO_MANY_NAMES = new ReplyError(`ERR at most ${MAX_USERS} users can be deleted at once`);
 const FIXED = new ReplyError(
   "ERR the user 'default' may do everything, with the passwords that the server was started with; make other users",
 );
@@ -51,48 +59,87 @@ function joinedRules(words: readonly string[]): {
   return { rules, open: open?.[0] };
 }
 
-/** ACL SETUSER name rule ... */
-const planSet: PlanCommand = (session, [, ...words], context) => {
-  const refused = (reply: ReplyError) => ({ reply, operations: [] });
-  const { metadata, users } = session.server;
-  if (words.reduce((sum, { length }) => sum + length + 1, 0) > MAX_RULES_BYTES) return refused(TOO_MANY_RULES);
-  const [name = "", ...given] = words.map(latin1);
-  if (/[\s\0]/.test(name)) return refused(new ReplyError("ERR Usernames can't contain spaces or null characters"));
-  if (name === DEFAULT_USER || name === "") return refused(FIXED);
-  const { rules, open } = joinedRules(given);
-  if (open !== undefined)
-    return refused(new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${open}'.`));
-  const known = readAllMetadata(context.space.parts, "users");
-  const user = users.read(name, known.get(name));
-  // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
-  if (!known.has(name)) user.apply("sanitize-payload");
+/** The shortest forms in which ACL LIST shows a password and a selector. */
+const MIN_RULE_BYTES: Readonly<Record<string, number>> = { ">": 65, "<": 65, "(": "(&* -@all)".length };
+
+/** With a space between each two. */
+const bytesOfRules = (rules: readonly string[]): number =>
+  rules.reduce((sum, rule) => sum + Math.max(rule.length, MIN_RULE_BYTES[rule.charAt(0)] ?? 0) + 1, -1);
+
+function refuseName(name: string): ReplyError | undefined {
+  if (/[\s\0]/.test(name)) return new ReplyError("ERR Usernames can't contain spaces or null characters");
+  return name === DEFAULT_USER || name === "" ? FIXED : undefined;
+}
+
+/** The rules of ACL SETUSER, unless they are too long by themselves. */
+function rulesIn(words: Args): readonly string[] | ReplyError {
+  if (words.reduce((sum, { length }) => sum + length + 1, -1) > MAX_RULES_BYTES) return TOO_MANY_RULES;
+  const { rules, open } = joinedRules(words.map(latin1));
+  if (open !== undefined) return new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${open}'.`);
+  return bytesOfRules(rules) > MAX_RULES_BYTES ? TOO_MANY_RULES : rules;
+}
+
+function applyRules(user: User, rules: readonly string[]): ReplyError | undefined {
   for (const rule of rules)
     try {
       user.apply(rule);
     } catch (error) {
-      return refused(new ReplyError(`ERR Error in ACL SETUSER modifier '${rule}': ${messageOf(error)}`));
+      return new ReplyError(`ERR Error in ACL SETUSER modifier '${rule}': ${messageOf(error)}`);
     }
-  const refusal = metadata.refusal() ?? (known.size >= MAX_USERS ? new ReplyError("ERR too many users") : undefined);
+  return undefined;
+}
+
+function refuseGrowth(words: readonly string[], isNew: boolean, after: UserTotals): ReplyError | undefined {
+  if (bytesOfRules(words) > MAX_RULES_BYTES) return TOO_MANY_RULES;
+  if (isNew && after.count > MAX_USERS) return new ReplyError("ERR too many users");
+  return after.sizeBytes > MAX_USERS_BYTES ? NO_ROOM : undefined;
+}
+
+/** ACL SETUSER name rule ... */
+const planSet: PlanCommand = (session, args, context) => {
+  const refused = (reply: ReplyError) => ({ reply, operations: [] });
+  const { metadata, users } = session.server;
+  const { parts } = context.space;
+  const name = latin1(args[1]);
+  const rules = refuseName(name) ?? rulesIn(args.slice(2));
+  if (rules instanceof ReplyError) return refused(rules);
+  const known = storedUser(parts, name);
+  if (!known && name.length > MAX_KEY_BYTES) return refused(LONG_NAME);
+  const user = users.stored.read(name, known);
+  // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
+  if (!known) user.apply("sanitize-payload");
+  const refusal = applyRules(user, rules) ?? metadata.refusal();
   if (refusal) return refused(refusal);
-  const text = textOfUser(user);
-  // A longer user from an earlier version may still lose rules.
-  if (text.length > Math.max(MAX_RULES_BYTES, known.get(name)?.length ?? 0)) return refused(TOO_MANY_RULES);
+  const { words } = user;
+  const text = textOfRules(words);
+  const growthBytes = text.length - (known?.length ?? -name.length);
+  const { count, sizeBytes } = users.stored.totals(parts);
+  const after = { count: known ? count : count + 1, sizeBytes: sizeBytes + growthBytes };
+  // No limit may keep a user from losing rules, or from being switched off.
+  const isSwitchedOff = known && rules.length === 1 && rules[0]?.toLowerCase() === "off";
+  const tooLarge = growthBytes > 0 && !isSwitchedOff ? refuseGrowth(words, !known, after) : undefined;
+  if (tooLarge) return refused(tooLarge);
   const operations = metadata.changeNow("users", [[name, text]], context);
+  users.stored.setTotals(parts, after);
   return { reply: OK, operations, afterCommit: [() => cutOffListeners(session, user)] };
 };
 
 /**
- * Disconnects subscribers that the user's new rights no longer allow. All other clients are checked at their next
- * command.
+ * Disconnects subscribers that the user's new rights no longer allow, and those that would take too long to check. All
+ * other clients are checked at their next command.
  */
 function cutOffListeners(session: Session, user: User): void {
-  for (const other of session.server.sessions()) {
-    if (other.client.user !== user.name) continue;
+  const clients = session.server.sessions().filter(({ client }) => client.user === user.name);
+  const meter = checkMeterFor(clients.reduce((sum, one) => sum + countOf(one) + one.subscriptions.shard.size, 0));
+  for (const other of clients) {
     const { channel, pattern, shard } = other.subscriptions;
-    const mayGoOn =
-      [...channel, ...shard].every((name) => user.mayListen(name, false)) &&
-      [...pattern].every((name) => user.mayListen(name, true));
-    if (!mayGoOn) disconnect(session, other);
+    const mayGoOn = checked(
+      meter,
+      () =>
+        [...channel, ...shard].every((name) => user.mayListen(name, false)) &&
+        [...pattern].every((name) => user.mayListen(name, true)),
+    );
+    if (mayGoOn !== true) disconnect(session, other);
   }
 }
 
@@ -104,20 +151,26 @@ function disconnect(caller: Session, other: Session): void {
 
 /** ACL DELUSER name ... */
 const planRemove: PlanCommand = (session, [, ...words], context) => {
+  if (words.length > MAX_USERS) return { reply: TOO_MANY_NAMES, operations: [] };
   const names = new Set(words.map(latin1));
   if (names.has(DEFAULT_USER))
     return { reply: new ReplyError("ERR The 'default' user cannot be removed"), operations: [] };
-  const { metadata } = session.server;
+  const { metadata, users } = session.server;
   const refusal = metadata.refusal();
   if (refusal) return { reply: refusal, operations: [] };
-  const known = readAllMetadata(context.space.parts, "users");
-  const found = [...names].filter((name) => known.has(name));
-  const changes = found.map((name) => [name, undefined] as const);
-  return {
-    reply: found.length,
-    operations: metadata.changeNow("users", changes, context),
-    afterCommit: [() => cutOff(session, names)],
-  };
+  const { parts } = context.space;
+  let { count, sizeBytes } = users.stored.totals(parts);
+  const changes: MetadataChange[] = [];
+  for (const name of names) {
+    const text = storedUser(parts, name);
+    if (!text) continue;
+    changes.push([name, undefined]);
+    count--;
+    sizeBytes -= name.length + text.length;
+  }
+  const operations = metadata.changeNow("users", changes, context);
+  users.stored.setTotals(parts, { count, sizeBytes });
+  return { reply: changes.length, operations, afterCommit: [() => cutOff(session, names)] };
 };
 
 function cutOff(session: Session, users: ReadonlySet<string>): void {
@@ -148,7 +201,7 @@ const categories: Handler = ({ server }, args) => {
   if (args.length > 2) return wrongNumber(args);
   const wanted = latin1(args[1]).toLowerCase();
   if (!CATEGORIES.includes(wanted)) return new ReplyError(`ERR Unknown category '${latin1(args[1]).slice(0, 128)}'`);
-  return namesIn(wanted, server.users.catalog);
+  return server.users.catalog.namesIn(wanted);
 };
 
 const wrongNumber = ([word]: Args): ReplyError =>
@@ -199,7 +252,8 @@ const log: Handler = ({ server: { users } }, args) => {
 };
 
 /** ACL DRYRUN user command argument ... */
-const tryOut: Handler = ({ server }, [, name, word, ...args]) => {
+const tryOut: Handler = (session, [, name, word, ...args]) => {
+  const { server } = session;
   const user = server.users.find(latin1(name));
   if (!user) return new ReplyError(`ERR User '${latin1(name)}' not found`);
   const command = server.findCommand(latin1(word));
@@ -208,11 +262,27 @@ const tryOut: Handler = ({ server }, [, name, word, ...args]) => {
   const full = fullNameOf(command, args);
   if (!hasArity(command.subcommands?.[keyword(args[0])] ?? command, args.length + 1))
     return new ReplyError(`ERR wrong number of arguments for '${full}' command`);
-  const denial = user.denial(command, args);
-  if (!denial) return OK;
+  const denial = server.users.dryRun(session, user, command, args);
+  if (!denial || denial instanceof ReplyError) return denial ?? OK;
   const what =
     denial.reason === "command" ? `run the '${full}' command` : `access the '${denial.object}' ${denial.reason}`;
   return fromLatin1(`User ${user.name} has no permissions to ${what}`);
+};
+
+/** Up to this size of all users, they are listed in one piece. */
+const SHORT_LIST_BYTES = 32 * 1024;
+
+const isListLong = ({ server }: Session): boolean => server.users.totals.sizeBytes > SHORT_LIST_BYTES;
+
+/** A long list leaves out the users that are deleted meanwhile. */
+const list: Handler = (session) => {
+  const { users } = session.server;
+  const lineOf = (name: string): Buffer[] => {
+    const user = users.peek(name);
+    return user ? [fromLatin1(`user ${name} ${user.words.join(" ")}`)] : [];
+  };
+  const lines = isListLong(session) ? mapInTurns(users.names, lineOf) : users.names.map(lineOf);
+  return andThen(lines, (all) => all.flat());
 };
 
 const NO_FILE = new ReplyError(
@@ -221,12 +291,8 @@ const NO_FILE = new ReplyError(
 
 const HANDLERS: Subcommands<Handler> = {
   WHOAMI: { arity: 2, run: ({ client }) => fromLatin1(client.user) },
-  USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.all.map(({ name }) => fromLatin1(name)) },
-  LIST: {
-    arity: 2,
-    flags: ["admin"],
-    run: ({ server }) => server.users.all.map(({ name, words }) => fromLatin1(`user ${name} ${words.join(" ")}`)),
-  },
+  USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.names.map(fromLatin1) },
+  LIST: { arity: 2, flags: ["admin"], run: list },
   GETUSER: { arity: 3, flags: ["admin"], run: getUser },
   SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: (session, args) => runPlanned(planSet, session, args) },
   DELUSER: {
@@ -262,4 +328,5 @@ export const ACL_COMMAND: SessionCommand = {
   subcommands,
   run,
   plan,
+  takesTurns: (session, args) => keyword(args[0]) === "LIST" && isListLong(session),
 };

@@ -1,13 +1,16 @@
 /** SUBSCRIBE, PUBLISH and related commands. */
+import { fromLatin1, latin1 } from "../../buffers.ts";
 import { MultipleReplies, PushMessage, type Reply, type ReplyError } from "../../reply.ts";
 import { refuseUnlessPrimary } from "../access.ts";
 import { activeShards } from "../backend.ts";
 import { forward } from "../cluster/messages.ts";
 import { type Args, at } from "../command.ts";
+import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
 import { type ChannelKind, countOf, isSubscribed } from "../session/channels.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
+import { andThen, type MaybePromise, mapInTurns } from "../turns.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const total = (session: Session, kind: ChannelKind): number =>
@@ -17,33 +20,49 @@ const total = (session: Session, kind: ChannelKind): number =>
 const refuseOnReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
   activeShards(backend) ? undefined : refuseUnlessPrimary(backend);
 
-const subscribe =
-  (word: string, kind: ChannelKind) =>
-  (session: Session, names: Args): Reply => {
-    const refusal = refuseOnReplica(session);
-    if (refusal) return refusal;
-    const replies = names.map(
+/** Up to so many channels are handled in one piece. */
+const FEW_CHANNELS = 1000;
+
+/** Handles and confirms each channel. */
+function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Reply): MaybePromise<Reply> {
+  if (names.length <= FEW_CHANNELS) return new MultipleReplies(names.map(each));
+  const { channels, connectionOf } = session.server;
+  // No message may come before the confirmation of its channel.
+  session.holdPushes();
+  const replies = mapInTurns(names, (name) => encoded(each(name), session.respVersion));
+  return andThen(replies, (all) => {
+    if (!connectionOf(session)) channels.forget(session);
+    return new MultipleReplies(all);
+  });
+}
+
+type Row = Pick<SessionCommand, "run" | "takesTurns">;
+
+const subscribe = (word: string, kind: ChannelKind): Row => ({
+  takesTurns: (_, names) => names.length > FEW_CHANNELS,
+  run: (session, names) =>
+    refuseOnReplica(session) ??
+    confirm(
+      session,
+      names,
       (name) =>
         session.server.channels.subscribe(session, kind, name) ??
         new PushMessage([word, Buffer.from(name), total(session, kind)]),
-    );
-    return new MultipleReplies(replies);
-  };
+    ),
+});
 
 /** Without names, unsubscribes from all. */
-const unsubscribe =
-  (word: string, kind: ChannelKind) =>
-  (session: Session, given: Args): Reply => {
-    const all = [...session.subscriptions[kind]].map((id) => Buffer.from(id, "latin1"));
-    const names = given.length > 0 ? given : all;
-    if (names.length === 0) return new PushMessage([word, null, total(session, kind)]);
-    return new MultipleReplies(
-      names.map((name) => {
-        session.server.channels.unsubscribe(session, kind, name);
-        return new PushMessage([word, Buffer.from(name), total(session, kind)]);
-      }),
-    );
-  };
+const unsubscribe = (word: string, kind: ChannelKind): Row => ({
+  takesTurns: (session, names) => (names.length || session.subscriptions[kind].size) > FEW_CHANNELS,
+  run: (session, given) => {
+    const ids = given.length > 0 ? given.map(latin1) : [...session.subscriptions[kind]];
+    if (ids.length === 0) return new PushMessage([word, null, total(session, kind)]);
+    return confirm(session, ids, (id) => {
+      session.server.channels.unsubscribe(session, kind, id);
+      return new PushMessage([word, fromLatin1(id), total(session, kind)]);
+    });
+  },
+});
 
 const publish =
   (kind: "channel" | "shard") =>
@@ -61,7 +80,10 @@ const namesOf =
   (kind: ChannelKind): Handler =>
   ({ server }, args) => {
     const glob = compileGlob(args[1]?.toString("latin1") ?? "*");
-    return server.channels.names(kind).filter((name) => glob.matches(name.toString("latin1")));
+    return server.channels
+      .names(kind)
+      .filter((name) => glob.matches(name))
+      .map(fromLatin1);
   };
 
 const counts =
@@ -72,7 +94,7 @@ const counts =
 const PUBSUB: Subcommands<Handler> = {
   CHANNELS: { arity: -2, flags: ["pubsub"], run: namesOf("channel") },
   NUMSUB: { arity: -2, flags: ["pubsub"], run: counts("channel") },
-  NUMPAT: { arity: 2, flags: ["pubsub"], run: ({ server }) => server.channels.names("pattern").length },
+  NUMPAT: { arity: 2, flags: ["pubsub"], run: ({ server }) => server.channels.count("pattern") },
   SHARDCHANNELS: { arity: -2, flags: ["pubsub"], run: namesOf("shard") },
   SHARDNUMSUB: { arity: -2, flags: ["pubsub"], run: counts("shard") },
 };
@@ -84,7 +106,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     flags: ["pubsub", "allow-subscribed"],
     channelArgs: "all",
     summary: "Listens to channels.",
-    run: subscribe("subscribe", "channel"),
+    ...subscribe("subscribe", "channel"),
   }),
   sessionCommand({
     name: "psubscribe",
@@ -92,7 +114,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     flags: ["pubsub", "allow-subscribed"],
     channelArgs: "patterns",
     summary: "Listens to all channels that match.",
-    run: subscribe("psubscribe", "pattern"),
+    ...subscribe("psubscribe", "pattern"),
   }),
   sessionCommand({
     name: "ssubscribe",
@@ -101,21 +123,21 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     channelArgs: "all",
     channels: [1, -1, 1],
     summary: "Listens to shard channels.",
-    run: subscribe("ssubscribe", "shard"),
+    ...subscribe("ssubscribe", "shard"),
   }),
   sessionCommand({
     name: "unsubscribe",
     arity: -1,
     flags: ["pubsub", "allow-subscribed"],
     summary: "Stops listening to channels.",
-    run: unsubscribe("unsubscribe", "channel"),
+    ...unsubscribe("unsubscribe", "channel"),
   }),
   sessionCommand({
     name: "punsubscribe",
     arity: -1,
     flags: ["pubsub", "allow-subscribed"],
     summary: "Stops listening to patterns.",
-    run: unsubscribe("punsubscribe", "pattern"),
+    ...unsubscribe("punsubscribe", "pattern"),
   }),
   sessionCommand({
     name: "sunsubscribe",
@@ -123,7 +145,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
     flags: ["pubsub", "allow-subscribed"],
     channels: [1, -1, 1],
     summary: "Stops listening to shard channels.",
-    run: unsubscribe("sunsubscribe", "shard"),
+    ...unsubscribe("sunsubscribe", "shard"),
   }),
   sessionCommand({
     name: "publish",

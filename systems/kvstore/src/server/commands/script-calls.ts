@@ -19,8 +19,9 @@ import { toLua } from "../scripts/convert.ts";
 import { LOG_LEVELS, type ScriptHost } from "../scripts/library.ts";
 import type { Command } from "../session/command.ts";
 import { mayWrite } from "../session/may-write.ts";
-import { andThen, type MaybePromise, readOrOffload, runSessionCommand, writeOrOffload } from "../session/planned.ts";
+import { readOrOffload, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
+import { andThen, type MaybePromise } from "../turns.ts";
 
 /** Returns the command with that name, or the reason why scripts may not call it. */
 export type Resolve = (name: string, args: Args) => Command | ReplyError;
@@ -91,7 +92,7 @@ export class ScriptCalls implements ScriptHost {
   mayCall([name = "", ...texts]: readonly string[]): boolean | undefined {
     const { users, findCommand } = this.#session.server;
     const [command, user] = [findCommand(name), users.find(this.#session.client.user)];
-    return command && user !== undefined && user.denial(command, texts.map(fromLatin1)) === undefined;
+    return command && user !== undefined && !users.dryRun(this.#session, user, command, texts.map(fromLatin1));
   }
 
   log(level: number, text: string): void {

@@ -2,40 +2,27 @@
  * MULTI, EXEC, DISCARD, WATCH. A transaction is one operation in the log, so every replica runs it entirely or not at
  * all.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { ScriptLimitError } from "../../lua/machine.ts";
-import { MAX_REPLY_BYTES, NO_LIST, OK, type Reply, ReplyError, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
 import { digestAt } from "../../store/digest.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { LONG, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
+import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOf } from "../../store/operations.ts";
 import { refuseDatabases } from "../access.ts";
-import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
-import {
-  type Args,
-  asCommandResult,
-  type CommandResult,
-  contextIn,
-  type ExecutionContext,
-  hasFlag,
-} from "../command.ts";
+import type { User } from "../acl/user.ts";
+import { type Args, fullNameOf, hasFlag } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { Command, LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
-import {
-  andThen,
-  type MaybePromise,
-  queryOf,
-  readOrOffload,
-  runPlanned,
-  runSessionCommand,
-  writeOrOffload,
-} from "../session/planned.ts";
+import type { Command, SessionCommand } from "../session/command.ts";
+import { queryOf } from "../session/planned.ts";
 import { admitRead } from "../session/read-access.ts";
 import { answerLongReads } from "../session/reads.ts";
-import type { Session } from "../session/session.ts";
+import { type Session, stopMessages } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
+import { checkStepsFor } from "../session/users.ts";
+import { andThen, type MaybePromise, mapInTurns, Turn } from "../turns.ts";
+import { PlannedTransaction } from "./planned-transactions.ts";
+import { type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
 
 const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
   ...row,
@@ -43,9 +30,10 @@ const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionComm
   insideMulti: true,
 });
 
-function multi({ transaction }: Session): Reply {
+function multi({ transaction, client, server }: Session): Reply {
   if (transaction.isOpen) return new ReplyError("ERR MULTI calls can not be nested");
   transaction.open();
+  if (client.user !== DEFAULT_USER) transaction.user = server.users.find(client.user);
   return OK;
 }
 
@@ -85,14 +73,32 @@ const NOT_ALLOWED_NOW = new ReplyError(
   "EXECABORT Transaction discarded because this user may not run all of its commands any more.",
 );
 
+const CHANGED_USER = new ReplyError(
+  "EXECABORT Transaction discarded because the rules of this user have changed. Send it again.",
+);
+
+/** Each command was checked when it was queued, which still holds if the user has not changed since MULTI. */
+function refuseByRules(session: Session, queued: readonly QueuedCommand[], atMulti?: User): ReplyError | undefined {
+  const { client, server } = session;
+  if (client.user === DEFAULT_USER || (atMulti && atMulti === server.users.find(client.user))) return undefined;
+  const maxSteps = client.checkSteps + checkStepsFor(queued.reduce((words, { args }) => words + args.length, 0));
+  for (const { command, args } of queued) {
+    if (client.checkSteps > maxSteps) return CHANGED_USER;
+    if (server.users.denial(session, command, args, "multi")) return NOT_ALLOWED_NOW;
+  }
+  return undefined;
+}
+
 async function exec(session: Session): Promise<Reply> {
   const { transaction } = session;
   if (!transaction.isOpen) return new ReplyError("ERR EXEC without MULTI");
-  const { isAborted: isSpoilt, queued, watched } = transaction;
+  const { isAborted: isSpoilt, queued, watched, user } = transaction;
   transaction.close();
   transaction.isExecuting = true;
   try {
-    return isSpoilt ? EXEC_ABORT : await runQueued(session, queued, watched);
+    return isSpoilt
+      ? EXEC_ABORT
+      : (refuseByRules(session, queued, user) ?? (await runQueued(session, queued, watched)));
   } finally {
     // Not earlier: the writes of others may still come before this transaction.
     transaction.unwatch();
@@ -102,24 +108,15 @@ async function exec(session: Session): Promise<Reply> {
 
 const EXEC_ABORT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
 
-/** A queued command, and the database that is selected when its turn comes. */
-interface QueuedInDatabase extends QueuedCommand {
-  readonly database: number;
-}
-
 function runQueued(session: Session, commands: readonly QueuedCommand[], watched: Watched): Reply | Promise<Reply> {
   let { database } = session;
   const queued = commands.map(({ command, args }): QueuedInDatabase => {
     database = selectedBy(command, args) ?? database;
     return { command, args, database };
   });
-  const isDenied = ({ command, args }: QueuedCommand): boolean =>
-    session.server.users.denial(session, command, args, "multi") !== undefined;
-  if (session.client.user !== DEFAULT_USER && queued.some(isDenied)) return NOT_ALLOWED_NOW;
   for (const { command, args, database } of queued)
     if (command.kind === "read") session.server.eviction.used(session, command, args, database);
-  if (queued.some(({ command }) => isPlanned(command)))
-    return runPlanned(planAll(queued, watched), session, [], planAllLong(queued, watched));
+  if (queued.some(({ command }) => isPlanned(command))) return new PlannedTransaction(session, queued, watched).run();
   const needsLog = watched.length > 0 || queued.some(({ command }) => command.kind === "write");
   return needsLog ? commit(session, queued, watched) : readAll(session, queued);
 }
@@ -140,102 +137,6 @@ type Watched = Session["transaction"]["watched"];
 
 const isPlanned = (command: Command): boolean => command.kind === "session" && command.plan !== undefined;
 
-/** For transactions that contain scripts. They run on a throwaway overlay first, and the log receives their writes. */
-const planAll =
-  (queued: readonly QueuedInDatabase[], watched: Watched): PlanCommand =>
-  (session, _, context) => {
-    if (haveChanged(session, watched, context)) return asCommandResult(NO_LIST);
-    const budget = new ReadBudget(session);
-    const { workLimits, longScript } = session.server;
-    const outcomes = unlessLong(workLimits, () =>
-      queued.map((item) => runOne(session, item, context, budget) as CommandResult),
-    );
-    if (outcomes !== LONG) return combineResults(session, outcomes);
-    longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
-    throw new ScriptLimitError();
-  };
-
-/** After this time, a long transaction lets others have their turn. */
-const TURN_MS = 10;
-
-/** Does the same, for scripts or commands that take long. */
-const planAllLong =
-  (queued: readonly QueuedInDatabase[], watched: Watched): LongPlanCommand =>
-  async (session, _, context) => {
-    if (haveChanged(session, watched, context)) return asCommandResult(NO_LIST);
-    const outcomes: CommandResult[] = [];
-    const budget = new ReadBudget(session);
-    let turnEndsAt = performance.now() + TURN_MS;
-    for (const item of queued) {
-      if (performance.now() > turnEndsAt) turnEndsAt = await nextTurn().then(() => performance.now() + TURN_MS);
-      const { command, args, database } = item;
-      const planLong = command.kind === "session" ? command.planLong : undefined;
-      outcomes.push(
-        planLong
-          ? budget.fitted(await planLong(session, args, contextIn(context, database)))
-          : await runOne(session, item, context, budget),
-      );
-      session.server.longScript.check();
-    }
-    return combineResults(session, outcomes);
-  };
-
-const haveChanged = ({ transaction }: Session, watched: Watched, { space }: ExecutionContext): boolean =>
-  transaction.hasChanged ||
-  watched.some(([key, digest, database]) => !digestAt(space.database(database), key).equals(digest));
-
-function runOne(
-  session: Session,
-  { command, args, database }: QueuedInDatabase,
-  around: ExecutionContext,
-  budget: ReadBudget,
-): MaybePromise<CommandResult> {
-  const context = contextIn(around, database);
-  if (command.kind === "read")
-    return andThen(
-      budget.read(() => readOrOffload(session, command, args, context)),
-      asCommandResult,
-    );
-  if (command.kind === "write") return writeOrOffload(session, command, args, context);
-  return budget.fitted(runSessionCommand(session, command, args, context));
-}
-
-/** Bounds the work and the replies of all reads of a transaction together. */
-class ReadBudget {
-  readonly #meter: WorkMeter;
-  #sizeBytes = 0;
-
-  constructor({ server }: Session) {
-    this.#meter = new WorkMeter(server.workLimits);
-  }
-
-  read(run: () => MaybePromise<Reply>): MaybePromise<Reply> {
-    if (this.#sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
-    return andThen(metered(this.#meter, run), (reply) => this.#counted(reply));
-  }
-
-  /** The outcome of a script, which runs even if there is no room for its reply. */
-  fitted(outcome: CommandResult): CommandResult {
-    return { ...outcome, reply: this.#sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : this.#counted(outcome.reply) };
-  }
-
-  #counted(reply: Reply): Reply {
-    this.#sizeBytes += replyBytes(reply);
-    return reply;
-  }
-}
-
-function combineResults(session: Session, outcomes: readonly CommandResult[]): CommandResult {
-  if (session.server.router?.isOn) for (const { reply } of outcomes) abortIfWrongSlot(reply);
-  return {
-    reply: outcomes.map(({ reply }) => reply),
-    operations: outcomes.flatMap(({ operations }) => operations),
-    afterCommit: outcomes.flatMap(({ afterCommit = [], database }) =>
-      database === undefined ? afterCommit : () => Object.assign(session, { database }),
-    ),
-  };
-}
-
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
 async function readAll(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
   const refusal = await admitRead(session);
@@ -251,21 +152,80 @@ async function readAll(session: Session, queued: readonly QueuedInDatabase[]): P
   );
   const answers = (await answerLongReads(session, reads))?.values();
   if (!answers) return (await admitRead(session)) ?? readHere(session, queued);
-  return Promise.all(
-    queued.map(({ command, args }) =>
-      command.kind === "session" ? command.run(session, args) : (answers.next().value ?? null),
-    ),
-  );
+  const known = queued.map(({ command }) => (command.kind === "session" ? LATER : (answers.next().value ?? null)));
+  return finish(session, queued, known, new ReplyBudget(session, queued));
 }
 
+/** These decide which of the reads behind them are tracked, so they can't wait. */
+const ABOUT_TRACKING = /^client\|(tracking|trackinginfo|caching|getredir)$/;
+
+/** Runs the commands in order for one turn. Of the rest, the reads run at once, and the others later. */
 function readHere(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
-  const budget = new ReadBudget(session);
-  const replies = queued.map(({ command, args, database }) => {
-    if (command.kind === "session") return command.run(session, args);
+  const budget = new ReplyBudget(session, queued);
+  const turn = new Turn();
+  let isLate = false;
+  const replies = queued.map((item) => {
+    const { command, args, database } = item;
     if (command.kind === "write") return null;
-    return budget.read(() => session.runRead(command, args, database));
+    if (command.kind === "read") return budget.read(() => session.runRead(command, args, database));
+    isLate ||= turn.isOver() || takesTurns(session, item);
+    return isLate && !ABOUT_TRACKING.test(fullNameOf(command, args)) ? LATER : runInSession(session, item, budget);
   });
-  return Promise.all(replies);
+  return finish(session, queued, replies, budget);
+}
+
+/** Stands for the reply to a command of the session that has not run yet. */
+const LATER = Symbol("later");
+type Unfinished = MaybePromise<Reply> | typeof LATER;
+
+function runInSession(session: Session, { command, args }: QueuedCommand, budget: ReplyBudget): MaybePromise<Reply> {
+  const reply = andThen((command as SessionCommand).run(session, args), (given) => budget.fitted(given));
+  // It may fail before `finish` awaits it, which must not end the process.
+  if (reply instanceof Promise) reply.catch(() => {});
+  return reply;
+}
+
+const isPublishing = ({ command }: QueuedCommand): boolean => command.name === "publish" || command.name === "spublish";
+
+/**
+ * Runs the commands that are left. They touch no data, so if they take long, other clients are served in between.
+ * Messages keep their place among those of other transactions and scripts.
+ */
+async function finish(
+  session: Session,
+  queued: readonly QueuedCommand[],
+  replies: Unfinished[],
+  budget: ReplyBudget,
+): Promise<Reply> {
+  const { afterCommit, connectionOf } = session.server;
+  const runOne = (index: number): MaybePromise<unknown> => {
+    // The server is stopping, or has lost its role.
+    if (session.isDemoted && !connectionOf(session)) return undefined;
+    const item = queued[index] as QueuedCommand;
+    const isAwaited = takesTurns(session, item);
+    const reply = runInSession(session, item, budget);
+    replies[index] = reply;
+    // Commands such as WAIT do their work at once, and may wait side by side.
+    return isAwaited ? reply : undefined;
+  };
+  const left: number[] = [];
+  for (let index = replies.indexOf(LATER); index >= 0; index = replies.indexOf(LATER, index + 1)) left.push(index);
+  if (left.length > 0) {
+    const runAll = () => mapInTurns(left, runOne);
+    const done = queued.some(isPublishing) ? afterCommit.run(runAll) : runAll();
+    if (done instanceof Promise) {
+      // An invalidation must not come before the reply that it is about, nor a message before its subscription.
+      session.holdPushes();
+      await done;
+    }
+    if (!connectionOf(session)) stopMessages(session);
+  }
+  for (let index = 0; index < replies.length; index++) {
+    const reply = replies[index];
+    if (reply instanceof Promise) replies[index] = await reply;
+    else if (reply === LATER) replies[index] = null;
+  }
+  return replies as Reply[];
 }
 
 /**
@@ -288,12 +248,10 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();
-  return Promise.all(
-    planned.map((item, index) => {
-      if (typeof item === "function") return item();
-      return isOperation(item) ? answer(queued[index], results.next().value ?? null) : item;
-    }),
+  const replies = planned.map((item, index) =>
+    isOperation(item) ? answer(queued[index], results.next().value ?? null) : item,
   );
+  return finish(session, queued, replies, new ReplyBudget(session, queued));
 }
 
 /**
@@ -302,10 +260,10 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
  */
 function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number): Planned {
   if (command.kind === "write") return session.planWrite(command, args, now, database);
-  return command.kind === "read" ? queryOf(command, args, database) : () => command.run(session, args);
+  return command.kind === "read" ? queryOf(command, args, database) : LATER;
 }
 
-type Planned = Operation | ReplyError | (() => Reply | Promise<Reply>);
+type Planned = Operation | ReplyError | typeof LATER;
 
 const isOperation = (item: Planned): item is Operation => typeof item === "object" && "code" in item;
 

@@ -2,27 +2,49 @@
  * Publish and subscribe. Messages reach the clients that are connected to this member, which is the primary. They are
  * not stored. In cluster mode they travel on to other members (cluster/messages.ts).
  */
+import { fromLatin1, latin1 } from "../../buffers.ts";
 import { PushMessage, type Reply, ReplyError } from "../../reply.ts";
 import { compileGlob, type Glob } from "../glob.ts";
+import { GlobIndex } from "../glob-index.ts";
 import type { Session } from "./session.ts";
 
 /** Channels by name, channel patterns, and the channels of SSUBSCRIBE, which are separate from the others. */
 export type ChannelKind = "channel" | "pattern" | "shard";
 
 interface Subscription {
-  readonly name: Buffer;
-  readonly glob: Glob | undefined;
   readonly sessions: Set<Session>;
 }
+
+interface Pattern extends Subscription {
+  readonly glob: Glob;
+  readonly bytes: Buffer;
+}
+
+const isPattern = (subscription: Subscription): subscription is Pattern => "glob" in subscription;
 
 /** The most subscriptions that one client may have. */
 const MAX_SUBSCRIPTIONS = 65_536;
 const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
 const NO_MEMORY = new ReplyError("ERR the subscriptions of all clients would need more memory than MAX_COMMAND_MIB");
 
-/** An estimate of a channel's memory. A compiled pattern has a bit for each of its characters and each value of a byte. */
-const bytesOf = (kind: ChannelKind, { length }: Buffer): number =>
-  kind === "pattern" ? 1500 + 36 * length : 300 + 2 * length;
+/** The most passes over one channel's name that all patterns together may need (`Glob.scans`). */
+const MAX_SCANS = 4096;
+const TOO_MANY_SCANS = new ReplyError(
+  `ERR a channel would have to be searched for more than ${MAX_SCANS} patterns; begin them with different literal text, or use one * and no other wildcard`,
+);
+/** The channel of any keyspace event is within this, so only PUBLISH can be refused. */
+const MAX_SCANNED_BYTES = MAX_SCANS * 2048;
+const TOO_LONG = new ReplyError("ERR the name of the channel is too long to be searched for all subscribed patterns");
+
+/**
+ * An estimate of a channel's memory. The characters of a pattern count for much more than they take, which bounds the
+ * time to compare them.
+ */
+const bytesOf = (kind: ChannelKind, { length }: string): number =>
+  kind === "pattern" ? 1400 + 35 * length : 200 + length;
+
+/** The same for each of its subscribers. */
+const subscriberBytesOf = ({ length }: string): number => 100 + length;
 
 export class Channels {
   readonly #kinds: Readonly<Record<ChannelKind, Map<string, Subscription>>> = {
@@ -30,6 +52,7 @@ export class Channels {
     pattern: new Map(),
     shard: new Map(),
   };
+  readonly #patterns = new GlobIndex<Pattern>();
   readonly #maxBytes: number;
   #sizeBytes = 0;
 
@@ -40,64 +63,90 @@ export class Channels {
 
   /** Returns the refusal if the client, or all clients together, have too many subscriptions. */
   subscribe(session: Session, kind: ChannelKind, name: Buffer): ReplyError | undefined {
-    const id = name.toString("latin1");
+    const id = latin1(name);
     if (session.subscriptions[kind].has(id)) return undefined;
     if (countOf(session) >= MAX_SUBSCRIPTIONS) return TOO_MANY;
     const known = this.#kinds[kind].get(id);
-    if (!known && this.#sizeBytes + bytesOf(kind, name) > this.#maxBytes) return NO_MEMORY;
+    const bytes = subscriberBytesOf(id) + (known ? 0 : bytesOf(kind, id));
+    if (this.#sizeBytes + bytes > this.#maxBytes) return NO_MEMORY;
+    const subscription = known ?? this.#open(kind, id);
+    if (!subscription) return TOO_MANY_SCANS;
+    subscription.sessions.add(session);
     session.subscriptions[kind].add(id);
-    if (known) known.sessions.add(session);
-    else {
-      const glob = kind === "pattern" ? compileGlob(id) : undefined;
-      this.#kinds[kind].set(id, { name: Buffer.from(name), glob, sessions: new Set([session]) });
-      this.#sizeBytes += bytesOf(kind, name);
-    }
+    this.#sizeBytes += bytes;
     return undefined;
   }
 
-  unsubscribe(session: Session, kind: ChannelKind, name: Buffer): void {
-    const id = name.toString("latin1");
+  /** `id` is the name as Latin-1 text. */
+  unsubscribe(session: Session, kind: ChannelKind, id: string): void {
     const known = this.#kinds[kind].get(id);
+    if (!known?.sessions.delete(session)) return;
     session.subscriptions[kind].delete(id);
-    known?.sessions.delete(session);
-    if (known?.sessions.size !== 0) return;
+    this.#sizeBytes -= subscriberBytesOf(id);
+    if (known.sessions.size > 0) return;
     this.#kinds[kind].delete(id);
-    this.#sizeBytes -= bytesOf(kind, name);
+    if (isPattern(known)) this.#patterns.delete(known);
+    this.#sizeBytes -= bytesOf(kind, id);
   }
 
   /** Call this when the client has disconnected. */
   forget(session: Session): void {
     for (const kind of ["channel", "pattern", "shard"] as const)
-      for (const id of [...session.subscriptions[kind]]) this.unsubscribe(session, kind, Buffer.from(id, "latin1"));
+      for (const id of session.subscriptions[kind]) this.unsubscribe(session, kind, id);
   }
 
-  /** Returns how many clients received the message. */
-  publish(kind: "channel" | "shard", name: Buffer, message: Buffer): number {
-    const id = name.toString("latin1");
-    const word = kind === "shard" ? "smessage" : "message";
-    let count = send(this.#kinds[kind].get(id)?.sessions, [word, name, message]);
-    if (kind === "shard") return count;
-    for (const { name: pattern, glob, sessions } of this.#kinds.pattern.values())
-      if (glob?.matches(id)) count += send(sessions, ["pmessage", pattern, name, message]);
+  /** Returns how many clients received the message, or why none did. */
+  publish(kind: "channel" | "shard", name: Buffer, message: Buffer): number | ReplyError {
+    const id = latin1(name);
+    const patterns = this.#matching(kind, id);
+    if (patterns instanceof ReplyError) return patterns;
+    let count = send(this.#kinds[kind].get(id)?.sessions, [kind === "shard" ? "smessage" : "message", name, message]);
+    for (const pattern of patterns) count += send(pattern.sessions, ["pmessage", pattern.bytes, name, message]);
     return count;
   }
 
-  /** How many clients would receive a message. */
-  audience(kind: "channel" | "shard", name: Buffer): number {
-    const id = name.toString("latin1");
-    let count = this.#kinds[kind].get(id)?.sessions.size ?? 0;
-    if (kind === "channel")
-      for (const { glob, sessions } of this.#kinds.pattern.values()) if (glob?.matches(id)) count += sessions.size;
-    return count;
+  /** What `publish` would return. */
+  audience(kind: "channel" | "shard", name: Buffer): number | ReplyError {
+    const patterns = this.#matching(kind, latin1(name));
+    if (patterns instanceof ReplyError) return patterns;
+    return patterns.reduce((count, { sessions }) => count + sessions.size, this.subscribers(kind, name));
   }
 
-  names(kind: ChannelKind): readonly Buffer[] {
-    return [...this.#kinds[kind].values()].map(({ name }) => name);
+  count(kind: ChannelKind): number {
+    return this.#kinds[kind].size;
+  }
+
+  /** As Latin-1 text. */
+  names(kind: ChannelKind): readonly string[] {
+    return [...this.#kinds[kind].keys()];
   }
 
   /** How many clients are subscribed to exactly this channel or pattern. */
   subscribers(kind: ChannelKind, name: Buffer): number {
-    return this.#kinds[kind].get(name.toString("latin1"))?.sessions.size ?? 0;
+    return this.#kinds[kind].get(latin1(name))?.sessions.size ?? 0;
+  }
+
+  /** Undefined for a pattern that would make some channel too costly. */
+  #open(kind: ChannelKind, id: string): Subscription | undefined {
+    const sessions = new Set<Session>();
+    const subscription = kind === "pattern" ? { sessions, glob: compileGlob(id), bytes: fromLatin1(id) } : { sessions };
+    if (isPattern(subscription)) {
+      this.#patterns.add(subscription);
+      if (this.#patterns.maxScans > MAX_SCANS) return void this.#patterns.delete(subscription);
+    }
+    this.#kinds[kind].set(id, subscription);
+    return subscription;
+  }
+
+  #matching(kind: "channel" | "shard", id: string): readonly Pattern[] | ReplyError {
+    const found: Pattern[] = [];
+    if (kind === "shard" || this.#kinds.pattern.size === 0) return found;
+    if (id.length * this.#patterns.maxScans > MAX_SCANNED_BYTES) return TOO_LONG;
+    this.#patterns.someCandidate(id, (pattern) => {
+      if (pattern.glob.matches(id)) found.push(pattern);
+      return false;
+    });
+    return found;
   }
 }
 

@@ -8,6 +8,8 @@ export const REPLIES = { ON: 0, SKIP: 2, OFF: Number.POSITIVE_INFINITY } as cons
 
 export class ClientState {
   user = DEFAULT_USER;
+  /** What checking the present group of commands against the user's rules has cost, in steps of store/meter.ts. */
+  checkSteps = 0;
   isNoEvict = false;
   /** Whether the client has sent READONLY, and so accepts the data of a replica. */
   isReadonly = false;

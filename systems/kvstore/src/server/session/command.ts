@@ -22,6 +22,8 @@ export interface SessionCommand extends SessionCommandSpec {
   readonly plan?: PlanCommand;
   /** Does the same as `plan`, for when that takes too long. Other work runs meanwhile, but no data changes. */
   readonly planLong?: LongPlanCommand;
+  /** Whether `run` may let other clients be served before it is done (turns.ts). It then needs no plan. */
+  readonly takesTurns?: (session: Session, args: Args) => boolean;
   /** Whether the command certainly changes nothing, such as a script that says so. */
   readonly onlyReads?: (session: Session, args: Args) => boolean;
 }
@@ -39,3 +41,5 @@ export type Command = ReadCommand | WriteCommand | SessionCommand;
 export type FindCommand = (name: string) => Command | undefined;
 
 export const sessionCommand = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
+
+export const isScript = (command: Command): boolean => command.kind === "session" && command.planLong !== undefined;

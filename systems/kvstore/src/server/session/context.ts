@@ -18,6 +18,7 @@ import type { ScriptCache } from "../scripts/cache.ts";
 import type { Libraries } from "../scripts/libraries.ts";
 import type { LongScript } from "../scripts/long-script.ts";
 import type { ServerStats } from "../stats.ts";
+import type { TurnQueue } from "../turns.ts";
 import type { Watchers } from "../watchers.ts";
 import type { CommandStats } from "./activity.ts";
 import type { Channels } from "./channels.ts";
@@ -62,6 +63,8 @@ export interface ServerContext {
   readonly cursors: ScanCursors;
   readonly scripts: ScriptCache;
   readonly channels: Channels;
+  /** Sends the messages of scripts and transactions, in the order of their commits. */
+  readonly afterCommit: TurnQueue;
   readonly waiters: Waiters;
   readonly watchers: Watchers;
   readonly events: KeyEvents;

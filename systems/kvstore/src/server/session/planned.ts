@@ -21,6 +21,7 @@ import {
 } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
+import { type MaybePromise, mapInTurns } from "../turns.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
@@ -81,8 +82,12 @@ export const proposalOf = (
   barrier: session.writeBarrier,
   acknowledged: () => {
     const { reply, afterCommit } = outcome();
-    for (const action of afterCommit ?? []) action();
-    answer(reply);
+    const { server } = session;
+    const done = afterCommit?.length && server.afterCommit.run(() => mapInTurns(afterCommit, (action) => action()));
+    if (!(done instanceof Promise)) return answer(reply);
+    void done
+      .catch((error) => server.logger.error("a command failed unexpectedly", { error }))
+      .then(() => answer(reply));
   },
   failed: (error) => answer(failureReply(session.server.backend, error)),
 });
@@ -141,12 +146,6 @@ export function readOrOffload(
 export const queryOf = ({ name }: ReadCommand, args: Args, database: number): Operation =>
   inDatabase(operationOn("query", [Buffer.from(name), ...args]), database);
 
-/** Nearly always a value. Awaiting each would take a script longer than its commands do. */
-export type MaybePromise<T> = T | Promise<T>;
-
-export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
-  value instanceof Promise ? value.then(next) : next(value);
-
 const NOT_IN_SCRIPT = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
 
 /**
@@ -165,7 +164,11 @@ export function runSessionCommand(
   const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;
   if (kind) {
     const reply = session.server.channels.audience(kind, args[0] ?? EMPTY);
-    return { reply, operations: [], afterCommit: [() => void command.run(session, args)] };
+    return {
+      reply,
+      operations: [],
+      afterCommit: reply instanceof ReplyError ? [] : [() => void command.run(session, args)],
+    };
   }
   const reply = command.run(session, args);
   return { reply: reply instanceof Promise ? NOT_IN_SCRIPT : reply, operations: [] };

@@ -1,6 +1,6 @@
 /** A client's session: its settings and transaction. Executes the client's commands in order. */
 import { KvStoreError } from "../../errors.ts";
-import { QUEUED, type Reply, ReplyError } from "../../reply.ts";
+import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { inDatabase, type Operation } from "../../store/entry.ts";
 import { DATABASES_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
@@ -12,6 +12,9 @@ import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
 import { answerReads, replyOf } from "./reads.ts";
 import { Transaction } from "./transaction.ts";
+
+/** A client is disconnected when more than this much output is waiting for it. */
+export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
 export class Session {
   readonly id: number;
@@ -53,6 +56,7 @@ export class Session {
   replyStream: (() => AsyncIterable<Uint8Array>) | undefined;
 
   #held: Reply[] | undefined;
+  #heldBytes = 0;
 
   constructor(
     id: number,
@@ -71,8 +75,14 @@ export class Session {
 
   /** Sends a message that the client has not asked for. `sharers` is how many clients get the same one. */
   push(reply: Reply, sharers?: number): void {
-    if (this.#held) this.#held.push(reply);
+    if (this.#held) this.#hold(this.#held, reply);
     else this.server.connectionOf(this)?.push(reply, sharers);
+  }
+
+  #hold(held: Reply[], reply: Reply): void {
+    this.#heldBytes += replyBytes(reply);
+    if (this.#heldBytes <= MAX_PUSHED_BYTES) held.push(reply);
+    else this.server.connectionOf(this)?.destroy();
   }
 
   /** Holds messages back until the command under way is answered, as Redis does for a client that publishes to itself. */
@@ -84,6 +94,7 @@ export class Session {
     const held = this.#held;
     if (!held) return;
     this.#held = undefined;
+    this.#heldBytes = 0;
     for (const reply of held) this.push(reply);
   }
 
@@ -249,4 +260,12 @@ const isOperation = (planned: Operation | Reply): planned is Operation =>
 function answerOf(call: Call, reply: Reply): Reply {
   if (call.kind !== "write" || reply instanceof ReplyError) return reply;
   return call.command.answer ? call.command.answer(reply) : reply;
+}
+
+/** Ends all that sends messages to a client. Call this when it has disconnected. */
+export function stopMessages(session: Session): void {
+  const { channels, monitors, tracking } = session.server;
+  channels.forget(session);
+  monitors.remove(session);
+  if (session.client.tracking) tracking.stop(session);
 }

@@ -22,7 +22,7 @@ export function notifySlotsMoved({ sessions, waiters, watchers, tracking }: Serv
 function unsubscribe(session: Session, hasLeft: (channel: Buffer) => boolean): void {
   const { shard } = session.subscriptions;
   for (const name of [...shard].map((id) => Buffer.from(id, "latin1")).filter(hasLeft)) {
-    session.server.channels.unsubscribe(session, "shard", name);
+    session.server.channels.unsubscribe(session, "shard", name.toString("latin1"));
     session.push(new PushMessage(["sunsubscribe", name, shard.size]));
   }
 }

@@ -1,5 +1,6 @@
 /** The MULTI and WATCH state of a session. */
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
+import type { User } from "../acl/user.ts";
 import { idOf } from "../key-id.ts";
 import type { Watch, Watchers } from "../watchers.ts";
 import type { Command } from "./command.ts";
@@ -22,6 +23,8 @@ const detached = (arg: Buffer): Buffer => (arg.length * 2 < arg.buffer.byteLengt
 export class Transaction {
   /** Whether EXEC is under way. */
   isExecuting = false;
+  /** The rules of the client's user at MULTI, unless it is `default`. */
+  user: User | undefined;
   #isOpen = false;
   #isAborted = false;
   #queued: QueuedCommand[] = [];
@@ -115,6 +118,7 @@ export class Transaction {
 
   /** Ends MULTI. The keys stay watched. */
   close(): void {
+    this.user = undefined;
     this.#isOpen = false;
     this.#isAborted = false;
     this.#queued = [];

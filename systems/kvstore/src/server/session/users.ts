@@ -3,11 +3,13 @@
  * ones. The user `default` is not stored: it may do everything, and its passwords are those that the server was started
  * with.
  */
-import { KvStoreError } from "../../errors.ts";
 import { ReplyError } from "../../reply.ts";
-import { readAllMetadata, versionOf } from "../../store/metadata.ts";
+import { metadataNames } from "../../store/metadata.ts";
+import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
 import { AclLog, type DeniedCall, type LoggedDenial } from "../acl/acl-log.ts";
-import { type CommandCatalog, catalogOf, type Denial } from "../acl/selector.ts";
+import { CommandCatalog } from "../acl/catalog.ts";
+import type { Denial } from "../acl/selector.ts";
+import { StoredUsers, storedUser, type UserTotals } from "../acl/stored-users.ts";
 import { User } from "../acl/user.ts";
 import type { Backend } from "../backend.ts";
 import { type Args, type CommandSpec, keyword } from "../command.ts";
@@ -31,16 +33,40 @@ const namesKeys = (option: string): boolean => option === "BY" || option === "GE
 
 const USER_DELETED = new ReplyError("NOPERM this user does not exist any more");
 
+/** What checking one command may cost, and how much more for each of its words. */
+const MAX_CHECK_STEPS = 30_000;
+const CHECK_STEPS_PER_WORD = 4;
+const PARSED_BYTES_PER_STEP = 4;
+const TOO_COSTLY = new ReplyError(
+  "ERR checking this command against the patterns of the user needs too much work; nothing was done. Name fewer keys or channels at once, or begin the patterns with literal text",
+);
+
+/** The most steps for checking commands that have so many words in all. */
+export const checkStepsFor = (words: number): number => MAX_CHECK_STEPS + CHECK_STEPS_PER_WORD * words;
+
+export const checkMeterFor = (words: number): WorkMeter =>
+  new WorkMeter({ maxBytes: Number.POSITIVE_INFINITY, maxSteps: checkStepsFor(words) });
+
+/** The result of a check, or a refusal if the check exceeds the meter's limit. */
+export function checked<T>(meter: WorkMeter, check: () => T): T | ReplyError {
+  try {
+    return metered(meter, check);
+  } catch (error) {
+    if (isTooLarge(error)) return TOO_COSTLY;
+    throw error;
+  }
+}
+
 export class Users {
+  readonly stored: StoredUsers;
   readonly #options: UsersOptions;
   readonly #catalog: CommandCatalog;
   readonly #denials = new AclLog();
-  #mark: Buffer | undefined;
-  #users: ReadonlyMap<string, User> = new Map();
 
   constructor(options: UsersOptions) {
     this.#options = options;
-    this.#catalog = catalogOf(options.commands);
+    this.#catalog = new CommandCatalog(options.commands);
+    this.stored = new StoredUsers(this.#catalog);
   }
 
   /** Every command by its full name. */
@@ -48,13 +74,24 @@ export class Users {
     return this.#catalog;
   }
 
-  /** All users by name, including `default`. */
-  get all(): readonly User[] {
-    return [...this.#current().values(), this.#defaultUser()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  /** The names of all users in order, including `default`. */
+  get names(): readonly string[] {
+    return [...metadataNames(this.#parts, "users"), DEFAULT_USER].sort();
+  }
+
+  get totals(): UserTotals {
+    return this.stored.totals(this.#parts);
+  }
+
+  /** Like `find`, but the user is not kept in memory. */
+  peek(name: string): User | undefined {
+    if (name === DEFAULT_USER) return this.#defaultUser();
+    const text = storedUser(this.#parts, name);
+    return text && this.stored.open(name, text);
   }
 
   find(name: string): User | undefined {
-    return name === DEFAULT_USER ? this.#defaultUser() : this.#current().get(name);
+    return name === DEFAULT_USER ? this.#defaultUser() : this.stored.find(this.#parts, name);
   }
 
   /** The newest denial comes first. */
@@ -72,7 +109,7 @@ export class Users {
 
   /** Returns whether the log-in succeeded. */
   logIn(session: Session, name: string, password: Buffer): boolean {
-    if (!this.#current().get(name)?.mayLogIn(password)) return false;
+    if (!this.stored.find(this.#parts, name)?.mayLogIn(password)) return false;
     session.client.user = name;
     session.isAuthenticated = true;
     return true;
@@ -118,10 +155,20 @@ export class Users {
     return new ReplyError(`ERR ACL failure in script: ${textOf(denial, session.client.user)}`);
   }
 
+  /** Like `denial` for any user, but nothing is logged. */
+  dryRun(session: Session, user: User, command: CommandSpec, args: Args): Denial | ReplyError | undefined {
+    const meter = checkMeterFor(args.length);
+    const denial = checked(meter, () => user.denial(command, args));
+    session.client.checkSteps += meter.steps;
+    return denial;
+  }
+
   #check(session: Session, command: CommandSpec, args: Args): Denial | ReplyError | undefined {
     if (this.#options.backend.store.isRestoring) return LOADING;
-    const user = this.#current().get(session.client.user);
-    if (user) return user.denial(command, args);
+    const { parsedBytes } = this.stored;
+    const user = this.stored.find(this.#parts, session.client.user);
+    session.client.checkSteps += (this.stored.parsedBytes - parsedBytes) / PARSED_BYTES_PER_STEP;
+    if (user) return this.dryRun(session, user, command, args);
     session.isEnding = true;
     return USER_DELETED;
   }
@@ -137,32 +184,8 @@ export class Users {
     this.#denials.add(entry, this.#options.config.denialsLength);
   }
 
-  #current(): ReadonlyMap<string, User> {
-    const { parts } = this.#options.backend.store.reader();
-    const mark = versionOf(parts, "users");
-    if (mark === undefined) return new Map();
-    if (!this.#mark?.equals(mark)) {
-      this.#users = new Map([...readAllMetadata(parts, "users")].map(([name, text]) => [name, this.#open(name, text)]));
-      this.#mark = Buffer.from(mark);
-    }
-    return this.#users;
-  }
-
-  /** A user with rules from a newer version, which this one does not know, has no rights. */
-  #open(name: string, text: Buffer): User {
-    try {
-      return this.read(name, text);
-    } catch (error) {
-      if (error instanceof KvStoreError && error.code === "bad-arguments") return this.read(name);
-      throw error;
-    }
-  }
-
-  /** Reads a stored user. Without `text`, returns a new user. */
-  read(name: string, text?: Buffer): User {
-    const user = new User(name, this.#catalog);
-    for (const rule of text ? (JSON.parse(text.toString()) as readonly string[]) : []) user.apply(rule);
-    return user;
+  get #parts() {
+    return this.#options.backend.store.reader().parts;
   }
 
   #defaultUser(): User {
@@ -174,9 +197,6 @@ export class Users {
 }
 
 const DEFAULT_RULES = ["sanitize-payload", "~*", "&*", "+@all"];
-
-/** The form in which a user is stored. */
-export const textOfUser = ({ words }: User): Buffer => Buffer.from(JSON.stringify(words));
 
 /** As in Redis, the error does not repeat the key or the channel. */
 const textOf = ({ reason, object }: Denial, user: string): string =>

@@ -1,0 +1,94 @@
+/** The rules of a selector about commands, such as `+@read -keys +select|0`. Applying one costs the same after any number. */
+import type { CheckedCall } from "./access.ts";
+import type { CommandCatalog, CommandSet } from "./catalog.ts";
+import { CATEGORIES } from "./categories.ts";
+import { SYNTAX, wrongRule } from "./rule-errors.ts";
+import { isUnimplemented } from "./unimplemented.ts";
+
+const UNKNOWN = "Unknown command or category name in ACL";
+
+export class CommandRules {
+  readonly #catalog: CommandCatalog;
+  readonly #first: string;
+  #allowed: CommandSet;
+  /** The later rules by what they name, in the order in which they were given, without those that were overridden. */
+  #rules: Map<string, string> | undefined;
+  /** For each command, the names among them that go on with `|`. */
+  #inner: Map<string, Set<string>> | undefined;
+  /** The commands that are allowed with certain first arguments. */
+  #withFirstWords: CommandSet = 0n;
+  /** These arguments. An entry only counts while its command is in that set. */
+  #firstWords: Map<string, Set<string>> | undefined;
+
+  constructor(catalog: CommandCatalog, allowsAll: boolean) {
+    this.#catalog = catalog;
+    this.#first = allowsAll ? "+@all" : "-@all";
+    this.#allowed = allowsAll ? catalog.all : 0n;
+  }
+
+  get words(): readonly string[] {
+    return this.#rules ? [this.#first, ...this.#rules.values()] : [this.#first];
+  }
+
+  allow(call: CheckedCall): boolean {
+    const bit = this.#catalog.bitOf(call.name);
+    if (this.#allowed & bit) return true;
+    return (this.#withFirstWords & bit) !== 0n && this.#firstWords?.get(call.name)?.has(call.firstWord) === true;
+  }
+
+  /** `+` or `-` and then `@category`, `name` or `name|subcommand`; or `+name|first-argument`. In lower case. */
+  apply(rule: string): void {
+    const isAdded = rule.startsWith("+");
+    const name = rule.slice(1);
+    if (name.startsWith("@")) {
+      if (!CATEGORIES.includes(name.slice(1))) throw wrongRule(UNKNOWN);
+      this.#set(name, isAdded);
+    } else if (!isUnimplemented(name, isAdded)) this.#setCommand(name, isAdded);
+    this.#record(name, rule);
+  }
+
+  #setCommand(name: string, isAdded: boolean): void {
+    const [parent = "", word, more] = name.split("|", 3);
+    const command = this.#catalog.get(parent);
+    if (!command) throw wrongRule(UNKNOWN);
+    if (more !== undefined)
+      throw wrongRule(
+        this.#catalog.get(`${parent}|${word}`) ? "Allowing first-arg of a subcommand is not supported" : UNKNOWN,
+      );
+    if (word === undefined || command.subcommands) {
+      if (!this.#catalog.get(name)) throw wrongRule(word === "" ? SYNTAX : UNKNOWN);
+      this.#set(name, isAdded);
+    } else if (!isAdded || word === "") throw wrongRule(isAdded ? SYNTAX : UNKNOWN);
+    else this.#addFirstWord(parent, word);
+  }
+
+  #set(name: string, isAllowed: boolean): void {
+    const set = this.#catalog.setOf(name);
+    this.#allowed = isAllowed ? this.#allowed | set : this.#allowed & ~set;
+    if (this.#withFirstWords) this.#withFirstWords &= ~set;
+  }
+
+  #addFirstWord(name: string, word: string): void {
+    const bit = this.#catalog.bitOf(name);
+    this.#firstWords ??= new Map();
+    if (this.#withFirstWords & bit) this.#firstWords.get(name)?.add(word);
+    else {
+      this.#firstWords.set(name, new Set([word]));
+      this.#withFirstWords |= bit;
+    }
+  }
+
+  /** Adds a rule and drops earlier ones about the same command or category. */
+  #record(name: string, rule: string): void {
+    this.#rules ??= new Map();
+    for (const inner of this.#inner?.get(name) ?? []) this.#rules.delete(inner);
+    this.#inner?.delete(name);
+    this.#rules.delete(name);
+    this.#rules.set(name, rule);
+    const bar = name.indexOf("|");
+    if (bar < 0) return;
+    const parent = name.slice(0, bar);
+    this.#inner ??= new Map();
+    this.#inner.set(parent, (this.#inner.get(parent) ?? new Set<string>()).add(name));
+  }
+}

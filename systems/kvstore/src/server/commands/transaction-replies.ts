@@ -1,0 +1,55 @@
+/** The commands of a transaction that is being executed, and the bounds on their replies. */
+import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { metered, WorkMeter } from "../../store/meter.ts";
+import { encoded } from "../encoded-reply.ts";
+import type { Session } from "../session/session.ts";
+import type { QueuedCommand } from "../session/transaction.ts";
+import { andThen, type MaybePromise } from "../turns.ts";
+
+/** A queued command, and the database that is selected when its turn comes. */
+export interface QueuedInDatabase extends QueuedCommand {
+  readonly database: number;
+}
+
+export const takesTurns = (session: Session, { command, args }: QueuedCommand): boolean =>
+  command.kind === "session" && command.takesTurns?.(session, args) === true;
+
+/** Bounds the replies of a transaction together, and the work of its reads. */
+export class ReplyBudget {
+  readonly #session: Session;
+  readonly #meter: WorkMeter;
+  /** After HELLO, all replies are in the version that it has chosen, also those before it. */
+  readonly #knowsVersion: boolean;
+  #sizeBytes = 0;
+
+  constructor(session: Session, queued: readonly QueuedCommand[]) {
+    this.#session = session;
+    this.#meter = new WorkMeter(session.server.workLimits);
+    this.#knowsVersion = !queued.some(({ command }) => command.name === "hello");
+  }
+
+  read(run: () => MaybePromise<Reply>): MaybePromise<Reply> {
+    if (this.#sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
+    return andThen(metered(this.#meter, run), (reply) => this.#counted(reply));
+  }
+
+  /** For a script or another command of the session, which runs even if there is no room for its reply. */
+  fitted(reply: Reply): Reply {
+    if (this.#sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
+    if (isFlat(reply)) return this.#counted(reply);
+    const bytes = this.#counted(encoded(reply, this.#session.respVersion));
+    return this.#knowsVersion ? bytes : reply;
+  }
+
+  #counted(reply: Reply): Reply {
+    this.#sizeBytes += replyBytes(reply);
+    return reply;
+  }
+}
+
+const isFlat = (reply: Reply): boolean =>
+  typeof reply !== "object" ||
+  reply === null ||
+  reply instanceof Uint8Array ||
+  reply instanceof SimpleString ||
+  reply instanceof ReplyError;

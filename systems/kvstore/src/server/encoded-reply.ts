@@ -1,0 +1,13 @@
+/** For work in turns: it encodes its replies one by one, since encoding all of them at its end would take one long turn. */
+import { EncodedReply, type Reply } from "../reply.ts";
+import { type RespVersion, writeReply } from "../resp/encode.ts";
+import { OutputBuffer } from "../resp/output.ts";
+
+/** Its pages are never written twice, so all replies can share it. */
+const OUTPUT = new OutputBuffer();
+
+export function encoded(reply: Reply, version: RespVersion): EncodedReply {
+  writeReply(OUTPUT, reply, version);
+  const pieces = OUTPUT.take();
+  return new EncodedReply(pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces));
+}

@@ -1,0 +1,76 @@
+/** Long work on the serving thread that touches no data, and so can stop now and then to let other clients be served. */
+import { setImmediate as nextTurn } from "node:timers/promises";
+
+/** Nearly always a value. Awaiting each would take longer than the work does. */
+export type MaybePromise<T> = T | Promise<T>;
+
+export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
+  value instanceof Promise ? value.then(next) : next(value);
+
+const TURN_MS = 20;
+/** Reading the processor time takes a system call, which short work is spared. */
+const UNMEASURED_MS = 2;
+
+/** A span of processor time. By the clock, a busy machine would break up short work too. */
+export class Turn {
+  readonly #lengthMs: number;
+  #checkAt = performance.now() + UNMEASURED_MS;
+  #usage: NodeJS.CpuUsage | undefined;
+
+  constructor(lengthMs = TURN_MS) {
+    this.#lengthMs = lengthMs;
+  }
+
+  isOver(): boolean {
+    const now = performance.now();
+    if (now < this.#checkAt) return false;
+    this.#usage ??= process.cpuUsage();
+    const { user, system } = process.cpuUsage(this.#usage);
+    const leftMs = this.#lengthMs - (user + system) / 1000;
+    this.#checkAt = now + leftMs;
+    return leftMs <= 0;
+  }
+}
+
+/** Like `map`, but waits for each result, and for the event loop after each turn. Short work needs no promise. */
+export function mapInTurns<T, R>(items: readonly T[], each: (item: T) => MaybePromise<R>): MaybePromise<R[]> {
+  const results: R[] = [];
+  const resume = (turn: Turn): MaybePromise<R[]> => {
+    while (results.length < items.length) {
+      const result = each(items[results.length] as T);
+      if (result instanceof Promise) return result.then((value) => results.push(value)).then(resumeLater);
+      if (results.push(result) < items.length && turn.isOver()) return resumeLater();
+    }
+    return results;
+  };
+  const resumeLater = (): Promise<R[]> => nextTurn().then(() => resume(new Turn()));
+  return resume(new Turn());
+}
+
+/** Runs tasks in order, each at once unless an earlier one is not done, or the earlier ones have used up the turn. */
+export class TurnQueue {
+  #backlog: Promise<void> | undefined;
+  /** Begins with the first task in a round of the event loop. */
+  #turn: Turn | undefined;
+
+  run<T>(task: () => MaybePromise<T>): MaybePromise<T> {
+    const result = this.#backlog ? this.#backlog.then(() => this.#start(task)) : this.#start(task);
+    if (result instanceof Promise) {
+      const settled = (): void => {
+        if (this.#backlog === backlog) this.#backlog = undefined;
+      };
+      const backlog = result.then(settled, settled);
+      this.#backlog = backlog;
+    }
+    return result;
+  }
+
+  #start<T>(task: () => MaybePromise<T>): MaybePromise<T> {
+    if (this.#turn) return this.#turn.isOver() ? nextTurn().then(() => this.#start(task)) : task();
+    this.#turn = new Turn();
+    setImmediate(() => {
+      this.#turn = undefined;
+    });
+    return task();
+  }
+}

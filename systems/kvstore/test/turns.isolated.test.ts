@@ -1,0 +1,130 @@
+/** Work that lets other clients be served in between. Most tests end every turn at once, so that no time matters. */
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { LongScript } from "../src/server/scripts/long-script.ts";
+import { Channels } from "../src/server/session/channels.ts";
+import { mapInTurns, Turn } from "../src/server/turns.ts";
+import { send, wordsOf } from "./support/conversation.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
+
+let solo: SoloServer;
+
+beforeAll(async () => {
+  solo = await startSolo();
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => solo[Symbol.asyncDispose]());
+
+const endEveryTurn = () => vi.spyOn(Turn.prototype, "isOver").mockReturnValue(true);
+const sendLines = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
+
+/** Notes each published message, and whether the event loop has gone round since the one before. */
+function watchMessages(): string[] {
+  const seen: string[] = [];
+  const { publish } = Channels.prototype;
+  vi.spyOn(Channels.prototype, "publish").mockImplementation(function (this: Channels, kind, name, message) {
+    seen.push(String(message));
+    setImmediate(() => seen.push("others"));
+    return publish.call(this, kind, name, message);
+  });
+  return seen;
+}
+
+it("short work is done in one piece, and long work until it has used the processor for a turn", async () => {
+  const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
+  let now = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => (now += 1000));
+  expect(mapInTurns([1, 2, 3], (n) => 2 * n)).toEqual([2, 4, 6]);
+  usage.mockReturnValue({ user: 1_000_000, system: 0 });
+  await expect(mapInTurns([1, 2, 3], (n) => 2 * n)).resolves.toEqual([2, 4, 6]);
+});
+
+it.each(["get a", "set a 1", 'eval "return 1" 0'])(
+  "a long transaction with %s lets others be served between its messages",
+  async (line) => {
+    endEveryTurn();
+    const seen = watchMessages();
+    const replies = await sendLines("multi", "publish c 1", line, "publish c 2", "echo last", "exec");
+    expect(replies.at(-1)).toMatch(/:0, .*, :0, \$4 last/);
+    expect(seen.slice(0, 3)).toEqual(["1", "others", "2"]);
+  },
+);
+
+it("the messages of a script stay behind those of an earlier one that takes turns", async () => {
+  endEveryTurn();
+  const seen = watchMessages();
+  const script = (name: string) => `eval "for i=1,3 do redis.call('publish','c','${name}'..i) end" 0`;
+  await sendLines(script("a"), script("b"));
+  expect(seen.filter((one) => one !== "others")).toEqual(["a1", "a2", "a3", "b1", "b2", "b3"]);
+  expect(seen[1]).toBe("others");
+});
+
+it("a pipeline of commands of the session lets others be served", async () => {
+  let now = performance.now();
+  vi.spyOn(performance, "now").mockImplementation(() => (now += 100));
+  const seen = watchMessages();
+  await sendLines("publish c 1", "publish c 2");
+  expect(seen.slice(0, 3)).toEqual(["1", "others", "2"]);
+});
+
+it("the reads of a long transaction see one moment, and are tracked from CLIENT TRACKING on", async () => {
+  using client = await TestConnection.open(solo.server.port);
+  await client.sendLine("hello 3");
+  await sendLines("set tracked old");
+  endEveryTurn();
+  const lines = ["multi", "publish c 1", "get tracked", "client tracking on", "publish c 2", "get tracked"];
+  for (const line of lines) await client.sendLine(line);
+  let written: Promise<unknown> | undefined;
+  vi.spyOn(Channels.prototype, "publish").mockImplementation(() => {
+    written ??= sendLines("set tracked new");
+    return 0;
+  });
+  const heard = await client.sendLine("exec");
+  await written;
+  heard.push(...(await client.sendLine("ping")));
+  expect(heard[0]).toMatch(/\$3 old, \+OK, :0, \$3 old/);
+  expect(heard.join()).toContain("invalidate");
+});
+
+it("the scripts of a long transaction get threads only if one of them is long, and write once", async () => {
+  endEveryTurn();
+  const threads = vi.spyOn(LongScript.prototype, "run");
+  const increment = `eval "return redis.call('incr','n')" 0`;
+  expect((await sendLines("multi", increment, increment, "exec")).at(-1)).toMatch(/:1, :2/);
+  expect(threads).not.toHaveBeenCalled();
+  vi.spyOn(LongScript.prototype, "timeSliceMs", "get").mockReturnValue(0);
+  const long = `eval "redis.call('incr','n') for i=1,3e6 do end return redis.call('get','n')" 0`;
+  const replies = await sendLines("multi", increment, long, "exec", "get n");
+  expect(replies.slice(-2)).toEqual([expect.stringMatching(/:3, \$1 4/), "$1 4"]);
+  expect(threads).toHaveBeenCalledTimes(2);
+});
+
+it("a message that is published during a long SUBSCRIBE comes after all confirmations", async () => {
+  endEveryTurn();
+  const names = Array.from({ length: 1001 }, (_, i) => `c${i}`);
+  const { subscribe } = Channels.prototype;
+  let hasTurned = false;
+  vi.spyOn(Channels.prototype, "subscribe").mockImplementation(function (this: Channels, session, kind, name) {
+    if (String(name) === "c0") setImmediate(() => (hasTurned = true));
+    if (String(name) === "c1" && hasTurned) this.publish("channel", Buffer.from("c0"), Buffer.from("early"));
+    return subscribe.call(this, session, kind, name);
+  });
+  const replies = await send(solo.server.port, ["subscribe", ...names]);
+  expect(replies.slice(1000)).toEqual([expect.stringContaining("c1000"), expect.stringContaining("early")]);
+});
+
+it("a client that is disconnected during its long transaction keeps no subscription", async () => {
+  endEveryTurn();
+  const seen = watchMessages();
+  const { subscribe } = Channels.prototype;
+  vi.spyOn(Channels.prototype, "subscribe").mockImplementation(function (this: Channels, session, kind, name) {
+    session.server.connectionOf(session)?.destroy();
+    return subscribe.call(this, session, kind, name);
+  });
+  const pings = Array<string>(10).fill("ping");
+  using client = await TestConnection.open(solo.server.port);
+  for (const line of ["multi", "subscribe first", ...pings, "subscribe kept", "publish c done", "exec"])
+    client.send(line);
+  await expect.poll(() => seen, { timeout: 20_000 }).toContain("done");
+  expect(await sendLines("pubsub channels kept")).toEqual([expect.not.stringContaining("kept")]);
+});
