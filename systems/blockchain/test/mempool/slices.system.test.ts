@@ -98,7 +98,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
       await between(node, work, count);
       count();
       expect(counts.reduce((sum, each) => sum + each)).toBeGreaterThanOrEqual(2 * mined.length);
-      expect(Math.max(...counts)).toBeLessThan(mined.length);
+      expect(counts.reduce((a, b) => Math.max(a, b))).toBeLessThan(mined.length);
     }
   });
 
