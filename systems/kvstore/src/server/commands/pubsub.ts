@@ -1,6 +1,6 @@
 /** SUBSCRIBE, PUBLISH and related commands. */
 import { fromLatin1, latin1 } from "../../buffers.ts";
-import { MultipleReplies, PushMessage, type Reply, type ReplyError } from "../../reply.ts";
+import { MultipleReplies, PushMessage, type Reply, ReplyError } from "../../reply.ts";
 import { refuseUnlessPrimary } from "../access.ts";
 import { activeShards } from "../backend.ts";
 import { forward } from "../cluster/messages.ts";
@@ -68,10 +68,12 @@ const publish =
   (kind: "channel" | "shard") =>
   (session: Session, args: Args): Reply => {
     const { backend, channels } = session.server;
-    const shards = activeShards(backend);
-    if (shards) forward(shards, backend, kind, at(args, 0), at(args, 1));
+    const [name, message] = [at(args, 0), at(args, 1)];
     if (isSubscribed(session)) session.holdPushes();
-    return refuseOnReplica(session) ?? channels.publish(kind, Buffer.from(at(args, 0)), Buffer.from(at(args, 1)));
+    const reply = refuseOnReplica(session) ?? channels.publish(kind, Buffer.from(name), Buffer.from(message));
+    const shards = activeShards(backend);
+    if (shards && !(reply instanceof ReplyError)) forward(shards, backend, kind, name, message);
+    return reply;
   };
 
 type Handler = (session: Session, args: Args) => Reply;
