@@ -66,6 +66,13 @@ describe("users", () => {
       expect(reply?.match(/user \w+/g)).toEqual(["user default", "user u62", "user u63", "user v"]);
   });
 
+  it("are listed in a transaction without running the commands before that twice", async () => {
+    await call(setUser("u", "~".padEnd(40_000, "x")));
+    const queued = ["client getname", "client setname late", "acl list"].map(wordsOf);
+    const replies = await call(wordsOf("client setname early"), ["multi"], ...queued, ["exec"]);
+    expect(replies.at(-1)?.slice(0, 40)).toContain("early");
+  });
+
   it("are not parsed again when another one changes", async () => {
     const check = ["acl", "dryrun", "a", "ping"];
     await call(setUser("a", "+ping"), setUser("b", "~b"), check);

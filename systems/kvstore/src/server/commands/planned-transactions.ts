@@ -46,10 +46,12 @@ export class PlannedTransaction {
     if (this.#haveChanged(context)) return asCommandResult(NO_LIST);
     const budget = new ReplyBudget(session, this.#queued);
     const turn = new Turn(FIRST_ATTEMPT_MS);
+    // Known beforehand, so that commands such as CLIENT SETNAME need not run twice.
+    const needsTurns = this.#queued.some((item) => takesTurns(session, item));
     const outcomes = unlessLong(session.server.workLimits, () => {
       const done: CommandResult[] = [];
       for (const item of this.#queued) {
-        if (turn.isOver() || takesTurns(session, item)) {
+        if (needsTurns || turn.isOver() || takesTurns(session, item)) {
           this.#needsThreads = false;
           return LONG;
         }
