@@ -1,6 +1,8 @@
 /** A chain of mezo validators on this machine, each as a process, and accounts that can pay. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@coracle/testing";
@@ -38,12 +40,17 @@ export async function startValidators({ dir, validators, payers, blockGas, pause
   const made = await createTestnet({ dir, chainId: "mezo_31611-1", validators, prefix, domain: "" });
   const genesis = JSON.stringify(changed(made, payers, blockGas));
   const ports = await freePorts(validators * 2);
+  // The default address of the sidecar is a name, which validators would look up in DNS again and again.
+  const sidecar = createServer((socket) => socket.destroy()).unref();
+  await once(sidecar.listen(0, HOST), "listening");
+  const sidecarAddress = `${HOST}:${(sidecar.address() as AddressInfo).port}`;
   const peers = readFileSync(join(dir, "seeds.txt"), "utf8").trim().split("\n");
   const reached = peers.map((peer, index) => `${peer.split("@")[0]}@${HOST}:${ports[index]}`);
   const urls = ports.slice(validators).map((port) => `http://${HOST}:${port}`);
   const children: ChildProcess[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(children.filter(({ exitCode }) => exitCode === null).map(ended));
+    sidecar.close();
   };
   try {
     for (const index of peers.keys()) {
@@ -55,6 +62,7 @@ export async function startValidators({ dir, validators, payers, blockGas, pause
         MEZOD_JSON_RPC_ADDRESS: `${HOST}:${ports[validators + index]}`,
         MEZOD_JSON_RPC_WS_ADDRESS: `${HOST}:0`,
         MEZOD_RPC_LADDR: `tcp://${HOST}:0`,
+        MEZOD_ETHEREUM_SIDECAR_CLIENT_SERVER_ADDRESS: sidecarAddress,
         MEZOD_TELEMETRY_ENABLED: "false",
         MEZOD_INSTRUMENTATION_PROMETHEUS: "false",
         HEALTH_PORT: "0",
