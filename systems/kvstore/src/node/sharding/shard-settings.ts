@@ -1,5 +1,8 @@
 /** Reads SHARDS and MEMBERS_PER_SHARD from the mounted ConfigMap, which follows edits. */
-import { readFileSync } from "node:fs";
+import { readlinkSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { readTextSync } from "@coracle/base/text";
+import { messageOf, systemCode } from "../../errors.ts";
 import type { ServerSettings } from "../settings.ts";
 import { countIn, MAX_MEMBERS_PER_SHARD, MAX_SHARDS } from "./layout.ts";
 
@@ -25,14 +28,44 @@ const invalid = (name: string, max: number, text: string): ShardSettings => ({
   problem: `${name} must be a number from 1 to ${max}, not "${text.slice(0, 20)}". The shards stay as they are.`,
 });
 
-export const readShardSettings = (files: Pick<ServerSettings, "shardsFile" | "membersPerShardFile">): ShardSettings =>
-  parseShardSettings(textOf(files.shardsFile), textOf(files.membersPerShardFile));
-
-/** The file is small and in memory, so it is read without a thread. A key that is not set has no file. */
-function textOf(path: string | undefined): string {
+/**
+ * Reads both from the same version of the ConfigMap, since the first MEMBERS_PER_SHARD is final. The files are small and
+ * in memory, so they are read without a thread.
+ */
+export function readShardSettings(
+  files: Pick<ServerSettings, "shardsFile" | "membersPerShardFile">,
+  read = readTextSync,
+): ShardSettings {
+  const { shardsFile, membersPerShardFile } = files;
+  if (shardsFile === undefined) return {};
+  const volume = dirname(shardsFile);
   try {
-    return path === undefined ? "" : readFileSync(path, "utf8").trim();
-  } catch {
-    return "";
+    for (;;) {
+      const version = versionOf(volume);
+      const textOf = (path: string): string => {
+        const isInVolume = version !== undefined && dirname(path) === volume;
+        return ifExists(() => read(isInVolume ? join(volume, version, basename(path)) : path))?.trim() ?? "";
+      };
+      const texts = [textOf(shardsFile), membersPerShardFile ? textOf(membersPerShardFile) : ""] as const;
+      if (versionOf(volume) === version) return parseShardSettings(...texts);
+    }
+  } catch (error) {
+    return { problem: `The settings of the shards can't be read (${messageOf(error)}). The shards stay as they are.` };
+  }
+}
+
+/**
+ * The folder with the current files of a mounted ConfigMap. A kubelet replaces the link `..data` at once, but then adds
+ * the visible names of new keys one after the other.
+ */
+const versionOf = (volume: string): string | undefined => ifExists(() => readlinkSync(join(volume, "..data")));
+
+/** A key that is not set has no file. */
+function ifExists(read: () => string): string | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (systemCode(error) === "ENOENT") return undefined;
+    throw error;
   }
 }
