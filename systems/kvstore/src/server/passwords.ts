@@ -1,6 +1,7 @@
 /** The passwords by which clients may log in. Several are valid at once while one replaces another. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { readTextSync } from "@coracle/base/text";
+import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 
 /** If there are none, clients need not log in. */
 export type Passwords = () => readonly string[];
@@ -13,9 +14,10 @@ const POLL_MS = 1000;
 /**
  * Reads passwords from a file, which may change or be created later. `otherwise` is valid until the file has a
  * password. If the file disappears later, its last passwords stay valid, since a mount that hangs must not open the
- * store to everybody.
+ * store to everybody. For the same reason, it throws `bad-config` if an unreadable file is all that it has.
  */
 export function passwordsFrom(file: string, otherwise: readonly string[]): Passwords {
+  if (otherwise.length === 0) checkReadable(file);
   let passwords = otherwise;
   let lookedAt = Number.NEGATIVE_INFINITY;
   return () => {
@@ -30,6 +32,16 @@ export function passwordsFrom(file: string, otherwise: readonly string[]): Passw
     }
     return passwords;
   };
+}
+
+function checkReadable(file: string): void {
+  try {
+    readTextSync(file);
+  } catch (cause) {
+    if (systemCode(cause) === "ENOENT") return;
+    const message = `The passwords in ${file} can't be read (${messageOf(cause)}). Without them, anybody could connect.`;
+    throw new KvStoreError("bad-config", message, { cause });
+  }
 }
 
 /** The passwords of a setting, and of the file that takes its place. */

@@ -1,0 +1,58 @@
+/** Settings that are read from the files of a ConfigMap or Secret, at every step of a kubelet's update. */
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readTextSync } from "@coracle/base/text";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { readShardSettings } from "../src/node/sharding/shard-settings.ts";
+import { passwordsFrom } from "../src/server/passwords.ts";
+
+let dir: string;
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), "kvstore-mount-"));
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+const files = () => ({ shardsFile: join(dir, "SHARDS"), membersPerShardFile: join(dir, "MEMBERS_PER_SHARD") });
+
+/** What a kubelet does before it links each new key into the volume. */
+function publish(version: string, data: Record<string, string>) {
+  mkdirSync(join(dir, version));
+  for (const [key, text] of Object.entries(data)) writeFileSync(join(dir, version, key), text);
+  symlinkSync(version, join(dir, "..data_tmp"));
+  renameSync(join(dir, "..data_tmp"), join(dir, "..data"));
+}
+
+it("SHARDS is never read without the MEMBERS_PER_SHARD that was set with it", () => {
+  publish("..1", {});
+  expect(readShardSettings(files())).toEqual({});
+  publish("..2", { SHARDS: "2", MEMBERS_PER_SHARD: "1" });
+  for (const key of ["SHARDS", "MEMBERS_PER_SHARD"]) {
+    symlinkSync(join("..data", key), join(dir, key));
+    expect(readShardSettings(files())).toEqual({ shards: 2, membersPerShard: 1 });
+  }
+});
+
+it("the settings of shards are read again if the ConfigMap is updated between the two files", () => {
+  publish("..1", { SHARDS: "2", MEMBERS_PER_SHARD: "1" });
+  const updates = [() => publish("..2", { SHARDS: "4", MEMBERS_PER_SHARD: "5" })];
+  const readAndUpdate = (path: string) => {
+    const text = readTextSync(path);
+    updates.pop()?.();
+    return text;
+  };
+  expect(readShardSettings(files(), readAndUpdate)).toEqual({ shards: 4, membersPerShard: 5 });
+});
+
+it("MEMBERS_PER_SHARD has its default if the file is missing, but not if it is unreadable", () => {
+  writeFileSync(files().shardsFile, "2\r\n");
+  expect(readShardSettings(files())).toEqual({ shards: 2 });
+  mkdirSync(files().membersPerShardFile);
+  expect(readShardSettings(files())).toEqual({ problem: expect.stringContaining("EISDIR") });
+});
+
+it("a server does not start without passwords because their file is unreadable", () => {
+  expect(passwordsFrom(join(dir, "missing"), [])()).toEqual([]);
+  expect(passwordsFrom(dir, ["from the variable"])()).toEqual(["from the variable"]);
+  expect(() => passwordsFrom(dir, [])).toThrow(/can't be read.*EISDIR/);
+});
