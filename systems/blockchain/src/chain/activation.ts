@@ -1,14 +1,14 @@
 /** Moves the tip to the best block, disconnecting and connecting as many blocks as that takes. */
 import type { Logger } from "@coracle/pod";
 import type { Rejection as Refusal } from "../consensus/rejection.ts";
-import { type Block, hashTransactions } from "../primitives/block.ts";
+import type { Block } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
-import { inSlices } from "../time-slices.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { damagedError, forkPrunedError } from "./errors.ts";
 import type { Followers } from "./followers.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Lookahead } from "./lookahead.ts";
+import { readHashedBlock } from "./read-block.ts";
 import type { Verdict } from "./rules.ts";
 import type { ChainStore } from "./store/chain-store.ts";
 import type { TipWriter } from "./tip-writer.ts";
@@ -141,14 +141,8 @@ export class ChainActivator {
   /** The block that was read in advance, or else the block from disk. */
   async #takeBlock(entry: Entry): Promise<Block> {
     const read = this.#forgetRead();
-    const block = read?.entry === entry ? read.block : await this.#readBlock(entry);
+    const block = read?.entry === entry ? read.block : await readHashedBlock(this.#deps.store, entry);
     if (!block) throw damagedError(`the block at height ${entry.height} is missing`);
-    return block;
-  }
-
-  async #readBlock(entry: Entry): Promise<Block | undefined> {
-    const block = await this.#deps.store.block(entry);
-    if (block) await inSlices(hashTransactions(block));
     return block;
   }
 

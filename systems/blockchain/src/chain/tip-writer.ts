@@ -4,7 +4,7 @@
  */
 
 import type { Rejection } from "../consensus/rejection.ts";
-import { type Block, hashTransactions } from "../primitives/block.ts";
+import type { Block } from "../primitives/block.ts";
 import { inSlices, TimeSlicer } from "../time-slices.ts";
 import { collectRows } from "./blocks/collect.ts";
 import {
@@ -22,6 +22,7 @@ import { damagedError } from "./errors.ts";
 import type { Followers } from "./followers.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Lookahead } from "./lookahead.ts";
+import { readHashedBlock } from "./read-block.ts";
 import type { Verdict } from "./rules.ts";
 import { blockRows, type ChainStore, tipRow, undoRow } from "./store/chain-store.ts";
 import type { Operation, WriteOptions } from "./store/database.ts";
@@ -110,9 +111,8 @@ export class TipWriter {
     const { tree, store } = this.#deps;
     const entry = tree.tip;
     const parent = entry.parent as Entry;
-    const [block, spent] = await Promise.all([store.block(entry), store.spent(entry)]);
+    const [block, spent] = await Promise.all([readHashedBlock(store, entry), store.spent(entry)]);
     if (!block || !spent) throw damagedError(`what undoes the block at height ${entry.height} is missing`);
-    await inSlices(hashTransactions(block));
     const changes = await inSlices(disconnectChanges(block, entry.height, spent));
     const move: TipMove = { direction: "disconnect", entry, block, spent, changes, rows: [tipRow(parent)] };
     await this.#move(move, await this.#operations(move), () => tree.setTip(parent));

@@ -1,9 +1,8 @@
 /** Sends compact blocks (BIP 152), and the transactions that a peer needs to complete them. */
 import { randomBytes } from "node:crypto";
+import { readHashedBlock } from "../../chain/read-block.ts";
 import type { ChainEntry } from "../../chain/types.ts";
 import { messageOf } from "../../errors.ts";
-import { hashTransactions } from "../../primitives/block.ts";
-import { inSlices } from "../../time-slices.ts";
 import { COMPACT_DEPTH, COMPACT_VERSION, compactBlock, TRANSACTIONS_DEPTH } from "../compact/compact-block.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
@@ -26,8 +25,7 @@ function payloadOf({ chain, compactCache }: NetState, entry: ChainEntry): Promis
   return compactCache.latest.payload;
 
   async function encoded(): Promise<Buffer | undefined> {
-    const block = await chain.block(entry);
-    if (block) await inSlices(hashTransactions(block));
+    const block = await readHashedBlock(chain, entry);
     const body = block && compactBlock(block, randomBytes(8).readBigUInt64LE());
     return body && encodePayload({ command: "cmpctblock", ...body });
   }
