@@ -23,6 +23,7 @@ import { isPayToAnchor, isPayToScriptHash, witnessProgram } from "../script/prog
 import { sigOpCost } from "../script/sigops.ts";
 import { PoolEntry } from "./graph/entry.ts";
 import type { PoolGraph } from "./graph/graph.ts";
+import { withDescendants } from "./graph/relatives.ts";
 import { feeAt } from "./policy/policy.ts";
 import { checkReplacement, checkSignals } from "./policy/replacement.ts";
 import { checkStandard, checkStandardInputs } from "./policy/standard.ts";
@@ -235,7 +236,7 @@ export class Admission {
 
   #checkLimits(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | AcceptFailure {
     const { graph } = this.#deps;
-    const tooLong = this.chainFault(entry, graph.withDescendants(conflicts));
+    const tooLong = this.chainFault(entry, withDescendants(conflicts));
     if (tooLong) return refused("too-long-mempool-chain", tooLong);
     const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
     const truc = checkTruc(entry, ancestors, conflicts);
@@ -252,7 +253,7 @@ export class Admission {
     conflicts: ReadonlySet<PoolEntry>,
   ): Admitted | Rejected {
     const { graph, policy } = this.#deps;
-    const replaced = graph.withDescendants(conflicts);
+    const replaced = withDescendants(conflicts);
     const fault =
       conflicts.size > 0 && checkReplacement({ candidate: entry, conflicts, replaced, ancestors }, graph, policy);
     return fault ? refused(fault.reason, fault.detail) : { ok: true, entry, replaced };
@@ -274,7 +275,7 @@ export class Admission {
     replaced: ReadonlySet<PoolEntry>,
     carveOut?: typeof CARVE_OUT,
   ): string | undefined {
-    const { policy, graph } = this.#deps;
+    const { policy } = this.#deps;
     const more = carveOut && entry.vsize <= carveOut.vbytes && ancestors.size <= carveOut.ancestors ? carveOut : NONE;
     const maxDescendants = policy.maxDescendants + more.descendants;
     const maxVbytes = policy.maxDescendantVbytes + more.vbytes;
@@ -283,7 +284,7 @@ export class Admission {
       vsize += ancestor.vsize;
       let { count, vsize: below } = ancestor.descendants;
       if (replaced.size > 0) {
-        for (const other of graph.withDescendants([ancestor])) {
+        for (const other of withDescendants([ancestor])) {
           if (!replaced.has(other)) continue;
           count--;
           below -= other.vsize;

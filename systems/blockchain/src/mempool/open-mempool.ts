@@ -6,6 +6,7 @@ import type { OutPoint, Transaction } from "../primitives/transaction.ts";
 import { eachSteps, inSlices, type Steps, TimeSlicer } from "../time-slices.ts";
 import { readPool, type SavedTransaction, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
+import { withAncestors, withDescendants } from "./graph/relatives.ts";
 import { type MempoolOptions, type ResolvedMempoolOptions, resolve } from "./options.ts";
 import { Pool } from "./pool.ts";
 import type * as api from "./types.ts";
@@ -125,11 +126,11 @@ export class NodeMempool implements api.Mempool {
   }
 
   ancestorsOf(entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
-    return others(this.#pool.graph.withAncestors(entry as PoolEntry), entry);
+    return others(withAncestors([entry as PoolEntry]), entry);
   }
 
   descendantsOf(entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
-    return others(this.#pool.graph.withDescendants([entry as PoolEntry]), entry);
+    return others(withDescendants([entry as PoolEntry]), entry);
   }
 
   estimateFee(blocks: number, mode: "economical" | "conservative" = "economical"): api.FeeEstimate {

@@ -18,7 +18,7 @@ import { FeeEstimator, MAX_TARGET } from "./fees/estimator.ts";
 import { RollingMinimum } from "./fees/rolling-minimum.ts";
 import { PoolEntry } from "./graph/entry.ts";
 import { PoolGraph } from "./graph/graph.ts";
-import { totalOf } from "./graph/relatives.ts";
+import { totalOf, withDescendants } from "./graph/relatives.ts";
 import type { ResolvedMempoolOptions } from "./options.ts";
 import { Orphans } from "./orphans.ts";
 import {
@@ -349,7 +349,7 @@ export class Pool {
     while (this.graph.usageBytes > maxBytes) {
       const { worst } = this.graph;
       if (!worst) return;
-      const leaving = totalOf(this.graph.withDescendants([worst]));
+      const leaving = totalOf(withDescendants([worst]));
       const rate = (leaving.fees * 1000) / leaving.vsize;
       this.#rolling.evicted(rate, this.now);
       this.#options.logger.debug("minimum fee raised", { rate });

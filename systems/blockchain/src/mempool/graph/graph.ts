@@ -93,19 +93,10 @@ export class PoolGraph {
     return closure(parents, (entry) => entry.parents, limit);
   }
 
-  /** The entries and all their descendants. */
-  withDescendants(roots: Iterable<PoolEntry>): Set<PoolEntry> {
-    return withDescendants(roots);
-  }
-
-  /** As `withDescendants`, in an order in which they can leave. */
+  /** The entries and all their descendants, in an order in which they can leave. */
   descendantsFirst(roots: Iterable<PoolEntry>): PoolEntry[] {
     const all = [...withDescendants(roots)].filter(({ isVisible }) => isVisible);
     return all.sort((a, b) => b.ancestors.count - a.ancestors.count);
-  }
-
-  withAncestors(root: PoolEntry): Set<PoolEntry> {
-    return withAncestors([root]);
   }
 
   /** Adds an entry that has no children in the pool. None of the outputs that it spends may already be spent there. */
@@ -120,7 +111,7 @@ export class PoolGraph {
     entry.recount();
     this.#mining.add(entry);
     this.#eviction.add(entry);
-    for (const other of this.withAncestors(entry)) if (other !== entry) this.#adjust(other, "descendants", entry, 1);
+    for (const other of withAncestors([entry])) if (other !== entry) this.#adjust(other, "descendants", entry, 1);
   }
 
   /** Removes an entry but not its descendants. */
@@ -246,8 +237,8 @@ export class PoolGraph {
   }
 
   #removeFromTotals(entry: PoolEntry): void {
-    const ancestors = this.withAncestors(entry);
-    const descendants = this.withDescendants([entry]);
+    const ancestors = withAncestors([entry]);
+    const descendants = withDescendants([entry]);
     for (const other of descendants) if (other !== entry) this.#adjust(other, "ancestors", entry, -1);
     for (const other of ancestors) if (other !== entry) this.#adjust(other, "descendants", entry, -1);
     // Entries that were related only through this one are no longer related, so their totals must be counted again.
