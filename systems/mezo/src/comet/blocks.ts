@@ -27,9 +27,12 @@ export class Blocks {
   }
 
   status(): Promise<NodeStatus> {
-    const now = performance.now();
-    if (!this.#status || now > this.#status.until)
-      this.#status = { answer: this.ask(({ status }) => status()), until: now + STATUS_MS };
+    return this.#status && performance.now() <= this.#status.until ? this.#status.answer : this.refreshStatus();
+  }
+
+  /** Call this before a block is announced, so that clients who ask for that block are not told that it is too new. */
+  refreshStatus(): Promise<NodeStatus> {
+    this.#status = { answer: this.ask(({ status }) => status()), until: performance.now() + STATUS_MS };
     return this.#status.answer;
   }
 

@@ -51,7 +51,7 @@ export class BlockFeed {
   async #run(): Promise<void> {
     while (this.#isBehind && !this.#isStopped) {
       this.#isBehind = false;
-      const { height, firstHeight } = await this.#blocks.ask(({ status }) => status());
+      const { height, firstHeight } = await this.#blocks.refreshStatus();
       for (let next = Math.max(this.#index.last + 1, firstHeight); next <= height && !this.#isStopped; next++)
         await this.#indexBlock(next, firstHeight);
       // The chain tells of a block before it is on the disk, and consensus counts it only afterwards, without an event.

@@ -18,16 +18,24 @@ function feedOf(lateAnswers: number) {
     receipts: () => [],
   };
   const index = { last: 0, add: async () => {} };
-  const feed = new BlockFeed(new Blocks(consensus as never, chain as never), index as never, true);
+  const blocks = new Blocks(consensus as never, chain as never);
+  const feed = new BlockFeed(blocks, index as never, true);
   const announced: number[] = [];
   feed.subscribe(({ height }) => void announced.push(height));
-  return { feed, announced };
+  return { feed, blocks, announced };
 }
 
 it("a block is announced without a further one, even if consensus still waited for the disk at its event", async () => {
   const { feed, announced } = feedOf(2);
   await feed.catchUp();
   expect(announced).toEqual([1]);
+});
+
+it("a client can ask for a block as soon as it is announced, although the status is cached", async () => {
+  const { feed, blocks } = feedOf(1);
+  expect(await blocks.status()).toMatchObject({ height: 0 });
+  await feed.catchUp();
+  expect(await blocks.status()).toMatchObject({ height: 1 });
 });
 
 it("the feed stops while it waits for consensus", async () => {
