@@ -56,10 +56,11 @@ export class ChainHistory {
       { height: 0 },
     );
     const added: SeenBlock[] = [];
-    for (let height = this.#head === 0 ? best.height : this.#head + 1; height <= best.height; height++) {
+    for (let height = this.#head === 0 ? best.height : this.#head + 1; height <= best.height; height = this.#head + 1) {
       const block = await best.peer?.ask<RpcBlock>("eth_getBlockByNumber", quantity(height), false);
       if (!block) break;
-      if (height > this.#head) added.push(this.#record(height, block));
+      // Another call may have begun the record meanwhile, with an older block. No height may be left out.
+      if (this.#head === 0 || height === this.#head + 1) added.push(this.#record(height, block));
     }
     return added;
   }

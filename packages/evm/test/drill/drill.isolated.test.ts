@@ -37,6 +37,15 @@ describe("the chain history", () => {
     expect(history.problems).toEqual([`block 3 follows ${hash("4")}, and block 2 is ${hash("3")}`]);
   });
 
+  it("leaves out no block if the first calls run in parallel, and one peer is behind", async () => {
+    const hashes = ["1", "2", "3", "4", "5"].map(hash);
+    const [behind, ahead] = [fakePeer("behind", hashes.slice(0, 2)), fakePeer("ahead", hashes)];
+    const history = new ChainHistory();
+    const added = await Promise.all([history.advance([behind]), history.advance([ahead])]);
+    expect(added.flat().map(({ height }) => height)).toEqual([1, 2, 3, 4]);
+    expect(await history.differences([ahead], history.firstHeight, history.height)).toEqual([]);
+  });
+
   it("names peers whose blocks differ from the recorded ones", async () => {
     const [one, other] = [
       ["1", "2", "3"],
