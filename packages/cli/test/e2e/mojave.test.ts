@@ -60,7 +60,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
 
   it("keeps its guarantees when its leader is killed or deleted", async () => {
     const line = "coracle drill mojave --fault kill,delete --seed 7 --json";
-    const report: ScenarioReport = JSON.parse(await coracle.ok(line, { timeoutMs: 240_000 }));
+    const report: ScenarioReport = JSON.parse(await coracle.ok(line, { timeoutMs: TIMEOUT_MS }));
     expect(report.broken).toEqual([]);
     expect(report.results.map(({ scenario, skipped }) => [scenario, skipped])).toEqual([
       ["kill", undefined],

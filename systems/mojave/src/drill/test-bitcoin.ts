@@ -26,8 +26,19 @@ const DEPOSIT = programOf(`
   await ask("generatetoaddress", given.blocks, await ask("getnewaddress"));
   return ask("getnewaddress");`);
 
+/**
+ * Mines no more than the newest transaction lacks. Signers answer only once they have read up to the tip, and on a busy
+ * machine they would never get there if each call mined blocks.
+ */
 const CONFIRM = programOf(`
-  await ask("generatetoaddress", given.blocks, await ask("getnewaddress"));
+  let missing = (await ask("getrawmempool")).length > 0 ? given.blocks : 0;
+  let hash = await ask("getbestblockhash");
+  for (let depth = 1; hash && missing === 0 && depth < given.blocks; depth++) {
+    const { tx, previousblockhash } = await ask("getblock", hash);
+    if (tx.length > 1) missing = given.blocks - depth;
+    hash = previousblockhash;
+  }
+  if (missing > 0) await ask("generatetoaddress", missing, await ask("getnewaddress"));
   return Promise.all(given.addresses.map((address) => ask("getreceivedbyaddress", address)));`);
 
 const settingOf = (pod: Pod | undefined, name: string): string | undefined =>
