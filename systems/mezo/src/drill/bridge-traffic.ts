@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { withTimeout } from "@coracle/base/async";
 import { type AuditReport, btc as btcText } from "@coracle/bridge";
-import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
+import { type ScenarioContext, type ScenarioVerdict, withRetries } from "@coracle/drill";
 import { fromHex, toHex } from "@coracle/evm";
 import { callAt } from "@coracle/evm/drill";
 import { readTotals, readWithdrawals } from "../audit/mezo-side.ts";
@@ -61,11 +61,14 @@ class TransferLoop {
   static async open(context: ScenarioContext, validators: Validators): Promise<TransferLoop | undefined> {
     const pod = (await context.pods()).find(({ metadata }) => metadata?.labels?.type === "ethereum");
     const [name, address] = [pod?.metadata?.name, pod?.status?.podIP];
-    if (!name || !address) return undefined;
+    const [first] = validators.all;
+    if (!name || !address || !first) return undefined;
     const ethereum = nodeAt(context, name, address);
-    const status = await validators.all[0]?.ask<{ readonly ethereum?: EthereumIdentity | null }>("mezo_bridgeStatus");
-    const own = status?.ethereum;
-    const hash = await readGenesisHash(ethereum, AbortSignal.timeout(ATTEMPT_MS)).catch(() => undefined);
+    // These two answers decide for the whole drill, so a slow one must not count as none.
+    const { ask } = withRetries(context, first);
+    const own = (await ask<{ readonly ethereum?: EthereumIdentity | null }>("mezo_bridgeStatus"))?.ethereum;
+    const signal = AbortSignal.timeout(ATTEMPT_MS);
+    const hash = await readGenesisHash(nodeAt(context, name, address, ATTEMPT_MS), signal).catch(() => undefined);
     return hash && own?.genesisHash === hash ? new TransferLoop(context, validators, ethereum, own) : undefined;
   }
 
@@ -151,10 +154,10 @@ class TransferLoop {
   }
 }
 
-const nodeAt = (context: ScenarioContext, name: string, address: string): EthereumNode => ({
+const nodeAt = (context: ScenarioContext, name: string, address: string, timeoutMs = ANSWER_MS): EthereumNode => ({
   async request(method, params, signal) {
     signal.throwIfAborted();
-    const { result, error } = await callAt(context.reach({ name, address }, RPC_PORT), method, params, ANSWER_MS);
+    const { result, error } = await callAt(context.reach({ name, address }, RPC_PORT), method, params, timeoutMs);
     if (error) throw new MezoError("invalid", error.message);
     return result;
   },

@@ -3,7 +3,7 @@
  * double signing.
  */
 import { type EquivocationMonitor, watchValidators } from "@coracle/bft";
-import type { ScenarioContext } from "@coracle/drill";
+import { type ScenarioContext, withRetries } from "@coracle/drill";
 import { ChainHistory, Payments } from "@coracle/evm/drill";
 import { type BridgeTraffic, startBridgeTraffic } from "./bridge-traffic.ts";
 import { type Chain, readChain, readFunder } from "./installation.ts";
@@ -69,7 +69,7 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
   try {
     await context.waitFor("blocks", () => history.height > 0);
     const [first] = validators.all as readonly [Validator, ...Validator[]];
-    const funds = await payments.fund(funder.privateKey, FUNDS, first);
+    const funds = await payments.fund(funder.privateKey, FUNDS, withRetries(context, first));
     await context.waitFor("the drill's accounts to have coins", () => funds.every((hash) => final.has(hash)));
     isPaying = true;
     await context.waitFor("payments", () => payments.final > 0);
