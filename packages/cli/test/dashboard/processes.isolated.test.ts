@@ -44,7 +44,7 @@ it("a drill started from the dashboard gets exactly one SIGINT, so that it can u
   replaceNode(join(dir, "drill.cjs"));
   const notes = () =>
     readFile(file, "utf8").then(
-      (text) => text.trim().split("\n"),
+      (text) => text.split("\n").slice(0, -1),
       () => [],
     );
 
