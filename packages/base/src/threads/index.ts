@@ -3,5 +3,6 @@
 export { ThreadError } from "../errors.ts";
 export { compiledPath, compiledUrl } from "./compiled.ts";
 export { JobThread } from "./job-thread.ts";
+export { LastKnown } from "./last-known.ts";
 export { nextMessage, type Watchdog } from "./next-message.ts";
 export { superviseThread, type ThreadFailure } from "./supervise.ts";

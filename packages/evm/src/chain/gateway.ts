@@ -7,6 +7,7 @@
  * the pool, and from the node's status as it was last sent.
  */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import { LastKnown } from "@coracle/base/threads";
 import type { Backend, ChainEvent, PoolAccess, UnsignedTransaction } from "../backend.ts";
 import { fromText, toText } from "../bytes/text.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
@@ -20,7 +21,6 @@ import {
   unpackTransaction,
   unpackTransactions,
 } from "./codec.ts";
-import { LastKnown } from "./last-known.ts";
 import { type MirroredPool, PoolMirror, type PoolUpdate, sendUpdates } from "./pool-mirror.ts";
 import type { StoredBlock } from "./store.ts";
 

@@ -1,4 +1,5 @@
 /** Returns blocks by height, from consensus and from the EVM's stores. Both are final. */
+import { LastKnown } from "@coracle/base/threads";
 import type { ChainReader } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { ExecutedBlock } from "./format/transaction.ts";
@@ -17,6 +18,7 @@ export class Blocks {
   readonly #consensus: Consensus;
   readonly #chain: ChainReader;
   readonly #decided = new Map<number, DecidedSummary>();
+  readonly #lastKnown = new LastKnown(() => this.#readStatus());
   #status: { readonly answer: Promise<NodeStatus>; readonly until: number } | undefined;
   #asking = 0;
   readonly #waiting: (() => void)[] = [];
@@ -26,14 +28,29 @@ export class Blocks {
     this.#chain = chain;
   }
 
+  /** While consensus executes a slow block, this is the status as of the block before. */
   status(): Promise<NodeStatus> {
-    return this.#status && performance.now() <= this.#status.until ? this.#status.answer : this.refreshStatus();
+    const now = performance.now();
+    if (!this.#status || now > this.#status.until)
+      this.#status = { answer: this.#lastKnown.read(), until: now + STATUS_MS };
+    return this.#status.answer;
   }
 
   /** Call this before a block is announced, so that clients who ask for that block are not told that it is too new. */
-  refreshStatus(): Promise<NodeStatus> {
-    this.#status = { answer: this.ask(({ status }) => status()), until: performance.now() + STATUS_MS };
-    return this.#status.answer;
+  async refreshStatus(): Promise<NodeStatus> {
+    const status = await this.#readStatus();
+    this.#lastKnown.value = status;
+    this.#status = { answer: Promise.resolve(status), until: performance.now() + STATUS_MS };
+    return status;
+  }
+
+  /** Also fetches the newest and the oldest block, so that the route `status` needs nothing more of consensus. */
+  async #readStatus(): Promise<NodeStatus> {
+    const status = await this.ask(({ status }) => status());
+    await this.decided(status.height);
+    // The oldest may be deleted at this moment. That must not stop the feed.
+    await this.decided(status.firstHeight).catch(() => undefined);
+    return status;
   }
 
   /** Sends a request to consensus when it is its turn. */

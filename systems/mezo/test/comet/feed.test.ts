@@ -1,4 +1,5 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { status } from "../../src/comet/answers/node.ts";
 import { Blocks } from "../../src/comet/blocks.ts";
 import { BlockFeed } from "../../src/comet/feed.ts";
 
@@ -6,8 +7,8 @@ import { BlockFeed } from "../../src/comet/feed.ts";
 function feedOf(lateAnswers: number) {
   let asked = 0;
   const consensus = {
-    status: async () => ({ height: ++asked > lateAnswers ? 1 : 0, firstHeight: 1 }),
-    block: async () => ({ commit: { hash: "00" } }),
+    status: async () => ({ height: ++asked > lateAnswers ? 1 : 0, firstHeight: 1, validators: { members: [] } }),
+    block: async (height: number) => ({ commit: { hash: "00" }, header: { height, appHash: "00", time: 0 } }),
   };
   const hash = new Uint8Array(32);
   const chain = {
@@ -22,7 +23,7 @@ function feedOf(lateAnswers: number) {
   const feed = new BlockFeed(blocks, index as never, true);
   const announced: number[] = [];
   feed.subscribe(({ height }) => void announced.push(height));
-  return { feed, blocks, announced };
+  return { feed, blocks, consensus, announced };
 }
 
 it("a block is announced without a further one, even if consensus still waited for the disk at its event", async () => {
@@ -36,6 +37,18 @@ it("a client can ask for a block as soon as it is announced, although the status
   expect(await blocks.status()).toMatchObject({ height: 0 });
   await feed.catchUp();
   expect(await blocks.status()).toMatchObject({ height: 1 });
+});
+
+it("the status is that of the last block while consensus executes a slow one", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { feed, blocks, consensus } = feedOf(0);
+  await feed.catchUp();
+  consensus.status = consensus.block = () => new Promise<never>(() => {});
+  await vi.advanceTimersByTimeAsync(1000);
+  const answer = status({ blocks, facts: { publicKey: "00".repeat(32) } } as never);
+  await vi.advanceTimersByTimeAsync(50);
+  expect((await answer).sync_info).toMatchObject({ latest_block_height: "1", earliest_block_height: "1" });
 });
 
 it("the feed stops while it waits for consensus", async () => {
