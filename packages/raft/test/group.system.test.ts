@@ -130,13 +130,17 @@ describe("snapshots", () => {
 
   it("resume where a transfer broke off", async () => {
     const sent: number[] = [];
-    const three = await open(3, { limits, metrics: { snapshotSent: (_, sizeBytes) => sent.push(sizeBytes) } });
+    const three = await open(3, {
+      // Exactly one snapshot, after 240 to 400 entries. A second one could replace it before it is offered.
+      limits: { ...limits, snapshotEntries: 400 },
+      metrics: { snapshotSent: (_, sizeBytes) => sent.push(sizeBytes) },
+    });
     const [away = 0] = await three.followers();
     await three.crash(away);
     const leader = await three.leader();
     await fill(three, leader, 400, 3000);
     const folder = (number: number) => join(three.dir, String(number), "snapshots");
-    await until(() => three.get(leader).raft.status().firstIndex > 300, "a late snapshot");
+    await until(() => three.get(leader).raft.status().firstIndex > 200, "the snapshot");
     const [name = ""] = (await readdir(folder(leader))).filter((file) => file.endsWith(".snapshot"));
     const whole = await readFile(join(folder(leader), name));
     const { snapshotIndex, term } = three.get(leader).raft.status();
