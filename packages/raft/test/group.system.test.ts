@@ -297,8 +297,10 @@ describe("leadership", () => {
   it("without a majority, proposals fail with `indeterminate`, and then with `no-leader`", async () => {
     const three = await open(3, { timing: { tickMs: 10, heartbeatMs: 20, electionMs: 100, requestMs: 500 } });
     const leader = await three.leader();
-    for (const number of await three.followers()) await three.crash(number);
+    // Their connections end at once. The rest of a crash may take longer than the leader stays without them.
+    const crashes = (await three.followers()).map((number) => three.crash(number));
     await expect(three.get(leader).raft.propose(bytes("x"))).rejects.toMatchObject({ code: "indeterminate" });
+    await Promise.all(crashes);
     await until(() => three.get(leader).raft.status().role !== "leader", "check-quorum");
     await expect(three.get(leader).raft.propose(bytes("y"))).rejects.toMatchObject({ code: "no-leader" });
     await expect(three.get(leader).raft.readBarrier()).rejects.toMatchObject({ code: "no-leader" });
