@@ -82,15 +82,15 @@ it.each([
       stream.write(Buffer.alloc(100, 0x7f));
     },
   ],
-  ["that says nothing", "unreachable", /nothing came for 100 ms/, () => undefined],
-])("fetching a snapshot fails with a server %s", async (_, code, text, answer) => {
+  ["that says nothing", "unreachable", /nothing came for 100 ms/, () => undefined, 100],
+])("fetching a snapshot fails with a server %s", async (_, code, text, answer, timeoutMs = 10_000) => {
   const server = createServer().on("stream", (stream) => {
     stream.on("error", () => undefined);
     answer(stream);
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${server.address().port}`;
-  await expect(saved({ url, timeoutMs: 100 })).rejects.toMatchObject({ code, message: expect.stringMatching(text) });
+  await expect(saved({ url, timeoutMs })).rejects.toMatchObject({ code, message: expect.stringMatching(text) });
   server.close();
 });
 
