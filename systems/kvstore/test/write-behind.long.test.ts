@@ -7,8 +7,10 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { diskFull } from "../src/store/disk-errors.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
+import { LmdbWriter } from "../src/store/lmdb-writer.ts";
 import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { storedValue, valueIn } from "../src/store/value.ts";
@@ -173,6 +175,17 @@ describe("changes in the write-behind buffer", () => {
       expect(found.rounds).toBe(found.at === 0 ? undefined : String(found.at));
       await written;
     }
+  });
+
+  it("are written again after a full disk, even if the timer for that fires early by the clock", async () => {
+    const store = await open("full");
+    using _clock = vi.spyOn(performance, "now").mockReturnValue(performance.now());
+    using write = vi.spyOn(LmdbWriter.prototype, "write");
+    write.mockImplementationOnce((_, done) => void setImmediate(done, diskFull(dir)));
+    store.apply([entry(1, operation("put", "a", storedValue(Buffer.from("1"))))]);
+    await expect(store.flush()).rejects.toMatchObject({ code: "disk-full" });
+    await expect.poll(() => store.problem, SOON).toBeUndefined();
+    expect(store.written.size).toBe(1);
   });
 
   it("are included in snapshots", async () => {

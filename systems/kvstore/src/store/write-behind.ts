@@ -302,6 +302,8 @@ export class WriteBehind {
     this.#timer = setTimeout(
       () => {
         this.#timer = undefined;
+        // A timer may fire a little early by `performance.now`, and nothing else would try again.
+        this.#retryAt = 0;
         this.#isLate = this.#writer.isBusy;
         this.#attempt();
       },
