@@ -164,8 +164,8 @@ it("if the data file hits the full disk first, the status gives that as the reas
   const client = await open(port);
   await client.call("SET", "before", "1");
   fill();
-  // The log still has room for this one.
-  expect(await client.call("SET", "small", "1").then(formatReply, String)).toBe("OK");
+  // The log still has room for this one. Only the data file can refuse it, if it has met the full disk by now.
+  expect(await client.call("SET", "small", "1").then(formatReply, String)).toMatch(/^OK$|MISCONF.*\/state is full/);
   await expect.poll(async () => (await readStatus(target(port))).blocked, SOON).toMatch(/data.*full/);
   await empty();
   await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
@@ -183,6 +183,8 @@ it("a full disk under one of three members drops it from the in-sync set, writes
       dir: others,
       dirs: { "kvstore-0": join(disk, "kvstore-0") },
       flags: ["--disk-reserve-mib", "0"],
+      // Outlasts a stall, so that the primary stays.
+      leaseMs: 6000,
     });
     for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);
     await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
