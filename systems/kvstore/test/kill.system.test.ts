@@ -5,6 +5,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { eventually } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { type MemberProcess, ProcessGroup } from "../src/testing/process-group.ts";
@@ -59,9 +60,12 @@ it("no acknowledged write is lost when primaries are killed under write load", {
     }
     state.isStopped = true;
     await Promise.all(writers);
-    await using client = await open((await group.holder()) as MemberProcess);
     const keys = [...acknowledged];
-    const values = (await client.call("MGET", ...keys)) as readonly (Uint8Array | null)[];
+    // A stall may have ended the short term. The first answer of a primary counts.
+    const values = await eventually(async () => {
+      await using client = await open((await group.holder()) as MemberProcess);
+      return (await client.call("MGET", ...keys)) as readonly (Uint8Array | null)[];
+    });
     expect(keys.filter((key, i) => Buffer.from(values[i] ?? "").toString() !== key.split("-")[1])).toEqual([]);
   } finally {
     await rm(dir, { recursive: true, force: true });

@@ -11,6 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { replaceAll, sendBackup } from "../src/cli/replace.ts";
 import { restore } from "../src/cli/restore.ts";
+import { readStatus } from "../src/cli/status.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
@@ -233,7 +234,8 @@ describe("restore --replace on three members", () => {
   it("changes nothing if the primary is killed before the final step, and is atomic if killed during it", {
     timeout: 120_000,
   }, async () => {
-    await using group = new ProcessGroup({ dir });
+    // The Lease outlasts a stall. Fast failover replaces a killed primary before it ends.
+    await using group = new ProcessGroup({ dir, leaseMs: 6000 });
     for (const id of IDS) await group.start(id);
     const inSync = async () => (await group.status())?.inSync.length;
     await expect.poll(inSync, SOON).toBe(IDS.length);
@@ -265,6 +267,8 @@ describe("restore --replace on three members", () => {
     const last = client.call("REPLACEMENT", "FINISH", id, String(KEYS)).catch(() => "open");
     await killed();
     const answer = await last;
+    const knownPrimary = async () => (await readStatus(at(other?.port ?? 0))).primary;
+    await expect.poll(knownPrimary, SOON).toBe((await group.holder())?.id);
     const again = await callOnce(at(other?.port ?? 0), "REPLACEMENT", "FINISH", id, String(KEYS)).catch(String);
     expect(await content(await primary())).toBe(again === KEYS ? "backup" : "now");
     if (answer !== "open") expect(again).toBe(KEYS);
