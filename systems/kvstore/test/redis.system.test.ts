@@ -1,6 +1,7 @@
 /** The same commands to kvstore and to a real Redis must get the same answers, byte for byte. */
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { encodeEntry } from "../src/store/entry.ts";
 import { resp, talk } from "./support/raw.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
@@ -73,6 +74,8 @@ describe.skipIf(!hasRedis)("compared with a real Redis", () => {
   beforeAll(async () => {
     redis = await startRedis74();
     solo = await startSolo();
+    // While the log's time is ahead of the clock, it stands still. So a stall shortens no TTL.
+    await solo.log.propose(encodeEntry(Date.now() + 3_600_000, []));
   });
 
   afterAll(async () => {

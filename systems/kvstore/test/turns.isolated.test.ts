@@ -89,10 +89,11 @@ it("the reads of a long transaction see one moment, and are tracked from CLIENT 
 it("the scripts of a long transaction get threads only if one of them is long, and write once", async () => {
   endEveryTurn();
   const threads = vi.spyOn(LongScript.prototype, "run");
+  const timeSlice = vi.spyOn(LongScript.prototype, "timeSliceMs", "get").mockReturnValue(60_000);
   const increment = `eval "return redis.call('incr','n')" 0`;
   expect((await sendLines("multi", increment, increment, "exec")).at(-1)).toMatch(/:1, :2/);
   expect(threads).not.toHaveBeenCalled();
-  vi.spyOn(LongScript.prototype, "timeSliceMs", "get").mockReturnValue(0);
+  timeSlice.mockReturnValue(0);
   const long = `eval "redis.call('incr','n') for i=1,3e6 do end return redis.call('get','n')" 0`;
   const replies = await sendLines("multi", increment, long, "exec", "get n");
   expect(replies.slice(-2)).toEqual([expect.stringMatching(/:3, \$1 4/), "$1 4"]);
