@@ -221,8 +221,8 @@ describe("durability and recovery", () => {
     const primary = await group.primaryWith(2);
     await primary.log.propose(bytes("precious"));
     const other = primary.id === "a" ? "b" : "a";
-    await group.crash(other);
-    await group.crash(primary.id);
+    // At once, or the primary might still remove the other one from the in-sync set.
+    await Promise.all([group.crash(other), group.crash(primary.id)]);
     await group.wipe(primary.id);
     const wiped = await group.start(primary.id);
     await until(() => /disk is empty/.test(wiped.election.lastAbstention ?? ""), "the empty one to abstain");
