@@ -40,7 +40,8 @@ test("the fault kill ends a pod's processes, and the kubelet restarts them", asy
 
 test.runIf(hasProc)("the fault pause stops every process of a pod until it is cleared", async () => {
   const fault = await cluster.faults.add({ kind: "pause", pods: ["first"] });
-  expect(new Set(statesOf(first))).toEqual(new Set(["T"]));
+  // A process shows that it has stopped only when it next gets a CPU.
+  await expect.poll(() => new Set(statesOf(first))).toEqual(new Set(["T"]));
   await cluster.faults.clear(fault.id);
   expect(statesOf(first)).not.toContain("T");
   expect(await first.run("return 1 + 1")).toBe(2);

@@ -1,5 +1,5 @@
 /** Pauses and resumes all processes of a container. */
-import { hasProc, processesOf, signal, statOf, treeOf } from "./proc.ts";
+import { hasProc, processesOf, signal, treeOf } from "./proc.ts";
 
 /**
  * Processes can fork while they are being paused, so they are searched again until no new ones are found, but at most
@@ -24,10 +24,13 @@ export function freeze(containerID: string, root: number): void {
   }
 }
 
-/** Sends SIGCONT to the paused processes. */
+/**
+ * Sends SIGCONT to all processes, whatever their state. One that has waited for a CPU or a disk since its SIGSTOP has not
+ * stopped yet, and would do so later, for good. SIGCONT discards the pending signal.
+ */
 export function thaw(containerID: string, root: number): void {
   if (!hasProc) signal(-root, "SIGCONT");
-  for (const pid of membersOf(containerID, root)) if (statOf(pid)?.state === "T") signal(pid, "SIGCONT");
+  for (const pid of membersOf(containerID, root)) signal(pid, "SIGCONT");
 }
 
 const membersOf = (containerID: string, root: number): number[] => [
