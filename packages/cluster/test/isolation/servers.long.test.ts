@@ -1,4 +1,5 @@
 /** Tests the servers behind well-known images, at both isolation levels. */
+import { once } from "node:events";
 import { request } from "node:http";
 import { createServer } from "node:net";
 import { program } from "@coracle/testing";
@@ -160,7 +161,16 @@ describe.each(isolationLevels)("stand-ins for server images, with isolation %s",
       ],
     });
     const run = async (line: string) => (await fixture.exec("datagrams", "sh", "-c", line)).stdout;
-    expect(await run(`echo hostname | nc -u -w1 ${ip} 8081`)).toBe("datagrams");
+    // The server may need more than a second, so the nc that must see its answer has no timeout.
+    const asking = new AbortController();
+    const wants = { command: ["sh", "-c", `echo hostname | nc -u ${ip} 8081`], stdin: false, tty: false };
+    const session = await fixture.kubelet.exec({ namespace: "default", name: "datagrams" }, wants, asking.signal);
+    const [[answer], afterSilence] = await Promise.all([
+      once(session.stdout, "data"),
+      run(`echo unanswered | nc -u -w1 ${ip} 8081 && echo ended`),
+    ]);
+    asking.abort();
+    expect([String(answer), afterSilence]).toEqual(["datagrams", "ended\n"]);
     expect(await run(`nc -zu ${ip} 8081 && echo open; nc -zu ${ip} 8082 || echo closed`)).toBe("open\nclosed\n");
     const listen = "nc -luk -p 8083 > /tmp/got & until nc -zu $0 8083; do :; done";
     const send = "echo sent | nc -u -w0 $0 8083; until [ -s /tmp/got ]; do sleep 0.1; done";

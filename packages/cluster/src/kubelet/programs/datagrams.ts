@@ -38,7 +38,8 @@ export async function probe(address: string, port: number): Promise<void> {
     await new Promise((resolve, reject) => {
       socket.on("error", reject);
       socket.connect(port, address, () => socket.send(""));
-      setTimeout(resolve, PROBE_MS);
+      // If this process had no CPU meanwhile, the timer fires before a refusal that is already there is read.
+      setTimeout(() => setImmediate(resolve), PROBE_MS);
     });
   } finally {
     socket.close();
