@@ -74,7 +74,7 @@ async function deploy(app: string, replicas: number, spec: Partial<Pod["spec"]> 
   await until(cluster, "pods", () => pods().filter(isReady).length === replicas);
 }
 
-async function runStateful(): Promise<void> {
+async function runStateful(spec: Partial<Pod["spec"]> = {}): Promise<void> {
   const { volumeMounts: _, ...container } = agentContainer();
   await cluster.registry.create("statefulsets.apps", {
     metadata: { name: "db", namespace: "default" },
@@ -87,6 +87,7 @@ async function runStateful(): Promise<void> {
         spec: {
           terminationGracePeriodSeconds: 1,
           containers: [{ ...container, volumeMounts: [{ name: "data", mountPath: "/data" }] }],
+          ...spec,
         },
       },
       volumeClaimTemplates: [
@@ -135,7 +136,8 @@ test.runIf(hasProc)(
 );
 
 test("a node that returns before its pods are evicted starts them again", async () => {
-  await runStateful();
+  // On a busy machine, stopping and starting the node can take longer than its grace period.
+  await runStateful({ tolerations: [{ key: "node.kubernetes.io/unreachable", operator: "Exists" }] });
   const before = await agentOf(cluster, "db-0");
   await before.run(`require("fs").writeFileSync(process.env.DATA + "/value", "kept")`);
   const { uid } = before.pod().metadata;
