@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Cluster, type ClusterOptions, startCluster } from "../src/index.ts";
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
@@ -131,13 +131,18 @@ describe("several clusters in one process", () => {
   });
 
   it("leave no folder, and may be stopped twice and before anything is ready", async () => {
-    const before = () => readdirSync(tmpdir()).filter((name) => /^coracle-\w{6}$/.test(name));
-    const known = new Set(before());
+    // Tests that run at the same time start their clusters in the usual temporary folder.
+    const temporary = mkdtempSync(join(tmpdir(), "coracle-library-"));
+    vi.stubEnv("TMPDIR", temporary);
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      rmSync(temporary, { recursive: true });
+    });
     const cluster = await start();
-    const [dir = ""] = before().filter((name) => !known.has(name));
+    expect(readdirSync(temporary)).toHaveLength(1);
     await cluster.registry.create("pods", { ...pod, spec: { containers: [{ name: "main", image: "no/such:image" }] } });
     await Promise.all([cluster.stop(), cluster.stop()]);
-    expect(existsSync(join(tmpdir(), dir))).toBe(false);
+    expect(readdirSync(temporary)).toEqual([]);
   });
 });
 
