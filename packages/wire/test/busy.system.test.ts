@@ -10,12 +10,15 @@ import(wire).then(({ createEndpoint }) => {
   let secret = "old";
   const up = () => parentPort.postMessage("up");
   const endpoint = createEndpoint({ ...options, proof: { secrets: () => [secret] }, handlers: { up } });
-  setInterval(() => endpoint.expectTurn(10), 10);
+  // On a busy machine a short turn would be late by chance, and signal with the old secret.
+  endpoint.expectTurn(600_000);
   const peers = [{ id: "b", host: "127.0.0.1", port }];
   endpoint.setPeers(peers);
   parentPort.on("message", (next) => {
+    if (next === "miss a turn") return endpoint.expectTurn(10);
     secret = next;
     endpoint.setPeers(peers);
+    endpoint.expectTurn(10);
     Atomics.wait(gate, 0, 0);
     endpoint.send("b", Buffer.from("done"));
   });
@@ -57,14 +60,20 @@ async function pair(limits: WireOptions["limits"] = {}) {
     Atomics.store(gate, 0, 1);
     Atomics.notify(gate, 0);
   };
-  return { seen, secrets, block: (secret = "old") => a.postMessage(secret), goOn };
+  const missTurn = () => a.postMessage("miss a turn");
+  return { seen, secrets, missTurn, block: (secret = "old") => a.postMessage(secret), goOn };
 }
 
 it("a peer with a blocked event loop signals that it is busy, and outlasts the idle timeout", async () => {
-  const { seen, block, goOn } = await pair({ idleMs: 1500 });
+  const { seen, missTurn, block, goOn } = await pair({ idleMs: 1500 });
+  const signals = () => seen.filter((event) => event === "busy a").length;
+  // Starting the thread that signals may take longer than the idle timeout, so the peer answers pings until then.
+  missTurn();
+  await expect.poll(signals).toBeGreaterThan(0);
+  const before = signals();
   block();
   // They come at least 20 ms apart.
-  await expect.poll(() => seen.filter((event) => event === "busy a").length).toBeGreaterThan(110);
+  await expect.poll(signals).toBeGreaterThan(before + 110);
   goOn();
   await expect.poll(() => seen).toContain("done a");
   expect(seen.filter((event) => event !== "busy a")).toEqual(["up a", "done a"]);
