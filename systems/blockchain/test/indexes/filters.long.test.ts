@@ -158,7 +158,11 @@ it("the block filter index recovers from restored backups, reorganisations and f
     const keep = Math.max(1, line.length - random.below(4));
     line = [...line.slice(0, keep), ...makeLine(line[keep - 1]!, 4 + random.below(4), { owner: random.below(5) })];
     await add(line.slice(keep));
-    if (random.chance(0.5)) await expectWhole(index);
+    if (random.chance(0.5)) {
+      // If the write fails after the last block came, only a question leads to another attempt.
+      await expect.poll(async () => (await index.caughtUp()) && index.best === chain.tip).toBe(true);
+      await expectWhole(index);
+    }
     await index.close();
     // As after a power cut or a restored backup: the index is that of an earlier moment.
     const [from, to] = random.chance(0.6) ? [folder, copy] : [copy, folder];
