@@ -330,6 +330,11 @@ export class Chain {
     return this.#deps.store.queue?.settled();
   }
 
+  /** Whether the disk has refused the last write. Other threads then lack blocks, even after `settled`. */
+  get hasFailedWrite(): boolean {
+    return this.#deps.store.queue?.hasFailed ?? false;
+  }
+
   async close(): Promise<void> {
     await this.flush();
     await this.#deps.states.close();

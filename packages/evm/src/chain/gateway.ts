@@ -28,6 +28,8 @@ import type { StoredBlock } from "./store.ts";
 export type NodeService = Pick<Backend, "pool" | "signer" | "extension" | "subscribe" | "network"> & {
   /** Like `Chain.settled`. Answers and events wait for it, because their receiver reads the files. */
   readonly settled?: () => Promise<void> | undefined;
+  /** Like `Chain.hasFailedWrite`. Meanwhile, the copy of the pool keeps the transactions that were mined. */
+  readonly hasFailedWrite?: () => boolean;
   /**
    * The pool behind `pool`. If given, JSON-RPC keeps a copy of it and no longer calls `pool.nonce` and `pool.status`,
    * nor `pool.transaction` for small transactions. It also gets the minimum tip and the network's status with each
@@ -99,7 +101,7 @@ type Reply =
 /** Answers calls from the port until the returned function is called. */
 export function serveNode(service: NodeService, port: MessagePort): () => void {
   const post = batchedPost<Reply>(port);
-  const reply = afterWrites(service, post);
+  const reply = afterWrites(service, holdingUpdates(service, post));
   const stopMirror = service.mirroredPool && feedMirror(service, service.mirroredPool, post, reply);
   const answer = async ({ id, call, values }: Request) => {
     try {
@@ -140,6 +142,23 @@ function feedMirror(service: NodeService, pool: MirroredPool, atOnce: Post, afte
   return () => {
     unwatch();
     unsubscribe();
+  };
+}
+
+/** Bounds the memory of a node whose disk stays full. Beyond it, the mirror gets the updates although the files lag. */
+const MAX_HELD_UPDATES = 20_000;
+
+/**
+ * Returns a function that holds back the pool's updates while the disk refuses writes, or a mined transaction would be
+ * neither in the mirror nor in the files. Other replies pass, so that calls are still answered.
+ */
+function holdingUpdates({ hasFailedWrite }: NodeService, post: Post): Post {
+  const held: PoolUpdate[] = [];
+  return (reply) => {
+    const isHolding = hasFailedWrite?.() && held.length < MAX_HELD_UPDATES;
+    if (isHolding && isUpdate(reply)) return void held.push(reply);
+    if (!isHolding && held.length > 0) for (const update of held.splice(0)) post(update);
+    post(reply);
   };
 }
 

@@ -80,6 +80,7 @@ export class ChainNode {
         pendingBlock: () => this.#pendingBlock(),
       },
       settled: () => this.chain.settled(),
+      hasFailedWrite: () => this.chain.hasFailedWrite,
       subscribe: (listener) => {
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);

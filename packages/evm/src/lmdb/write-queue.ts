@@ -16,6 +16,11 @@ export class WriteQueue {
     return this.#writes.length;
   }
 
+  /** Whether the last write has failed. The files then lack transactions, even after `settled`. */
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
   /** Throws the last write's error while the disk takes nothing. Each such call tries that write again. */
   add(write: () => Promise<void>): void {
     const failure = this.#failure;

@@ -6,6 +6,7 @@ import { toHex } from "../../src/bytes/hex.ts";
 import { connectNode, serveNode } from "../../src/chain/gateway.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
+import { WriteQueue } from "../../src/lmdb/write-queue.ts";
 import { PoolError } from "../../src/pool/errors.ts";
 import type { Transaction } from "../../src/transaction/transaction.ts";
 import type { Address } from "../../src/types.ts";
@@ -63,6 +64,40 @@ it("a mined transaction keeps its nonce and stays in the mirror until the files 
   await caughtUp();
   expect([await pool.nonce(alice.address), await pool.transaction(first.hash)]).toEqual([2n, undefined]);
   expect(await pool.status()).toEqual({ pending: 1, queued: 0 });
+});
+
+it("a mined transaction stays in the mirror while the disk refuses its block, and calls are answered", async () => {
+  const [dir, queue] = [folder(), new WriteQueue()];
+  const chain = await openChain({ dir: dir.path, genesis, isTemporary: true, queue });
+  const node = new ChainNode(chain);
+  const { port1, port2 } = new MessageChannel();
+  const close = serveNode({ ...node.service, mirroredPool: node.pool }, port1);
+  let isFull = true;
+  const storedNonce = () => (isFull ? 0n : 1n);
+  const capabilities = { hasSigner: false, hasNetwork: false, methods: [] };
+  const { pool, extension } = connectNode(port2, capabilities, () => undefined, storedNonce);
+  onTestFinished(async () => {
+    isFull = false;
+    close();
+    await chain.close();
+    dir.remove();
+  });
+  const hash = await pool.add(transfer(alice, 0).encoded);
+  const seen = async () => {
+    await extension!.call("nothing", []);
+    return [await pool.nonce(alice.address), (await pool.transaction(hash))?.nonce];
+  };
+
+  queue.add(async () => {
+    if (isFull) throw new RangeError("no space");
+  });
+  node.mine({ timestamp: chain.head.timestamp + 1n });
+  await expect(chain.flush()).rejects.toThrow("no space");
+  expect(await seen()).toEqual([1n, 0n]);
+
+  isFull = false;
+  await chain.flush();
+  expect(await seen()).toEqual([1n, undefined]);
 });
 
 it("a transaction that is too large for the mirror is fetched from the chain's thread", async () => {
