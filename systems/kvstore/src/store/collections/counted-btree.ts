@@ -19,6 +19,11 @@ import { compareAt, endOf, fits, itemsIn, runOf, type Side, spliced, splitToFit,
 
 const EMPTY_SPAN = spanOf(EMPTY);
 
+/** From this height on, every inner node has room for several children. The root's height is stored in one byte. */
+const TALL_HEIGHT = 224;
+/** Four children of this size fit into a node. */
+const CAPPED_CHILD_BYTES = 512;
+
 /** A leaf and the path to it. */
 interface LeafPath {
   /** The inner nodes from the root down, each with the child that the path takes. Their counts may be changed. */
@@ -145,10 +150,12 @@ export class CountedBTree extends CountedBTreeReader {
   /** Adds levels above the nodes until there is a single root. */
   #grow(nodes: readonly Child[]): void {
     let level = nodes;
-    let { height } = this.root;
-    for (; level.length > 1; height++) level = this.#writeInner(this.#newId(), level, "end");
+    while (level.length > 1) {
+      level = this.#writeInner(this.#newId(), level, "end");
+      this.root = { ...this.root, height: this.root.height + 1 };
+    }
     const id = level[0]?.id ?? this.#newId();
-    this.root = { id, height: level.length === 0 ? 0 : height, lastId: this.root.lastId };
+    this.root = { id, height: level.length === 0 ? 0 : this.root.height, lastId: this.root.lastId };
   }
 
   /** While the root has only one child, makes that child the root. */
@@ -233,7 +240,8 @@ export class CountedBTree extends CountedBTreeReader {
       this.#forget(id);
       return [];
     }
-    const bytesOf = ({ bound }: Child): number => CHILD_BYTES + bound.length;
+    const maxBytes = this.#maxChildBytes(children);
+    const bytesOf = ({ bound }: Child): number => Math.min(maxBytes, CHILD_BYTES + bound.length);
     const size = children.reduce((sum, child) => sum + bytesOf(child), 0);
     const parts = fits(children.length, size) ? [children] : splitToFit(children, bytesOf, side);
     return parts.map((part, i) => {
@@ -243,6 +251,16 @@ export class CountedBTree extends CountedBTreeReader {
       for (const [child, { count }] of part.entries()) setUint48(counts, count, child * ID_BYTES);
       return { id: own, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? EMPTY };
     });
+  }
+
+  /**
+   * How much of a node's room one child counts for. Items with a long common beginning have long bounds, and with one
+   * such child in each node, the tree would grow upwards without end. The cap only applies where it would, or nearly has:
+   * WATCH compares roots, so all versions must give any other tree the same shape.
+   */
+  #maxChildBytes(children: readonly Child[]): number {
+    const isEndless = children.some(({ bound }) => !fits(2, 2 * CHILD_BYTES + bound.length));
+    return isEndless || this.root.height >= TALL_HEIGHT ? CAPPED_CHILD_BYTES : Number.POSITIVE_INFINITY;
   }
 
   #drop(id: number, height: number): void {
