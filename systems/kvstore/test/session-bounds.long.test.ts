@@ -83,11 +83,11 @@ describe("users", () => {
 
   it("and libraries can't have a name that the data file has no room for", async () => {
     const library = (name: string) => ["function", "load", `#!lua name=${name}\nredis.register_function('f', type)`];
-    const [longest, longer] = ["n".repeat(1900), "n".repeat(5000)];
+    const [longest, longer] = ["n".repeat(1970), "n".repeat(1971)];
     expect(await call(setUser(longest), setUser(longer), library(longer))).toEqual([
       "+OK",
-      "-ERR the name of a user may have 1900 bytes",
-      "-ERR Library names may have 1900 bytes",
+      "-ERR the name of a user may have 1970 bytes",
+      "-ERR Library names may have 1970 bytes",
     ]);
     await solo.store.flush();
     expect(await call(["auth", longer, "x"], ["acl", "deluser", longer, longest])).toEqual([

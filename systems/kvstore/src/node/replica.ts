@@ -74,7 +74,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   await privateFolder(settings.dataDir);
   const reserveBytes = mibToBytes(settings.diskReserveMib);
   const disk = createDiskGuard(settings.dataDir, reserveBytes, () => ({ ...store.use, logBytes: log.sizeBytes }));
-  const store = await openStore({ dir: join(settings.dataDir, "state"), query, disk });
+  const store = await openStore({ dir: join(settings.dataDir, "state"), query, disk, warn: logger.warn.bind(logger) });
   const longWrites = new LongWrites(store, workLimits);
   const closers: (() => Promise<void> | void)[] = [() => store.close(), () => longWrites.stop()];
   let log: OpenReplicatedLog;

@@ -8,8 +8,9 @@
  * it is applied, and a store that opens with a part of an entry answers no reads until it has the rest.
  */
 import type { Position } from "@coracle/lease-log";
-import type { Reply } from "../reply.ts";
-import type { DecodedOperation } from "./entry.ts";
+import { KvStoreError } from "../errors.ts";
+import { type Reply, ReplyError } from "../reply.ts";
+import { type DecodedOperation, decodeEntry } from "./entry.ts";
 import type { OperationRunner } from "./keyspace.ts";
 import { OPERATIONS } from "./operations.ts";
 import { withoutGuards } from "./watch-guards.ts";
@@ -74,5 +75,15 @@ export class EntryApplier implements OperationRunner {
     if (!this.#spilling.isFull()) return;
     const { epoch, index } = this.#entry;
     this.#spilling.spill({ epoch, index, place: this.operationIndex, done: this.#done });
+  }
+}
+
+/** An entry that can't be decoded is answered with an error, and changes nothing. */
+export function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | ReplyError {
+  try {
+    return decodeEntry(command);
+  } catch (error) {
+    if (error instanceof KvStoreError && error.code === "corrupt") return new ReplyError(`ERR ${error.message}`);
+    throw error;
   }
 }

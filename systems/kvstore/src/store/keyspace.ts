@@ -4,7 +4,9 @@ import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";
 import type { DecodedOperation } from "./entry.ts";
 
-/** The longest key in bytes. LMDB's pages of 4 KiB allow 1978; the rest is reserved for index prefixes. */
+/** The longest key of any row. LMDB's pages of 4 KiB allow 1978 bytes, and lmdb-file.ts puts one in front. */
+export const MAX_ROW_KEY_BYTES = 1977;
+/** The longest key of a client, which leaves room for the prefixes of databases and indexes. */
 export const MAX_KEY_BYTES = 1900;
 
 export interface RangeQuery {
@@ -76,6 +78,9 @@ export interface ReadableKeyspace {
   readonly parts: ReadablePartsTable;
 }
 
+/** Tells the operator about a part of a log entry that had to be left out. */
+export type Warn = (message: string, fields: Readonly<Record<string, string | number>>) => void;
+
 /** Runs the operations on a keyspace. It sees those inside a transaction one by one, and not the transaction itself. */
 export interface OperationRunner {
   /** `perform` does what the operation says. */
@@ -103,6 +108,7 @@ export interface Keyspace extends ReadableDatabase {
   operation: CurrentOperation | undefined;
   readonly parts: PartsTable;
   readonly ownership: KeyspaceOwnership;
+  readonly warn?: Warn | undefined;
   /** `before` is the key's present value, if known, which saves reading it again. */
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void;
   /** Returns whether the key existed. */

@@ -65,6 +65,7 @@ export class LayeredKeyspace implements Keyspace {
   now = 0;
   operation: CurrentOperation | undefined;
   runner: OperationRunner | undefined;
+  warn: Keyspace["warn"];
   /** Called for each key that changes, as it happens. */
   onChange: ChangeListener | undefined;
   /** Whether to tell `onChange` which keys are new. This costs a lookup for each change. */

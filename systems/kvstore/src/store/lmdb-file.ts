@@ -14,7 +14,7 @@ import { EMPTY } from "../buffers.ts";
 import { uint32At } from "./bytes.ts";
 import { corrupt } from "./datafile.ts";
 import { asDiskError, isNearlyFull, NEARLY_FULL_BYTES } from "./disk-errors.ts";
-import { MAX_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
+import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import { type FileUse, useOf } from "./pages.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
 import { CHECKSUM_BYTES, checksum, verifyChecksum, withChecksum } from "./row-checksum.ts";
@@ -109,8 +109,9 @@ export interface LmdbFile {
   close(): Promise<void>;
 }
 
+/** lmdb throws for a key that is too long for any row. A read in a log entry would so end every member. */
 const read = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
-  (table.getBinary as unknown as Read).call(table, key, view);
+  key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinary as unknown as Read).call(table, key, view);
 
 export function openLmdb(dir: string): LmdbFile {
   const env: RootDatabase<Buffer, Buffer> = open({
@@ -238,10 +239,21 @@ const keysOf = (table: Table, query: RangeQuery, transaction?: ReadTransaction):
   table.getKeys(optionsOf(query, transaction));
 
 const optionsOf = (query: RangeQuery, transaction?: ReadTransaction): RangeOptions => ({
-  ...(query.isReverse ? downwards(query) : upwards(query)),
+  ...(query.isReverse ? downwards : upwards)(withShortBounds(query)),
   ...(query.limit !== undefined && { limit: query.limit }),
   ...(transaction && { transaction }),
 });
+
+/** lmdb throws for a bound that is too long for a row, too. No row lies between such a bound and its beginning. */
+function withShortBounds(query: RangeQuery): RangeQuery {
+  const { start = EMPTY, end = EMPTY } = query;
+  if (start.length <= MAX_ROW_KEY_BYTES && end.length <= MAX_ROW_KEY_BYTES) return query;
+  return {
+    ...query,
+    ...(start.length > MAX_ROW_KEY_BYTES && { start: start.subarray(0, MAX_ROW_KEY_BYTES), afterStart: true }),
+    ...(end.length > MAX_ROW_KEY_BYTES && { end: end.subarray(0, MAX_ROW_KEY_BYTES), includeEnd: true }),
+  };
+}
 
 const FIRST_KEY = EMPTY;
 /** Sorts after every key, even the longest. */

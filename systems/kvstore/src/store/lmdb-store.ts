@@ -2,9 +2,9 @@
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
-import { EntryApplier, type EntryProgress } from "./applier.ts";
+import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
-import { type DecodedOperation, decodeEntry } from "./entry.ts";
+import type { DecodedOperation } from "./entry.ts";
 import { hasShardsFormat } from "./format-mark.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
@@ -93,6 +93,7 @@ export class LmdbStore implements Store {
       writeDelayMs = WRITE_DELAY_MS,
       spillBytes = SPILL_BYTES,
       disk = UNLIMITED_DISK,
+      warn,
     }: StoreOptions,
   ) {
     this.dir = dir;
@@ -112,6 +113,7 @@ export class LmdbStore implements Store {
     const state = readRestoreState(lmdb.meta);
     this.#space = keyspace(state.live);
     this.#next = keyspace(otherTableSet(state.live));
+    for (const space of [this.#space, this.#next]) space.warn = warn;
     this.#space.hasCollections = readHasCollections(lmdb.meta);
     this.hasHadDatabases = this.#space.hasDatabases;
     this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
@@ -387,13 +389,4 @@ function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace, isStaged: bool
   if (hasShardsFormat(live.parts) || (isStaged && hasShardsFormat(next.parts))) return "shards";
   if (live.hasDatabases || next.hasDatabases) return "databases";
   return live.hasCollections || next.hasCollections ? "collections" : "none";
-}
-
-function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | ReplyError {
-  try {
-    return decodeEntry(command);
-  } catch (error) {
-    if (error instanceof KvStoreError && error.code === "corrupt") return new ReplyError(`ERR ${error.message}`);
-    throw error;
-  }
 }

@@ -9,7 +9,7 @@
 import { OK, type Reply } from "../reply.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
-import { clearsOneDatabase, type Keyspace, type ReadablePartsTable, type Row } from "./keyspace.ts";
+import { clearsOneDatabase, type Keyspace, MAX_ROW_KEY_BYTES, type ReadablePartsTable, type Row } from "./keyspace.ts";
 import { valueIn } from "./value.ts";
 
 /** Tables of id 0, whose numbers must never change; parts.ts defines the lower ones. */
@@ -21,6 +21,8 @@ const SYSTEM_ID = 0;
 const MARK = Buffer.alloc(0);
 /** The bytes before the name in a row's key. */
 const PREFIX_BYTES = 7;
+/** A name is a part of its row's key. Earlier versions stored names up to this length, so it must never shrink. */
+export const MAX_METADATA_NAME_BYTES = MAX_ROW_KEY_BYTES - PREFIX_BYTES;
 
 /**
  * The mark of the present texts; undefined while there has never been one. As long as it stays the same, texts that
@@ -81,7 +83,12 @@ export const metadataArguments = (
   ...changes.flatMap(([name, text]) => [Buffer.from(name, "latin1"), text ?? MARK]),
 ];
 
-/** Arguments: kind, mark, then names and texts in turn; an empty text removes the name. */
+/**
+ * Arguments: kind, mark, then names and texts in turn; an empty text removes the name.
+ *
+ * Earlier versions logged names of any length, and then could never write their data file again. No data file has such
+ * a name, so every member can leave it out. The answer stays OK: an error would end a restore that was acknowledged.
+ */
 const note: Edit = (space, [kind, mark, ...changes]) => {
   const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   const table = kind?.[0] ?? 0;
@@ -89,12 +96,22 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
   if (table !== KINDS.scripts) space.ownership.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
-    if (text.length > 0) metadata.put(table, name, text);
+    if (name.length > MAX_METADATA_NAME_BYTES) warnOfLongName(space, table, name);
+    else if (text.length > 0) metadata.put(table, name, text);
     else metadata.remove(table, name);
   }
   metadata.put(table, MARK, mark);
   return OK;
 };
+
+function warnOfLongName(space: Keyspace, table: number, name: Buffer): void {
+  const what = table === KINDS.users ? "user" : "library";
+  space.warn?.(`left out a change to a ${what} whose name is too long to be stored; create it with a shorter name`, {
+    nameStart: name.toString("latin1", 0, 64),
+    nameBytes: name.length,
+    maxBytes: MAX_METADATA_NAME_BYTES,
+  });
+}
 
 /** Removes all keys but keeps the texts. */
 function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {

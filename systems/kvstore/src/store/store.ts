@@ -7,7 +7,7 @@ import type { Reply } from "../reply.ts";
 import { detectCrashLoop } from "./crash-loop.ts";
 import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
-import type { Keyspace, ReadableDatabase } from "./keyspace.ts";
+import type { Keyspace, ReadableDatabase, Warn } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
 import { openLmdb } from "./lmdb-file.ts";
@@ -110,6 +110,7 @@ export interface StoreOptions {
   readonly spillBytes?: number;
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
+  readonly warn?: Warn;
 }
 
 /** The log locks its own folder in the same way. */

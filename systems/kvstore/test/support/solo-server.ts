@@ -24,7 +24,8 @@ export async function startSolo(
 ): Promise<SoloServer> {
   const dir = await mkdtemp(join(tmpdir(), "kvstore-server-"));
   const cursors = new ScanCursors();
-  const store = await openStore({ dir, query: queriesWith(cursors, options.workLimits ?? workLimitsOf()) });
+  const query = queriesWith(cursors, options.workLimits ?? workLimitsOf());
+  const store = await openStore({ dir, query, warn: (message, fields) => options.logger?.warn(message, fields) });
   const log = soloLog(store);
   const server = await startServer({
     backend: {

@@ -3,15 +3,13 @@
  * parsed when it is needed, so neither a start nor a change of one user costs more with many others.
  */
 import { KvStoreError } from "../../errors.ts";
-import { MAX_KEY_BYTES, type ReadablePartsTable } from "../../store/keyspace.ts";
-import { readMetadata, versionOf, walkMetadata } from "../../store/metadata.ts";
+import type { ReadablePartsTable } from "../../store/keyspace.ts";
+import { MAX_METADATA_NAME_BYTES, readMetadata, versionOf, walkMetadata } from "../../store/metadata.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import { User } from "./user.ts";
 
 /** The stored size of the users that are kept parsed. They take up to fifty times as much memory. */
 const MAX_PARSED_BYTES = 2 * 1024 * 1024;
-/** Earlier versions took longer names, and the data file has room for those up to this length. */
-const MAX_STORED_NAME_BYTES = MAX_KEY_BYTES + 71;
 
 export interface UserTotals {
   readonly count: number;
@@ -29,7 +27,7 @@ interface Parsed {
 export const textOfRules = (rules: readonly string[]): Buffer => Buffer.from(JSON.stringify(rules));
 
 export const storedUser = (parts: ReadablePartsTable, name: string): Buffer | undefined =>
-  name === "" || name.length > MAX_STORED_NAME_BYTES ? undefined : readMetadata(parts, "users", name);
+  name === "" || name.length > MAX_METADATA_NAME_BYTES ? undefined : readMetadata(parts, "users", name);
 
 export class StoredUsers {
   /** How many bytes of rules were parsed by `find` so far. */

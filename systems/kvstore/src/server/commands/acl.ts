@@ -3,8 +3,7 @@ import { randomBytes } from "node:crypto";
 import { fromLatin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
-import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import type { MetadataChange } from "../../store/metadata.ts";
+import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
@@ -30,8 +29,7 @@ const MAX_RULES_BYTES = 256 * 1024;
 const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
 const MAX_USERS_BYTES = 16 * 1024 * 1024;
 const NO_ROOM = new ReplyError(`ERR all users together may have ${MAX_USERS_BYTES / 2 ** 20} MiB; delete some first`);
-/** A name is the key of a row. */
-const LONG_NAME = new ReplyError(`ERR the name of a user may have ${MAX_KEY_BYTES} bytes`);
+const LONG_NAME = new ReplyError(`ERR the name of a user may have ${MAX_METADATA_NAME_BYTES} bytes`);
 const TOO_MANY_NAMES = new ReplyError(`ERR at most ${MAX_USERS} users can be deleted at once`);
 const FIXED = new ReplyError(
   "ERR the user 'default' may do everything, with the passwords that the server was started with; make other users",
@@ -68,6 +66,7 @@ const bytesOfRules = (rules: readonly string[]): number =>
 
 function refuseName(name: string): ReplyError | undefined {
   if (/[\s\0]/.test(name)) return new ReplyError("ERR Usernames can't contain spaces or null characters");
+  if (name.length > MAX_METADATA_NAME_BYTES) return LONG_NAME;
   return name === DEFAULT_USER || name === "" ? FIXED : undefined;
 }
 
@@ -104,7 +103,6 @@ const planSet: PlanCommand = (session, args, context) => {
   const rules = refuseName(name) ?? rulesIn(args.slice(2));
   if (rules instanceof ReplyError) return refused(rules);
   const known = storedUser(parts, name);
-  if (!known && name.length > MAX_KEY_BYTES) return refused(LONG_NAME);
   const user = users.stored.read(name, known);
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
   if (!known) user.apply("sanitize-payload");

@@ -10,11 +10,18 @@ import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../repl
 import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
 import { DB_PREFIX_BYTES } from "../../store/databases/physical-db-rows.ts";
 import { encodeOperation, type Operation } from "../../store/entry.ts";
-import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { isOf, METADATA_KINDS, type MetadataKind, readAllMetadata, versionOf } from "../../store/metadata.ts";
+import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES } from "../../store/keyspace.ts";
+import {
+  isMetadataKey,
+  isOf,
+  METADATA_KINDS,
+  type MetadataKind,
+  readAllMetadata,
+  versionOf,
+} from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { restoreOperation } from "../../store/staged-restore.ts";
-import { MAX_TIME_MS, storedValue } from "../../store/value.ts";
+import { MAX_TIME_MS, NO_EXPIRY_TAG, storedValue } from "../../store/value.ts";
 import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
 import { refuseDatabases, refuseIfMembersOutdated, refuseWrite } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
@@ -77,11 +84,20 @@ function planPart([, id, number, ...rows]: Args): Operation | ReplyError {
   return restoreOperation("add", String(id), [String(number), ...pairs]);
 }
 
+/** The longest names of users and libraries leave no room for the index of expiries, so their rows must have none. */
+function maxKeyBytes(name: RowsOperation, key: Buffer, bytes: Buffer): number {
+  if (name === "add") return MAX_KEY_BYTES;
+  const neverExpires = name === "extendPart" || bytes[0] === NO_EXPIRY_TAG;
+  return neverExpires && isMetadataKey(key) ? MAX_ROW_KEY_BYTES : DB_PREFIX_BYTES + MAX_KEY_BYTES;
+}
+
+type RowsOperation = "add" | "addParts" | "extendPart";
+
 const planRows =
-  (name: "add" | "addParts" | "extendPart") =>
+  (name: RowsOperation) =>
   ([, id, ...rest]: Args): Operation | ReplyError => {
-    const maxBytes = name === "add" ? MAX_KEY_BYTES : DB_PREFIX_BYTES + MAX_KEY_BYTES;
-    const isWrong = rest.length % 2 === 0 || rest.some((key, i) => i % 2 === 1 && key.length > maxBytes);
+    const isTooLong = (key: Buffer, i: number) => i % 2 === 1 && key.length > maxKeyBytes(name, key, at(rest, i + 1));
+    const isWrong = rest.length % 2 === 0 || rest.some(isTooLong);
     return isWrong ? SYNTAX_ERROR : restoreOperation(name, String(id), rest);
   };
 

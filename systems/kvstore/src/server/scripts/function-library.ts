@@ -11,7 +11,7 @@ import { LuaTable } from "../../lua/table.ts";
 import { LuaError, type LuaFunction, type Value } from "../../lua/values.ts";
 import { redisWords } from "../../resp/inline.ts";
 import { refusal } from "../../store/collections/arguments.ts";
-import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { MAX_METADATA_NAME_BYTES } from "../../store/metadata.ts";
 import { LOG_LEVELS, REDIS_VERSIONS, refused } from "./library.ts";
 import { Program, type Result, type RunContext, textsOf } from "./program.ts";
 import { FLAGS } from "./shebang.ts";
@@ -132,8 +132,7 @@ function nameIn(text: string): string {
   }
   if (name === undefined) throw refusal("Library name was not given");
   if (!NAME.test(name)) throw refusal(WRONG_NAME);
-  // A name is the key of a row.
-  if (name.length > MAX_KEY_BYTES) throw refusal(`Library names may have ${MAX_KEY_BYTES} bytes`);
+  if (name.length > MAX_METADATA_NAME_BYTES) throw refusal(`Library names may have ${MAX_METADATA_NAME_BYTES} bytes`);
   if (engine.toUpperCase() !== ENGINE) throw refusal(`Engine '${engine}' not found`);
   return name;
 }
