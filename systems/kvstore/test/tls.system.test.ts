@@ -245,6 +245,14 @@ describe.runIf(program("openssl"))("a server with TLS certificates", () => {
 
   it("times out slow handshakes, and treats a silent client as plaintext", async () => {
     await using running = await serve(secret("first").path, {}, { timeoutMs: 20 });
+    // The time begins once the bytes are there. Otherwise a stall could make this client a silent one.
+    const admit = running.gate.admit.bind(running.gate);
+    vi.spyOn(running.gate, "admit").mockImplementationOnce((socket, accept) => {
+      socket.once("data", (first) => {
+        admit(socket, accept);
+        socket.emit("data", first);
+      });
+    });
     expect(await talk(running.port, Buffer.of(0x16, 3, 1))).toBe("");
     const before = running.server.stats.connections;
     const silent = connect(running.port, HOST);
