@@ -219,7 +219,7 @@ describe("validation on update refuses", () => {
     [
       "a service's address",
       "services",
-      named({ ports: [{ port: 80 }] }),
+      named({ clusterIP: "127.9.128.100", ports: [{ port: 80 }] }),
       (draft) => {
         draft.spec.clusterIP = "127.9.128.200";
         draft.spec.clusterIPs = ["127.9.128.200"];
