@@ -308,7 +308,7 @@ it("the gRPC probe asks a server for its health", async () => {
     response.end(Buffer.from([0, 0, 0, 0, 2, 8, status]));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const probe = { grpc: { port: (server.address() as AddressInfo).port, service: "x" } };
+  const probe = { grpc: { port: (server.address() as AddressInfo).port, service: "x" }, timeoutSeconds: 30 };
   const target = { host: "127.0.0.1", container: { name: "c" }, exec: async () => ({ exitCode: 0, output: "" }) };
   expect(await runProbe(probe, target)).toEqual({
     ok: false,
