@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ContainerLog } from "../../src/kubelet/logs/container-log.ts";
+import { followBytes } from "../../src/kubelet/logs/follow-bytes.ts";
 import { LogTimes } from "../../src/kubelet/logs/log-times.ts";
 import { readLog } from "../../src/kubelet/logs/read-log.ts";
 import type { LogOptions } from "../../src/kubelet/types.ts";
@@ -58,6 +59,21 @@ describe("readLog", () => {
   };
   const read = (options: LogOptions): Promise<string> =>
     textOf(readLog(log, options, now, new AbortController().signal));
+
+  it.each([
+    ["logs -f", (signal) => readLog(log, { follow: true }, now, signal)],
+    ["attach", (signal) => followBytes(log, 0, signal)],
+  ])("%s gets output that comes between its last read and its wait", async (_, follow) => {
+    const changed = log.changed.bind(log);
+    log.changed = async (...args) => {
+      log.changed = changed;
+      await write("late\n", start);
+      return changed(...args);
+    };
+    const reader = follow(new AbortController().signal);
+    expect(String((await reader.next()).value)).toBe("late\n");
+    await reader.return(undefined);
+  });
 
   it("filters by line count, time and byte limit", async () => {
     await write("one\n", start + 1000);

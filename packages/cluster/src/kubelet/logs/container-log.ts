@@ -38,6 +38,7 @@ export class ContainerLog {
   #pending: (() => void) | undefined;
   #lastNoteAt = 0;
   readonly #waiting = new Set<() => void>();
+  #changes = 0;
   #rotations = 0;
   #isClosed = false;
 
@@ -100,9 +101,14 @@ export class ContainerLog {
     return times?.at(end, this.#clock.now()) ?? this.#clock.now();
   }
 
-  /** Resolves at the next change, when the log is closed, or when the signal aborts. */
-  async changed(signal: AbortSignal): Promise<void> {
-    if (this.#isClosed || signal.aborted) return;
+  /** Note this before reading, and give it to `changed`, so that output during the read is not missed. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** Resolves once there are more changes than `seen`, when the log is closed, or when the signal aborts. */
+  async changed(signal: AbortSignal, seen = this.#changes): Promise<void> {
+    if (this.#changes > seen || this.#isClosed || signal.aborted) return;
     const { promise, resolve } = withResolvers();
     this.#waiting.add(resolve);
     signal.addEventListener("abort", resolve);
@@ -145,6 +151,7 @@ export class ContainerLog {
   }
 
   #wake(): void {
+    this.#changes += 1;
     for (const resolve of this.#waiting) resolve();
   }
 }

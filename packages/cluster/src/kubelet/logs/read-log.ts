@@ -45,10 +45,10 @@ async function* selected(
   yield* options.tailLines === undefined ? present : tail(present, options.tailLines);
   if (!options.follow) return;
   while (!signal.aborted) {
-    const isLast = log.isClosed;
+    const { isClosed: isLast, changes } = log;
     yield* cursor.present(isLast);
     if (isLast) return;
-    if (cursor.isCaughtUp) await log.changed(signal);
+    if (cursor.isCaughtUp) await log.changed(signal, changes);
   }
 }
 
