@@ -114,10 +114,13 @@ describe("snapshots", () => {
     const three = await open(3, { limits });
     const [away = 0, stays = 0] = await three.followers();
     await three.crash(away);
-    await fill(three, stays, 400);
+    const segments = (number: number) => readdir(join(three.dir, String(number), "log"));
+    const [first] = await segments(stays);
+    await fill(three, stays, 400, 100);
     const leader = await three.leader();
     await until(() => three.get(leader).raft.status().firstIndex > 300, "a compacted log");
-    expect((await readdir(join(three.dir, String(leader), "log"))).length).toBeLessThan(4);
+    // Every member's first segment has this name. Files are removed after the entries in memory.
+    await until(async () => !(await segments(leader)).includes(first), "the removal of the first segment");
     await three.start(away);
     await converged(three);
     expect(three.get(away).raft.status().snapshotIndex).toBeGreaterThan(300);
