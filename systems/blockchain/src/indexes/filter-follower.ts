@@ -60,7 +60,7 @@ export class FilterFollower implements FilterIndex {
   async caughtUp(): Promise<boolean> {
     this.#follow();
     if (this.#isSynced) await this.#run;
-    return this.#isSynced;
+    return this.#isSynced && !this.#mustReopen;
   }
 
   filters(entries: readonly ChainEntry[]): ReturnType<FilterIndex["filters"]> {

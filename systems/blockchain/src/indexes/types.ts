@@ -12,7 +12,10 @@ export interface FilterIndex {
    * leaps to a snapshot.
    */
   readonly isSynced: boolean;
-  /** Waits until the filters up to the current tip exist. Returns false at once while older ones are still missing. */
+  /**
+   * Waits until the filters up to the current tip exist. Returns false if one of them could not be made, and at once
+   * while older ones are still missing.
+   */
   caughtUp(): Promise<boolean>;
   /** Undefined if one of the blocks has no filter here. */
   filters(entries: readonly ChainEntry[]): Promise<readonly Buffer[] | undefined>;

@@ -136,6 +136,26 @@ it("the block filter index lets blocks be pruned only once their filters are dur
   await index.close();
 });
 
+it("the block filter index is not caught up while the filter of a new block can't be written", async () => {
+  const database = await openDatabase({ dir: join(dir, "block-filters") });
+  let isFailing = false;
+  const failing = {
+    ...database,
+    write: async (...args: Parameters<typeof database.write>) => {
+      if (isFailing) throw new Error("the disk failed");
+      await database.write(...args);
+    },
+  };
+  const index = new FilterFollower(chain, new FilterStore(failing), silentLogger);
+  await expectWhole(index);
+  isFailing = true;
+  await add([makeBlock(genesis)]);
+  expect(await index.caughtUp()).toBe(false);
+  isFailing = false;
+  await expectWhole(index);
+  await index.close();
+});
+
 it("the block filter index recovers from restored backups, reorganisations and failed writes", {
   timeout: 120_000,
 }, async () => {
@@ -160,7 +180,7 @@ it("the block filter index recovers from restored backups, reorganisations and f
     await add(line.slice(keep));
     if (random.chance(0.5)) {
       // If the write fails after the last block came, only a question leads to another attempt.
-      await expect.poll(async () => (await index.caughtUp()) && index.best === chain.tip).toBe(true);
+      await expect.poll(() => index.caughtUp()).toBe(true);
       await expectWhole(index);
     }
     await index.close();
