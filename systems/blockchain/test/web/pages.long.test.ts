@@ -68,7 +68,7 @@ describe.skipIf(!executablePath)("the web UI", () => {
     await page.keyboard.type("17");
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "Block 17", exact: true }).waitFor();
-    expect(await page.evaluate("document.activeElement.tagName")).toBe("H1");
+    await expect.poll(() => page.evaluate("document.activeElement.tagName")).toBe("H1");
     await page.getByLabel("Search").fill(address);
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "Address: mine" }).waitFor();
