@@ -2,7 +2,13 @@ import { LeaseLogError } from "@coracle/lease-log";
 import { silentLogger } from "@coracle/pod";
 import { describe, expect, it } from "vitest";
 import { PreferredPrimary } from "../src/node/preferred-primary.ts";
-import { HEAD_START_MS, HONOURED_ANNOTATION, headStart, nextPreferredStep } from "../src/node/preferred-rules.ts";
+import {
+  FIRST_HEAD_START_MS,
+  HEAD_START_MS,
+  HONOURED_ANNOTATION,
+  headStart,
+  nextPreferredStep,
+} from "../src/node/preferred-rules.ts";
 import { createDiskGuard } from "../src/store/disk-guard.ts";
 
 const state = { wanted: 1, honoured: "0", id: "kvstore-0", set: "kvstore", inSync: ["kvstore-0", "kvstore-1"] };
@@ -18,14 +24,20 @@ describe("the preferred primary (MASTER_ORDINAL)", () => {
     expect(nextPreferredStep({ ...state, ...change })).toMatchObject(step);
   });
 
+  const absent = { holder: undefined, epoch: 0 };
+  const free = { holder: undefined, epoch: 1 };
+
   it.each([
-    ["others wait on a first start", {}, false, 0, true],
-    ["but not for ever", {}, false, HEAD_START_MS, false],
-    ["not while somebody holds the Lease", {}, true, 0, false],
-    ["not after a failover", { honoured: "1" }, false, 0, false],
-    ["the wanted pod never waits", { id: "kvstore-1" }, false, 0, false],
-  ])("%s", (_, change, isHeld, uptimeMs, waits) => {
-    expect(headStart({ ...state, ...change }, isHeld, uptimeMs) !== undefined).toBe(waits);
+    ["others wait on a first start", {}, undefined, 0, true],
+    ["also for a pod that starts five seconds later", {}, absent, 5000, true],
+    ["but not for ever", {}, absent, FIRST_HEAD_START_MS, false],
+    ["they wait after a restart with a new value", {}, free, 0, true],
+    ["but only briefly", {}, free, HEAD_START_MS, false],
+    ["not while somebody holds the Lease", {}, { holder: "kvstore-2", epoch: 1 }, 0, false],
+    ["not after a failover", { honoured: "1" }, free, 0, false],
+    ["the wanted pod never waits", { id: "kvstore-1" }, absent, 0, false],
+  ])("%s", (_, change, lease, uptimeMs, waits) => {
+    expect(headStart({ ...state, ...change }, lease, uptimeMs) !== undefined).toBe(waits);
   });
 
   it("is retried only after a delay when the switchover fails", async () => {

@@ -64,7 +64,7 @@ export class PreferredPrimary {
   /** Why this pod should not take the Lease yet (see `headStart`). */
   abstention(): string | undefined {
     const { observed } = this.#options.election;
-    return headStart(this.#state(), observed?.holder !== undefined, this.#now() - this.#startedAt);
+    return headStart(this.#state(), observed, this.#now() - this.#startedAt);
   }
 
   /** Checks once. Never rejects. */
