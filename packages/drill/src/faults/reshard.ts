@@ -67,7 +67,7 @@ class Resharding {
   }
 
   async through(steps: readonly number[]): Promise<void> {
-    const { context, log } = this.#input;
+    const { context, plugin, pods, wait, log } = this.#input;
     const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
     log("writing keys, so that moves take time");
     const takeBack = await this.#plugin.fill(context.access, prefix);
@@ -80,6 +80,8 @@ class Resharding {
     } finally {
       await stopCounting();
     }
+    // The last attack may have come after the last move, so that nothing has waited for its victim yet.
+    await wait(() => plugin.unsettled(context.access, pods().length));
     this.#lostKeys = await takeBack();
   }
 
