@@ -47,15 +47,15 @@ export function startWriter(host: string, port: number): Writer {
 }
 
 /** Never repeats a command by itself, because a repeated write would hide a lost one. */
-export function connect(host: string, port: number): Redis {
+export function connect(host: string, port: number, timeoutMs = 2000): Redis {
   const client = new Redis({
     host,
     port,
     maxRetriesPerRequest: 0,
     retryStrategy: null,
     autoResendUnfulfilledCommands: false,
-    commandTimeout: 2000,
-    connectTimeout: 2000,
+    commandTimeout: timeoutMs,
+    connectTimeout: timeoutMs,
   } as never);
   client.on("error", () => {});
   return client;
@@ -63,7 +63,7 @@ export function connect(host: string, port: number): Redis {
 
 /** The keys that cannot be read back with their values. */
 export async function lost(host: string, port: number, keys: readonly string[]): Promise<string[]> {
-  const client = connect(host, port);
+  const client = connect(host, port, 30_000);
   try {
     const missing: string[] = [];
     for (let from = 0; from < keys.length; from += 500) {
