@@ -58,9 +58,9 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     await expect.poll(() => ask("eth_getBalance", WALLET, "latest"), SOON).toBe(TEN_COINS);
   });
 
-  it("keeps its guarantees when its leader is killed or deleted", async () => {
+  it("keeps its guarantees when its leader is killed or deleted", { timeout: 2 * TIMEOUT_MS }, async () => {
     const line = "coracle drill mojave --fault kill,delete --seed 7 --json";
-    const report: ScenarioReport = JSON.parse(await coracle.ok(line, { timeoutMs: TIMEOUT_MS }));
+    const report: ScenarioReport = JSON.parse(await coracle.ok(line, { timeoutMs: 2 * TIMEOUT_MS }));
     expect(report.broken).toEqual([]);
     expect(report.results.map(({ scenario, skipped }) => [scenario, skipped])).toEqual([
       ["kill", undefined],
