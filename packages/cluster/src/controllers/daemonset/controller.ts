@@ -35,12 +35,13 @@ export function daemonSetController(context: ControllerContext): Controller {
       await Promise.all(create.map((node) => pods.create(set, daemonPod(set, template, node, observed.hash))));
     }
     const present = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, set));
-    await writeStatus(set, daemonSetStatus({ ...observed, pods: present, now: clock.now() }));
+    await writeStatus(set, daemonSetStatus({ ...observed, pods: present }));
     const inUse = new Set(
       revisions.filter((each) => usesRevision(present, hashOf(each))).map(({ metadata }) => metadata.name),
     );
     await trimHistory(registry, revisions, set.spec?.revisionHistoryLimit ?? 10, inUse.add(current.metadata.name));
-    return shortestDelay(present.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, clock.now())));
+    // By the time of the plan and the status, or a pod that has become available since then is never counted.
+    return shortestDelay(present.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now)));
   }
 
   async function writeStatus({ metadata }: Stored<DaemonSet>, status: DaemonSet["status"]): Promise<void> {

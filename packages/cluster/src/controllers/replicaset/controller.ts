@@ -54,9 +54,11 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
     const owned = (await claimChildren(registry, "pods", set, selectorOf(set.spec))) as Stored<Pod>[];
     const failed = isDeleting(set) ? undefined : await scale(set, owned.filter(isActive));
     const active = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, set) && isActive(pod));
-    await writeStatus(set, active, failed?.failure);
+    // One time for the status and the delay, or a pod that becomes available between them is in neither.
+    const now = clock.now();
+    await writeStatus(set, active, now, failed?.failure);
     if (failed) throw failed.error;
-    return nextAvailableMs(set, active, clock.now());
+    return nextAvailableMs(set, active, now);
   }
 
   /** Creates or deletes pods until the number is right. Returns the first error, if any. */
@@ -74,12 +76,12 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
     return { error, failure };
   }
 
-  async function writeStatus(set: Stored<ReplicaSet>, active: readonly Stored<Pod>[], failure?: Failure) {
+  async function writeStatus(set: Stored<ReplicaSet>, active: readonly Stored<Pod>[], now: number, failure?: Failure) {
     const { namespace = "", name: setName } = set.metadata;
     const change = (draft: ApiObject) => {
       // `observedGeneration` must be the generation that this reconcile has seen, not a newer one.
       const seen = { ...draft, metadata: { ...draft.metadata, generation: set.metadata.generation } } as ReplicaSet;
-      Object.assign(draft, { status: replicaSetStatus(seen, active, clock.now(), failure) });
+      Object.assign(draft, { status: replicaSetStatus(seen, active, now, failure) });
     };
     await registry.modify<string>(resource, namespace, setName, change, { subresource: "status", fieldManager: name });
   }
