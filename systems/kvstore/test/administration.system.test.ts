@@ -209,16 +209,7 @@ describe("INFO", () => {
     Object.fromEntries([...answer.matchAll(/^([a-z]\S*?):(.*?)\r?$/gm)].map(([, name, value]) => [name, value]));
 
   it("reports correct values in the fields that Prometheus exporters read", async () => {
-    await here(
-      "flushall",
-      "config resetstat",
-      "set a 1 px 100000",
-      "set b 2",
-      "get a",
-      "get a",
-      "get none",
-      "incr x y",
-    );
+    await here("flushall", "config resetstat", "set a 1 px 99999", "set b 2", "get a", "get a", "get none", "incr x y");
     const { keyspace_hits, keyspace_misses, db0, cmdstat_get, errorstat_ERR, ...fields } = fieldsOf(
       (await here("info all"))[0],
     );
