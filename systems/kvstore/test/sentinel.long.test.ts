@@ -46,7 +46,9 @@ it.runIf(redisCli && program("openssl"))(
     expect(await writeOnPrimary("first")).toBe(first.id);
 
     const commands = group.members.find(({ id }) => id !== first.id);
+    let former = first;
     const failover = async () => {
+      former = await group.settled();
       const login = [
         "--tls",
         "--cacert",
@@ -61,14 +63,14 @@ it.runIf(redisCli && program("openssl"))(
       const words = ["-p", String(commands?.replica.sentinel?.port), "sentinel", "failover", "mymaster"];
       return (await promisify(execFile)(redisCli, [...login, ...words])).stdout;
     };
-    // On a busy machine, the successor may be too slow.
+    // On a busy machine, the successor may be too slow, and lead all the same. The next attempt then replaces it.
     await eventually(failover, (answer) => answer === "OK\n");
     const second = await group.settled();
     expect(await writeOnPrimary("second")).toBe(second.id);
-    expect(second.id).not.toBe(first.id);
+    expect(second.id).not.toBe(former.id);
 
     await second.stop();
-    await first.stop();
+    await former.stop();
     expect(await writeOnPrimary("third")).toBe(group.members[0]?.id);
     expect((await client.smembers("written")).sort()).toEqual(["first", "second", "third"]);
     client.disconnect();
