@@ -1,5 +1,6 @@
 /** The command line's connection to a server. It sends commands and follows redirections to the primary. */
 import { connect, type Socket } from "node:net";
+import { createSerialQueue } from "@coracle/base/async";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
@@ -31,6 +32,8 @@ export class Client implements AsyncDisposable {
   readonly #parser = new ReplyParser();
   #wake: (() => void) | undefined;
   #failure: KvStoreError | undefined;
+  /** Replies come in the order of the commands, so their callers take turns in reading them. */
+  readonly #inOrder = createSerialQueue();
 
   private constructor(socket: Socket, target: Target) {
     this.#socket = socket;
@@ -55,7 +58,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Resolves with the reply to one command. Rejects with `refused` for an error reply, and with `connection` if the
-   * connection is lost.
+   * connection is lost. Several calls may be under way at once.
    */
   async call(...words: readonly Word[]): Promise<Reply> {
     this.#socket.write(encodeRequest(words));
@@ -78,9 +81,11 @@ export class Client implements AsyncDisposable {
   /** Like `callAll`, but error replies are among the results. */
   async callEach(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
     this.#socket.write(Buffer.concat(commands.map(encodeRequest)));
-    const replies: Reply[] = [];
-    while (replies.length < commands.length) replies.push(await this.next());
-    return replies;
+    return this.#inOrder(async () => {
+      const replies: Reply[] = [];
+      while (replies.length < commands.length) replies.push(await this.#read());
+      return replies;
+    });
   }
 
   /** @deprecated Use `call`. */
@@ -91,7 +96,11 @@ export class Client implements AsyncDisposable {
   readonly askEach = this.callEach;
 
   /** Resolves with the next reply, whichever command it belongs to. */
-  async next(): Promise<Reply> {
+  next(): Promise<Reply> {
+    return this.#inOrder(() => this.#read());
+  }
+
+  async #read(): Promise<Reply> {
     for (;;) {
       const reply = this.#parser.next();
       if (reply !== undefined) return reply;

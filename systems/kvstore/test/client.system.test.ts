@@ -1,0 +1,12 @@
+import { expect, it } from "vitest";
+import { Client } from "../src/client/client.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+it("calls that are under way at once on one client each get their own replies", async () => {
+  await using solo = await startSolo();
+  await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
+  const incr = ["INCR", "n"];
+  const refused = () => client.call("NONE").catch((error) => error.code);
+  const calls = [client.call(...incr), client.callAll([incr, incr]), refused(), client.call(...incr)];
+  expect(await Promise.all(calls)).toEqual([1, [2, 3], "refused", 4]);
+});
