@@ -176,6 +176,20 @@ it("PUBLISH reaches the subscribers of all shards, and SPUBLISH only those of th
   expect(await here.sendLine("ping")).toContain("*3 [$8 smessage, $1 b, $5 first]");
 });
 
+it("a refused PUBLISH reaches no other shard", async () => {
+  using here = await TestConnection.open(ports[0]);
+  using there = await TestConnection.open(ports[1]);
+  await here.sendLine(`psubscribe *${"?".repeat(1800)}`);
+  await there.sendLine("psubscribe x*");
+  const replies = await send(ports[0], ["publish", "x".repeat(200_000), "refused"], ["publish", "x", "sent"]);
+  expect(replies).toEqual([expect.stringContaining("the name of the channel is too long"), expect.any(String)]);
+  const heard: string[] = [];
+  await until(
+    async () => heard.push(...(await there.sendLine("ping")).filter((frame) => frame.includes("message"))) > 0,
+  );
+  expect(heard).toEqual(["*4 [$8 pmessage, $2 x*, $1 x, $4 sent]"]);
+});
+
 it("ioredis in cluster mode discovers both shards", async () => {
   const client = new Cluster([{ host: HOST, port: ports[0] }]);
   try {
