@@ -129,3 +129,17 @@ it("a client that is disconnected during its long transaction keeps no subscript
   await expect.poll(() => seen, { timeout: 20_000 }).toContain("done");
   expect(await sendLines("pubsub channels kept")).toEqual([expect.not.stringContaining("kept")]);
 });
+
+it("RESET ends very many subscriptions in turns, and all of them before it answers", async () => {
+  const channels = Array.from({ length: 1001 }, (_, i) => `r${i}`);
+  endEveryTurn();
+  const left: number[] = [];
+  const { forget } = Channels.prototype;
+  vi.spyOn(Channels.prototype, "forget").mockImplementation(function (this: Channels, session) {
+    setImmediate(() => left.push(session.subscriptions.channel.size));
+    return forget.call(this, session);
+  });
+  const replies = await send(solo.server.port, ["subscribe", ...channels], ["reset"], ["pubsub", "channels", "r*"]);
+  expect(replies.slice(-2)).toEqual(["+RESET", "*0"]);
+  expect(Math.max(...left)).toBe(1000);
+});

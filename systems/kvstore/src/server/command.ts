@@ -83,7 +83,7 @@ export interface CommandResult {
   readonly reply: Reply;
   readonly operations: readonly Operation[];
   /** Actions that others notice, such as messages. They run only once the operations are safe. */
-  readonly afterCommit?: readonly (() => void)[];
+  readonly afterCommit?: readonly (() => unknown)[];
   /** For SELECT: the database of the commands that follow in the script or transaction. */
   readonly database?: number;
 }

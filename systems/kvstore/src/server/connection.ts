@@ -26,6 +26,7 @@ import { isLeftUnanswered } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { drained } from "./sockets.ts";
+import { nextTurn, Turn } from "./turns.ts";
 
 /** The most calls in one group. */
 const MAX_GROUP_CALLS = 1024;
@@ -80,7 +81,7 @@ export class Connection {
   #aheadBytes = 0;
   /** How many clients share the memory of the last message. */
   #sharers = 1;
-  #turnEndsAt: number | undefined;
+  #turn: Turn | undefined;
   #isRunning = false;
   #isRetiring = false;
   #isSending = false;
@@ -214,11 +215,11 @@ export class Connection {
 
   /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
   #yields(): boolean {
-    this.#turnEndsAt ??= performance.now() + TURN_MS;
-    if (performance.now() < this.#turnEndsAt) return false;
-    this.#turnEndsAt = undefined;
+    this.#turn ??= Turn.byClock(TURN_MS);
+    if (!this.#turn.isOver()) return false;
+    this.#turn = undefined;
     this.#sendSoon();
-    setImmediate(() => this.#run());
+    void nextTurn().then(() => this.#run());
     return true;
   }
 
@@ -229,7 +230,8 @@ export class Connection {
   #pause(): void {
     if (this.#broken) writeReply(this.#output, new ReplyError(`ERR ${this.#broken.message}`), 2);
     this.#isRunning = false;
-    this.#turnEndsAt = undefined;
+    // The rest of a request may be read at once, before anybody else is served.
+    if (!this.#hasRequests) this.#turn = undefined;
     const isLast = this.#broken !== undefined || this.#isRetiring;
     if (isLast) this.#send();
     else this.#sendSoon();
@@ -243,7 +245,7 @@ export class Connection {
   #execute(group: CallGroup): boolean {
     let isWaiting = false;
     let isAnswered = false;
-    if (group.kind === "session") this.#turnEndsAt ??= performance.now() + TURN_MS;
+    if (group.kind === "session") this.#turn ??= Turn.byClock(TURN_MS);
     this.session.execute(group.kind, group.calls, (replies) => {
       this.#answer(group, replies);
       this.session.pushHeld();

@@ -1,11 +1,14 @@
 /** Long work on the serving thread that touches no data, and so can stop now and then to let other clients be served. */
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as immediate } from "node:timers/promises";
 
 /** Nearly always a value. Awaiting each would take longer than the work does. */
 export type MaybePromise<T> = T | Promise<T>;
 
 export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
   value instanceof Promise ? value.then(next) : next(value);
+
+/** Resolves once the sockets have been read again. After a socket's event, a single `setImmediate` comes before that. */
+export const nextTurn = (): Promise<void> => immediate().then(() => immediate());
 
 const TURN_MS = 20;
 /** Reading the processor time takes a system call, which short work is spared. */
@@ -14,11 +17,18 @@ const UNMEASURED_MS = 2;
 /** A span of processor time. By the clock, a busy machine would break up short work too. */
 export class Turn {
   readonly #lengthMs: number;
-  #checkAt = performance.now() + UNMEASURED_MS;
+  #checkAt: number;
   #usage: NodeJS.CpuUsage | undefined;
 
-  constructor(lengthMs = TURN_MS) {
+  /** The turn has `lengthMs` of processor time after the first `unmeasuredMs` by the clock. */
+  constructor(lengthMs = TURN_MS, unmeasuredMs = UNMEASURED_MS) {
     this.#lengthMs = lengthMs;
+    this.#checkAt = performance.now() + unmeasuredMs;
+  }
+
+  /** For work that loses nothing by an early break. Such a turn is also over if its very first step was long. */
+  static byClock(lengthMs = TURN_MS): Turn {
+    return new Turn(0, lengthMs);
   }
 
   isOver(): boolean {
@@ -33,7 +43,11 @@ export class Turn {
 }
 
 /** Like `map`, but waits for each result, and for the event loop after each turn. Short work needs no promise. */
-export function mapInTurns<T, R>(items: readonly T[], each: (item: T) => MaybePromise<R>): MaybePromise<R[]> {
+export function mapInTurns<T, R>(
+  items: readonly T[],
+  each: (item: T) => MaybePromise<R>,
+  firstTurn = new Turn(),
+): MaybePromise<R[]> {
   const results: R[] = [];
   const resume = (turn: Turn): MaybePromise<R[]> => {
     while (results.length < items.length) {
@@ -43,8 +57,8 @@ export function mapInTurns<T, R>(items: readonly T[], each: (item: T) => MaybePr
     }
     return results;
   };
-  const resumeLater = (): Promise<R[]> => nextTurn().then(() => resume(new Turn()));
-  return resume(new Turn());
+  const resumeLater = (): Promise<R[]> => nextTurn().then(() => resume(Turn.byClock()));
+  return resume(firstTurn);
 }
 
 /** Runs tasks in order, each at once unless an earlier one is not done, or the earlier ones have used up the turn. */

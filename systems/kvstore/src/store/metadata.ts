@@ -10,6 +10,7 @@ import { OK, type Reply } from "../reply.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
 import { clearsOneDatabase, type Keyspace, MAX_ROW_KEY_BYTES, type ReadablePartsTable, type Row } from "./keyspace.ts";
+import { chargeSteps } from "./meter.ts";
 import { valueIn } from "./value.ts";
 
 /** Tables of id 0, whose numbers must never change; parts.ts defines the lower ones. */
@@ -17,6 +18,8 @@ const KINDS = { libraries: 2, users: 3, scripts: 4 } as const;
 export type MetadataKind = keyof typeof KINDS;
 export const METADATA_KINDS = Object.keys(KINDS) as readonly MetadataKind[];
 
+/** What one change takes beside its rows, so that an entry of very many counts as long. */
+const NOTE_STEPS = 15;
 const SYSTEM_ID = 0;
 const MARK = Buffer.alloc(0);
 /** The bytes before the name in a row's key. */
@@ -92,6 +95,7 @@ export const metadataArguments = (
 const note: Edit = (space, [kind, mark, ...changes]) => {
   const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   const table = kind?.[0] ?? 0;
+  chargeSteps(NOTE_STEPS);
   // A new shard has its copy by now, and no client knows it yet. Only a missing script is sent again.
   if (table !== KINDS.scripts) space.ownership.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {

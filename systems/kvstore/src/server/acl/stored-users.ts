@@ -17,6 +17,10 @@ export interface UserTotals {
   readonly sizeBytes: number;
 }
 
+interface MarkedTotals extends UserTotals {
+  readonly mark: Buffer;
+}
+
 interface Parsed {
   readonly user: User;
   readonly text: Buffer;
@@ -36,7 +40,9 @@ export class StoredUsers {
   /** The oldest comes first. */
   readonly #parsed = new Map<string, Parsed>();
   #keptBytes = 0;
-  #totals: (UserTotals & { readonly mark: Buffer }) | undefined;
+  #totals: MarkedTotals | undefined;
+  /** Kept apart, since changes that are not committed yet replace the others. */
+  #committedTotals: MarkedTotals | undefined;
 
   constructor(catalog: CommandCatalog) {
     this.#catalog = catalog;
@@ -76,13 +82,21 @@ export class StoredUsers {
 
   totals(parts: ReadablePartsTable): UserTotals {
     const mark = versionOf(parts, "users");
-    if (mark && this.#totals?.mark.equals(mark)) return this.#totals;
+    const known = mark && [this.#totals, this.#committedTotals].find((totals) => totals?.mark.equals(mark));
+    if (known) return known;
     const totals = { count: 0, sizeBytes: 0 };
     for (const [name, text] of walkMetadata(parts, "users")) {
       totals.count++;
       totals.sizeBytes += name.length + text.length;
     }
     this.setTotals(parts, totals);
+    return totals;
+  }
+
+  /** Like `totals`, for the store itself instead of an overlay. */
+  committedTotals(parts: ReadablePartsTable): UserTotals {
+    const [totals, mark] = [this.totals(parts), versionOf(parts, "users")];
+    this.#committedTotals = mark && { ...totals, mark: Buffer.from(mark) };
     return totals;
   }
 

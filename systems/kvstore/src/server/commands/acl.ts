@@ -16,7 +16,7 @@ import type { PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { checked, checkMeterFor } from "../session/users.ts";
-import { andThen, mapInTurns } from "../turns.ts";
+import { andThen, mapInTurns, Turn } from "../turns.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";
@@ -279,7 +279,8 @@ const list: Handler = (session) => {
     const user = users.peek(name);
     return user ? [fromLatin1(`user ${name} ${user.words.join(" ")}`)] : [];
   };
-  const lines = isListLong(session) ? mapInTurns(users.names, lineOf) : users.names.map(lineOf);
+  const turn = Turn.byClock();
+  const lines = isListLong(session) ? mapInTurns(users.names, lineOf, turn) : users.names.map(lineOf);
   return andThen(lines, (all) => all.flat());
 };
 

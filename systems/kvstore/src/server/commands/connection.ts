@@ -1,4 +1,5 @@
 /** Commands about the connection itself. */
+
 import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
@@ -7,6 +8,7 @@ import { isSubscribed } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
+import { andThen, type MaybePromise } from "../turns.ts";
 import { VERSION } from "../version.ts";
 import { CLIENT_COMMAND, refuseName } from "./client.ts";
 
@@ -85,8 +87,10 @@ const greeting = (session: Session): Reply =>
     ["modules", []],
   ]);
 
-function reset(session: Session): Reply {
-  session.server.channels.forget(session);
+const reset = (session: Session): MaybePromise<Reply> =>
+  andThen(session.server.channels.forget(session), () => resetState(session));
+
+function resetState(session: Session): Reply {
   session.server.tracking.stop(session);
   session.server.monitors.remove(session);
   session.client.reset();

@@ -13,7 +13,7 @@ import { readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "..
 import { type Session, stopMessages } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
 import { andThen, type MaybePromise, mapInTurns, Turn } from "../turns.ts";
-import { type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
+import { type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
 
 /** Longer than other turns, since what was done until then is done again. */
 const FIRST_ATTEMPT_MS = 40;
@@ -47,11 +47,11 @@ export class PlannedTransaction {
     const budget = new ReplyBudget(session, this.#queued);
     const turn = new Turn(FIRST_ATTEMPT_MS);
     // Known beforehand, so that commands such as CLIENT SETNAME need not run twice.
-    const needsTurns = this.#queued.some((item) => takesTurns(session, item));
+    const needsTurns = someTakeTurns(session, this.#queued);
     const outcomes = unlessLong(session.server.workLimits, () => {
       const done: CommandResult[] = [];
       for (const item of this.#queued) {
-        if (needsTurns || turn.isOver() || takesTurns(session, item)) {
+        if (needsTurns || turn.isOver()) {
           this.#needsThreads = false;
           return LONG;
         }

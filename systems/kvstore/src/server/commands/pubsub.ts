@@ -7,7 +7,7 @@ import { forward } from "../cluster/messages.ts";
 import { type Args, at } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
-import { type ChannelKind, countOf, isSubscribed } from "../session/channels.ts";
+import { type ChannelKind, countOf, FEW_CHANNELS, isSubscribed } from "../session/channels.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { andThen, type MaybePromise, mapInTurns } from "../turns.ts";
@@ -20,9 +20,6 @@ const total = (session: Session, kind: ChannelKind): number =>
 const refuseOnReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
   activeShards(backend) ? undefined : refuseUnlessPrimary(backend);
 
-/** Up to so many channels are handled in one piece. */
-const FEW_CHANNELS = 1000;
-
 /** Handles and confirms each channel. */
 function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Reply): MaybePromise<Reply> {
   if (names.length <= FEW_CHANNELS) return new MultipleReplies(names.map(each));
@@ -31,7 +28,7 @@ function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Re
   session.holdPushes();
   const replies = mapInTurns(names, (name) => encoded(each(name), session.respVersion));
   return andThen(replies, (all) => {
-    if (!connectionOf(session)) channels.forget(session);
+    if (!connectionOf(session)) void channels.forget(session);
     return new MultipleReplies(all);
   });
 }

@@ -108,7 +108,7 @@ const infoStream: Info = (space, [word, key, ...words]) => {
   }
   return new ReplyMap([
     ...common,
-    ["entries", [...stream.range({ limit })].map(entryReply)],
+    ["entries", Array.from(stream.range({ limit }), fullEntry)],
     ["groups", groups.all().map((group) => fullGroup(stream, groups, group, limit))],
   ]);
 };
@@ -130,9 +130,15 @@ function chargeMap(): void {
 }
 
 /** For beginning a walk, however few rows it reads. */
-const WALK_STEPS = 30;
-const MAP_STEPS = 30;
+const WALK_STEPS = 60;
+const MAP_STEPS = 45;
+const ENTRY_STEPS = 4;
 const MAP_BYTES = 3 * OBJECT_BYTES;
+
+const fullEntry: typeof entryReply = (entry) => {
+  chargeSteps(ENTRY_STEPS);
+  return entryReply(entry);
+};
 
 /** Reads only the pending entries that it shows. */
 function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, limit: number): Reply {

@@ -2,6 +2,7 @@
 import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { metered, WorkMeter } from "../../store/meter.ts";
 import { encoded } from "../encoded-reply.ts";
+import { countOf, FEW_CHANNELS } from "../session/channels.ts";
 import type { Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { andThen, type MaybePromise } from "../turns.ts";
@@ -13,6 +14,16 @@ export interface QueuedInDatabase extends QueuedCommand {
 
 export const takesTurns = (session: Session, { command, args }: QueuedCommand): boolean =>
   command.kind === "session" && command.takesTurns?.(session, args) === true;
+
+/** Like `takesTurns` before any command has run. An UNSUBSCRIBE may end the subscriptions of all before it. */
+export function someTakeTurns(session: Session, queued: readonly QueuedCommand[]): boolean {
+  let channels = countOf(session) + session.subscriptions.shard.size;
+  return queued.some((item) => {
+    const { name, channelArgs } = item.command;
+    if (channelArgs === "all" || channelArgs === "patterns") channels += item.args.length;
+    return takesTurns(session, item) || (channels > FEW_CHANNELS && name.endsWith("unsubscribe"));
+  });
+}
 
 /** Bounds the replies of a transaction together, and the work of its reads. */
 export class ReplyBudget {

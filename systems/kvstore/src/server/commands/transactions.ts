@@ -20,7 +20,7 @@ import { answerLongReads } from "../session/reads.ts";
 import { type Session, stopMessages } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
-import { andThen, type MaybePromise, mapInTurns, Turn } from "../turns.ts";
+import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../turns.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
 import { type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
 
@@ -89,6 +89,9 @@ function refuseByRules(session: Session, queued: readonly QueuedCommand[], atMul
   return undefined;
 }
 
+/** With more, each pass over them takes long enough to serve others in between. */
+const MANY_COMMANDS = 10_000;
+
 async function exec(session: Session): Promise<Reply> {
   const { transaction } = session;
   if (!transaction.isOpen) return new ReplyError("ERR EXEC without MULTI");
@@ -96,6 +99,7 @@ async function exec(session: Session): Promise<Reply> {
   transaction.close();
   transaction.isExecuting = true;
   try {
+    if (queued.length > MANY_COMMANDS) await nextTurn();
     return isSpoilt
       ? EXEC_ABORT
       : (refuseByRules(session, queued, user) ?? (await runQueued(session, queued, watched)));
@@ -139,6 +143,7 @@ const isPlanned = (command: Command): boolean => command.kind === "session" && c
 
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
 async function readAll(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
+  if (queued.length > MANY_COMMANDS) await nextTurn();
   const refusal = await admitRead(session);
   if (refusal) return refusal;
   const mayMove =
@@ -158,6 +163,8 @@ async function readAll(session: Session, queued: readonly QueuedInDatabase[]): P
 
 /** These decide which of the reads behind them are tracked, so they can't wait. */
 const ABOUT_TRACKING = /^client\|(tracking|trackinginfo|caching|getredir)$/;
+const isAboutTracking = ({ command, args }: QueuedCommand): boolean =>
+  command.name === "client" && ABOUT_TRACKING.test(fullNameOf(command, args));
 
 /** Runs the commands in order for one turn. Of the rest, the reads run at once, and the others later. */
 function readHere(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
@@ -169,9 +176,9 @@ function readHere(session: Session, queued: readonly QueuedInDatabase[]): Promis
     if (command.kind === "write") return null;
     if (command.kind === "read") return budget.read(() => session.runRead(command, args, database));
     isLate ||= turn.isOver() || takesTurns(session, item);
-    return isLate && !ABOUT_TRACKING.test(fullNameOf(command, args)) ? LATER : runInSession(session, item, budget);
+    return isLate && !isAboutTracking(item) ? LATER : runInSession(session, item, budget);
   });
-  return finish(session, queued, replies, budget);
+  return finish(session, queued, replies, budget, turn);
 }
 
 /** Stands for the reply to a command of the session that has not run yet. */
@@ -196,6 +203,7 @@ async function finish(
   queued: readonly QueuedCommand[],
   replies: Unfinished[],
   budget: ReplyBudget,
+  turn?: Turn,
 ): Promise<Reply> {
   const { afterCommit, connectionOf } = session.server;
   const runOne = (index: number): MaybePromise<unknown> => {
@@ -211,7 +219,7 @@ async function finish(
   const left: number[] = [];
   for (let index = replies.indexOf(LATER); index >= 0; index = replies.indexOf(LATER, index + 1)) left.push(index);
   if (left.length > 0) {
-    const runAll = () => mapInTurns(left, runOne);
+    const runAll = () => mapInTurns(left, runOne, turn);
     const done = queued.some(isPublishing) ? afterCommit.run(runAll) : runAll();
     if (done instanceof Promise) {
       // An invalidation must not come before the reply that it is about, nor a message before its subscription.

@@ -6,6 +6,7 @@ import { fromLatin1, latin1 } from "../../buffers.ts";
 import { PushMessage, type Reply, ReplyError } from "../../reply.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import { GlobIndex } from "../glob-index.ts";
+import { type MaybePromise, mapInTurns } from "../turns.ts";
 import type { Session } from "./session.ts";
 
 /** Channels by name, channel patterns, and the channels of SSUBSCRIBE, which are separate from the others. */
@@ -21,6 +22,9 @@ interface Pattern extends Subscription {
 }
 
 const isPattern = (subscription: Subscription): subscription is Pattern => "glob" in subscription;
+
+/** Up to so many channels are handled in one piece. */
+export const FEW_CHANNELS = 1000;
 
 /** The most subscriptions that one client may have. */
 const MAX_SUBSCRIPTIONS = 65_536;
@@ -89,10 +93,13 @@ export class Channels {
     this.#sizeBytes -= bytesOf(kind, id);
   }
 
-  /** Call this when the client has disconnected. */
-  forget(session: Session): void {
-    for (const kind of ["channel", "pattern", "shard"] as const)
-      for (const id of session.subscriptions[kind]) this.unsubscribe(session, kind, id);
+  /** Ends all subscriptions of a client, very many in turns. */
+  forget(session: Session): MaybePromise<unknown> {
+    if (!isSubscribed(session)) return undefined;
+    const steps = (["channel", "pattern", "shard"] as const).flatMap((kind) =>
+      Array.from(session.subscriptions[kind], (id) => () => this.unsubscribe(session, kind, id)),
+    );
+    return steps.length > FEW_CHANNELS ? mapInTurns(steps, (step) => step()) : steps.map((step) => step());
   }
 
   /** Returns how many clients received the message, or why none did. */

@@ -21,7 +21,7 @@ import {
 } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
-import { type MaybePromise, mapInTurns } from "../turns.ts";
+import { type MaybePromise, mapInTurns, nextTurn, Turn } from "../turns.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
@@ -49,11 +49,17 @@ export function runPlanned(
     const proposal = proposalOf(session, () => outcome, resolve);
     const run: Plan = (all, now) => {
       const space = all.database(session.database);
+      const turn = Turn.byClock(longScript.timeSliceMs / 2);
       outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
+      // A plan that writes nothing is acknowledged before anybody else is served.
+      if (outcome.afterCommit?.length && outcome.operations.length === 0 && turn.isOver())
+        outcome = { ...outcome, afterCommit: [nextTurn, ...outcome.afterCommit] };
       return outcome.operations;
     };
     const runLong: LongPlan = async (space, now, offload) => {
       try {
+        // The first attempt has just used up its time.
+        await nextTurn();
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
         if (lost) throw lost;

@@ -8,12 +8,15 @@ import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
 import { canReadNow } from "../access.ts";
 import { answerRead } from "../command.ts";
 import type { LongRead } from "../reads/long-reads.ts";
+import { nextTurn } from "../turns.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { admitRead } from "./read-access.ts";
 import type { Session } from "./session.ts";
 
 /** Some hundredths of a second. */
 const SLICE_STEPS = 50_000;
+/** If checking the reads against the rules of their user took more, others are served before the slice. */
+const LONG_CHECK_STEPS = 5000;
 /** Once the replies to a group of reads reach this size, the remaining reads wait. */
 const PART_BYTES = 1024 * 1024;
 /** Replies up to this size are sent even while those of other clients take too much memory. */
@@ -28,6 +31,12 @@ export function answerReads(
   done: OnReplies,
   failed: (error: unknown) => void,
 ): void {
+  if (session.client.checkSteps > LONG_CHECK_STEPS) {
+    nextTurn()
+      .then(() => answerLater(session, calls, done, false))
+      .catch(failed);
+    return;
+  }
   const replies = canReadNow(session.server.backend) ? inSlice(session, calls) : undefined;
   if (Array.isArray(replies)) done(replies);
   else answerLater(session, calls, done, replies === "long").catch(failed);

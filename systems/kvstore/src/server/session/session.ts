@@ -265,7 +265,7 @@ function answerOf(call: Call, reply: Reply): Reply {
 /** Ends all that sends messages to a client. Call this when it has disconnected. */
 export function stopMessages(session: Session): void {
   const { channels, monitors, tracking } = session.server;
-  channels.forget(session);
+  void channels.forget(session);
   monitors.remove(session);
   if (session.client.tracking) tracking.stop(session);
 }

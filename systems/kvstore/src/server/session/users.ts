@@ -80,7 +80,7 @@ export class Users {
   }
 
   get totals(): UserTotals {
-    return this.stored.totals(this.#parts);
+    return this.stored.committedTotals(this.#parts);
   }
 
   /** Like `find`, but the user is not kept in memory. */
