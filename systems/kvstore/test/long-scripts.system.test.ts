@@ -1,6 +1,7 @@
 /** Scripts that take long: what others may do meanwhile, how they are ended, and what is left of them. */
 import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { LongScript } from "../src/server/scripts/long-script.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -155,4 +156,15 @@ describe("a slow script", () => {
     expect(await other.append("b", "x")).toBe(1);
     expect(await ended).toBe("OK");
   });
+});
+
+it("new writes are refused as soon as the waiting ones are, even if the timer fired before its time", async () => {
+  const config = { busyMs: 1 };
+  let script!: LongScript;
+  await new Promise((refuseWaiting) => {
+    script = new LongScript(config, refuseWaiting);
+    script.expect({ name: "eval", isFunction: false, words: [] }, performance.now());
+    config.busyMs = 60_000;
+  });
+  expect(script.refusal?.message).toMatch(/^BUSY /);
 });

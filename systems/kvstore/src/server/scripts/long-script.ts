@@ -25,6 +25,8 @@ export interface ScriptCall {
 interface RunningScript extends ScriptCall {
   readonly startedAt: number;
   readonly timer: NodeJS.Timeout;
+  /** Whether the timer has fired, which may be a little early by `performance.now`. */
+  isOverdue?: boolean;
   thread?: ProgramThread;
   /** Why the script must end. */
   ending?: Error;
@@ -62,8 +64,8 @@ export class LongScript {
   /** The answer to commands that would have to wait. Undefined if there is no script, or it has not run for long. */
   get refusal(): ReplyError | undefined {
     const present = this.#running;
-    if (!present || performance.now() - present.startedAt < this.#busyMs) return undefined;
-    return busyWith(present);
+    const isBusy = present && (present.isOverdue || performance.now() - present.startedAt >= this.#busyMs);
+    return isBusy ? busyWith(present) : undefined;
   }
 
   /** How long a script may run on this thread. */
@@ -133,7 +135,9 @@ export class LongScript {
   }
 
   #stopWaiting(): void {
-    if (this.#running) this.#refuseWaiting(new KvStoreError("busy", busyWith(this.#running).message));
+    if (!this.#running) return;
+    this.#running.isOverdue = true;
+    this.#refuseWaiting(new KvStoreError("busy", busyWith(this.#running).message));
   }
 }
 
