@@ -10,6 +10,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { type Cloneable, fromCloneable, toCloneable } from "../../lua/cloneable.ts";
 import { ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
+import { nextTurn, Turn } from "../turns.ts";
 import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
 
@@ -81,9 +82,18 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
   });
   let end: ProgramThread["end"] = () => {};
   const result = new Promise<Result>((resolve, reject) => {
-    const answer = (value: Cloneable): void => {
+    let turn: Turn;
+    const send = (value: Cloneable): void => {
       port.postMessage(value);
       count(counts, ANSWERED);
+    };
+    // The last answer of a turn waits: Node would hand over a question that follows it at once, before it reads any socket.
+    const answer = (value: Cloneable): void => {
+      if (turn.isOver())
+        nextTurn()
+          .then(() => send(value))
+          .catch(reject);
+      else send(value);
     };
     const take = (message: Message): void => {
       if (message.kind === "log") {
@@ -99,10 +109,10 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
     };
     end = reject;
     port.on("message", (first: Message) => {
-      const deadline = performance.now() + TURN_MS;
+      turn = Turn.byClock(TURN_MS);
       try {
         take(first);
-        while (performance.now() < deadline) {
+        while (!turn.isOver()) {
           // Every question so far has its answer, so any other number means that there is a new one.
           Atomics.wait(counts, ASKED, Atomics.load(counts, ANSWERED), PAUSE_MS);
           const next = receiveMessageOnPort(port) as { readonly message: Message } | undefined;
