@@ -24,20 +24,20 @@ describe("the preferred primary (MASTER_ORDINAL)", () => {
     expect(nextPreferredStep({ ...state, ...change })).toMatchObject(step);
   });
 
-  const absent = { holder: undefined, epoch: 0 };
-  const free = { holder: undefined, epoch: 1 };
+  const empty = { isHeld: false, hasData: false };
+  const used = { isHeld: false, hasData: true };
 
   it.each([
-    ["others wait on a first start", {}, undefined, 0, true],
-    ["also for a pod that starts five seconds later", {}, absent, 5000, true],
-    ["but not for ever", {}, absent, FIRST_HEAD_START_MS, false],
-    ["they wait after a restart with a new value", {}, free, 0, true],
-    ["but only briefly", {}, free, HEAD_START_MS, false],
-    ["not while somebody holds the Lease", {}, { holder: "kvstore-2", epoch: 1 }, 0, false],
-    ["not after a failover", { honoured: "1" }, free, 0, false],
-    ["the wanted pod never waits", { id: "kvstore-1" }, absent, 0, false],
-  ])("%s", (_, change, lease, uptimeMs, waits) => {
-    expect(headStart({ ...state, ...change }, lease, uptimeMs) !== undefined).toBe(waits);
+    ["others wait on a first start", {}, empty, 0, true],
+    ["also for a pod that starts five seconds later", {}, empty, 5000, true],
+    ["but not for ever", {}, empty, FIRST_HEAD_START_MS, false],
+    ["a member with data waits after a restart with a new value or a lost Lease", {}, used, 0, true],
+    ["but only briefly", {}, used, HEAD_START_MS, false],
+    ["not while somebody holds the Lease", {}, { ...empty, isHeld: true }, 0, false],
+    ["not after a failover", { honoured: "1" }, used, 0, false],
+    ["the wanted pod never waits", { id: "kvstore-1" }, empty, 0, false],
+  ])("%s", (_, change, facts, uptimeMs, waits) => {
+    expect(headStart({ ...state, ...change }, facts, uptimeMs) !== undefined).toBe(waits);
   });
 
   it("is retried only after a delay when the switchover fails", async () => {

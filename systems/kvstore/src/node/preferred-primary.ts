@@ -63,8 +63,9 @@ export class PreferredPrimary {
 
   /** Why this pod should not take the Lease yet (see `headStart`). */
   abstention(): string | undefined {
-    const { observed } = this.#options.election;
-    return headStart(this.#state(), observed, this.#now() - this.#startedAt);
+    const { election, log } = this.#options;
+    const facts = { isHeld: election.observed?.holder !== undefined, hasData: log.status().last.index > 0 };
+    return headStart(this.#state(), facts, this.#now() - this.#startedAt);
   }
 
   /** Checks once. Never rejects. */

@@ -3,7 +3,6 @@
  * single switchover without data loss makes that pod the primary. An annotation of the Lease records the value that was
  * last followed. A later failover is not undone, since going back would be a second interruption that nobody asked for.
  */
-import type { LeaseRecord } from "@coracle/pod";
 
 /** The Lease annotation with the value that was last followed. */
 export const HONOURED_ANNOTATION = "coracle.dev/master-ordinal";
@@ -41,18 +40,18 @@ export function nextPreferredStep({ wanted, honoured, id, set, inSync }: Preferr
  * needed right after the start. Pods that are created together may start seconds apart, and no client is served yet.
  */
 export const FIRST_HEAD_START_MS = 10_000;
-/** The same once there is a Lease. It is short, because then the wait prolongs an outage. */
+/** The same for a member that has data. It is short, because then the wait prolongs an outage. */
 export const HEAD_START_MS = 1500;
 
 /** Why this pod should not take the Lease yet; undefined if it may. */
 export function headStart(
   state: Omit<PreferredState, "inSync">,
-  lease: Pick<LeaseRecord, "holder" | "epoch"> | undefined,
+  { isHeld, hasData }: { readonly isHeld: boolean; readonly hasData: boolean },
   uptimeMs: number,
 ): string | undefined {
   const { wanted, honoured, id, set } = state;
-  if (lease?.holder !== undefined || wanted === undefined || `${set}-${wanted}` === id) return undefined;
-  const waitMs = lease && lease.epoch > 0 ? HEAD_START_MS : FIRST_HEAD_START_MS;
+  if (isHeld || wanted === undefined || `${set}-${wanted}` === id) return undefined;
+  const waitMs = hasData ? HEAD_START_MS : FIRST_HEAD_START_MS;
   if (honoured === String(wanted) || uptimeMs >= waitMs) return undefined;
   return `${set}-${wanted} is to be primary and may be about to start`;
 }
