@@ -1,6 +1,6 @@
 /** Returns blocks by height, from consensus and from the EVM's stores. Both are final. */
 import { LastKnown } from "@coracle/base/threads";
-import type { ChainReader } from "@coracle/evm";
+import type { ChainReader, Transaction } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { ExecutedBlock } from "./format/transaction.ts";
 import type { Consensus, DecidedSummary, NodeStatus } from "./source.ts";
@@ -92,6 +92,18 @@ export class Blocks {
     const hash = this.#chain.hashAt(BigInt(height));
     const [block, receipts] = hash ? [this.#chain.block(hash), this.#chain.receipts(hash)] : [];
     if (hash && block && receipts) return { hash, block, receipts };
-    throw new MezoError("missing", `block ${height} is not available${this.isKept(height) ? "" : ": it was pruned"}`);
+    throw this.#missing(height);
+  }
+
+  /** Like `executed`, without decoding the receipts. */
+  transactions(height: number): readonly Transaction[] {
+    const hash = this.#chain.hashAt(BigInt(height));
+    const block = hash && this.#chain.block(hash);
+    if (block) return block.transactions;
+    throw this.#missing(height);
+  }
+
+  #missing(height: number): MezoError {
+    return new MezoError("missing", `block ${height} is not available${this.isKept(height) ? "" : ": it was pruned"}`);
   }
 }

@@ -66,7 +66,7 @@ export class BlockFeed {
     const decided = await this.#blocks.decided(height);
     // The block has already been deleted, as old blocks are.
     if (!decided || !this.#blocks.isKept(height)) return;
-    const hashes = this.#blocks.executed(height).block.transactions.map(hashOf);
+    const hashes = this.#blocks.transactions(height).map(hashOf);
     // Twice as many as are added, so that the index shrinks.
     if (firstHeight > 1) this.#index.sweep(firstHeight, 2 * (hashes.length + 8));
     await this.#index.add(height, decided.commit.hash, this.#isIndexed ? hashes : []);
