@@ -131,7 +131,9 @@ export class EvmApplication implements Application {
     { height, evidence, validators }: Pick<CommitContext, "height" | "evidence" | "validators">,
   ): Promise<CommitResult> {
     const chain = this.#chain;
-    const { header } = decodeBlock(payload);
+    const executed = this.#executed.get(hashOf(payload));
+    const block = executed?.candidate.block ?? blockOf(payload);
+    const { header } = block;
     const hash = hashHeader(header);
     if (header.number !== height)
       throw new MezoError(
@@ -141,7 +143,7 @@ export class EvmApplication implements Application {
     const before = chain.reader.state(header.parentHash);
     // After a crash, the last block may already be on the chain.
     if (!areEqual(chain.headHash, hash)) {
-      const { candidate, surplus } = this.#execute(payload);
+      const { candidate, surplus } = executed ?? this.#remember(payload, chain.check(block));
       this.#surplus += surplus;
       chain.add(candidate);
     }
@@ -173,7 +175,7 @@ export class EvmApplication implements Application {
   }
 
   #execute(payload: Uint8Array): ExecutedCandidate {
-    return this.#executed.get(hashOf(payload)) ?? this.#remember(payload, this.#chain.check(decodeBlock(payload)));
+    return this.#executed.get(hashOf(payload)) ?? this.#remember(payload, this.#chain.check(blockOf(payload)));
   }
 
   #remember(payload: Uint8Array, candidate: Candidate): ExecutedCandidate {
@@ -203,6 +205,10 @@ export class EvmApplication implements Application {
 }
 
 const hashOf = (payload: Uint8Array): string => createHash("sha256").update(payload).digest("hex");
+
+/** Decodes from a plain array, because each of the many slices of a Buffer takes several times as long. */
+const blockOf = ({ buffer, byteOffset, length }: Uint8Array): Block =>
+  decodeBlock(new Uint8Array(buffer, byteOffset, length));
 
 /** Returns what is wrong with the fields that the proposer can't choose, or undefined. */
 function strangeField({ header, withdrawals = [] }: Block, frame: FixedHeaderFields): string | undefined {
