@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { Application, BftLogger, BlockContext, CommitContext, CommitResult, ProposalContext } from "@coracle/bft";
 import {
+  type Address,
   areEqual,
   type Block,
   type Candidate,
@@ -13,6 +14,7 @@ import {
   decodeBlock,
   EvmError,
   encodeBlock,
+  type Hash,
   hashHeader,
   type StateReader,
   type SystemCall,
@@ -32,8 +34,8 @@ const OWN_BYTES = 4096;
 
 export interface ApplicationOptions {
   readonly node: ChainNode;
-  /** Handles a transaction that a peer has sent. */
-  readonly submit: (raw: Uint8Array) => void;
+  /** Handles a transaction that a peer has sent. `senderOf` knows senders that were recovered for a proposal. */
+  readonly submit: (raw: Uint8Array, senderOf: (hash: Hash) => Address | undefined) => void;
   /** The key with which this node votes while the state lists it as a validator. */
   readonly publicKey: string;
   /** The last part of the chain's id. Default: 1. */
@@ -64,6 +66,11 @@ export class EvmApplication implements Application {
   readonly #options: ApplicationOptions;
   /** Executed blocks by the SHA-256 of their payload, in hex. */
   readonly #executed = new Map<string, ExecutedCandidate>();
+  /**
+   * The senders of proposed transactions that were not in the pool, by hash. Under load a proposal overtakes the peers'
+   * broadcasts, and recovering a sender costs more than executing a transfer.
+   */
+  readonly #senders = new Map<string, Address>();
   #surplus = 0n;
 
   constructor(options: ApplicationOptions) {
@@ -150,12 +157,13 @@ export class EvmApplication implements Application {
     await chain.flush();
     for (const { first } of evidence) this.#logDoubleVote(first);
     this.#executed.clear();
+    this.#senders.clear();
     return { appHash: hash, validatorUpdates: changesOf(validators, before, chain.state) };
   }
 
   /** Handles a transaction that another node has received. */
   onBroadcast(raw: Uint8Array): void {
-    this.#options.submit(raw);
+    this.#options.submit(raw, (hash) => this.#senders.get(toHex(hash)));
   }
 
   /**
@@ -175,7 +183,12 @@ export class EvmApplication implements Application {
   }
 
   #execute(payload: Uint8Array): ExecutedCandidate {
-    return this.#executed.get(hashOf(payload)) ?? this.#remember(payload, this.#chain.check(blockOf(payload)));
+    const known = this.#executed.get(hashOf(payload));
+    if (known) return known;
+    const candidate = this.#chain.check(blockOf(payload));
+    for (const { hash, sender } of candidate.block.transactions)
+      if (!this.#options.node.pool.get(hash)) this.#senders.set(toHex(hash), sender);
+    return this.#remember(payload, candidate);
   }
 
   #remember(payload: Uint8Array, candidate: Candidate): ExecutedCandidate {

@@ -111,7 +111,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const gossip = new TransactionGossip(node, chain, broadcasts, admit);
     const application = new EvmApplication({
       node,
-      submit: (raw) => gossip.addFromPeer(raw),
+      submit: (raw, senderOf) => gossip.addFromPeer(raw, senderOf),
       publicKey,
       revision,
       extensionAfter: (state) => bridge.extensionAfter(state),

@@ -41,13 +41,13 @@ export class TransactionGossip {
     return hash;
   }
 
-  addFromPeer(raw: Bytes): void {
+  addFromPeer(raw: Bytes, senderOf: (hash: Hash) => Bytes | undefined): void {
     // Every peer sends the transaction. Calculate its hash first, because recovering the sender costs a hundred times as
     // much.
     const hash = keccak256(raw);
     if (this.#node.pool.get(hash) || this.#chain.reader.position(hash)) return;
     try {
-      this.#submit(raw);
+      this.#submit(raw, senderOf(hash));
     } catch (error) {
       // The transaction is not valid. Ignore it, because the sender's own node has already reported the error.
       if (!(error instanceof PoolError || error instanceof EvmError)) throw error;

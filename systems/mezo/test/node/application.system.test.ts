@@ -1,10 +1,11 @@
-import { decodeBlock, encodeBlock, toHex } from "@coracle/evm";
+import { decodeBlock, encodeBlock, signTransaction, toHex } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { encodeExtension } from "../../src/bridge/extension.ts";
 import { EvmApplication } from "../../src/node/application.ts";
 import { bridgeAfter, surplusOf } from "../../src/node/minting.ts";
-import { accounts, publicKeyOf, TestChain } from "../precompiles/chain.ts";
+import { TransactionGossip } from "../../src/node/transaction-gossip.ts";
+import { accounts, keys, publicKeyOf, TestChain } from "../precompiles/chain.ts";
 
 let chain: TestChain;
 beforeAll(async () => {
@@ -88,6 +89,26 @@ it("a restored chain records its new revision number once, before it mints", asy
   const second = await application.prepareProposal(next);
   await application.commit(second, { ...next, evidence: [] } as never);
   expect(bridgeAfter(chain.node.chain.state).lockedTip.number).toBe(2n);
+});
+
+it("the sender of a proposed transaction is not recovered again when a peer's broadcast comes late", async () => {
+  const { node } = chain;
+  const fees = { maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n, gasLimit: 21_000n };
+  const fields = { type: 2, chainId: 31_611n, to: thief, value: 0n, data: new Uint8Array(), ...fees } as const;
+  const [proposed, other] = [0n, 1n].map((nonce) => signTransaction({ ...fields, nonce }, keys[3]!));
+  node.submit(proposed.encoded);
+  const payload = await applicationOf().prepareProposal(contextOf());
+  node.pool.remove(proposed);
+  const gossip = new TransactionGossip(node, node.chain, false);
+  const application = new EvmApplication({ node, submit: (...it) => gossip.addFromPeer(...it), publicKey: proposer });
+  expect(await application.processProposal(payload, contextOf())).toEqual({ accept: true });
+
+  const submit = vi.spyOn(node, "submit");
+  onTestFinished(() => submit.mockRestore());
+  for (const { encoded } of [proposed, other]) application.onBroadcast(encoded);
+  expect(submit.mock.calls.map(([, sender]) => sender)).toEqual([accounts[3], undefined]);
+  expect(node.pool.nextNonce(accounts[3]!)).toBe(2n);
+  for (const transaction of [other, proposed]) node.pool.remove(transaction);
 });
 
 it("a balance increase without a deposit is detected", async () => {
