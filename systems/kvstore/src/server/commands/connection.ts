@@ -1,5 +1,4 @@
 /** Commands about the connection itself. */
-
 import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
