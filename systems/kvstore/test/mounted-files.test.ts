@@ -56,3 +56,11 @@ it("a server does not start without passwords because their file is unreadable",
   expect(passwordsFrom(dir, ["from the variable"])()).toEqual(["from the variable"]);
   expect(() => passwordsFrom(dir, [])).toThrow(/can't be read.*EISDIR/);
 });
+
+it("passwords stay valid if their file disappears before the first client comes", () => {
+  const file = join(dir, "password");
+  writeFileSync(file, "secret\n");
+  const passwords = passwordsFrom(file, []);
+  rmSync(file);
+  expect(passwords()).toEqual(["secret"]);
+});

@@ -17,31 +17,30 @@ const POLL_MS = 1000;
  * store to everybody. For the same reason, it throws `bad-config` if an unreadable file is all that it has.
  */
 export function passwordsFrom(file: string, otherwise: readonly string[]): Passwords {
-  if (otherwise.length === 0) checkReadable(file);
   let passwords = otherwise;
+  const read = (): void => {
+    const found = passwordsIn(readTextSync(file));
+    if (found.length > 0) passwords = found;
+  };
+  try {
+    read();
+  } catch (cause) {
+    const message = `The passwords in ${file} can't be read (${messageOf(cause)}). Without them, anybody could connect.`;
+    if (otherwise.length === 0 && systemCode(cause) !== "ENOENT")
+      throw new KvStoreError("bad-config", message, { cause });
+  }
   let lookedAt = Number.NEGATIVE_INFINITY;
   return () => {
     const now = performance.now();
     if (now - lookedAt < POLL_MS) return passwords;
     lookedAt = now;
     try {
-      const found = passwordsIn(readTextSync(file));
-      if (found.length > 0) passwords = found;
+      read();
     } catch {
       // The file does not exist, or cannot be read now.
     }
     return passwords;
   };
-}
-
-function checkReadable(file: string): void {
-  try {
-    readTextSync(file);
-  } catch (cause) {
-    if (systemCode(cause) === "ENOENT") return;
-    const message = `The passwords in ${file} can't be read (${messageOf(cause)}). Without them, anybody could connect.`;
-    throw new KvStoreError("bad-config", message, { cause });
-  }
 }
 
 /** The passwords of a setting, and of the file that takes its place. */
