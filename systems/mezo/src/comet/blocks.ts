@@ -32,7 +32,7 @@ export class Blocks {
   status(): Promise<NodeStatus> {
     const now = performance.now();
     if (!this.#status || now > this.#status.until)
-      this.#status = { answer: this.#lastKnown.read(), until: now + STATUS_MS };
+      this.#status = { answer: this.#lastKnown.read().then(this.#newest), until: now + STATUS_MS };
     return this.#status.answer;
   }
 
@@ -50,8 +50,14 @@ export class Blocks {
     await this.decided(status.height);
     // The oldest may be deleted at this moment. That must not stop the feed.
     await this.decided(status.firstHeight).catch(() => undefined);
-    return status;
+    return this.#newest(status);
   }
+
+  /** Answers can overtake each other, and the height must never fall. */
+  readonly #newest = (status: NodeStatus): NodeStatus => {
+    const known = this.#lastKnown.value;
+    return known && known.height > status.height ? known : status;
+  };
 
   /** Sends a request to consensus when it is its turn. */
   async ask<T>(question: (consensus: Consensus) => Promise<T>): Promise<T> {

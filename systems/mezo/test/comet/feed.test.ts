@@ -51,6 +51,25 @@ it("the status is that of the last block while consensus executes a slow one", a
   expect((await answer).sync_info).toMatchObject({ latest_block_height: "1", earliest_block_height: "1" });
 });
 
+it("a status that was asked for before a block and comes after it does not lower the height", async () => {
+  const { feed, blocks, consensus } = feedOf(1);
+  const { block } = consensus;
+  let finishRead = () => {};
+  await new Promise<void>((isReading) => {
+    consensus.block = (height) =>
+      new Promise((resolve) => {
+        finishRead = () => resolve(block(height));
+        isReading();
+      });
+    void blocks.status();
+  });
+  const overtaken = blocks.status();
+  consensus.block = block;
+  await feed.catchUp();
+  finishRead();
+  expect(await overtaken).toMatchObject({ height: 1 });
+});
+
 it("the feed stops while it waits for consensus", async () => {
   const { feed, announced } = feedOf(Number.POSITIVE_INFINITY);
   await Promise.all([feed.catchUp(), feed.stop()]);
