@@ -66,7 +66,9 @@ function* decodePool(bytes: Buffer): Steps<PoolFile | undefined> {
   const waiting = yield* mapNestedSteps(Array(reader.count(14)), function* () {
     return { time: reader.u32(), tx: yield* decodeTransactionSteps(Buffer.from(reader.varBytes())) };
   });
-  const deltas = yield* mapSteps(Array(reader.count(40)), () => [Buffer.from(reader.hash()), reader.i64()] as const);
+  // Earlier versions wrote deltas beyond 2^53.
+  const readDelta = () => [Buffer.from(reader.hash()), Number(reader.wideI64())] as const;
+  const deltas = yield* mapSteps(Array(reader.count(40)), readDelta);
   return { waiting, deltas, estimates: JSON.parse(reader.varBytes().toString()) };
 }
 

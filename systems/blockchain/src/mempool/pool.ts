@@ -228,11 +228,12 @@ export class Pool {
 
   prioritise(txid: Buffer, feeDelta: number): void {
     const key = hashKey(txid);
-    const delta = (this.deltas.get(key) ?? 0) + feeDelta;
+    const before = this.deltas.get(key) ?? 0;
+    const delta = Math.min(Math.max(before + feeDelta, Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER);
     if (delta === 0) this.deltas.delete(key);
     else this.deltas.set(key, delta);
     const entry = this.graph.get(txid);
-    if (entry) this.graph.prioritise(entry, feeDelta);
+    if (entry) this.graph.prioritise(entry, delta - before);
     this.sequence++;
   }
 

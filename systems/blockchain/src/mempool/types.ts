@@ -180,7 +180,7 @@ export interface Mempool {
   submitPackage(transactions: readonly Transaction[]): Promise<PackageResult>;
   /** Removes a transaction and all its descendants. */
   remove(txid: Buffer): boolean;
-  /** Adds to the fee that mining and the limits are based on. */
+  /** Adds to the fee that mining and the limits are based on. The sum of the deltas stays a safe integer. */
   prioritise(txid: Buffer, feeDelta: number): void;
   ancestorsOf(entry: MempoolEntry): ReadonlySet<MempoolEntry>;
   descendantsOf(entry: MempoolEntry): ReadonlySet<MempoolEntry>;

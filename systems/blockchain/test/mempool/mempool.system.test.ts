@@ -1,6 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { writePool } from "../../src/mempool/file.ts";
 import type { AcceptResult, MempoolEvent } from "../../src/mempool/types.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../src/primitives/transaction.ts";
@@ -314,6 +315,28 @@ describe("mempool.dat", () => {
     expect(node.mempool.size).toBe(4);
     expect(node.mempool.get(txid(txs[0]!))!.time).toBe(time);
     expect(node.mempool.get(txid(txs[3]!))!.modifiedFee).toBe(7500);
+  });
+
+  it.each([Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER])("keeps a sum of fee deltas within %d", async (limit) => {
+    await using node = await TestNode.open();
+    const [a] = await node.ripe(1);
+    const tx = pay(a!, 50 * COIN, 1000);
+    node.mempool.accept(tx);
+    for (let i = 0; i < 2; i++) node.mempool.prioritise(txid(tx), limit);
+    const { modifiedFee } = node.mempool.get(txid(tx))!;
+    await node.stop();
+    await node.start();
+    expect(node.mempool.prioritised()).toMatchObject([{ feeDelta: limit }]);
+    expect(modifiedFee).toBe(1000 + limit);
+  });
+
+  it("is read if an earlier version wrote a fee delta beyond 2^53", async () => {
+    await using node = await TestNode.open();
+    await node.stop();
+    const deltas = [[Buffer.alloc(32, 1), 2 ** 54]] as const;
+    await writePool(join(node.dir, "pool", "mempool.dat"), { waiting: [], deltas, estimates: null });
+    await node.start();
+    expect(node.mempool.prioritised()).toMatchObject([{ feeDelta: Number.MAX_SAFE_INTEGER }]);
   });
 
   it("is ignored if it is corrupted", async () => {
