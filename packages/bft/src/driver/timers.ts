@@ -6,7 +6,8 @@ export class Timers {
   readonly #settings: Settings;
   readonly #end: (timer: Timer) => void;
   readonly #running = new Set<NodeJS.Timeout>();
-  #wake: (() => void) | undefined;
+  /** The extended pauses. There may be several, because the timer of a skipped pause fires during a later height. */
+  readonly #sleeping = new Set<() => void>();
 
   constructor(settings: Settings, end: (timer: Timer) => void) {
     this.#settings = settings;
@@ -23,23 +24,24 @@ export class Timers {
 
   /** Ends a pause that was extended because the application is idle. */
   wake(): void {
-    this.#wake?.();
+    for (const end of [...this.#sleeping]) end();
   }
 
   clear(): void {
     for (const timeout of this.#running) clearTimeout(timeout);
     this.#running.clear();
-    this.#wake = undefined;
+    this.#sleeping.clear();
   }
 
   #sleep(timer: Timer, ms: number): void {
-    const timeout = this.#after(ms, () => this.wake());
-    this.#wake = () => {
-      this.#wake = undefined;
+    const end = () => {
+      this.#sleeping.delete(end);
       this.#running.delete(timeout);
       clearTimeout(timeout);
       this.#end(timer);
     };
+    const timeout = this.#after(ms, end);
+    this.#sleeping.add(end);
   }
 
   #after(ms: number, action: () => void): NodeJS.Timeout {
