@@ -147,17 +147,30 @@ function feedMirror(service: NodeService, pool: MirroredPool, atOnce: Post, afte
 
 /** Bounds the memory of a node whose disk stays full. Beyond it, the mirror gets the updates although the files lag. */
 const MAX_HELD_UPDATES = 20_000;
+const HELD_POLL_MS = 100;
 
 /**
  * Returns a function that holds back the pool's updates while the disk refuses writes, or a mined transaction would be
  * neither in the mirror nor in the files. Other replies pass, so that calls are still answered.
  */
-function holdingUpdates({ hasFailedWrite }: NodeService, post: Post): Post {
+function holdingUpdates({ hasFailedWrite, settled }: NodeService, post: Post): Post {
   const held: PoolUpdate[] = [];
+  let timer: NodeJS.Timeout | undefined;
+  const release = () => {
+    clearInterval(timer);
+    for (const update of held.splice(0)) post(update);
+  };
+  const hold = (update: PoolUpdate) => {
+    if (held.push(update) > 1) return;
+    // On an idle node, no reply follows the write that succeeds.
+    timer = setInterval(() => {
+      if (!hasFailedWrite?.() && !settled?.()) release();
+    }, HELD_POLL_MS).unref();
+  };
   return (reply) => {
     const isHolding = hasFailedWrite?.() && held.length < MAX_HELD_UPDATES;
-    if (isHolding && isUpdate(reply)) return void held.push(reply);
-    if (!isHolding && held.length > 0) for (const update of held.splice(0)) post(update);
+    if (isHolding && isUpdate(reply)) return hold(reply);
+    if (!isHolding && held.length > 0) release();
     post(reply);
   };
 }

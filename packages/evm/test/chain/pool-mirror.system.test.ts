@@ -97,6 +97,8 @@ it("a mined transaction stays in the mirror while the disk refuses its block, an
 
   isFull = false;
   await chain.flush();
+  // No call or event follows that the held updates could go with.
+  await expect.poll(() => pool.status(), { timeout: 10_000 }).toEqual({ pending: 0, queued: 0 });
   expect(await seen()).toEqual([1n, undefined]);
 });
 
