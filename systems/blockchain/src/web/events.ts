@@ -113,6 +113,8 @@ export function createEventHub(backend: Pick<WebBackend, "subscribe">, options: 
         throw new BlockchainError("busy", "too many listeners from your address: close some of them");
     },
     join(response, listener) {
+      // The client may have left while its request waited for the rate limits. No `close` would follow then.
+      if (response.destroyed) return;
       const { audience, lastId } = listener;
       const client = { ...listener, response };
       clients.add(client);

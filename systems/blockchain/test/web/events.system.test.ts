@@ -1,5 +1,8 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { once } from "node:events";
 import { connect } from "node:net";
 import { until } from "@coracle/testing";
+import type { FastifyInstance } from "fastify";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { blockView, fakeBackend, id } from "./support/fake-backend.ts";
 import { startWeb, type TestServer, walletKey } from "./support/server.ts";
@@ -92,6 +95,23 @@ describe("Server-Sent Events", () => {
     expect((await from("192.0.2.1")).status).toBe(200);
     expect((await from("192.0.2.1")).status).toBe(503);
     expect((await from("192.0.2.2")).status).toBe(200);
+  });
+
+  it("don't count a client that has left while its request waited, as it may for Redis", async () => {
+    const abort = new AbortController();
+    let left: Promise<unknown> | undefined;
+    const holdFirstRequest = (message: unknown) =>
+      (message as { fastify: FastifyInstance }).fastify.addHook("onRequest", async (_, { raw }) => {
+        left ??= once(raw, "close");
+        abort.abort();
+        await left;
+      });
+    subscribe("fastify.initialization", holdFirstRequest);
+    onTestFinished(() => void unsubscribe("fastify.initialization", holdFirstRequest));
+    const web = await startWeb({ events: { maxClients: 1 } });
+    await expect(fetch(`${web.url}/api/v1/events`, { signal: abort.signal })).rejects.toThrow("aborted");
+    await left;
+    expect((await listen(web)).status).toBe(200);
   });
 
   it("send heartbeats while nothing happens", async () => {
