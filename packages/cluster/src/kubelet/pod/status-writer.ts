@@ -24,9 +24,7 @@ export class StatusWriter {
   /** Must be called when the status may have changed. */
   report(): void {
     this.#isDirty = true;
-    this.#writing ??= this.#write().finally(() => {
-      this.#writing = undefined;
-    });
+    this.#writing ??= this.#write();
   }
 
   /** Waits until all reported changes are written. Later changes are ignored. */
@@ -42,9 +40,11 @@ export class StatusWriter {
         await this.#writeOnce();
       } catch (error) {
         if (!isStatus(error, "NotFound")) this.#clock.after(RETRY_MS, () => this.report());
-        return;
+        break;
       }
     }
+    // Not in a `finally` of the promise, which runs later: a report in between would start no write.
+    this.#writing = undefined;
   }
 
   async #writeOnce(): Promise<void> {
