@@ -81,9 +81,10 @@ class PodRunner implements LocalKubelet {
     this.#nodes = await startNodes(this.#options, this.#host.timing);
     await this.#loadSaved(this.#host);
     this.#unsubscribe.push(
-      registry.subscribe("pods", (change) => this.#podChanged(change)),
       registry.subscribe("configmaps", ({ object }) => this.#sourceChanged("ConfigMap", object.metadata)),
       registry.subscribe("secrets", ({ object }) => this.#sourceChanged("Secret", object.metadata)),
+      // After these two, or the present ones would count as changes for the present pods.
+      registry.subscribe("pods", (change) => this.#podChanged(change)),
       watchLimits(() => this.#workers.values(), this.#options.clock, this.#host.timing),
       registry.subscribe("persistentvolumeclaims", ({ object }) => this.#sourceChanged("Claim", object.metadata)),
     );

@@ -36,6 +36,8 @@ export class PodWorker {
   /** Work in progress: writing to the pod's folder, or starting a container. */
   readonly #inFlight = new Set<Promise<void>>();
   #refreshing: Promise<void> = Promise.resolve();
+  /** Whether something that the volumes show has changed since their setup began. */
+  #areVolumesStale = false;
   #isGone = false;
   #isStopping = false;
 
@@ -76,7 +78,7 @@ export class PodWorker {
     const isRelabelled = !isDeepStrictEqual(downwardApiFields(this.#pod), downwardApiFields(pod));
     this.#pod = pod;
     this.#state = withNewContainers(this.#state, pod);
-    if (isRelabelled && this.#state.sandbox === "ready") this.#refresh();
+    if (isRelabelled) this.#volumesChanged();
     const { deletionTimestamp, deletionGracePeriodSeconds = 30 } = pod.metadata ?? {};
     if (deletionTimestamp) this.#markDeleted(deletionGracePeriodSeconds * 1000);
     this.#step();
@@ -110,7 +112,7 @@ export class PodWorker {
 
   /** Must be called when a config map, secret or claim has changed. `reference` looks like `ConfigMap/name`. */
   sourceChanged(reference: string): void {
-    if (this.#state.sandbox === "ready" && volumeReferences(this.#pod).has(reference)) this.#refresh();
+    if (volumeReferences(this.#pod).has(reference)) this.#volumesChanged();
     this.#dispatch({ type: "sourceChanged" });
   }
 
@@ -194,10 +196,12 @@ export class PodWorker {
 
   async #prepare(): Promise<void> {
     this.#apply({ type: "preparing" });
+    this.#areVolumesStale = false;
     try {
       const wanted = this.#state.podIP ?? this.#pod.status?.podIP;
       this.#refreshAt(await this.runtime.prepare(this.#pod, this.#state.startedAt, wanted));
       this.#dispatch({ type: "prepared", podIP: this.runtime.podIP });
+      if (this.#areVolumesStale) this.#refresh();
     } catch (error) {
       this.#dispatch({ type: "prepareFailed", message: messageOf(error) });
     }
@@ -307,6 +311,11 @@ export class PodWorker {
       if (isStatus(error, "NotFound") || isStatus(error, "Conflict")) return;
       clock.after(REMOVE_RETRY_MS, () => this.#removeObject());
     }
+  }
+
+  #volumesChanged(): void {
+    if (this.#state.sandbox === "ready") this.#refresh();
+    else this.#areVolumesStale = true;
   }
 
   /** Refreshes one after the other, since two at once would disturb each other's files. */
