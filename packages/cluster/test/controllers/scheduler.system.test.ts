@@ -295,6 +295,26 @@ describe("scheduler", () => {
     expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-2");
   });
 
+  it.each(["is placed", "gets its label"])("binds a pod when the one that it must be near %s", async (event) => {
+    const world = await openWorld();
+    const labels = { app: "db" };
+    const term = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: labels } };
+    const affinity = { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
+    await world.apply(pod("other"));
+    await world.apply(pod("p", { spec: { affinity } }));
+    expect(world.object("pods", "default", "p").spec.nodeName).toBeUndefined();
+    if (event === "is placed") await world.apply(pod("db", { labels }));
+    else
+      await world.registry.modify(
+        "pods",
+        "default",
+        "other",
+        (draft) => void Object.assign(draft.metadata!, { labels }),
+      );
+    await world.settle();
+    expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-1");
+  });
+
   it("waits for a pod's PersistentVolumeClaim", async () => {
     const world = await openWorld();
     await world.apply(

@@ -64,7 +64,9 @@ export function schedulerController(context: ControllerContext): Controller {
       watch("pods", ({ type, object, previous }, registry) => {
         if (releasesNominatedNode(type, object, previous)) return waitingPods(registry);
         if (isWaiting(object)) return type === "DELETED" || isStatusOnly(object, previous) ? [] : [keyOf(object)];
-        return freesResources(type, object, previous) ? waitingPods(registry) : [];
+        if (freesResources(type, object, previous) || isRelabelled(object, previous)) return waitingPods(registry);
+        const isPlaced = object.spec?.nodeName && !previous?.spec?.nodeName;
+        return isPlaced ? registry.list("pods").filter(waitsForOtherPods).map(keyOf) : [];
       }),
       watch("nodes", (change, registry) => (affectsScheduling(change) ? waitingPods(registry) : [])),
       watch("persistentvolumeclaims", ({ object }, registry) => waitingPods(registry, object.metadata.namespace)),
@@ -87,6 +89,14 @@ const isStatusOnly = (pod: Pod, previous: Pod | undefined) =>
 
 const freesResources = (type: string, pod: Pod, previous: Pod | undefined) =>
   type === "DELETED" || (isTerminated(pod) && previous !== undefined && !isTerminated(previous));
+
+/** Affinity, anti-affinity and spread constraints select the pods on a node by their labels. */
+const isRelabelled = (pod: Pod, previous: Pod | undefined) =>
+  previous !== undefined && !jsonEqual(pod.metadata?.labels, previous.metadata?.labels);
+
+/** Whether a node may become suitable for the pod because another pod is placed. */
+const waitsForOtherPods = (pod: Pod) =>
+  isWaiting(pod) && Boolean(pod.spec?.affinity?.podAffinity || pod.spec?.topologySpreadConstraints?.length);
 
 /** Whether the pod no longer needs the node that was reserved for it, or can't use it. */
 function releasesNominatedNode(type: string, { spec, status }: Pod, previous: Pod | undefined): boolean {
