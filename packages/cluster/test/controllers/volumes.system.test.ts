@@ -149,6 +149,16 @@ describe("the volume controllers", () => {
     expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-1");
   });
 
+  it("create an ephemeral volume's claim once its name is free, also for a pod that names its node", async () => {
+    const world = await openWorld();
+    const volumes = [{ name: "data", ephemeral: { volumeClaimTemplate: { spec: claimTemplate("data").spec } } }];
+    await world.apply(claim("p-data"), pod("p", { spec: { nodeName: "node-1", volumes } }));
+    await world.registry.delete("persistentvolumeclaims", "default", "p-data");
+    await world.settle();
+    const own = world.object("persistentvolumeclaims", "default", "p-data");
+    expect(own.metadata.ownerReferences).toMatchObject([{ kind: "Pod", name: "p" }]);
+  });
+
   it("mark a volume with the policy Retain as Released", async () => {
     const world = await openWorld();
     await world.apply(volume("pv", "1Gi"), claim("data", { storageClassName: "manual" }));

@@ -33,12 +33,20 @@ export function ephemeralVolumeController({ registry, record }: ControllerContex
     await registry.create(RESOURCE, { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: owned, spec });
   }
 
+  const podsThatNeed = ({ namespace = "", name: claimName }: { namespace?: string; name: string }) =>
+    registry
+      .list("pods", { namespace })
+      .filter((pod) => ephemeralOf(pod).some(({ name }) => `${pod.metadata.name}-${name}` === claimName))
+      .map(keyOf);
+
   return {
     name: NAME,
     watches: [
       watch("pods", ({ type, object }) =>
         type !== "DELETED" && ephemeralOf(object).length > 0 ? [keyOf(object)] : [],
       ),
+      // The claim of an earlier pod of the same name may have been in the way.
+      watch(RESOURCE, ({ type, object: { metadata } }) => (type === "DELETED" ? podsThatNeed(metadata) : [])),
     ],
     reconcile,
   };
