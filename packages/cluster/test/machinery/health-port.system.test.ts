@@ -1,8 +1,11 @@
 /** The expected texts are those of kube-apiserver 1.34. */
 import { beforeEach, expect, it } from "vitest";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { allocateService } from "../../src/machinery/kinds/service/addresses.ts";
+import type { WriteContext } from "../../src/machinery/resources/kind.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { openTestRegistry } from "./support.ts";
+import { ServiceAllocator } from "../../src/machinery/write/allocator.ts";
+import { openTestRegistry, plan } from "./support.ts";
 
 let registry: ApiRegistry;
 beforeEach(async () => {
@@ -52,4 +55,16 @@ it("healthCheckNodePort is refused if it is taken, out of range, changed, or not
   await expect(change("a", { healthCheckNodePort: 32000 })).rejects.toThrow(
     "spec.healthCheckNodePort: Forbidden: field is immutable",
   );
+});
+
+it.each([
+  ["its healthCheckNodePort", { ...local, healthCheckNodePort: 32767, ports: [{ protocol: "TCP" }] }],
+  ["another port", { type: "NodePort", ports: [{ protocol: "TCP" }, { protocol: "TCP", nodePort: 32767 }] }],
+])("a Service's random node port is never the one that it asks for as %s", (_, spec) => {
+  const allocator = new ServiceAllocator(plan);
+  const allButTheLast = Array.from({ length: 2767 }, (_, index) => ({ nodePort: 30000 + index }));
+  allocator.adopt("other", { spec: { ports: allButTheLast } });
+  const service = { metadata: { uid: "own" }, spec: { ...spec, clusterIP: "None", clusterIPs: ["None"] } };
+  const errors = allocateService(service, { allocations: allocator.begin() } as unknown as WriteContext);
+  expect(JSON.stringify(errors)).toMatch(/ports\[0\]\.nodePort.*range is full/);
 });

@@ -82,6 +82,7 @@ function mirrorAddress(spec: ApiObject): void {
 export function allocateService(service: ApiObject, context: WriteContext): FieldError[] {
   const { spec } = service;
   const owner = service.metadata?.uid ?? "";
+  if (hasNodePorts(spec)) reserveRequestedPorts(owner, spec, context);
   const errors = [
     ...(hasAddress(spec) ? allocateAddress(owner, spec, context) : []),
     ...(hasNodePorts(spec) ? allocateNodePorts(owner, items(spec.ports), context) : []),
@@ -132,6 +133,13 @@ function allocateAddress(owner: string, spec: ApiObject, context: WriteContext):
   spec.clusterIP = address;
   spec.clusterIPs = [address];
   return [];
+}
+
+/** Keeps the Service's random ports off those that it asks for. One that is not free is refused later, in its turn. */
+function reserveRequestedPorts(owner: string, spec: ApiObject, { allocations }: WriteContext): void {
+  if (spec.healthCheckNodePort) allocations.takeNodePort(owner, "TCP", spec.healthCheckNodePort);
+  for (const { protocol, nodePort } of items(spec.ports))
+    if (nodePort) allocations.takeNodePort(owner, protocol, nodePort);
 }
 
 /** Stops at the first port that it can't allocate, since the others would mostly fail for the same reason. */
