@@ -28,19 +28,21 @@ export class Blocks {
     this.#chain = chain;
   }
 
-  /** While consensus executes a slow block, this is the status as of the block before. */
+  /** While consensus executes a slow block, this is the status as of the newest block, if the feed has seen that. */
   status(): Promise<NodeStatus> {
     const now = performance.now();
-    if (!this.#status || now > this.#status.until)
-      this.#status = { answer: this.#lastKnown.read().then(this.#newest), until: now + STATUS_MS };
-    return this.#status.answer;
+    if (this.#status && now <= this.#status.until) return this.#status.answer;
+    const isCurrent = this.#lastKnown.value?.height === this.executedHeight;
+    const answer = isCurrent ? this.#lastKnown.read().then(this.#newest) : this.#readStatus();
+    this.#status = { answer, until: now + STATUS_MS };
+    return answer;
   }
 
   /** Call this before a block is announced, so that clients who ask for that block are not told that it is too new. */
   async refreshStatus(): Promise<NodeStatus> {
     const status = await this.#readStatus();
     this.#lastKnown.value = status;
-    this.#status = { answer: Promise.resolve(status), until: performance.now() + STATUS_MS };
+    this.#status = undefined;
     return status;
   }
 

@@ -23,7 +23,7 @@ function feedOf(lateAnswers: number) {
   const feed = new BlockFeed(blocks, index as never, true);
   const announced: number[] = [];
   feed.subscribe(({ height }) => void announced.push(height));
-  return { feed, blocks, consensus, announced };
+  return { feed, blocks, consensus, chain, announced };
 }
 
 it("a block is announced without a further one, even if consensus still waited for the disk at its event", async () => {
@@ -49,6 +49,19 @@ it("the status is that of the last block while consensus executes a slow one", a
   const answer = status({ blocks, facts: { publicKey: "00".repeat(32) } } as never);
   await vi.advanceTimersByTimeAsync(50);
   expect((await answer).sync_info).toMatchObject({ latest_block_height: "1", earliest_block_height: "1" });
+});
+
+it("the status waits for consensus if the chain has a block that the feed has not seen", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { feed, blocks, consensus, chain } = feedOf(0);
+  await feed.catchUp();
+  chain.header = () => ({ number: 2n });
+  const next = { height: 2, firstHeight: 1, validators: { members: [] } };
+  consensus.status = () => new Promise((resolve) => setTimeout(resolve, 1000, next));
+  const answer = blocks.status();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await answer).toMatchObject({ height: 2 });
 });
 
 it("a status that was asked for before a block and comes after it does not lower the height", async () => {
