@@ -32,8 +32,8 @@ export type NodeService = Pick<Backend, "pool" | "signer" | "extension" | "subsc
   readonly hasFailedWrite?: () => boolean;
   /**
    * The pool behind `pool`. If given, JSON-RPC keeps a copy of it and no longer calls `pool.nonce` and `pool.status`,
-   * nor `pool.transaction` for small transactions. It also gets the minimum tip and the network's status with each
-   * block, and uses these while this thread is busy.
+   * nor `pool.transaction` and `pool.content` for small transactions and short lists. It also gets the minimum tip
+   * and the network's status with each block, and uses these while this thread is busy.
    */
   readonly mirroredPool?: MirroredPool | undefined;
 };
@@ -257,10 +257,6 @@ export function connectNode(
       add: async (raw, sender) => fromText(await call("add", asText(raw), sender && asText(sender))),
       ...poolReads(call, currentMirror, storedNonce),
       ...(hasMinimumTip && { minimumTip: async () => (await lastKnown.read()).minimumTip }),
-      content: async (address) => {
-        const { pending, queued } = await call("content", address);
-        return { pending: unpackTransactions(pending), queued: unpackTransactions(queued) };
-      },
       pendingBlock: async () => {
         const packed = await call("pendingBlock");
         return { block: unpackBlock(packed), receipts: unpackReceipts(packed.receipts) };
@@ -314,7 +310,7 @@ function poolReads(
   call: Call,
   currentMirror: () => Promise<PoolMirror | undefined>,
   storedNonce: (address: Address) => bigint | undefined,
-): Pick<PoolAccess, "transaction" | "nonce" | "status"> {
+): Pick<PoolAccess, "transaction" | "nonce" | "status" | "content"> {
   return {
     transaction: async (hash) => {
       const mirror = await currentMirror();
@@ -329,5 +325,11 @@ function poolReads(
       return mirror && stored !== undefined ? mirror.nextNonce(address, stored) : call("nonce", address);
     },
     status: async () => (await currentMirror())?.status ?? call("status"),
+    content: async (address) => {
+      const copied = (await currentMirror())?.content(address, storedNonce);
+      if (copied) return copied;
+      const { pending, queued } = await call("content", address);
+      return { pending: unpackTransactions(pending), queued: unpackTransactions(queued) };
+    },
   };
 }

@@ -18,6 +18,8 @@ export type MirroredPool = Pick<Pool<Transaction>, "watch" | "size">;
 
 /** Of a larger transaction the mirror knows only the hash. So it stays small, however many bytes the pool has. */
 const MAX_COPIED_BYTES = 2_048;
+/** A list takes a read of the state for each sender, on the thread that answers all other small reads. */
+const MAX_LISTED = 500;
 
 /** A tuple of plain values, because there are two for each transaction, and these are the fastest to send. */
 export type PoolUpdate = readonly [
@@ -84,8 +86,43 @@ export class PoolMirror {
   /** Returns `not-copied` for a transaction that only the chain's thread has. */
   transaction(hash: Hash): Transaction | "not-copied" | undefined {
     const added = this.#transactions.get(toHex(hash));
-    if (!added) return undefined;
-    const [, , , sender, , , raw] = added;
-    return raw ? decodeTransaction(fromText(raw), fromHex(sender)) : "not-copied";
+    return added && (isCopied(added) ? transactionOf(added) : "not-copied");
   }
+
+  /**
+   * Like `Pool.content`. Returns undefined if only the chain's thread can tell. It walks all transactions even for one
+   * sender, because an index would cost time for each that is sent.
+   */
+  content(address: Address | undefined, storedNonce: (address: Address) => bigint | undefined) {
+    const wanted = address && toHex(address);
+    const listed = [...this.#transactions.values()].filter(([, , , sender]) => !wanted || sender === wanted);
+    if (listed.length > MAX_LISTED || !listed.every(isCopied)) return undefined;
+    const content = { pending: [] as Transaction[], queued: [] as Transaction[] };
+    for (const [sender, byNonce] of bySenderAndNonce(listed)) {
+      const stored = storedNonce(fromHex(sender));
+      if (stored === undefined) return undefined;
+      // The files may be ahead: their newest block may have mined some of these, or the one that others waited for.
+      let next = this.nextNonce(fromHex(sender), stored);
+      for (const [nonce, transaction] of [...byNonce].sort(([a], [b]) => Number(a - b))) {
+        if (nonce === next) next++;
+        if (nonce >= stored) content[nonce < next ? "pending" : "queued"].push(transaction);
+      }
+    }
+    return content;
+  }
+}
+
+const isCopied = ([, , , , , , raw]: PoolUpdate): boolean => Boolean(raw);
+
+const transactionOf = ([, , , sender, , , raw = ""]: PoolUpdate): Transaction =>
+  decodeTransaction(fromText(raw), fromHex(sender));
+
+/** Of two with the same nonce the newer counts: a replacement can overtake the removal of what it replaces. */
+function bySenderAndNonce(additions: readonly PoolUpdate[]) {
+  const senders = new Map<string, Map<bigint, Transaction>>();
+  for (const added of additions.toSorted(([a], [b]) => a - b)) {
+    const [[, , , sender], transaction] = [added, transactionOf(added)];
+    senders.set(sender, (senders.get(sender) ?? new Map()).set(transaction.nonce, transaction));
+  }
+  return senders;
 }

@@ -1,24 +1,29 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { MessageChannel } from "node:worker_threads";
 import { Random } from "@coracle/sim";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import { connectNode, serveNode } from "../../src/chain/gateway.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
+import { PoolMirror, sendUpdates } from "../../src/chain/pool-mirror.ts";
 import { WriteQueue } from "../../src/lmdb/write-queue.ts";
 import { PoolError } from "../../src/pool/errors.ts";
 import type { Transaction } from "../../src/transaction/transaction.ts";
 import type { Address } from "../../src/types.ts";
 import { accounts, folder, genesis, transfer } from "./support.ts";
 
-const alice = accounts[0]!;
+const [alice, bob] = [accounts[0]!, accounts[1]!];
+const HIGHER_PRICE = { maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 11n };
+
+type Content = Record<"pending" | "queued", readonly Transaction[]>;
+const hashesOf = ({ pending, queued }: Content) => [pending, queued].map((list) => list.map(({ hash }) => toHex(hash)));
 
 /** A node with one waiting transaction, and its other thread. That one sees no state that the disk has not taken. */
-async function connected() {
+async function connected(transactions = 5) {
   const dir = folder();
   const chain = await openChain({ dir: dir.path, genesis, isTemporary: true });
-  const node = new ChainNode(chain, { limits: { transactions: 5 } });
+  const node = new ChainNode(chain, { limits: { transactions } });
   node.submit(transfer(alice, 0).encoded);
   let stall: { readonly written: Promise<void>; readonly end: () => void; readonly head: Uint8Array } | undefined;
   const disk = {
@@ -109,6 +114,58 @@ it("a transaction that is too large for the mirror is fetched from the chain's t
   expect((await pool.transaction(large.hash))?.data).toHaveLength(3_000);
 });
 
+it("lists come from the mirror, with a transaction that was just acknowledged", async () => {
+  const { node, pool } = await connected();
+  using asked = vi.spyOn(node.pool, "content");
+  const [first, second, late, other] = [transfer(alice, 0), transfer(alice, 1), transfer(alice, 3), transfer(bob, 0)];
+  for (const { encoded } of [late, other, second]) await pool.add(encoded);
+  expect(hashesOf(await pool.content())).toEqual(hashesOf({ pending: [first, second, other], queued: [late] }));
+  expect(hashesOf(await pool.content(bob.address))).toEqual(hashesOf({ pending: [other], queued: [] }));
+  expect(await pool.content(new Uint8Array(20))).toEqual({ pending: [], queued: [] });
+  expect(asked).not.toHaveBeenCalled();
+});
+
+it("a list has a replacement alone, while the removal of the replaced transaction waits for the disk", async () => {
+  const { node, pool, disk } = await connected();
+  const replacement = transfer(alice, 0, HIGHER_PRICE);
+  disk.stall();
+  node.submit(replacement.encoded);
+  await turn();
+  expect(hashesOf(await pool.content())).toEqual(hashesOf({ pending: [replacement], queued: [] }));
+});
+
+it("a list follows a block that the files have and the mirror has not heard of", async () => {
+  const { node } = await connected();
+  const [mirror, third] = [new PoolMirror(), transfer(alice, 2)];
+  node.submit(third.encoded);
+  sendUpdates(node.pool, { atOnce: (update) => mirror.apply(update), afterWrites: () => undefined });
+  // The block has the first transaction, and a second that this pool has never seen.
+  expect(hashesOf(mirror.content(undefined, () => 2n)!)).toEqual(hashesOf({ pending: [third], queued: [] }));
+  expect(mirror.content(undefined, () => undefined)).toBeUndefined();
+});
+
+it("a list with a large transaction is fetched from the chain's thread, and other senders' lists are not", async () => {
+  const { node, pool } = await connected();
+  using asked = vi.spyOn(node.pool, "content");
+  await pool.add(transfer(bob, 0, { data: new Uint8Array(3_000), gasLimit: 100_000n }).encoded);
+  expect((await pool.content(alice.address)).pending).toHaveLength(1);
+  expect(asked).not.toHaveBeenCalled();
+  expect((await pool.content()).pending.map(({ data }) => data.length)).toEqual([0, 3_000]);
+});
+
+it("a list of more than 500 transactions is fetched from the chain's thread", async () => {
+  const { node, pool, caughtUp } = await connected(501);
+  using asked = vi.spyOn(node.pool, "content");
+  const add = (nonce: number) => {
+    node.submit(transfer(alice, nonce).encoded, alice.address);
+    return caughtUp();
+  };
+  await Promise.all(Array.from({ length: 499 }, (_, index) => add(index + 1)));
+  expect([(await pool.content()).pending.length, asked.mock.calls.length]).toEqual([500, 0]);
+  await add(500);
+  expect([(await pool.content()).pending.length, asked.mock.calls.length]).toEqual([501, 1]);
+});
+
 it("the mirror agrees with the pool after additions, replacements, evictions, blocks and stalls of the disk", async () => {
   const { node, pool, disk, caughtUp, mine } = await connected();
   const random = new Random(1);
@@ -135,6 +192,8 @@ it("the mirror agrees with the pool after additions, replacements, evictions, bl
     await caughtUp();
     expect(await pool.status()).toEqual(await node.service.pool.status());
     for (const { address } of accounts) expect(await pool.nonce(address)).toBe(node.pool.nextNonce(address));
+    for (const { address } of accounts)
+      expect(hashesOf(await pool.content(address))).toEqual(hashesOf(node.pool.content(address)));
     for (const { hash } of known) {
       const [copied, original] = [await pool.transaction(hash), node.pool.get(hash)];
       expect(copied && toHex(copied.encoded)).toBe(original && toHex(original.encoded));
