@@ -75,9 +75,10 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
       ],
     });
     await fixture.until("demo", isReady);
+    // busybox sorts the groups, and GNU's id puts the primary one first.
     await expect
       .poll(() => fixture.logs("demo"))
-      .toMatch(/^uid=1000\S* gid=3000\S* groups=2000\S*,3000\S*\nagain\nnslookup: usage/);
+      .toMatch(/^uid=1000\S* gid=3000\S* groups=(2000\S*,3000|3000\S*,2000)\S*\nagain\nnslookup: usage/);
     const { stdout } = await fixture.exec(
       "demo",
       "sh",
