@@ -80,6 +80,35 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
     expect(await session.exitCode).toBe(3);
   });
 
+  it.runIf(hasScript)("reports the exit code of an interactive shell that exec started", async () => {
+    const wants = { command: ["/bin/sh"], stdin: true, tty: true };
+    const session = await fixture.kubelet.exec(pod, wants, new AbortController().signal);
+    await listenTo(session)(/[#$] /);
+    session.stdin?.write("exit 7\n");
+    expect(await session.exitCode).toBe(7);
+  });
+
+  it.runIf(hasScript)("does not stop an exec command on Ctrl-Z, since nothing would continue it", async () => {
+    const wants = { command: ["/bin/sh", "-c", "echo up; read code; exit $code"], stdin: true, tty: true };
+    const session = await fixture.kubelet.exec(pod, wants, new AbortController().signal);
+    await listenTo(session)("up");
+    session.stdin?.write("\u001a8\n");
+    expect(await session.exitCode).toBe(8);
+  });
+
+  it.runIf(hasScript)("runs an exec command among the files of a container that has a terminal", async () => {
+    const main = {
+      ...sh("main", forever),
+      stdin: true,
+      tty: true,
+      volumeMounts: [{ name: "info", mountPath: "/info" }],
+    };
+    const downwardAPI = { items: [{ path: "name", fieldRef: { fieldPath: "metadata.name" } }] };
+    await fixture.run("screen", { volumes: [{ name: "info", downwardAPI }], containers: [main] });
+    await fixture.until("screen", isReady);
+    expect(await fixture.exec("screen", "cat", "/info/name")).toMatchObject({ stdout: "screen", exitCode: 0 });
+  });
+
   it("attaches to the main process: replays its output, passes input, and exits with 0 as in Kubernetes", async () => {
     const main = { ...sh("main", "echo ready; read line; echo got $line; exit 4"), stdin: true, stdinOnce: true };
     await fixture.run("talk", { restartPolicy: "Never", containers: [main] });

@@ -43,7 +43,8 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
       return { file: hostTool("unshare"), args, env: spec.env, cwd: "/" };
     },
     async enter(spec, pid, command) {
-      const inner = options.hasPidNamespace ? await firstProcess(pid) : pid;
+      const unshare = spec.hasTty && (await isScript(pid)) ? await childOf(pid) : pid;
+      const inner = options.hasPidNamespace ? await childOf(unshare) : unshare;
       const flags = [`--target=${inner}`, ...nsenterFlags(options)];
       const args = [
         ...flags,
@@ -150,8 +151,12 @@ function setupScript(
   ].join("\n");
 }
 
-/** The process that unshare(1) started as the first one of the new PID namespace. Returns its pid on the host. */
-async function firstProcess(pid: number): Promise<number> {
+/** script(1), which holds a container's terminal, stays outside the container's namespaces. */
+const isScript = async (pid: number): Promise<boolean> =>
+  (await readFile(`/proc/${pid}/comm`, "latin1").catch(() => "")) === "script\n";
+
+/** The host's pid of the only child. That of unshare(1) is the first process of the new PID namespace. */
+async function childOf(pid: number): Promise<number> {
   const children = await readFile(`/proc/${pid}/task/${pid}/children`, "latin1").catch(() => "");
   return Number(children.trim().split(" ")[0] || pid);
 }

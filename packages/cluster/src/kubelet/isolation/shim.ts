@@ -19,6 +19,25 @@
  */
 import { existsSync } from "node:fs";
 
+const BASH = "/bin/bash";
+
+const keepVariable = (name: string): string =>
+  `/usr/bin/printenv ${name} >/dev/null 2>&1 && set -- /usr/bin/env "${name}=$${name}" "$@"`;
+
+/**
+ * Changes the arguments so that their program leads the terminal's foreground process group. The group that it would
+ * inherit has no id inside a PID namespace. dash gives the terminal back to that group when it ends, fails, and exits
+ * with 2. Among common programs only `bash -m` makes a foreground group and can then be replaced by another program.
+ *
+ * bash would be stopped by TTOU when it takes the terminal. TSTP is ignored because nobody would continue the program
+ * after Ctrl-Z; shells restore both signals for their jobs. bash removes the prompts from the environment.
+ */
+const LEAD_FOREGROUND = `if [ -t 0 ] && [ -x ${BASH} ]; then
+  trap "" TTOU TSTP
+  ${["PS1", "PS2"].map(keepVariable).join("\n  ")}
+  set -- ${BASH} --posix -mc 'exec "$@"' sh "$@"
+fi`;
+
 export const SHIM_SCRIPT = `
 cd "$1" 2>/dev/null || { mkdir -p "$1" && cd "$1"; } 2>/dev/null || { echo "chdir to cwd (\\"$1\\") set in config.json failed: no such file or directory" >&3; exit 128; }
 mode=$2
@@ -32,6 +51,7 @@ read -r pid <&3 || exit 128
 exec 3>&-
 if [ "$mode" = tty ]; then
   pid=0
+  ${LEAD_FOREGROUND}
   "$@" 4>&-
   code=$?
 else
@@ -66,14 +86,13 @@ export const shimArgs = (workingDir: string, hasTty: boolean, command: readonly 
 export const shellFor = (env: Readonly<Record<string, string>>): readonly string[] =>
   Object.keys(env).every((name) => /^[A-Za-z_]\w*$/.test(name)) || !existsSync(BASH) ? ["/bin/sh"] : [BASH, "--posix"];
 
-const BASH = "/bin/bash";
-
 const ENTER_SCRIPT = `
 command -v "$1" >/dev/null 2>&1 || {
   problem="exec: \\"$1\\": executable file not found in \\$PATH"
   { echo "$problem" >&3; } 2>/dev/null || echo "$problem" >&2
   exit 127
 }
+${LEAD_FOREGROUND}
 exec "$@" 3>&-
 `;
 
