@@ -5,7 +5,7 @@ import type { Bytes } from "../types.ts";
  * Short values are copied here before they become text. Node.js converts only buffers with memory of their own, and
  * giving a short array such memory takes longer than a copy.
  */
-const room = Buffer.alloc(64);
+const room = Buffer.alloc(256);
 
 /** Returns two digits for each byte, or with `latin1` one character. */
 export function toText(bytes: Bytes, encoding: "hex" | "latin1"): string {

@@ -80,11 +80,8 @@ type Rest<F> = F extends (service: NodeService, ...rest: infer R) => unknown ? R
 type Answer<F> = F extends (...all: never[]) => infer R ? Awaited<R> : never;
 type Call = <C extends CallName>(call: C, ...values: Rest<Calls[C]>) => Promise<Answer<Calls[C]>>;
 
-interface Request {
-  readonly id: number;
-  readonly call: CallName;
-  readonly values: readonly unknown[];
-}
+/** A tuple, because that is faster to send than an object. */
+type Request = readonly [id: number, call: CallName, ...values: unknown[]];
 type Reply =
   | { readonly id: number; readonly result: unknown }
   | {
@@ -103,7 +100,7 @@ export function serveNode(service: NodeService, port: MessagePort): () => void {
   const post = batchedPost<Reply>(port);
   const reply = afterWrites(service, holdingUpdates(service, post));
   const stopMirror = service.mirroredPool && feedMirror(service, service.mirroredPool, post, reply);
-  const answer = async ({ id, call, values }: Request) => {
+  const answer = async ([id, call, ...values]: Request) => {
     try {
       const run = calls[call] as (service: NodeService, ...values: readonly unknown[]) => unknown;
       reply({ id, result: await run(service, ...values) });
@@ -286,13 +283,13 @@ export function connectNode(
 /** Sends calls. Pass their answers to `settle`. */
 function callerOf(port: MessagePort) {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  const post = batchedPost<Request>(port);
+  const post = batchedPost<Request>(port, () => waiting.size > 1);
   let count = 0;
   const call: Call = (call, ...values) =>
     new Promise((resolve, reject) => {
       const id = count++;
       waiting.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      post({ id, call, values });
+      post([id, call, ...values]);
     });
   const settle = (reply: Extract<Reply, { id: number }>) => {
     const caller = waiting.get(reply.id);

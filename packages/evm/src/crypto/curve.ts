@@ -10,7 +10,7 @@ import type { Bytes, Hash } from "../types.ts";
 interface Curve {
   /**
    * Returns the public key that signed, in 65 bytes, or undefined if no key can have signed. `signature` is r and s, 32
-   * bytes each.
+   * bytes each. The result is valid until the next call.
    */
   recover(hash: Hash, signature: Bytes, parity: 0 | 1): Bytes | undefined;
   /** Signs deterministically (RFC 6979), with a low s. The key must be valid. */
@@ -20,7 +20,7 @@ interface Curve {
 }
 
 interface Binding {
-  ecdsaRecover(signature: Bytes, recovery: number, hash: Bytes, isCompressed: boolean): Bytes;
+  ecdsaRecover(signature: Bytes, recovery: number, hash: Bytes, isCompressed: boolean, key: Bytes): Bytes;
   ecdsaSign(hash: Bytes, key: Bytes): { signature: Bytes; recid: number };
   publicKeyCreate(key: Bytes, isCompressed: boolean): Bytes;
 }
@@ -42,10 +42,16 @@ const wasmCurve: Curve = {
   publicKey: (key) => wasm.pointFromScalar(key, false) as Bytes,
 };
 
+/** Every array that native code sees gets memory outside the heap, which is slow to allocate and to collect. */
+const scratch = { hash: new Uint8Array(32), signature: new Uint8Array(64), key: new Uint8Array(65) };
+
 const nativeCurve = (binding: Binding): Curve => ({
   recover(hash, signature, parity) {
+    if (hash.length !== 32 || signature.length !== 64) return undefined;
+    scratch.hash.set(hash);
+    scratch.signature.set(signature);
     try {
-      return binding.ecdsaRecover(signature, parity, hash, false);
+      return binding.ecdsaRecover(scratch.signature, parity, scratch.hash, false, scratch.key);
     } catch {
       return undefined;
     }

@@ -135,6 +135,7 @@ export class Filters {
   }
 
   #onEvent(event: ChainEvent): void {
+    if (this.#filters.size === 0) return;
     this.#dropUnused();
     if (event.type === "pending") this.#pending.add(event.transactions);
     else if (event.type === "head") {

@@ -45,7 +45,7 @@ function receiptOf(context: Context, wanted: Hash) {
 /**
  * Checks and sends a transaction. All slow checks run on this thread, because the chain's thread has blocks to make.
  */
-async function send({ backend, chain, limits }: Context, raw: Bytes): Promise<Hash> {
+function send({ backend, chain, limits }: Context, raw: Bytes): Promise<Hash> {
   const transaction = decodeTransaction(raw);
   requireAffordable(transaction, limits.txFeeCap);
   if (!limits.allowUnprotectedTxs && transaction.chainId === undefined)

@@ -102,8 +102,8 @@ export function createDispatch<C>(
     if (requestMemory.isCongested) return turn().then(() => (isGone() ? undefined : dispatch(body, client, isGone)));
     const share = requestMemory.open();
     const answer = answerBody(body, share, client, isGone);
-    if (answer instanceof Promise) return answer.finally(share.close);
-    share.close();
+    if (answer instanceof Promise) answer.then(share.close, share.close);
+    else share.close();
     return answer;
   };
   return dispatch;

@@ -82,11 +82,10 @@ function serve(
     const size = Buffer.byteLength(text);
     const heightLine = answered === undefined ? "" : `${HEIGHT}: ${answered}\r\n`;
     const head = `HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: ${size}\r\n${heightLine}Date: ${dateNow()}\r\n`;
-    let forget: (() => void) | undefined;
     // If all characters are ASCII, both encodings give the same bytes, and latin1 is faster.
-    socket.write(head + keepAlive + text, size === text.length ? "latin1" : "utf8", () => forget?.());
-    // Usually the operating system has already taken everything by now.
-    if (socket.writableLength > 0) forget = backlog.add(size, destroy);
+    socket.write(head + keepAlive + text, size === text.length ? "latin1" : "utf8");
+    // Usually the operating system has already taken everything by now. If not, an empty write tells when it has.
+    if (socket.writableLength > 0) socket.write("", backlog.add(size, destroy));
     if (early.length > 0) handOver(Buffer.concat(early));
   };
   const destroy = () => socket.destroy();
