@@ -1,11 +1,14 @@
 /** The commands in the sequencers' log. Each is encoded as a version, a kind and its content, in RLP. */
-import { type Bytes, decodeRlp, encodeRlp, type RlpInput } from "@coracle/evm";
+import { type Address, type Bytes, decodeRlp, encodeRlp, type RlpInput } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { RecordChange } from "../records/records.ts";
 
 export type Command =
-  /** The transactions as they were received. They are added to every sequencer's pool. */
-  | { readonly kind: "transactions"; readonly raw: readonly Bytes[] }
+  /**
+   * The transactions as they were received. They are added to every sequencer's pool. `senders` are those that the
+   * leader has recovered from the signatures, which takes longer than all else that a standby does for a transfer.
+   */
+  | { readonly kind: "transactions"; readonly raw: readonly Bytes[]; readonly senders?: readonly Address[] }
   | { readonly kind: "block"; readonly block: Bytes; readonly seal: Bytes }
   | { readonly kind: "records"; readonly changes: readonly RecordChange[] };
 
@@ -30,18 +33,19 @@ const bodies: { readonly [K in Command["kind"]]: (command: Extract<Command, { ki
 
 export function encodeCommand(command: Command): Bytes {
   const body = (bodies[command.kind] as (command: Command) => readonly RlpInput[])(command);
-  return encodeRlp([COMMANDS_VERSION, KINDS.indexOf(command.kind) + 1, body]);
+  // After the body, where sequencers that don't know them don't look.
+  const senders = command.kind === "transactions" && command.senders ? [command.senders] : [];
+  return encodeRlp([COMMANDS_VERSION, KINDS.indexOf(command.kind) + 1, body, ...senders]);
 }
 
-/** Throws `invalid` if this version does not know the command. */
+/** Returns views of `bytes`. Throws `invalid` if this version does not know the command. */
 export function decodeCommand(bytes: Bytes): Command {
-  const [version, kind, body] = decodeRlp(bytes) as [Bytes, Bytes, readonly unknown[]];
+  const [version, kind, body, senders] = decodeRlp(bytes) as [Bytes, Bytes, readonly unknown[], Address[]?];
   if (version[0] !== COMMANDS_VERSION || !Array.isArray(body))
     throw new MojaveError("invalid", "The log has an entry of a newer version. Run that version here too.");
   switch (KINDS[(kind[0] ?? 0) - 1]) {
     case "transactions":
-      // Copy the transactions. Views would keep the whole batch in memory.
-      return { kind: "transactions", raw: (body as Bytes[]).map((raw) => Uint8Array.from(raw)) };
+      return { kind: "transactions", raw: body as Bytes[], ...(senders && { senders }) };
     case "block":
       return { kind: "block", block: body[0] as Bytes, seal: body[1] as Bytes };
     case "records":

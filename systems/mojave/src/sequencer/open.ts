@@ -185,9 +185,9 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
 function serviceOf(node: ChainNode, submission: Submission, records: RecordStore): NodeService {
   const { service } = node;
   const add: NodeService["pool"]["add"] = async (raw, sender) => {
-    const [submitted] = await submission.submit([raw], [sender]);
-    if (submitted && "hash" in submitted) return submitted.hash;
-    throw Object.assign(new MojaveError("refused", submitted?.error.message ?? ""), submitted?.error);
+    const submitted = await submission.submitOne(raw, sender);
+    if ("hash" in submitted) return submitted.hash;
+    throw Object.assign(new MojaveError("refused", submitted.error.message), submitted.error);
   };
   const extension = withTransfers(submissionMethods(submission), { records, rollup: rollupOf(node.chain) });
   const pool = { ...service.pool, add, minimumTip: async () => suggestedTip(records) };

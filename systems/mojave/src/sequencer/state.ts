@@ -6,6 +6,7 @@
  * its blocks, and the records know their last entry.
  */
 import {
+  type Address,
   areEqual,
   type Block,
   type Bytes,
@@ -20,6 +21,7 @@ import {
   keccak256,
   openCopy,
   PoolError,
+  splitRlpList,
   toHex,
   type WriteQueue,
 } from "@coracle/evm";
@@ -80,7 +82,7 @@ export class SequencerState implements StateMachine {
     this.#recorded = positionIn(options.records, ownRows.recorded);
     this.#markFinality();
     const waiting = options.records.get(ownRows.pool);
-    if (waiting) for (const raw of decodeRlp(waiting) as readonly Bytes[]) this.#wait(Uint8Array.from(raw));
+    if (waiting) for (const raw of decodeRlp(waiting) as readonly Bytes[]) this.#wait(raw);
   }
 
   applied(): Position {
@@ -132,10 +134,17 @@ export class SequencerState implements StateMachine {
   }
 
   #perform(command: Command, at: Position): Outcome {
-    if (command.kind === "block") return this.#addBlock(decodeBlock(command.block), command.seal, at);
+    if (command.kind === "block") return this.#addBlock(this.#decode(command.block), command.seal, at);
     if (command.kind === "records") this.#record(command.changes, at);
-    else for (const raw of command.raw) this.#wait(raw);
+    else for (const [index, raw] of command.raw.entries()) this.#wait(raw, command.senders?.[index]);
     return DONE;
+  }
+
+  /** The leader has its own block already. The hash of the header tells whether this is it. */
+  #decode(encoded: Bytes): Block {
+    const own = this.#candidate?.block;
+    const isSame = own && areEqual(keccak256(splitRlpList(encoded)[0] as Bytes), hashHeader(own.header));
+    return isSame ? own : decodeBlock(encoded);
   }
 
   #record(changes: readonly RecordChange[], at: Position): void {
@@ -189,13 +198,13 @@ export class SequencerState implements StateMachine {
    * Adds a waiting transaction to the pool. Ignores its errors, since the leader has already reported them to the
    * sender.
    */
-  #wait(raw: Bytes): void {
+  #wait(raw: Bytes, sender?: Address): void {
     const { node } = this.#options;
-    // On the leader, the pool already has the transaction. Recovering its sender again would take a hundred times as
-    // long as this hash.
+    // On the leader, the pool already has the transaction.
     if (node.pool.get(keccak256(raw))) return;
     try {
-      node.submit(raw);
+      // Copies, because views would keep the whole batch of entries in memory.
+      node.submit(new Uint8Array(raw), sender && new Uint8Array(sender));
     } catch (error) {
       if (!(error instanceof PoolError || error instanceof EvmError)) throw error;
     }

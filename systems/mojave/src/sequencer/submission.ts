@@ -9,7 +9,6 @@ import {
   keccak256,
   PoolError,
   type Transaction,
-  toHex,
   toInteger,
 } from "@coracle/evm";
 import type { ReplicatedLog } from "@coracle/lease-log";
@@ -19,7 +18,7 @@ import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { SubmitResult } from "../feed/source.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { requireTip } from "../settlement/fees.ts";
+import { requiredTip, requireTip } from "../settlement/fees.ts";
 import { encodeCommand } from "./command.ts";
 
 /** The sender of each transaction, if it is already known. */
@@ -44,12 +43,26 @@ const TIMEOUT_MS = 20_000;
 const RETRY_MS = 50;
 /** The most transactions that may wait for a leader. Further ones are refused. */
 const MAX_WAITING = 10_000;
+/**
+ * Transactions are submitted and logged in groups, which end once they have this size: about 150 transfers. A standby
+ * applies an entry without a pause.
+ */
+const GROUP_BYTES = 16 << 10;
 const TYPE_BLOB = 3;
+
+interface Group {
+  readonly raw: Bytes[];
+  readonly senders: (Address | undefined)[];
+  readonly results: Promise<readonly SubmitResult[]>;
+  bytes: number;
+}
 
 export class Submission {
   readonly #options: SubmissionOptions;
-  /** Transactions that are in this pool but not yet in the log. */
-  readonly #coming = new Map<string, Promise<unknown>>();
+  /** The entries of transactions that are in this pool but not yet in the log. */
+  readonly #uncommitted = new Set<Promise<unknown>>();
+  /** What `submitOne` has got since the last microtask. */
+  #group: Group | undefined;
   #waiting = 0;
 
   constructor(options: SubmissionOptions) {
@@ -81,26 +94,61 @@ export class Submission {
     }
   }
 
+  /** Like `submit`. Transactions that come together share an entry of the log, or a request to the leader. */
+  async submitOne(raw: Bytes, sender: Address | undefined): Promise<SubmitResult> {
+    const group = this.#group && this.#group.bytes < GROUP_BYTES ? this.#group : this.#openGroup();
+    const index = group.raw.push(raw) - 1;
+    group.senders.push(sender);
+    group.bytes += raw.length;
+    return (await group.results)[index] as SubmitResult;
+  }
+
+  #openGroup(): Group {
+    const results = Promise.resolve().then(() => {
+      if (this.#group === group) this.#group = undefined;
+      return this.submit(group.raw, group.senders);
+    });
+    const group: Group = { raw: [], senders: [], results, bytes: 0 };
+    this.#group = group;
+    return group;
+  }
+
   /** Accepts transactions if this sequencer leads. Rejects with `not-leader` otherwise. */
   async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#options.log.status().role !== "primary")
       throw new MojaveError("not-leader", "This sequencer does not lead.");
-    return Promise.all(raw.map((each, index) => this.#takeOne(each, senders[index])));
+    const admit = this.#admission();
+    const added: Transaction[] = [];
+    let results: readonly SubmitResult[];
+    let commits: readonly Promise<unknown>[];
+    try {
+      results = raw.map((each, index) => this.#takeOne(each, senders[index], admit, added));
+    } finally {
+      // Whatever happened, a transaction in the pool must be on its way into the log.
+      commits = inGroups(added).map((group) => this.#replicate(group));
+    }
+    // A transaction that the pool had already may be in any entry that is not committed yet.
+    const hasKnown = results.filter((result) => "hash" in result).length > added.length;
+    await Promise.all(hasKnown ? this.#uncommitted : commits);
+    return results;
   }
 
   /** Only the leader checks this, so sequencers of any version and with any setting apply the same log. */
-  readonly #admit = (transaction: Transaction): void => {
-    const { gasLimit, to, value } = transaction;
+  #admission(): (transaction: Transaction) => void {
     const { node, records, maxTransactionGas } = this.#options;
     const cap = BigInt(maxTransactionGas ?? toInteger(records.get(recordNames.maxTransactionGas) ?? EMPTY));
-    if (cap > 0n && gasLimit > cap) throw new PoolError("GAS_LIMIT_TOO_HIGH", `cap ${cap}, tx ${gasLimit}`);
-    if (to && value > 0n && areEqual(to, WITHDRAWALS_ADDRESS) && !hasContract(node.chain.state))
-      throw new EvmError(
-        "invalid-transaction",
-        "This rollup has no contract for withdrawals: the coins would be lost.",
-      );
-    requireTip(records, transaction, node.poolHead.baseFee);
-  };
+    const minTip = requiredTip(records);
+    return (transaction) => {
+      const { gasLimit, to, value } = transaction;
+      if (cap > 0n && gasLimit > cap) throw new PoolError("GAS_LIMIT_TOO_HIGH", `cap ${cap}, tx ${gasLimit}`);
+      if (to && value > 0n && areEqual(to, WITHDRAWALS_ADDRESS) && !hasContract(node.chain.state))
+        throw new EvmError(
+          "invalid-transaction",
+          "This rollup has no contract for withdrawals: the coins would be lost.",
+        );
+      requireTip(minTip, transaction, node.poolHead.baseFee);
+    };
+  }
 
   async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly SubmitResult[]> {
     const { log, forward } = this.#options;
@@ -108,49 +156,56 @@ export class Submission {
     if (role === "primary") return this.take(raw, senders);
     if (primary === undefined) throw new MojaveError("unreachable", "No sequencer leads now.");
     const submitted = await forward(primary, raw);
-    for (const [index, each] of submitted.entries()) if ("hash" in each) this.#add(raw[index] as Bytes);
+    for (const [index, each] of submitted.entries()) if ("hash" in each) this.#add(raw[index] as Bytes, senders[index]);
     return submitted;
   }
 
-  async #takeOne(raw: Bytes, sender: Address | undefined): Promise<SubmitResult> {
-    const { node, log } = this.#options;
+  /** Adds a new transaction to the pool and to `added`. */
+  #takeOne(
+    raw: Bytes,
+    sender: Address | undefined,
+    admit: (transaction: Transaction) => void,
+    added: Transaction[],
+  ): SubmitResult {
+    const { node } = this.#options;
     const hash = keccak256(raw);
-    const name = toHex(hash);
-    if (!node.pool.get(hash)) {
-      if (node.chain.reader.position(hash)) return { hash };
-      try {
-        // Refuse blobs: this chain has no beacon chain that could store them.
-        if (raw[0] === TYPE_BLOB) throw new PoolError("TYPE_NOT_SUPPORTED", "blob transactions are not accepted here");
-        node.submit(raw, sender, this.#admit);
-      } catch (error) {
-        if (error instanceof PoolError || error instanceof EvmError)
-          return { error: { code: -32000, message: error.message } };
-        throw error;
-      }
-      this.#coming.set(name, log.propose(encodeCommand({ kind: "transactions", raw: [raw] })));
-    }
+    if (node.pool.get(hash) || node.chain.reader.position(hash)) return { hash };
     try {
-      await this.#coming.get(name);
+      // Refuse blobs: this chain has no beacon chain that could store them.
+      if (raw[0] === TYPE_BLOB) throw new PoolError("TYPE_NOT_SUPPORTED", "blob transactions are not accepted here");
+      added.push(node.pool.get(node.submit(raw, sender, admit)) as Transaction);
       return { hash };
     } catch (error) {
-      // Remove the transaction from the pool. It will be sent to another leader, and if that one refuses it, it must
-      // not get into a block here later.
-      const transaction = node.pool.get(hash);
-      if (transaction) node.pool.remove(transaction);
-      throw new MojaveError("not-leader", messageOf(error), { cause: error });
-    } finally {
-      this.#coming.delete(name);
+      if (error instanceof PoolError || error instanceof EvmError)
+        return { error: { code: -32000, message: error.message } };
+      throw error;
     }
+  }
+
+  /** Proposes transactions of the pool as one entry. Rejects with `not-leader`. */
+  #replicate(transactions: readonly Transaction[]): Promise<unknown> {
+    const { node, log } = this.#options;
+    const raw = transactions.map(({ encoded }) => encoded);
+    const senders = transactions.map(({ sender }) => sender);
+    const commit = log.propose(encodeCommand({ kind: "transactions", raw, senders })).catch((error: unknown) => {
+      // They will be sent to another leader, and if that one refuses them, they must not get into a block here later.
+      for (const transaction of transactions) node.pool.remove(transaction);
+      throw new MojaveError("not-leader", messageOf(error), { cause: error });
+    });
+    const forget = () => this.#uncommitted.delete(commit);
+    this.#uncommitted.add(commit);
+    commit.then(forget, forget);
+    return commit;
   }
 
   /**
    * Adds an accepted transaction to this pool at once. The log would bring it a moment later, but its sender may
    * already ask for the next nonce.
    */
-  #add(raw: Bytes): void {
+  #add(raw: Bytes, sender: Address | undefined): void {
     const { node } = this.#options;
     try {
-      if (!node.chain.reader.position(keccak256(raw))) node.submit(raw);
+      if (!node.chain.reader.position(keccak256(raw))) node.submit(raw, sender);
     } catch (error) {
       if (!(error instanceof PoolError || error instanceof EvmError)) throw error;
     }
@@ -158,3 +213,17 @@ export class Submission {
 }
 
 const isPassing = (error: unknown): boolean => ["not-leader", "unreachable"].includes(codeOf(error) ?? "");
+
+function inGroups(transactions: readonly Transaction[]): readonly (readonly Transaction[])[] {
+  const groups: Transaction[][] = [];
+  let bytes = GROUP_BYTES;
+  for (const transaction of transactions) {
+    if (bytes >= GROUP_BYTES) {
+      groups.push([]);
+      bytes = 0;
+    }
+    groups.at(-1)?.push(transaction);
+    bytes += transaction.encoded.length;
+  }
+  return groups;
+}

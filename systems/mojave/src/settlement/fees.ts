@@ -42,15 +42,14 @@ export function nextTip(current: bigint, wanted: bigint): bigint {
   return current > 0n && wanted > highest ? highest : wanted;
 }
 
-const requiredTip = (records: Records): bigint => toInteger(records.get(recordNames.minimumTip) ?? EMPTY);
+export const requiredTip = (records: Records): bigint => toInteger(records.get(recordNames.minimumTip) ?? EMPTY);
 
 /** What wallets are told: a quarter more than is required. */
 export const suggestedTip = (records: Records): bigint => (requiredTip(records) * 5n) / 4n;
 
-/** Throws geth's error for a price below the minimum. */
-export function requireTip(records: Records, transaction: Transaction, baseFee: bigint): void {
+/** Throws geth's error for a price below `requiredTip`. */
+export function requireTip(required: bigint, transaction: Transaction, baseFee: bigint): void {
   const { maxFeePerGas, maxPriorityFeePerGas } = transaction;
-  const required = requiredTip(records);
   if (required === 0n || (maxPriorityFeePerGas >= required && maxFeePerGas >= required + baseFee)) return;
   throw new PoolError(
     "BELOW_MINIMUM",

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ChainNode, encodeBlock, hashHeader, openChain, toHex } from "@coracle/evm";
+import { ChainNode, decodeTransaction, encodeBlock, hashHeader, openChain, signTransaction, toHex } from "@coracle/evm";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readNetwork } from "../../src/network/network.ts";
 import { creditsDue, encodeCredit, origins } from "../../src/records/credits.ts";
@@ -193,4 +193,25 @@ it("a sequencer halts at an unknown log entry", async () => {
   const newer = Uint8Array.from(known);
   newer[1] = 2;
   expect(() => state.apply([{ epoch: 1, index: 1, command: newer }])).toThrow("newer version");
+});
+
+it("a standby takes a transaction's sender from the entry, and recovers it if the entry has none", async () => {
+  const leader = await store("leader");
+  await write(leader);
+  // The payer has no signature on this one, so only the entry can have told the pool.
+  const fields = { ...decodeTransaction(payment(3)), to: payer.address };
+  const unsigned = signTransaction(fields, payee.privateKey);
+  leader.state.apply([
+    entry(11, { kind: "transactions", raw: [unsigned.encoded], senders: [payer.address] }),
+    entry(12, { kind: "transactions", raw: [payment(4)] }),
+  ]);
+  expect(leader.node.pool.nextNonce(payer.address)).toBe(5n);
+});
+
+it("a leader executes a committed block that is not the one it has built", async () => {
+  const [leader, other] = [await store("leader"), await store("other")];
+  const theirs = other.node.build({ extraData: Uint8Array.of(1) }).block;
+  leader.state.expect(leader.node.build({ extraData: Uint8Array.of(2) }));
+  expect(leader.state.apply([entry(1, { kind: "block", block: encodeBlock(theirs), seal })])).toEqual([{}]);
+  expect(leader.chain.headHash).toEqual(hashHeader(theirs.header));
 });

@@ -1,0 +1,98 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as turn } from "node:timers/promises";
+import { ChainNode, decodeRlp, encodeRlp, keccak256, openChain } from "@coracle/evm";
+import { expect, it, onTestFinished } from "vitest";
+import { readNetwork } from "../../src/network/network.ts";
+import { decodeCommand } from "../../src/sequencer/command.ts";
+import { Submission } from "../../src/sequencer/submission.ts";
+import { payer, payment } from "../support/payments.ts";
+
+const { genesis } = await readNetwork();
+const payments = Array.from({ length: 200 }, (_, nonce) => payment(nonce));
+const accepted = (raw) => ({ hash: keccak256(raw) });
+
+/** A sequencer whose log commits or refuses an entry when the test says so. */
+async function sequencer(role = "primary") {
+  const dir = mkdtempSync(join(tmpdir(), "mojave-submission-"));
+  const chain = await openChain({ dir, genesis, isTemporary: true });
+  onTestFinished(() => chain.close().then(() => rmSync(dir, { recursive: true })));
+  const node = new ChainNode(chain);
+  node.mine({ withdrawals: [{ index: 0n, validatorIndex: 0n, address: payer.address, amount: 10n ** 9n }] });
+  const [entries, forwarded] = [[], []];
+  const submission = new Submission({
+    node,
+    records: new Map(),
+    log: {
+      status: () => ({ role, primary: "leader" }),
+      propose: (command) => new Promise((commit, refuse) => entries.push({ command, commit, refuse })),
+    },
+    forward: async (_, raw) => {
+      forwarded.push(raw);
+      return raw.map(accepted);
+    },
+  });
+  return { node, submission, entries, forwarded };
+}
+
+async function hasSettled(promise) {
+  const settled = () => true;
+  return Promise.race([promise.then(settled, settled), turn(false)]);
+}
+
+it("transactions that come together share entries of bounded size, in order, and each gets its own answer", async () => {
+  const { submission, entries } = await sequencer();
+  const sent = payments.toSpliced(3, 0, Uint8Array.of(2, 0xc0));
+  const answers = sent.map((raw) => submission.submitOne(raw, undefined));
+  expect(await hasSettled(Promise.race(answers))).toBe(false);
+  expect(entries).toHaveLength(2);
+  expect(entries.flatMap(({ command }) => decodeCommand(command).raw)).toEqual(payments);
+  entries[0].commit();
+  expect([await hasSettled(answers[0]), await hasSettled(answers.at(-1))]).toEqual([true, false]);
+  entries[1].commit();
+  const refused = { error: { code: -32000, message: expect.stringContaining("12 fields") } };
+  expect(await Promise.all(answers)).toEqual(payments.map(accepted).toSpliced(3, 0, refused));
+});
+
+it("a long list of transactions is split into entries of bounded size", async () => {
+  const { submission, entries } = await sequencer();
+  void submission.take(payments);
+  const [first, second] = entries.map(({ command }) => decodeCommand(command).raw);
+  expect([...first, ...second]).toEqual(payments);
+  expect(Buffer.concat(first.slice(0, -1)).length).toBeLessThan(16 << 10);
+});
+
+it("an entry has the senders after the three parts that released sequencers read", async () => {
+  const { submission, entries } = await sequencer();
+  const raw = payments.slice(0, 2);
+  void submission.take(raw);
+  expect(entries[0].command).toEqual(encodeRlp([1, 1, raw, [payer.address, payer.address]]));
+  expect(decodeCommand(encodeRlp(decodeRlp(entries[0].command).slice(0, 3)))).toEqual({ kind: "transactions", raw });
+});
+
+it("a transaction that is sent again is logged once, and answered only when that entry is committed", async () => {
+  const { submission, entries } = await sequencer();
+  const [first, again] = [submission.take([payments[0]]), submission.take([payments[0], payments[0]])];
+  expect(await hasSettled(again)).toBe(false);
+  expect(entries).toHaveLength(1);
+  entries[0].commit();
+  expect([...(await first), ...(await again)]).toEqual(Array(3).fill(accepted(payments[0])));
+});
+
+it("if the log refuses an entry, its transactions leave the pool, and all who sent them are told", async () => {
+  const { node, submission, entries } = await sequencer();
+  const calls = [submission.take(payments.slice(0, 3)), submission.take([payments[1]])];
+  entries[0].refuse(new Error("the term is over"));
+  const outcomes = await Promise.allSettled(calls);
+  expect(outcomes.map(({ reason }) => reason?.code)).toEqual(["not-leader", "not-leader"]);
+  expect(node.pool.size.all).toBe(0);
+});
+
+it("a standby forwards transactions that come together in one request, and keeps them in its pool", async () => {
+  const { node, submission, forwarded } = await sequencer("replica");
+  const raw = payments.slice(0, 3);
+  expect(await Promise.all(raw.map((each) => submission.submitOne(each, payer.address)))).toEqual(raw.map(accepted));
+  expect(forwarded).toEqual([raw]);
+  expect(node.pool.nextNonce(payer.address)).toBe(3n);
+});
