@@ -30,7 +30,7 @@ export interface Backend {
   subscribe(listener: (event: ChainEvent) => void): () => void;
   /** Undefined if the chain has no network. */
   readonly network?: NetworkAccess;
-  /** Methods that only this chain has and that this thread can answer alone. */
+  /** Methods that only this chain has and that run on this thread. They replace those of `extension`, and may call it. */
   readonly methods?: CustomMethods;
   /** How a further thread reads the same chain. Without it, long queries run on this thread and delay other clients. */
   readonly source?: BackendSource;

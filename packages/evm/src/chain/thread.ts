@@ -28,6 +28,15 @@ export interface ThreadChain {
    * may also export `methods`: JSON-RPC methods that only this chain has.
    */
   readonly machine?: string;
+  /**
+   * Methods of this chain that read its files, and so don't wait while a block is executed. The module at this URL
+   * exports `createMethods(backend, data)`, which returns `CustomMethods`.
+   */
+  readonly reads?: { readonly module: string; readonly data?: unknown };
+}
+
+interface ReadsModule {
+  readonly createMethods: (backend: Backend, data: unknown) => CustomMethods;
 }
 
 interface MachineModule {
@@ -55,7 +64,7 @@ export function backendSource(service: NodeService, chain: ThreadChain): Backend
 
 /** Called on the thread of JSON-RPC. */
 export async function createBackend(data: unknown): Promise<Backend> {
-  const { dir, config, port, machine, ...offer } = data as ThreadData;
+  const { dir, config, port, machine, reads, ...offer } = data as ThreadData;
   const own = machine === undefined ? undefined : ((await import(machine)) as MachineModule);
   await loadFastCurves();
   const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
@@ -73,7 +82,7 @@ export async function createBackend(data: unknown): Promise<Backend> {
   // A further thread needs new heads only to let go of old pages.
   const subscribe: NodeService["subscribe"] = (listener) =>
     service.subscribe((event) => event.type === "head" && listener(event));
-  return {
+  const backend: Backend = {
     ...service,
     source: backendSource({ ...service, subscribe }, { dir, config, ...(machine && { machine }) }),
     refresh,
@@ -81,4 +90,7 @@ export async function createBackend(data: unknown): Promise<Backend> {
     machine: { precompiles, ...own?.machine },
     ...(own?.methods && { methods: own.methods }),
   };
+  if (!reads) return backend;
+  const { createMethods } = (await import(reads.module)) as ReadsModule;
+  return { ...backend, methods: { ...backend.methods, ...createMethods(backend, reads.data) } };
 }

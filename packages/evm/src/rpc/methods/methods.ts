@@ -76,7 +76,7 @@ function ownMethods({ extension, methods: own = {} }: Backend): readonly (readon
   const there = (extension?.methods ?? []).map(
     (name) => [name, (_, params) => extension?.call(name, asList(params))] as const satisfies [string, Method],
   );
-  return [...here, ...there];
+  return [...there, ...here];
 }
 
 const asList = (params: unknown): readonly unknown[] => (Array.isArray(params) ? params : []);
