@@ -1,21 +1,28 @@
 import { expect, it, onTestFinished, vi } from "vitest";
+import { blockResults, commit, validators } from "../../src/comet/answers/blocks.ts";
 import { status } from "../../src/comet/answers/node.ts";
 import { Blocks } from "../../src/comet/blocks.ts";
 import { BlockFeed } from "../../src/comet/feed.ts";
+
+const HASHES = { appHash: "00", lastCommit: "00", payload: "00", validators: "00", evidence: "00" };
 
 /** A chain that has block 1 already. Consensus counts it only after it was asked `lateAnswers` times. */
 function feedOf(lateAnswers: number) {
   let asked = 0;
   const consensus = {
     status: async () => ({ height: ++asked > lateAnswers ? 1 : 0, firstHeight: 1, validators: { members: [] } }),
-    block: async (height: number) => ({ commit: { hash: "00" }, header: { height, appHash: "00", time: 0 } }),
+    block: async (height: number) => ({
+      commit: { hash: "00", signatures: [] },
+      header: { height, time: 0, ...HASHES, proposer: "00".repeat(32) },
+      validators: { members: [] },
+    }),
   };
   const hash = new Uint8Array(32);
   const chain = {
     heads: () => ({ latest: hash }),
     header: () => ({ number: 1n }),
     hashAt: () => hash,
-    block: () => ({ transactions: [] }),
+    block: () => ({ header: {}, transactions: [] }),
     receipts: () => [],
   };
   const index = { last: 0, add: async () => {} };
@@ -49,6 +56,38 @@ it("the status is that of the last block while consensus executes a slow one", a
   const answer = status({ blocks, facts: { publicKey: "00".repeat(32) } } as never);
   await vi.advanceTimersByTimeAsync(50);
   expect((await answer).sync_info).toMatchObject({ latest_block_height: "1", earliest_block_height: "1" });
+});
+
+/** Consensus has told of block 1, and answers nothing since then. */
+async function duringSlowBlock() {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { feed, blocks, consensus, chain } = feedOf(0);
+  const { block } = consensus;
+  await feed.catchUp();
+  consensus.status = consensus.block = () => new Promise<never>(() => {});
+  return { environment: { blocks, facts: { chainId: "test" } } as never, consensus, chain, block };
+}
+
+it.each([
+  ["commit", commit, { canonical: false }],
+  ["block_results", blockResults, { height: "1", validator_updates: [] }],
+  ["validators", validators, { block_height: "2" }],
+])("the latest %s is answered while consensus executes a slow block", async (_, route, expected) => {
+  const { environment } = await duringSlowBlock();
+  const answer = route(environment, {});
+  await vi.advanceTimersByTimeAsync(50);
+  expect(await answer).toMatchObject(expected);
+});
+
+it("a commit is canonical once the chain has the next block, even if the cached status lacks that", async () => {
+  const { environment, consensus, chain, block } = await duringSlowBlock();
+  const before = commit(environment, { height: 1 });
+  await vi.advanceTimersByTimeAsync(50);
+  expect(await before).toMatchObject({ canonical: false });
+  chain.header = () => ({ number: 2n });
+  consensus.block = block;
+  expect(await commit(environment, { height: 1 })).toMatchObject({ canonical: true });
 });
 
 it("the status waits for consensus if the chain has a block that the feed has not seen", async () => {

@@ -62,8 +62,10 @@ export async function header(environment: Environment, { height }: AtHeight) {
 export async function commit(environment: Environment, { height }: AtHeight) {
   const { blocks, facts } = environment;
   const at = await heightFrom(environment, height);
-  const [decided, next] = [await blocks.decided(at), await blocks.decided(at + 1)];
+  const decided = await blocks.decided(at);
   if (!decided) return null;
+  // Consensus may be executing the next block, and would answer only afterwards.
+  const next = at < blocks.executedHeight ? await blocks.decided(at + 1) : undefined;
   return {
     signed_header: {
       header: headerJson(decided.header, facts.chainId),
@@ -94,8 +96,7 @@ export async function blockResults(environment: Environment, { height }: AtHeigh
   const { blocks } = environment;
   const at = await heightFrom(environment, height);
   const executed = blocks.executed(at);
-  const [decided, next] = [await blocks.decided(at), await blocks.decided(at + 1)];
-  const after = next?.validators ?? (await blocks.status()).validators;
+  const [decided, after] = [await blocks.decided(at), await validatorsAt(environment, at + 1)];
   return {
     height: String(at),
     txs_results: executed.block.transactions.map((_, index) => resultJson(executed, index)),
@@ -104,6 +105,13 @@ export async function blockResults(environment: Environment, { height }: AtHeigh
     consensus_param_updates: null,
     app_hash: base64(executed.hash),
   };
+}
+
+/** The status has those of the next block, so consensus is not asked for a block that it may be executing. */
+async function validatorsAt({ blocks }: Environment, height: number): Promise<ValidatorSet> {
+  const status = await blocks.status();
+  const decided = height <= status.height ? await blocks.decided(height) : undefined;
+  return (decided ?? status).validators;
 }
 
 /** Returns the changes that the application made to the validators, by comparing the sets before and after. */
@@ -124,10 +132,8 @@ function changes(before: ValidatorSet, after: ValidatorSet) {
 }
 
 export async function validators(environment: Environment, { height, ...paging }: AtHeight & Paging) {
-  const { blocks } = environment;
   const at = await heightFrom(environment, height, 1);
-  const set = (await blocks.decided(at))?.validators ?? (await blocks.status()).validators;
-  const members = membersInOrder(set);
+  const members = membersInOrder(await validatorsAt(environment, at));
   const page = pageOf(members, paging);
   return {
     block_height: String(at),
