@@ -1,20 +1,11 @@
-/** The `mezo_*` methods of JSON-RPC, which show the bridge's state as this node sees it. */
-import { invalidParameters, type NodeService, RpcError, toHex, toQuantity } from "@coracle/evm";
+/** The `mezo_*` methods of JSON-RPC that tell what the sidecar has reported, which only the chain's thread knows. */
+import { invalidParameters, type NodeService, RpcError, toQuantity } from "@coracle/evm";
 import { isHash } from "../bridge/deposits.ts";
 import { messageOf } from "../errors.ts";
 import type { Bridge } from "./bridge.ts";
+import { QUANTITY } from "./bridge-reads.ts";
 
 type Row = (bridge: Bridge, parameters: readonly unknown[]) => unknown;
-
-const QUANTITY = /^0x[0-9a-f]{1,32}$/i;
-
-/** Reads a number that is at least 1. Returns `otherwise` if it is missing. */
-function numberOf(value: unknown, otherwise: bigint): bigint {
-  if (value === undefined || value === null) return otherwise;
-  const number = typeof value === "string" && QUANTITY.test(value) ? BigInt(value) : 0n;
-  if (number > 0n) return number;
-  throw invalidParameters("withdrawals have numbers from 0x1 on");
-}
 
 /** Reads a transaction's hash, or a number in digits or as a quantity. */
 function idOf(value: unknown): string {
@@ -59,16 +50,6 @@ const methods: Readonly<Record<string, Row>> = {
       throw new RpcError(UNAVAILABLE, messageOf(error));
     });
   },
-  /**
-   * Returns the withdrawals from the first number to before the second, at most 1,000. mezod provides them over gRPC to
-   * those who sign payouts.
-   */
-  mezo_assetsUnlockedEvents: (bridge, [start, end]) =>
-    bridge.withdrawals(numberOf(start, 1n), numberOf(end, 2n ** 127n)).map(({ sequence, recipient, amount }) => ({
-      unlockSequence: toQuantity(sequence),
-      recipient: toHex(recipient),
-      amount: toQuantity(amount),
-    })),
 };
 
 export const bridgeMethods = (bridge: Bridge): NonNullable<NodeService["extension"]> => ({

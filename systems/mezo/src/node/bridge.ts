@@ -12,7 +12,6 @@ import { BridgeOverview } from "../bridge/overview.ts";
 import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
-import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { isEmpty } from "../precompiles/storage.ts";
 import { bridgeAfter, bridgeChainStateAfter, supplyAfter } from "./minting.ts";
 import { Transfers } from "./transfers.ts";
@@ -138,17 +137,7 @@ export class Bridge {
       withdrawalFailure: this.#withdrawals.failure,
     };
   }
-
-  /** Returns the withdrawals from number `first` to before `end`, at most 1,000. */
-  withdrawals(first: bigint, end: bigint): readonly Withdrawal[] {
-    const state = bridgeAfter(this.#chain.state);
-    const from = state.indexOf(first);
-    const length = Math.min(Number(state.indexOf(end) - from), MAX_WITHDRAWALS);
-    return Array.from({ length }, (_, index) => state.withdrawal(from + BigInt(index)));
-  }
 }
-
-const MAX_WITHDRAWALS = 1000;
 
 const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): IdentityPin =>
   new IdentityPin({

@@ -28,6 +28,7 @@ import type { Settings } from "../toml/keys.ts";
 import { readSettings } from "../toml/read.ts";
 import { versionOf } from "../version.ts";
 import { registerBridgeMetrics } from "./bridge-metrics.ts";
+import { bridgeReads } from "./bridge-reads.ts";
 import { consensusOf, syncStatusOf } from "./consensus.ts";
 import { consensusLogger, logMissedBlocks, namesIn } from "./consensus-log.ts";
 import { evmGenesis } from "./evm-genesis.ts";
@@ -189,7 +190,7 @@ class RunningNode {
   async #startEthereum(): Promise<void> {
     const { settings, log, health } = this.#options;
     if (!this.#mezo || !settings["json-rpc.enable"]) return;
-    const backend = backendSource(this.#mezo.service, this.#chain);
+    const backend = backendSource(this.#mezo.service, { ...this.#chain, reads: bridgeReads });
     this.#ethereum = await serveRpc({
       ...ethereumRpc(settings),
       backend,

@@ -2,6 +2,7 @@
  * The bridge after a whole chain was restored from a backup, while Ethereum remembers everything. Runs the sidecar and
  * the contract on an Ethereum for tests.
  */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,6 +20,7 @@ import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
 import { nextRevision } from "../../src/genesis/consensus-start.ts";
 import { accountOf } from "../../src/keys/account.ts";
+import { bridgeAfter } from "../../src/node/minting.ts";
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { assetsBridge } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../../src/precompiles/btc.ts";
@@ -133,10 +135,11 @@ it("after a restore, every deposit is minted once, and every withdrawal is paid 
   await withdraw(4, 5n);
   await expect.poll(paid, SOON).toEqual([1n, 2n, 3n, 4n, 5n]);
 
-  const all = restored.bridge.withdrawals(1n, 2n ** 64n);
+  const state = bridgeAfter(restored.node.chain.state);
+  const all = state.withdrawals(1n, 2n ** 64n, 10);
   expect(all.map(({ amount }) => amount)).toEqual([1n, 2n, 4n, 5n]);
   expect(all.slice(0, 2).map(({ sequence }) => sequence)).toEqual([1n, 2n]);
-  expect(restored.bridge.withdrawals(3n, 2n ** 64n)).toEqual(all.slice(2));
+  expect(state.withdrawals(3n, 2n ** 64n, 10)).toEqual(all.slice(2));
   expect(restored.bridge.status().unlockedTip).toBe(all[3]?.sequence);
   expect(restored.surplus()).toBe(0n);
 }, 180_000);

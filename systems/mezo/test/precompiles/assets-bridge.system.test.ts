@@ -71,6 +71,14 @@ it("the bridge precompile burns withdrawals within its limits, and records their
   await refused(out(41n)).toThrow("only 40 can leave");
 });
 
+it("mezo_assetsUnlockedEvents is answered from the files, by a node whose own thread has no such method", async () => {
+  expect(await chain.ask("mezo_assetsUnlockedEvents")).toEqual([
+    { unlockSequence: "0x1", recipient: toHex(recipient), amount: "0x3c" },
+  ]);
+  expect(await chain.ask("mezo_assetsUnlockedEvents", "0x2")).toEqual([]);
+  await expect(chain.ask("mezo_assetsUnlockedEvents", "0x0")).rejects.toThrow("numbers from 0x1 on");
+});
+
 it("the bridge precompile can be paused in each direction, by its owner only", async () => {
   await chain.call(1, assetsBridge.address, out(5n));
   const lockdown = inputOf(maintenance, "setBridgeLockdown", true, true);

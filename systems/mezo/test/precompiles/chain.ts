@@ -18,6 +18,7 @@ import { withAccount, withValidators } from "../../src/genesis/change.ts";
 import { defaultGenesis } from "../../src/genesis/default.ts";
 import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
+import { bridgeReads } from "../../src/node/bridge-reads.ts";
 import { evmGenesis } from "../../src/node/evm-genesis.ts";
 import { type AbiTypes, decodeValues, encodeValues, string } from "../../src/precompiles/abi.ts";
 import { selectorOf } from "../../src/precompiles/precompile.ts";
@@ -63,7 +64,12 @@ export class TestChain {
     const node = new ChainNode(
       await openChain({ dir, genesis, machine, hasSystemTransactions: true, isTemporary: true }),
     );
-    const backend = backendSource(node.service, { dir, config: genesis.config, machine: machineUrl });
+    const backend = backendSource(node.service, {
+      dir,
+      config: genesis.config,
+      machine: machineUrl,
+      reads: bridgeReads,
+    });
     const rpc = await serveRpc({ backend, http: { host: "127.0.0.1", port: 0 } });
     return new TestChain(dir, node, rpc);
   }

@@ -101,6 +101,13 @@ export class BridgeState {
     return { sequence: offset + index, recipient: recipient.address, amount: this.#amount(index).number };
   }
 
+  /** Returns the withdrawals from number `first` to before `end`, at most `limit`. */
+  withdrawals(first: bigint, end: bigint, limit: number): readonly Withdrawal[] {
+    const from = this.indexOf(first);
+    const length = Math.min(Number(this.indexOf(end) - from), limit);
+    return Array.from({ length }, (_, index) => this.withdrawal(from + BigInt(index)));
+  }
+
   /** Returns the index of the first withdrawal whose number is `sequence` or higher. Numbers rise, but have gaps. */
   indexOf(sequence: bigint): bigint {
     let [low, high] = [1n, this.unlockedCount.number + 1n];
