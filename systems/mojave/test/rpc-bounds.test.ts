@@ -8,6 +8,7 @@ import { namespaces } from "../src/options/rpc.ts";
 import { methods, proverMethods } from "../src/prover/methods.ts";
 import { ProofQueue } from "../src/prover/queue.ts";
 import { submissionMethods } from "../src/sequencer/methods.ts";
+import { methodsOver } from "../src/sequencer/reads.ts";
 import { serveSigner, METHODS as signerMethods } from "../src/signer/server.ts";
 import { Signer } from "../src/signer/signer.ts";
 import { memoryRecords } from "./support/records.ts";
@@ -18,6 +19,7 @@ const sequencer = withTransfers(
   submissionMethods({ take: async (raw) => raw.map(() => ({ hash: new Uint8Array(32) })) }),
   { records: memoryRecords(), rollup: rollup as unknown as RollupView },
 );
+const reads = methodsOver({} as never, memoryRecords() as never);
 
 /** A signer that has not read Bitcoin yet, and a client of its port. */
 async function signer() {
@@ -45,7 +47,7 @@ function prover() {
 }
 
 const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
-  moj_time: async () => expect(await sequencer.call("moj_time", [])).toBeTypeOf("number"),
+  moj_time: () => expect(reads.moj_time([])).toBeTypeOf("number"),
   moj_takeTransactions: async () => {
     const take = (count: number) => sequencer.call("moj_takeTransactions", [Array(count).fill("0x02")]);
     expect(await take(1_000)).toHaveLength(1_000);
@@ -95,7 +97,7 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
 
 it("every JSON-RPC method has a test of its resource limit", () => {
   expect(Object.keys(BOUNDS).sort()).toEqual(
-    [...sequencer.methods, ...Object.keys(methods), ...signerMethods.keys()].sort(),
+    [...new Set([...sequencer.methods, ...Object.keys({ ...reads, ...methods }), ...signerMethods.keys()])].sort(),
   );
 });
 

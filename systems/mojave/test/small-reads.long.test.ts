@@ -4,11 +4,14 @@ import { jsonRpc } from "@coracle/base/json-rpc";
 import { backendSource, fromInteger, type NodeService, serveRpc, toHex, toQuantity } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
 import { expect, it, onTestFinished } from "vitest";
+import { encodeJson } from "../src/bridge/draft.ts";
 import { serveFeed } from "../src/feed/serve.ts";
 import { readNetwork } from "../src/network/network.ts";
 import { chainDirIn, openNode } from "../src/node/open.ts";
 import { recordNames } from "../src/records/names.ts";
+import { recordsDirIn } from "../src/sequencer/open.ts";
 import { propose } from "../src/sequencer/propose.ts";
+import { sequencerReads } from "../src/sequencer/reads.ts";
 import { payer, payment } from "./support/payments.ts";
 import { TestSequencers } from "./support/sequencers.ts";
 
@@ -55,6 +58,7 @@ it.each(["sequencer", "node"])(
     const backend = backendSource(served.service, {
       dir: chainDirIn(group.dirOf(served.id)),
       config: network.genesis.config,
+      ...(role === "sequencer" && { reads: sequencerReads(recordsDirIn(group.dirOf(served.id))) }),
     });
     const rpc = await serveRpc({ http: { host: "127.0.0.1", port: 0 }, backend });
     onTestFinished(() => rpc.stop());
@@ -90,6 +94,17 @@ it.each(["sequencer", "node"])(
       eth_syncing: expect.toBeOneOf([false, expect.objectContaining({ highestBlock: expect.any(String) })]),
       net_peerCount: expect.stringMatching(/^0x[01]$/),
     });
+    if (role === "node") return;
+
+    const deposit = "d0".repeat(32);
+    expect(askWhileHeld(url, { moj_time: [], moj_getTransfers: [deposit] })).toEqual({
+      moj_time: expect.any(Number),
+      moj_getTransfers: [],
+    });
+    await record(recordNames.uncredited("unnamed", deposit), encodeJson({ satoshis: "1", height: 1, time: 0 }));
+    await leader.records.flush();
+    expect(askWhileHeld(url, { moj_getTransfers: [deposit] }).moj_getTransfers).toMatchObject([{ state: "stuck" }]);
+    expect(await client.call("moj_getTransfers", ["0"])).toEqual([]);
   },
   240_000,
 );

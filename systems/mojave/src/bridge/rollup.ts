@@ -1,5 +1,5 @@
 /** What the bridge needs to know of the rollup's chain. */
-import { type Bytes, type Chain, mayContain, toHex } from "@coracle/evm";
+import { type Bytes, type Chain, type ChainReader, mayContain, toHex } from "@coracle/evm";
 import { firstHeight } from "../records/first-height.ts";
 import { withdrawalCount } from "./cursors.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
@@ -25,7 +25,7 @@ export interface RollupView {
   heightOf(hash: Bytes): bigint | undefined;
 }
 
-export const rollupOf = (chain: Pick<Chain, "head" | "state" | "reader">): RollupView => ({
+export const rollupOf = (chain: Pick<Chain, "head" | "state"> & { readonly reader: ChainReader }): RollupView => ({
   head: () => chain.head.number,
   oldestTime() {
     const block = chain.reader.hashAt(firstHeight(chain));

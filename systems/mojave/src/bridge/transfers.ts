@@ -29,7 +29,10 @@ const WEI_PER_GWEI = 10n ** 9n;
 /** While the leader's bridge runs, it is a few hundred blocks behind at most. */
 const MAX_SEARCHED_BLOCKS = 1_000n;
 const NEXT_BLOCK = "the next block of the rollup";
+const NUMBER = /^\d{1,15}$/;
 
+const textOf = (id: unknown): string =>
+  typeof id === "string" || typeof id === "number" ? String(id).toLowerCase() : "";
 const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString();
 
 /**
@@ -37,14 +40,20 @@ const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString(
  * Throws `usage`, or `unreachable` if the answer is not known yet.
  */
 export function findTransfers(view: BridgeView, id: unknown): readonly Transfer[] {
-  const text = typeof id === "string" || typeof id === "number" ? String(id).toLowerCase() : "";
-  if (/^\d{1,15}$/.test(text)) return [withdrawalTransfer(view, BigInt(text)) ?? []].flat();
+  const text = textOf(id);
+  if (NUMBER.test(text)) return [withdrawalTransfer(view, BigInt(text)) ?? []].flat();
   const hash = /^(?:0x)?([\da-f]{64})$/.exec(text)?.[1];
   if (!hash)
     throw new MojaveError("usage", "Name a transfer by the hash of its transaction, or a withdrawal's number.");
   const height = view.rollup.heightOf(fromHex(`0x${hash}`));
   const made = height === undefined ? [] : view.rollup.withdrawalsAt(height).filter((one) => one.hash === `0x${hash}`);
   return [depositTransfer(view.records, hash) ?? [], made.map((withdrawal) => transferOf(view, withdrawal))].flat();
+}
+
+/** Whether `findTransfers` may read many blocks: `id` is the number of a withdrawal that has no record yet. */
+export function needsSearch({ records, rollup }: BridgeView, id: unknown): boolean {
+  const text = textOf(id);
+  return NUMBER.test(text) && BigInt(text) < rollup.count() && !withdrawalIn(records, BigInt(text));
 }
 
 /** Undefined until the deposit is in a block of Bitcoin. */

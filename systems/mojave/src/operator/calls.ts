@@ -39,7 +39,12 @@ const TIMEOUT_MS = 20_000;
 export const calls: Readonly<Record<string, Call>> = {
   status: ({ status }) => status(),
   bridge: ({ sequencer, status }) => ({ ...bridgeStatus(sequencer.records, sequencer.node.chain), ...status().bridge }),
-  transfer: ({ sequencer: { records, node } }, { id }) => findTransfers({ records, rollup: rollupOf(node.chain) }, id),
+  transfer: async ({ sequencer: { records, node } }, { id }) => {
+    const transfers = findTransfers({ records, rollup: rollupOf(node.chain) }, id);
+    // JSON-RPC reads the files, and must not give an older answer afterwards.
+    await node.chain.settled();
+    return transfers;
+  },
   members: ({ sequencer: { log, id } }) => {
     const { inSync, replicas, primary, role } = log.status();
     const lagOf = new Map(replicas.map((replica) => [replica.id, replica]));

@@ -17,11 +17,16 @@ export interface RecordOptions {
   readonly queue?: WriteQueue;
 }
 
+export interface StoredRecords extends RecordStore {
+  /** Makes everything visible that another thread has written so far. */
+  refresh(): void;
+}
+
 /** Stores the records in this folder and creates it if necessary. Writes reach the disk on another thread. */
 export function openRecords(
   dir: string,
   { isTemporary = false, isReadOnly = false, queue = new WriteQueue() }: RecordOptions = {},
-): RecordStore {
+): StoredRecords {
   const rows = open<Bytes, string>({
     path: dir,
     encoding: "binary",
@@ -32,7 +37,7 @@ export function openRecords(
   return new LmdbRecords(rows, new WriteBehind(rows, { queue, dir, isTemporary }), queue);
 }
 
-class LmdbRecords implements RecordStore {
+class LmdbRecords implements StoredRecords {
   readonly #rows: RootDatabase<Bytes, string>;
   readonly #behind: WriteBehind;
   readonly #queue: WriteQueue;
@@ -76,8 +81,12 @@ class LmdbRecords implements RecordStore {
     });
   }
 
-  copy(): Iterable<NamedValue> {
+  refresh(): void {
     this.#rows.resetReadTxn();
+  }
+
+  copy(): Iterable<NamedValue> {
+    this.refresh();
     const transaction = this.#rows.useReadTransaction();
     const rows = this.#behind.range(this.#rows, this.#rows.getRange({ transaction }), () => true);
     return (function* (): Generator<NamedValue> {

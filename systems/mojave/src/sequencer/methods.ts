@@ -9,7 +9,7 @@ import type { SubmitResult } from "../feed/source.ts";
 import type { Submission } from "./submission.ts";
 
 const TAKE = "moj_takeTransactions";
-const TIME = "moj_time";
+export const TIME = "moj_time";
 /** This sequencer does not lead. Try again, or try another one. */
 const NOT_LEADER = -32010;
 const MAX_TRANSACTIONS = 1000;
@@ -18,9 +18,8 @@ const TIMEOUT_MS = 10_000;
 const TIME_TIMEOUT_MS = 500;
 
 export const submissionMethods = (submission: Pick<Submission, "take">): NonNullable<NodeService["extension"]> => ({
-  methods: [TAKE, TIME],
-  call: async (method, [given]) => {
-    if (method === TIME) return Date.now();
+  methods: [TAKE],
+  call: async (_, [given]) => {
     if (!Array.isArray(given) || given.length > MAX_TRANSACTIONS || !given.every((raw) => typeof raw === "string"))
       throw invalidParameters(`a list of at most ${MAX_TRANSACTIONS} raw transactions is expected`);
     const raw = given.map((each: string) => fromHex(each));

@@ -4,7 +4,8 @@ import type { Logger } from "@coracle/pod";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import type { Network } from "../network/network.ts";
 import { rpcLimits } from "../options/rpc.ts";
-import { chainDirIn, type Sequencer } from "./open.ts";
+import { chainDirIn, recordsDirIn, type Sequencer } from "./open.ts";
+import { sequencerReads } from "./reads.ts";
 import type { SequencerSettings } from "./settings.ts";
 
 export interface ServerOptions {
@@ -55,6 +56,7 @@ const serveJsonRpc = ({ sequencer, settings, network, host, isOpen, logger }: Se
     backend: backendSource(sequencer.service, {
       dir: chainDirIn(settings.datadir),
       config: network.genesis.config,
+      reads: sequencerReads(recordsDirIn(settings.datadir)),
     }),
     onExit: (error) => logger.warn("restarting the thread of JSON-RPC, which has ended", { error }),
   });

@@ -1,0 +1,47 @@
+/**
+ * The `moj_*` methods that a sequencer answers while its chain's thread executes a block. The thread of JSON-RPC imports
+ * this module by its URL.
+ */
+import { compiledUrl } from "@coracle/base/threads";
+import type { Backend, ChainReader, CustomMethods } from "@coracle/evm";
+import { GET_TRANSFERS, getTransfers } from "../bridge/methods.ts";
+import { rollupOf } from "../bridge/rollup.ts";
+import { type BridgeView, needsSearch } from "../bridge/transfers.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { openRecords, type StoredRecords } from "../records/store.ts";
+import { TIME } from "./methods.ts";
+
+/** The value for `reads` of `backendSource`. */
+export const sequencerReads = (recordsDir: string) => ({
+  module: compiledUrl("./reads.js", import.meta.url).href,
+  data: recordsDir,
+});
+
+export const createMethods = (backend: Backend, recordsDir: string): CustomMethods =>
+  methodsOver(backend, openRecords(recordsDir, { isReadOnly: true }));
+
+export function methodsOver({ chain, refresh, extension }: Backend, records: StoredRecords): CustomMethods {
+  return {
+    [TIME]: () => Date.now(),
+    [GET_TRANSFERS]: ([id]) => {
+      refresh?.();
+      records.refresh();
+      const view = storedView(chain, records);
+      // A search would hold up all other small reads here.
+      return view && !needsSearch(view, id) ? getTransfers(view, id) : extension?.call(GET_TRANSFERS, [id]);
+    },
+  };
+}
+
+/**
+ * Undefined unless both stores are at the same block. A block reaches the disk before its records, and a client that
+ * has seen its credit must not hear that the deposit still waits. The seal is written with the block's other records.
+ */
+function storedView(reader: ChainReader, records: Records): BridgeView | undefined {
+  const { latest } = reader.heads();
+  const [head, state] = [reader.header(latest), reader.state(latest)];
+  const isSealed = (height: bigint) => records.get(recordNames.seal(height)) !== undefined;
+  if (!head || !state || !isSealed(head.number) || isSealed(head.number + 1n)) return undefined;
+  return { records, rollup: rollupOf({ head, state, reader }) };
+}

@@ -1,0 +1,87 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as turn } from "node:timers/promises";
+import { fromInteger } from "@coracle/evm";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { calls } from "../../src/operator/calls.ts";
+import { encodeCredit, origins } from "../../src/records/credits.ts";
+import { recordNames } from "../../src/records/names.ts";
+import type { RecordChange } from "../../src/records/records.ts";
+import { openRecords } from "../../src/records/store.ts";
+import { createMethods } from "../../src/sequencer/reads.ts";
+
+const DEPOSIT = "d0".repeat(32);
+const FROM_CHAIN = "the answer of the chain's thread";
+const seal = (height: bigint): RecordChange => [recordNames.seal(height), Uint8Array.of(1)];
+const CREDITED: RecordChange = [recordNames.nextCredit, fromInteger(1n)];
+
+/** The files at block 1: a deposit waits for the next block, and the only withdrawal has no record. */
+async function atFirstBlock() {
+  const dir = mkdtempSync(join(tmpdir(), "mojave-reads-"));
+  const records = openRecords(dir, { isTemporary: true });
+  onTestFinished(async () => {
+    await records.close();
+    rmSync(dir, { recursive: true });
+  });
+  const write = (...changes: RecordChange[]) => {
+    records.write(changes);
+    return records.flush();
+  };
+  const credit = encodeCredit({ origin: origins.bitcoin, to: new Uint8Array(20), gwei: 10n, source: DEPOSIT });
+  await write(seal(1n), [recordNames.deposit(DEPOSIT), Uint8Array.of(0)], [recordNames.credit(0n), credit]);
+  const files = { height: 1n };
+  let { height } = files;
+  const chain = {
+    heads: () => ({}),
+    header: () => ({ number: height }),
+    state: () => ({ storage: () => fromInteger(1n) }),
+    position: () => undefined,
+  };
+  const refresh = () => {
+    height = files.height;
+  };
+  const methods = createMethods({ chain, refresh, extension: { call: () => FROM_CHAIN } } as never, dir);
+  const ask = (id?: string) => methods.moj_getTransfers([id]);
+  return { records, chain, files, write, ask };
+}
+
+it("moj_getTransfers is answered from the files, as they are at that moment", async () => {
+  const { files, write, ask } = await atFirstBlock();
+  expect(ask(DEPOSIT)).toMatchObject([{ state: "waiting" }]);
+  await write(seal(2n), CREDITED);
+  files.height = 2n;
+  expect(ask(DEPOSIT)).toMatchObject([{ state: "credited" }]);
+  expect(() => ask()).toThrow(expect.objectContaining({ code: -32602 }));
+});
+
+it("moj_getTransfers waits for the chain's thread if the files have a block without its records", async () => {
+  const { files, ask } = await atFirstBlock();
+  files.height = 2n;
+  expect(ask(DEPOSIT)).toBe(FROM_CHAIN);
+});
+
+it("moj_getTransfers tells of no credit whose block this thread can't read yet", async () => {
+  const { write, ask } = await atFirstBlock();
+  await write(seal(2n), CREDITED);
+  expect(ask(DEPOSIT)).toBe(FROM_CHAIN);
+});
+
+it("moj_getTransfers leaves the search for a withdrawal without a record to the chain's thread", async () => {
+  const { ask } = await atFirstBlock();
+  expect([ask("0"), ask("1")]).toEqual([FROM_CHAIN, []]);
+});
+
+it("the operator hears of a transfer only once the files have what was told", async () => {
+  const { records, chain: reader } = await atFirstBlock();
+  let finishWrite = () => {};
+  const written = new Promise<void>((resolve) => (finishWrite = resolve));
+  const sequencer = { records, node: { chain: { reader, settled: () => written } } };
+  const hear = vi.fn();
+  const answered = Promise.resolve(calls.transfer({ sequencer } as never, { id: DEPOSIT })).then(hear);
+  await turn();
+  expect(hear).not.toHaveBeenCalled();
+  finishWrite();
+  await answered;
+  expect(hear.mock.lastCall).toMatchObject([[{ state: "waiting" }]]);
+});
