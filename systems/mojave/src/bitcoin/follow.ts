@@ -38,6 +38,8 @@ export type BlockSource = Pick<Bitcoin, "tip" | "hashAt" | "block">;
 
 /** The most blocks per step, since each may have four million bytes. */
 const MAX_BLOCKS = 16;
+/** `blockByBlock` fetches about this much at once, judging by the blocks before. */
+const STEP_BYTES = 1_000_000;
 /** Every block up to this far below the last block is kept. */
 const DENSE = 32;
 
@@ -82,19 +84,51 @@ export async function nextBlocks(
   if (locator.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, locator, tip)))
     return { blocks: [], locator };
   const kept = await activePart(bitcoin, locator);
-  const blocks: BitcoinBlock[] = [];
-  let next = kept ?? (await startLocator(bitcoin, (locator.at(-1) as BlockRef).height + 1));
-  while (blocks.length < maxBlocks) {
-    const height = next[0].height + 1;
-    const hash = await bitcoin.hashAt(height);
-    const block = hash && (await bitcoin.block({ height, hash }));
-    // The chain may change between two calls. The next step handles that.
-    if (!block || block.previous !== next[0].hash) break;
-    blocks.push(block);
-    next = extended(next, block);
-  }
+  const base = kept ?? (await startLocator(bitcoin, (locator.at(-1) as BlockRef).height + 1));
+  const blocks = await blocksAbove(bitcoin, base[0], Math.min(tip.height, base[0].height + maxBlocks));
   const undoneAbove = kept === locator ? undefined : kept ? kept[0].height : -1;
-  return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, locator: next };
+  return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, locator: blocks.reduce(extended, base) };
+}
+
+/**
+ * The active chain's blocks above `base` and up to the height `top`, lowest first. They are fetched from the top down:
+ * each names the one before it, so a block costs one call, and all are at least as confirmed as the top one.
+ */
+async function blocksAbove(bitcoin: BlockSource, base: BlockRef, top: number): Promise<readonly BitcoinBlock[]> {
+  const blocks: BitcoinBlock[] = [];
+  let hash = top > base.height ? await bitcoin.hashAt(top) : undefined;
+  for (let height = top; hash && height > base.height; height--) {
+    const block = await bitcoin.block({ height, hash });
+    blocks.unshift(block);
+    hash = block.previous;
+  }
+  // The chain may change between two calls. The next step handles that.
+  return hash === base.hash ? blocks : [];
+}
+
+/**
+ * Yields the updates up to the tip, each with one block at most. Small blocks are fetched together, since every step
+ * costs several calls besides those for its blocks.
+ */
+export async function* blockByBlock(bitcoin: BlockSource, start: BlockLocator): AsyncGenerator<ChainUpdate> {
+  for (let locator = start, count = 1; ; ) {
+    const step = await nextBlocks(bitcoin, locator, count);
+    const { undoneAbove, blocks } = step;
+    if (undoneAbove === undefined && blocks.length === 0) return;
+    if (undoneAbove !== undefined) {
+      // The first block of the new branch comes with the undoing, so that callers never see a state between the two.
+      const single = count === 1 ? step : await nextBlocks(bitcoin, locator, 1);
+      locator = single.locator;
+      yield single;
+      continue;
+    }
+    for (const block of blocks) {
+      locator = extended(locator, block);
+      yield { blocks: [block], locator };
+    }
+    const largest = Math.max(...blocks.map(({ bytes }) => bytes.length));
+    count = Math.min(MAX_BLOCKS, Math.ceil(STEP_BYTES / largest));
+  }
 }
 
 /**

@@ -4,7 +4,14 @@
  */
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
-import { type BlockSource, decodeLocator, encodeLocator, nextBlocks, startLocator } from "../bitcoin/follow.ts";
+import {
+  type BlockSource,
+  blockByBlock,
+  type ChainUpdate,
+  decodeLocator,
+  encodeLocator,
+  startLocator,
+} from "../bitcoin/follow.ts";
 import { sumOf } from "../bridge/coins.ts";
 import { visitBlock } from "../bridge/connect-block.ts";
 import { accountIn, isCover, receivedIn } from "../bridge/deposits.ts";
@@ -43,13 +50,22 @@ export function heightRead(store: Records): number {
 export const depositScript = (store: Records, checks: Activation): Bytes =>
   store.get(names.script) ?? fromHex(checks.script);
 
-/** Reads the next block, or undoes blocks. Resolves with false if there is nothing new. Rejects with `BitcoinError`. */
-export async function readNext({ store, checks, bitcoin, chainId, pause }: ReadOptions): Promise<boolean> {
+/** Reads up to the tip, and calls `onChange` after each write to the store. Rejects with `BitcoinError`. */
+export async function readToTip(options: ReadOptions, onChange: () => void): Promise<void> {
+  const { store, checks, bitcoin } = options;
   const known = store.get(names.locator);
   // A locator that begins below `start` would count coins that the bridge does not know.
-  if (!known && (await bitcoin.tip()).height < checks.start - 1) return false;
-  const step = await nextBlocks(bitcoin, known ? decodeLocator(known) : await startLocator(bitcoin, checks.start), 1);
-  if (known && step.undoneAbove === undefined && step.blocks.length === 0) return false;
+  if (!known && (await bitcoin.tip()).height < checks.start - 1) return;
+  const locator = known ? decodeLocator(known) : await startLocator(bitcoin, checks.start);
+  const enter = async (step: ChainUpdate) => {
+    await enterStep(options, step);
+    onChange();
+  };
+  if (!known) await enter({ blocks: [], locator });
+  for await (const step of blockByBlock(bitcoin, locator)) await enter(step);
+}
+
+async function enterStep({ store, checks, chainId, pause }: ReadOptions, step: ChainUpdate): Promise<void> {
   const draft = new Draft(store);
   if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, pause);
   for (const block of step.blocks) {
@@ -59,7 +75,6 @@ export async function readNext({ store, checks, bitcoin, chainId, pause }: ReadO
   }
   const changes = draft.takePart();
   store.write([...changes, ...rechecksAfter(store, changes), [names.locator, encodeLocator(step.locator)]]);
-  return true;
 }
 
 /** Keeps what it overwrites, so that the block can be undone. */

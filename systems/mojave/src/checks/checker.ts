@@ -38,7 +38,7 @@ import { type Activation, checksIn } from "../records/checks.ts";
 import { GWEI_PER_SATOSHI } from "../records/credits.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { amountIn, type CheckerStore, checkerStoreIn, type Deficit, deficitOf, names } from "./accounting.ts";
-import { depositScript, heightRead, readNext } from "./bitcoin.ts";
+import { depositScript, heightRead, readToTip } from "./bitcoin.ts";
 import { type CreditRules, enterCredit, enterWithdrawal, firstWithdrawal } from "./credits.ts";
 
 export interface CheckSettings {
@@ -186,7 +186,7 @@ export class Checker {
       const found = `${(await whole.tip()).chain} ${await whole.hashAt(0)}`;
       if (found !== checks.chain)
         throw new BitcoinError("foreign", `its Bitcoin node has the chain ${found}, not ${checks.chain}`);
-      while (await readNext(options)) this.#compare();
+      await readToTip(options, () => this.#compare());
       const needed = Math.max(heightRead(this.#store), checks.from - 1);
       this.#failure = (await bitcoin.tip()).height < needed ? lacks(needed, checks) : undefined;
     } catch (error) {

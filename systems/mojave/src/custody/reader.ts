@@ -1,7 +1,7 @@
 /** Reads the bridge's coins, deposits and payouts from Bitcoin alone, and keeps them in memory. */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf } from "../bitcoin/block.ts";
-import { type BlockLocator, type BlockSource, nextBlocks, startLocator } from "../bitcoin/follow.ts";
+import { type BlockLocator, type BlockSource, blockByBlock, startLocator } from "../bitcoin/follow.ts";
 import { type Coin, sumOf } from "../bridge/coins.ts";
 import { accountIn, receivedIn } from "../bridge/deposits.ts";
 import { lateDepositsIn } from "../bridge/late-deposits.ts";
@@ -116,9 +116,7 @@ export class VaultReader {
   /** Reads up to the tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
     this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
-    for (;;) {
-      const { undoneAbove, blocks, locator } = await nextBlocks(this.#bitcoin, this.#locator, 1);
-      if (blocks.length === 0 && undoneAbove === undefined) return;
+    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, this.#locator)) {
       if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
       for (const block of blocks) if (block.height >= this.#fromHeight) this.#take(block);
       this.#locator = locator;

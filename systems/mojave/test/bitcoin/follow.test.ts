@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { type BlockLocator, nextBlocks } from "../../src/bitcoin/follow.ts";
+import { type BlockLocator, blockByBlock, confirmed, nextBlocks, startLocator } from "../../src/bitcoin/follow.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
 
 const locator: BlockLocator = [
   { height: 101, hash: "b" },
@@ -14,4 +15,52 @@ const wiped = (chain: string) => ({
 it("a Bitcoin node that lost its blocks counts as a reorg on regtest, but not on signet", async () => {
   expect(await nextBlocks(wiped("signet") as never, locator)).toEqual({ blocks: [], locator });
   expect(await nextBlocks(wiped("regtest") as never, locator)).toMatchObject({ undoneAbove: -1 });
+});
+
+async function minedChain(blocks: number) {
+  const bitcoin = new FakeBitcoin();
+  bitcoin.mine(blocks);
+  return { bitcoin, start: await startLocator(bitcoin, 0) };
+}
+
+it("catching up on small blocks yields each confirmed one, with fewer than two calls for a block", async () => {
+  const { bitcoin, start } = await minedChain(101);
+  const before = bitcoin.asked;
+  const found: number[][] = [];
+  for await (const { blocks, locator } of blockByBlock(confirmed(bitcoin, 6), start))
+    found.push([...blocks.map(({ height }) => height), locator[0].height]);
+  expect(found).toEqual(Array.from({ length: 96 }, (_, n) => [n + 1, n + 1]));
+  expect(bitcoin.asked - before).toBeLessThan(2 * 96);
+});
+
+it("large blocks are fetched one at a time", async () => {
+  const { bitcoin, start } = await minedChain(3);
+  let fetched = 0;
+  const block = async (blockRef) => {
+    fetched++;
+    return { ...(await bitcoin.block(blockRef)), bytes: Buffer.alloc(1_000_000) };
+  };
+  const counts: number[] = [];
+  for await (const _ of blockByBlock({ ...confirmed(bitcoin, 1), block }, start)) counts.push(fetched);
+  expect(counts).toEqual([1, 2, 3]);
+});
+
+it("blocks that were undone while they waited for their turn are undone by the next update", async () => {
+  const { bitcoin, start } = await minedChain(4);
+  const found: string[] = [];
+  for await (const { undoneAbove, blocks } of blockByBlock(bitcoin, start)) {
+    found.push(`${undoneAbove ?? ""}:${blocks.map(({ height }) => height)}`);
+    if (found.length === 2) bitcoin.reorganise(2);
+  }
+  expect(found).toEqual([":1", ":2", ":3", ":4", "2:3", ":4", ":5"]);
+});
+
+it("a step has no blocks if the chain changes to another branch in the middle of it", async () => {
+  const { bitcoin, start } = await minedChain(4);
+  const { locator } = await nextBlocks(bitcoin, start, 2);
+  const hashAt = (height: number) => {
+    if (height === 4) bitcoin.reorganise(3);
+    return bitcoin.hashAt(height);
+  };
+  expect(await nextBlocks({ ...confirmed(bitcoin, 1), hashAt }, locator)).toEqual({ blocks: [], locator });
 });
