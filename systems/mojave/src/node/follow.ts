@@ -114,10 +114,20 @@ export class Follower {
         source.failure = undefined;
         this.#heardAt = performance.now();
         if (attempt === 3) throw error;
-        await blocks.investigate(error, async (from) =>
-          from > height ? [] : (await source.client.blocks(from)).blocks,
-        );
+        const fetch = async (from: bigint) => (from > height ? [] : (await source.client.blocks(from)).blocks);
+        await this.#trackHeight(source, height, blocks.investigate(error, fetch));
       }
+    }
+  }
+
+  /** Keeps the source's height current until `work` is done. Otherwise a node that stands still would seem in sync. */
+  async #trackHeight(source: Source, known: bigint, work: Promise<void>): Promise<void> {
+    for (let height = known; ; ) {
+      const response = await Promise.race([work, source.client.blocks(height + 1n)]);
+      if (!response) return;
+      height = response.height;
+      source.height = height;
+      this.#heardAt = performance.now();
     }
   }
 

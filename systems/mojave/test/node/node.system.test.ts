@@ -6,7 +6,7 @@ import { EMPTY, keccak256, randomAccounts, toHex } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
 import { createEndpoint } from "@coracle/wire";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { MojaveError } from "../../src/errors.ts";
+import { BlockRejectedError, MojaveError } from "../../src/errors.ts";
 import { networkName, PROTOCOL, SOURCE } from "../../src/feed/protocol.ts";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import type { FeedSource } from "../../src/feed/source.ts";
@@ -201,4 +201,34 @@ it("a node follows while its checker reads old blocks, if the checker allows it"
   });
   await expect.poll(() => reading.node.chain.head.number, { timeout: 20_000 }).toBeGreaterThanOrEqual(20n);
   expect(reading.checks.state).toBe("waiting");
+});
+
+it("a node is not ready once the chain has gone on while its checker reads Bitcoin", async () => {
+  const ahead = await testSource({ dir: join(dir, "ahead"), key: sequencers!.privateKey });
+  ends.push(() => ahead.close());
+  ahead.mine(2);
+  const stopping = new AbortController();
+  const stopped = once(stopping.signal, "abort").then(() => undefined);
+  const checker = {
+    held: undefined as BlockRejectedError | undefined,
+    update: () => stopped,
+    admit({ header }) {
+      if (header.number === 1n) return undefined;
+      checker.held = new BlockRejectedError("missing", "Block 2 waits for Bitcoin");
+      throw checker.held;
+    },
+  };
+  const bootnodes = [{ host: HOST, port: (await serve(ahead)).port }];
+  const options = { dir: join(dir, "held"), network, bootnodes, logger: silentLogger };
+  const held = await openNode({ ...options, openChecker: async () => checker as never });
+  const running = held.run(stopping.signal);
+  ends.push(async () => {
+    stopping.abort();
+    await running;
+    await held.close();
+  });
+  await expect.poll(() => checker.held).toBeDefined();
+  expect(held.lag).toBeUndefined();
+  ahead.mine(20);
+  await expect.poll(() => held.lag).toBe("Block 2 waits for Bitcoin");
 });
