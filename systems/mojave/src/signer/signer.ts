@@ -52,6 +52,8 @@ export class Signer {
   readonly #inTurn = createSerialQueue();
   #node: MojaveNode | undefined;
   #cosigner: Cosigner | undefined;
+  /** Brings the cosigner up to date with both chains. Call it only in turn. */
+  #read: (() => Promise<unknown>) | undefined;
   /** As of the last complete reading. */
   #vault: VaultStatus | undefined;
   #failure: string | undefined = READING;
@@ -105,6 +107,8 @@ export class Signer {
   }
 
   async #decide(request: SignRequest): Promise<SignAnswer> {
+    // The last reading may be seconds old. After a refusal, the leader waits that long again before it asks.
+    if (this.#failure === undefined) await this.#read?.();
     // Without a commitment, it may follow the wrong rollup. It must then not accept a vault either.
     const lag = this.#failure ?? this.#node?.lag;
     return lag === undefined && this.#cosigner ? this.#cosigner.sign(request) : { refusal: lag ?? READING };
@@ -154,7 +158,8 @@ export class Signer {
       this.#vault = vaultOf(cosigner);
       this.#failure = undefined;
     };
-    for (; !signal.aborted; await pause(POLL_MS, signal)) await this.#inTurn(() => this.#attempt(read, signal));
+    this.#read = () => this.#attempt(read, signal);
+    for (; !signal.aborted; await pause(POLL_MS, signal)) await this.#inTurn(this.#read);
   }
 
   /** Resolves with undefined after a failure that may pass, which the status then shows. */
@@ -162,7 +167,11 @@ export class Signer {
     try {
       return await work();
     } catch (error) {
-      if (signal.aborted) return undefined;
+      if (signal.aborted) {
+        // The reading has stopped halfway, so a request that waits must not be decided by it.
+        this.#failure = READING;
+        return undefined;
+      }
       if (!(error instanceof MojaveError)) throw error;
       if (error.message !== this.#failure) this.#options.logger.warn("not signing", { reason: error.message });
       this.#failure = error.message;

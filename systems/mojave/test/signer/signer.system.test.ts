@@ -1,0 +1,31 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { silentLogger } from "@coracle/pod";
+import { until } from "@coracle/testing";
+import { expect, it, onTestFinished } from "vitest";
+import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
+import { readNetwork } from "../../src/network/network.ts";
+import { Signer } from "../../src/signer/signer.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+
+it("a signer reads Bitcoin's newest blocks before it answers a request", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "mojave-signer-"));
+  const privateKey = new Uint8Array(32).fill(1);
+  const key = { privateKey, publicKey: publicKeyOf(privateKey) };
+  const bitcoin = new FakeBitcoin();
+  const options = { dir, key, custody: custodyText(0, 1, [key.publicKey]), bitcoin, confirmations: 1 };
+  const signer = new Signer({ ...options, network: await readNetwork("chain:4242"), logger: silentLogger } as never);
+  const stopping = new AbortController();
+  const running = signer.run(stopping.signal);
+  onTestFinished(async () => {
+    stopping.abort();
+    await running;
+    await signer.close();
+    await rm(dir, { recursive: true });
+  });
+  await until(() => signer.lag === undefined);
+  bitcoin.mine(3);
+  await signer.sign({ kind: "accept", address: "any" });
+  expect(signer.status().vault?.bitcoinHeight).toBe(3);
+});
