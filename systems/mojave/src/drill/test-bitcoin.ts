@@ -29,17 +29,22 @@ const DEPOSIT = programOf(`
 /**
  * Mines no more than the newest transaction lacks. Signers answer only once they have read up to the tip, and on a busy
  * machine they would never get there if each call mined blocks.
+ *
+ * It goes on for some seconds while an address has nothing, because starting a program costs more than all its calls.
  */
 const CONFIRM = programOf(`
-  let missing = (await ask("getrawmempool")).length > 0 ? given.blocks : 0;
-  let hash = await ask("getbestblockhash");
-  for (let depth = 1; hash && missing === 0 && depth < given.blocks; depth++) {
-    const { tx, previousblockhash } = await ask("getblock", hash);
-    if (tx.length > 1) missing = given.blocks - depth;
-    hash = previousblockhash;
-  }
-  if (missing > 0) await ask("generatetoaddress", missing, await ask("getnewaddress"));
-  return Promise.all(given.addresses.map((address) => ask("getreceivedbyaddress", address)));`);
+  for (const end = Date.now() + 4000; ; await new Promise((resolve) => setTimeout(resolve, 500))) {
+    let missing = (await ask("getrawmempool")).length > 0 ? given.blocks : 0;
+    let hash = await ask("getbestblockhash");
+    for (let depth = 1; hash && missing === 0 && depth < given.blocks; depth++) {
+      const { tx, previousblockhash } = await ask("getblock", hash);
+      if (tx.length > 1) missing = given.blocks - depth;
+      hash = previousblockhash;
+    }
+    if (missing > 0) await ask("generatetoaddress", missing, await ask("getnewaddress"));
+    const received = await Promise.all(given.addresses.map((address) => ask("getreceivedbyaddress", address)));
+    if (!received.includes(0) || Date.now() > end) return received;
+  }`);
 
 const settingOf = (pod: Pod | undefined, name: string): string | undefined =>
   pod?.spec?.containers[0]?.env?.find((each) => each.name === name)?.value;
