@@ -2,7 +2,7 @@
  * Details about each pod in the summary of a system. Either a command in the pod prints them as JSON, or they are among
  * the pod's metrics. Some of them are shown as columns.
  */
-import type { KubeClient } from "@coracle/kube";
+import { isKubeError, type KubeClient, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { OfficialConfig } from "./connect.ts";
 import { type MetricsRule, metricsOf } from "./metrics.ts";
@@ -20,7 +20,14 @@ interface CommandRule {
    */
   readonly container?: string;
   readonly command: readonly string[];
+  /**
+   * Where the container serves the same over HTTP, by the name of its port. That starts no program, so it is tried
+   * first. The command remains for clusters whose API server can't reach the port, or does not let this user.
+   */
+  readonly httpGet?: { readonly port: string; readonly path: string };
 }
+
+const HTTP_TIMEOUT_MS = 2_000;
 
 /** How pods are asked. `config` is only called for commands. */
 export interface ClusterAccess {
@@ -40,23 +47,33 @@ const firstOf = ({ spec }: Pod): string => spec?.containers[0]?.name ?? "";
 export async function detailsOf(
   rule: DetailsRule | undefined,
   pods: readonly Pod[],
-  { kube, config }: ClusterAccess,
+  access: ClusterAccess,
 ): Promise<ReadonlyMap<string, Details>> {
   if (!rule) return new Map();
-  if ("metricsPort" in rule) return metricsOf(rule, Object.values(rule.columns), pods, kube);
-  const { command } = rule;
-  const asked = pods
-    .map((pod) => ({ ...pod, container: rule.container ?? firstOf(pod) }))
-    .filter((pod) => isRunning(pod, pod.container));
+  if ("metricsPort" in rule) return metricsOf(rule, Object.values(rule.columns), pods, access.kube);
   const answers = await Promise.all(
-    asked
-      .map(async ({ metadata: { name = "", namespace = "" } = {}, container }) => {
-        const { code, output } = await execInPod(await config(), { namespace, pod: name, container, command });
-        return [name, code === 0 ? (JSON.parse(output) as Details) : undefined] as const;
-      })
-      .map((answer) => answer.catch(() => undefined)),
+    pods.map(async (pod) => [nameOf(pod), await ask(rule, pod, access).catch(() => undefined)] as const),
   );
-  return new Map(answers.flatMap((answer) => (answer?.[1] ? [[answer[0], answer[1]] as const] : [])));
+  return new Map(answers.flatMap(([name, details]) => (details ? [[name, details] as const] : [])));
+}
+
+async function ask(rule: CommandRule, pod: Pod, { kube, config }: ClusterAccess): Promise<Details | undefined> {
+  const { container = firstOf(pod), command, httpGet } = rule;
+  if (!isRunning(pod, container)) return undefined;
+  const { name = "", namespace = "" } = pod.metadata ?? {};
+  const ports = pod.spec?.containers.find((each) => each.name === container)?.ports;
+  const port = httpGet && ports?.find((each) => each.name === httpGet.port)?.containerPort;
+  if (httpGet && port) {
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}:${port}/proxy${httpGet.path}`;
+    try {
+      const answer = await kube.raw({ method: "GET", path, timeoutMs: HTTP_TIMEOUT_MS });
+      if (typeof answer === "object") return answer as Details;
+    } catch (error) {
+      if (isKubeError(error) && error.status === 404) return undefined;
+    }
+  }
+  const { code, output } = await execInPod(await config(), { namespace, pod: name, container, command });
+  return code === 0 ? (JSON.parse(output) as Details) : undefined;
 }
 
 /** The cells for the details of one pod. */
