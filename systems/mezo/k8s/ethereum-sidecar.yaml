@@ -47,9 +47,11 @@ spec:
           ports:
             - { name: server, containerPort: 7500 }
             - { name: health, containerPort: 8080 }
+          # Asks often, so that the pod gets requests soon after it can serve. A short stall does not make it unready.
           readinessProbe:
             httpGet: { path: /healthz/ready, port: health }
-            periodSeconds: 5
+            periodSeconds: 1
+            failureThreshold: 12
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10

@@ -78,9 +78,11 @@ spec:
             - { name: json-rpc, containerPort: 8545 }
             - { name: json-rpc-ws, containerPort: 8546 }
             - { name: health, containerPort: 8080 }
+          # Asks often, so that the pod gets requests soon after it can serve. A short stall does not make it unready.
           readinessProbe:
             httpGet: { path: /healthz/ready, port: health }
-            periodSeconds: 5
+            periodSeconds: 1
+            failureThreshold: 12
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10

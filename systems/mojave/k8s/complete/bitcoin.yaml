@@ -46,9 +46,11 @@ spec:
           ports:
             - { name: rpc, containerPort: 18443 }
             - { name: health, containerPort: 9090 }
+          # Asks often, so that the pod gets requests soon after it can serve. A short stall does not make it unready.
           readinessProbe:
             httpGet: { path: /healthz/ready, port: health }
-            periodSeconds: 5
+            periodSeconds: 1
+            failureThreshold: 12
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10
