@@ -139,6 +139,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: ["ALL"]
+        # Redis starts sooner than a miner. If it is not there by now, waiting would only delay each webserver in turn.
         - name: wait-for-redis
           image: blockchain-node:latest
           imagePullPolicy: IfNotPresent
@@ -146,11 +147,10 @@ spec:
             - sh
             - -c
             - |
-              for attempt in $(seq 10); do
-                nc -z -w 2 redis 6379 && exit 0
-                echo "waiting for redis ($attempt of 10)"
-                sleep 1
-              done
+              nc -z -w 2 redis 6379 && exit 0
+              echo "waiting for redis"
+              sleep 1
+              nc -z -w 2 redis 6379 && exit 0
               echo "redis is not there: going on without"
           resources:
             requests:

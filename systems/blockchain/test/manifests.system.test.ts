@@ -177,6 +177,12 @@ describe("the manifests", () => {
     }
   });
 
+  it("delay a webserver by only a second if there is no Redis", () => {
+    const { command } = podOf(sets[1]).initContainers.at(-1);
+    const script = `nc() { return 1; }; sleep() { echo "slept $1"; }; ${command[2]}`;
+    expect(spawnSync("sh", ["-c", script], { encoding: "utf8" }).stdout.match(/slept .*/g)).toEqual(["slept 1"]);
+  });
+
   it("refer only to ConfigMap keys, volumes, ServiceAccounts and Services that exist", () => {
     const config = Object.keys(find("ConfigMap", "blockchain-config").data);
     for (const set of sets) {
