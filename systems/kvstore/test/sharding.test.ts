@@ -58,6 +58,16 @@ describe("a pod starts", () => {
     expect(placed({ ...inputs, lease: undefined })).toEqual(waits("can't be read"));
   });
 
+  it("a new shard 0 only once its settings are valid, but a store that has data whatever they are", () => {
+    const inputs = { ordinal: 0, settings: parseShardSettings("2", "three") };
+    for (const lease of [{ layout: undefined, data: undefined }, undefined]) {
+      expect(placed({ ...inputs, lease })).toEqual(waits("MEMBERS_PER_SHARD must be a number"));
+      expect(placed({ ...inputs, lease, dataId: "ours" })).toEqual({ kind: "start", shard: 0 });
+    }
+    expect(placed({ ...inputs, lease: unsharded })).toEqual({ kind: "start", shard: 0 });
+    expect(placed(inputs)).toEqual({ kind: "start", shard: 0, layout });
+  });
+
   it("by deleting its copy of shard 0's data only if all members of shard 0 are in sync", () => {
     const withCopy = (...inSync: number[]) => placed({ dataId: "ours", lease: { layout, data: data(...inSync) } });
     expect(withCopy(0, 1, 2)).toMatchObject({ kind: "start-empty", shard: 1 });

@@ -57,7 +57,10 @@ function asBefore(ordinal: number, { shard, ...layout }: Membership, current: La
 }
 
 function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementInputs): Placement {
-  const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD } = settings;
+  const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD, problem } = settings;
+  // Without shards, it would serve as an empty store in place of a lost shard 0, and take keys of any slot.
+  if (problem !== undefined && dataId === undefined && lease?.data === undefined)
+    return wait(`the store may be new, and its settings do not say whether it has shards: ${problem}`);
   if (shards === undefined || dataId !== undefined) return inFirstShard(undefined);
   if (lease === undefined) return wait("SHARDS is set, and the Lease of shard 0 can't be read");
   // It would copy all of shard 0's data, only to delete it again.
