@@ -1,8 +1,8 @@
 /** The index of patterns, and the patterns themselves, against versions that are too simple to be wrong. */
 import { Random } from "@coracle/sim";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { compileGlob, type Glob } from "../src/server/glob.ts";
-import { GlobIndex } from "../src/server/glob-index.ts";
+import { GlobIndex, LazyGlobIndex } from "../src/server/glob-index.ts";
 import { metered, NO_LIMITS, WorkMeter } from "../src/store/meter.ts";
 
 type Entry = { readonly glob: Glob };
@@ -58,4 +58,21 @@ it("patterns of up to 100 steps that are used in turn match what a regular expre
     for (const { glob, expected } of patterns.slice(at, at + 3))
       for (const one of [text, `${text}a`, text.slice(1), text.replace(/a(b*)$/, "b$1")])
         expect(glob.matches(one), `${expected} ${one}`).toBe(expected.test(one));
+});
+
+it("a lazy index of very many patterns finds the same candidates, and indexes only a part for one text", () => {
+  const patterns = Array.from({ length: 5000 }, (_, i) => `app:${i % 2 ? "a" : "b"}:${i}*`);
+  const entries = [...patterns, "*", "app:*", "app:a", "other"].map((pattern) => ({ glob: compileGlob(pattern) }));
+  const index = new LazyGlobIndex([...entries]);
+  const candidatesOf = (text: string) => {
+    const found = new Set<object>();
+    index.someCandidate(text, (entry) => !found.add(entry));
+    return found;
+  };
+  const add = vi.spyOn(GlobIndex.prototype, "add");
+  candidatesOf("app:a:1");
+  expect(add.mock.calls.length).toBeLessThan(1000);
+  add.mockRestore();
+  for (const text of ["", "app", "app:a", "app:a:4999x", "app:b:2468", "app:b;2468", "apx:a:1", "others"])
+    expect(candidatesOf(text)).toEqual(new Set(entries.filter(({ glob }) => text.startsWith(glob.prefix))));
 });

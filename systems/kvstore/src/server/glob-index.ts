@@ -118,3 +118,54 @@ export class GlobIndex<T extends { readonly glob: Glob }> {
     return path;
   }
 }
+
+/** Up to so many entries are indexed at once. */
+const FEW_ENTRIES = 1000;
+
+/**
+ * For fixed entries. Very many are grouped by the first character in which their prefixes differ, and a group is only
+ * indexed once a text leads to it. Indexing 50,000 in one piece would take a tenth of a second.
+ */
+export class LazyGlobIndex<T extends { readonly glob: Glob }> {
+  readonly #entries: T[];
+  #index: GlobIndex<T> | undefined;
+  /** By the character at `#groupedAt`. Entries with a shorter prefix are in the index. */
+  #groups: Map<number, LazyGlobIndex<T>> | undefined;
+  #groupedAt = 0;
+
+  constructor(entries: T[]) {
+    this.#entries = entries;
+  }
+
+  /** As in `GlobIndex`. */
+  someCandidate(text: string, test: (entry: T) => boolean): boolean {
+    this.#index ??= this.#build();
+    if (this.#index.someCandidate(text, test)) return true;
+    return this.#groups?.get(text.charCodeAt(this.#groupedAt))?.someCandidate(text, test) === true;
+  }
+
+  #build(): GlobIndex<T> {
+    const entries = this.#entries.splice(0);
+    const index = new GlobIndex<T>();
+    const at = entries.length > FEW_ENTRIES ? sharedLength(entries) : Number.POSITIVE_INFINITY;
+    for (const entry of entries)
+      if (entry.glob.prefix.length <= at) index.add(entry);
+      else this.#groupOf(entry.glob.prefix, at).#entries.push(entry);
+    return index;
+  }
+
+  #groupOf(prefix: string, at: number): LazyGlobIndex<T> {
+    this.#groups ??= new Map();
+    this.#groupedAt = at;
+    const group = this.#groups.get(prefix.charCodeAt(at)) ?? new LazyGlobIndex<T>([]);
+    if (group.#entries.length === 0) this.#groups.set(prefix.charCodeAt(at), group);
+    return group;
+  }
+}
+
+/** The length of the text with which all prefixes begin. */
+function sharedLength(entries: readonly { readonly glob: Glob }[]): number {
+  let shared = entries[0]?.glob.prefix ?? "";
+  for (const { glob } of entries) while (!glob.prefix.startsWith(shared)) shared = shared.slice(0, -1);
+  return shared.length;
+}
