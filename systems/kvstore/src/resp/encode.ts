@@ -27,7 +27,7 @@ export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion
   else if (reply instanceof Uint8Array) writeBulk(out, reply);
   else if (reply instanceof SimpleString) out.line("+", reply.text);
   else if (typeof reply === "number" || typeof reply === "bigint") out.line(":", `${reply}`);
-  else if (typeof reply === "string") writeBulk(out, Buffer.from(reply));
+  else if (typeof reply === "string") writeText(out, reply);
   else if (reply instanceof ReplyError) writeLine(out, `-${reply.message}`);
   else if (reply instanceof VerbatimString) writeVerbatim(out, reply, version);
   else if (reply instanceof ReplyMap) writeMap(out, reply, version);
@@ -53,6 +53,17 @@ function writeBulk(out: OutputBuffer, bytes: Uint8Array): void {
   out.line("$", `${bytes.length}`);
   out.bytes(bytes);
   out.ascii("\r\n");
+}
+
+const SHORT_ASCII = /^[ -~]{0,32}$/;
+
+/** For a word, making a buffer would take several times as long as writing it. */
+function writeText(out: OutputBuffer, text: string): void {
+  if (SHORT_ASCII.test(text)) {
+    out.line("$", `${text.length}`);
+    out.ascii(text);
+    out.ascii("\r\n");
+  } else writeBulk(out, Buffer.from(text));
 }
 
 /** RESP3 calls this a verbatim string; `txt` is its format. */

@@ -1,8 +1,8 @@
 /** The worker thread that precomputes the effects of slow writes (see writes/long-writes.ts). */
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
-import { EncodedReply, replyBytes } from "../reply.ts";
-import { writeReply } from "../resp/encode.ts";
+import { EncodedReply, type Reply, replyBytes } from "../reply.ts";
+import { type RespVersion, writeReply } from "../resp/encode.ts";
 import { OutputBuffer } from "../resp/output.ts";
 import { DryRun } from "../store/dry-run.ts";
 import { decodeEntry } from "../store/entry.ts";
@@ -63,11 +63,15 @@ function queryFor(replies: ReplyMode): Query {
   return (space, name, args) => {
     const reply = query(space, name, args);
     report();
-    if (replyBytes(reply) <= SMALL_REPLY_BYTES) return reply;
-    const output = new OutputBuffer();
-    writeReply(output, reply, replies);
-    return new EncodedReply(Buffer.concat(output.take()));
+    return encodedIfLarge(reply, replies);
   };
+}
+
+function encodedIfLarge(reply: Reply, version: RespVersion): Reply {
+  if (reply instanceof EncodedReply || replyBytes(reply) <= SMALL_REPLY_BYTES) return reply;
+  const output = new OutputBuffer();
+  writeReply(output, reply, version);
+  return new EncodedReply(Buffer.concat(output.take()));
 }
 
 function prepare({ command, base, replies: wanted }: WriteJob): WriteAnswer {
@@ -83,6 +87,8 @@ function prepare({ command, base, replies: wanted }: WriteJob): WriteAnswer {
   // Steps depend on what is cached, so a write that the primary has admitted may take more of them here.
   const allowed = wanted === "none" ? { ...limits, maxSteps: Number.POSITIVE_INFINITY } : limits;
   const dryRun = new DryRun({ scratch: () => space, stagedScratch: () => data.scratch() }, query, allowed, timeMs);
+  if (typeof wanted === "number")
+    space.runner = { run: (operation, perform) => encodedIfLarge(dryRun.run(operation, perform), wanted) };
   const replies = entry.operations.map((operation) => runOperation(dryRun.space, operation, query));
   const words = entry.operations.reduce((sum, { args }) => sum + args.length, 0);
   return {

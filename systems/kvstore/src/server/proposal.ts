@@ -25,7 +25,7 @@ export interface Proposal {
   readonly barrier?: WriteBarrier | undefined;
   /** Whether later proposals must wait for the next batch, so that their `barrier` sees what this one changes. */
   readonly endsBatch?: boolean;
-  /** If given, large answers to the reads of a transaction may come encoded in this version. */
+  /** If given, large answers may come encoded in this version. */
   readonly respVersion?: RespVersion | undefined;
   acknowledged(replies: readonly Reply[], first: number, count: number): void;
   failed(error: unknown): void;

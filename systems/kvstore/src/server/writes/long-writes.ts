@@ -46,8 +46,8 @@ export interface ThreadData {
 }
 
 /**
- * What becomes of the answers. With a version of RESP, large ones to the reads of a transaction are encoded on the
- * thread. With `none`, nobody waits for them, and the entry was admitted before.
+ * What becomes of the answers. With a version of RESP, large ones are encoded on the thread. With `none`,
+ * nobody waits for them, and the entry was admitted before.
  */
 export type ReplyMode = "values" | RespVersion | "none";
 

@@ -30,12 +30,14 @@ export type PackedReply =
   | string
   | Uint8Array
   | null
+  | true
   | undefined
   | PackedReply[]
   | { readonly kind: number; readonly field: PackedReply };
 
 export function packReply(reply: Reply): PackedReply {
   if (reply === NO_LIST) return undefined;
+  if (reply instanceof SimpleString && reply.text === OK.text) return true;
   if (reply === null || typeof reply !== "object" || reply instanceof Uint8Array) return reply;
   if (Array.isArray(reply)) return reply.map(packReply);
   return { kind: CLASSES.findIndex((kind) => reply instanceof kind), field: packReply(Object.values(reply)[0]) };
@@ -43,10 +45,11 @@ export function packReply(reply: Reply): PackedReply {
 
 export function unpackReply(reply: PackedReply): Reply {
   if (reply === undefined) return NO_LIST;
+  // Commands compare their answers with this very object.
+  if (reply === true) return OK;
   if (reply === null || typeof reply !== "object") return reply;
   if (reply instanceof Uint8Array) return Buffer.from(reply.buffer, reply.byteOffset, reply.length);
   if (Array.isArray(reply)) return reply.map(unpackReply);
   const Kind = CLASSES[reply.kind] as (typeof CLASSES)[number];
-  // Commands compare their answers with this very object.
-  return Kind === SimpleString && reply.field === OK.text ? OK : new Kind(unpackReply(reply.field) as never);
+  return new Kind(unpackReply(reply.field) as never);
 }
