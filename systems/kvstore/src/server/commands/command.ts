@@ -75,8 +75,15 @@ function keysAmong(commands: readonly Command[], [name, ...args]: Args): Reply {
 }
 
 /** Describes the named commands in the order of the names, with null for unknown ones. Without names, all. */
-const info = (commands: readonly Command[], names: Args): Reply =>
-  names.length === 0 ? commands.map(row) : names.map((name) => row(find(commands, name)));
+function info(commands: readonly Command[], names: Args): Reply {
+  if (names.length === 0) return commands.map(row);
+  const rows = new Map<string, Reply>();
+  return names.map((name) => {
+    const id = name.toString("latin1").toLowerCase();
+    if (!rows.has(id)) rows.set(id, row(find(commands, name)));
+    return rows.get(id) ?? null;
+  });
+}
 
 const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
   read: ["readonly"],

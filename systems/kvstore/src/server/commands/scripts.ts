@@ -27,15 +27,12 @@ import { type Resolve, ScriptCalls } from "./script-calls.ts";
 const NO_SCRIPT = new ReplyError("NOSCRIPT No matching script. Please use EVAL.");
 
 /** The arguments behind the script or function: their number of keys, the keys, then the others. */
-export function keysAndArguments(
-  [count, ...words]: Args,
-  wrongCount: ReplyError,
-): { keys: Args; args: Args } | ReplyError {
-  const keys = parseInteger(count ?? EMPTY);
+export function keysAndArguments(words: Args, wrongCount: ReplyError): { keys: Args; args: Args } | ReplyError {
+  const keys = parseInteger(words[0] ?? EMPTY);
   if (keys === undefined) return wrongCount;
-  if (keys > BigInt(words.length)) return new ReplyError("ERR Number of keys can't be greater than number of args");
+  if (keys >= BigInt(words.length)) return new ReplyError("ERR Number of keys can't be greater than number of args");
   if (keys < 0n) return new ReplyError("ERR Number of keys can't be negative");
-  return { keys: words.slice(0, Number(keys)), args: words.slice(Number(keys)) };
+  return { keys: words.slice(1, 1 + Number(keys)), args: words.slice(1 + Number(keys)) };
 }
 
 export const countedKeysIn = (args: Args): Args => keysCounted()(args.slice(1));
@@ -67,13 +64,12 @@ function declaresReadonly({ server: { scripts, backend } }: Session, isBySha: bo
 export function scriptCommands(find: FindCommand): readonly Command[] {
   const row = (name: string, summary: string): SessionCommand => {
     const [isBySha, isReadonly] = [name.startsWith("evalsha"), name.endsWith("_ro")];
-    const prepare: Prepare = (session, [word, ...words], context) => {
+    const prepare: Prepare = (session, words, context) => {
       const { scripts } = session.server;
-      const given = keysAndArguments(words, NOT_AN_INTEGER);
+      const word = at(words, 0);
+      const given = keysAndArguments(words.slice(1), NOT_AN_INTEGER);
       if (given instanceof ReplyError) return given;
-      const script = isBySha
-        ? (scripts.find(String(word), context.space.parts) ?? NO_SCRIPT)
-        : scripts.add(word as Buffer);
+      const script = isBySha ? (scripts.find(String(word), context.space.parts) ?? NO_SCRIPT) : scripts.add(word);
       if (script instanceof ReplyError) return script;
       const { keys, args } = given;
       const check = callCheckOf(session.server.backend, keys, script.flags);
