@@ -3,7 +3,9 @@
 import { JobThread, ThreadError } from "@coracle/base/threads";
 import { until } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { EncodedReply } from "../src/reply.ts";
 import { LongReads } from "../src/server/reads/long-reads.ts";
+import { LongScript } from "../src/server/scripts/long-script.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { isLongEntry } from "../src/store/prepared.ts";
@@ -100,6 +102,35 @@ it("a short command that turns out slow moves to the worker thread, and keeps it
   ];
   expect(await run(...commands)).toEqual([":1", ":601", ":1"]);
   expect(attempt).toHaveBeenCalledTimes(1);
+});
+
+it.each<Words>([
+  ["incr", "n"],
+  ["eval", "return redis.call('incr', 'n')", "0"],
+])("very many watched keys make a transaction with %s long, and still guard it", async (...write) => {
+  const offloads = [vi.spyOn(LongWrites.prototype, "attempt"), vi.spyOn(LongScript.prototype, "expect")];
+  const execAfter = async (...between: Words[]) =>
+    (await run(["watch", ...keys(50)], ...between, ["multi"], write, ["exec"])).at(-1);
+  expect(await execAfter()).toBe("*1 [:1]");
+  expect(offloads.flatMap(({ mock }) => mock.calls as unknown[])).toHaveLength(1);
+  expect(await execAfter(["set", "k49", "changed"])).toBe("*-1");
+});
+
+it.each(["2", "3"])("the large reply of a long write is encoded by its thread, in RESP%s", async (version) => {
+  await run(["zadd", "z", ...keys(500).flatMap((key, i) => [`${i}.5`, key])], ["copy", "z", "y"]);
+  const prepared = vi.spyOn(solo.store, "setPrepared");
+  const pop = (key: string) => ["zpopmin", key, "500"];
+  const replies = await run(
+    ["hello", version],
+    ["zrange", "z", "0", "-1", "withscores"],
+    pop("z"),
+    ["multi"],
+    pop("y"),
+    ["exec"],
+  );
+  expect([replies[2], replies[5]]).toEqual([replies[1], `*1 [${replies[1]}]`]);
+  const encoded = expect.any(EncodedReply);
+  expect(prepared.mock.calls.map(([entry]) => entry.replies[1])).toEqual([encoded, [encoded]]);
 });
 
 it("a long write over the work limit is refused, and the pipeline continues", async () => {

@@ -1,8 +1,11 @@
 /** Work that lets other clients be served in between. Most tests end every turn at once, so that no time matters. */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { User } from "../src/server/acl/user.ts";
 import { LongScript } from "../src/server/scripts/long-script.ts";
 import { Channels } from "../src/server/session/channels.ts";
+import { Session } from "../src/server/session/session.ts";
 import { mapInTurns, Turn } from "../src/server/turns.ts";
+import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
@@ -142,4 +145,70 @@ it("RESET ends very many subscriptions in turns, and all of them before it answe
   const replies = await send(solo.server.port, ["subscribe", ...channels], ["reset"], ["pubsub", "channels", "r*"]);
   expect(replies.slice(-2)).toEqual(["+RESET", "*0"]);
   expect(Math.max(...left)).toBe(1000);
+});
+
+it.each([
+  [10_001, "incr paused", "$5 10001"],
+  [10_001, "publish paused 1", "$-1"],
+])("a CLIENT PAUSE that comes while EXEC prepares %i of %s holds the transaction", async (count, line, after) => {
+  await sendLines("del paused");
+  endEveryTurn();
+  const seen = watchMessages();
+  const { run } = Session.prototype;
+  vi.spyOn(Session.prototype, "run").mockImplementation(function (this: Session, kind, calls, answer) {
+    if (this.lastCommand === "exec" && kind === "session") setImmediate(() => this.server.pause.begin("writes", 1e6));
+    run.call(this, kind, calls, answer);
+  });
+  using client = await TestConnection.open(solo.server.port);
+  for (const one of ["multi", ...Array<string>(count).fill(line), "exec"]) client.send(one);
+  try {
+    await expect.poll(() => sendLines("info clients").then(String), { timeout: 8000 }).toContain("blocked_clients:1");
+    expect([await sendLines("get paused"), seen]).toEqual([["$-1"], []]);
+  } finally {
+    vi.restoreAllMocks();
+    await sendLines("client unpause");
+  }
+  const replies = await client.sendLine("get paused");
+  expect(replies.slice(-2)).toEqual([expect.stringMatching(`^\\*${count} `), after]);
+});
+
+it.each([
+  ["alone", (line: string) => [line]],
+  ["in a transaction", (line: string) => ["multi", line, "exec"]],
+])("a large user is changed and shown in turns, %s", async (_, around) => {
+  const patterns = Array.from({ length: 2000 }, (_, i) => `~a:long:prefix:of:keys:${i}`).join(" ");
+  await sendLines("acl deluser large");
+  endEveryTurn();
+  const { apply } = User.prototype;
+  let [sinceTurn, most] = [0, 0];
+  vi.spyOn(User.prototype, "apply").mockImplementation(function (this: User, rule) {
+    if (sinceTurn++ === 0) setImmediate(() => (sinceTurn = 0));
+    most = Math.max(most, sinceTurn);
+    apply.call(this, rule);
+  });
+  const replyTo = async (line: string) => (await sendLines(...around(`acl ${line}`))).at(-1);
+  expect(await replyTo(`setuser large ${patterns}`)).toContain("+OK");
+  expect(await replyTo("setuser large ~lost wrong")).toContain("modifier 'wrong': Syntax error");
+  expect(await replyTo("setuser large ~last")).toContain("+OK");
+  expect(await replyTo("getuser large")).toContain(`${patterns} ~last`);
+  expect(await replyTo("list")).toContain(`${patterns} ~last`);
+  expect(most).toBeLessThan(500);
+});
+
+it.each(["set a 1", 'eval "return 1" 0'])("a WATCH that takes turns guards %s with all of its keys", async (line) => {
+  endEveryTurn();
+  const transaction = ["multi", line, "exec"];
+  expect((await sendLines("watch w1 w2 w3", ...transaction)).at(-1)).toMatch(/^\*1 /);
+  expect((await sendLines("watch w1 w2 w3", "incr w3", ...transaction)).at(-1)).toBe("*-1");
+});
+
+it("a write moves to another thread once it has used its processor time, though it has steps left", async () => {
+  await sendLines(`sadd members ${Array.from({ length: 2500 }, (_, i) => `m${i}`).join(" ")}`);
+  const attempt = vi.spyOn(LongWrites.prototype, "attempt");
+  const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
+  expect(await sendLines("sunionstore union members")).toEqual([":2500"]);
+  expect(attempt).not.toHaveBeenCalled();
+  usage.mockReturnValue({ user: 1_000_000, system: 0 });
+  expect(await sendLines("sunionstore union members")).toEqual([":2500"]);
+  expect(attempt).toHaveBeenCalledOnce();
 });

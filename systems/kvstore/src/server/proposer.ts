@@ -237,8 +237,7 @@ export class Proposer {
     const offload: Offload = { isLong: (one) => dryRun.isLong(one), run: (one) => this.#longWrites.runIn(dryRun, one) };
     plan(dryRun.space, now, offload).then(
       (operations) => {
-        if (dryRun.steps > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY))
-          return this.#sendLongWrite({ operations, proposal }, now, "none");
+        if (dryRun.areLong(operations)) return this.#sendLongWrite({ operations, proposal }, now, "none");
         const batch: PlannedWrite[] = [{ operations, proposal }];
         dryRun.begin();
         if (this.#blockedClients?.serve(dryRun.space, now, batch) === false) this.#blockedClients.serveLater();

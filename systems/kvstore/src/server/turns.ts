@@ -61,6 +61,37 @@ export function mapInTurns<T, R>(
   return resume(firstTurn);
 }
 
+/** Work that yields wherever it can be interrupted. */
+export type Steps<T> = Generator<void, T, void>;
+
+export function atOnce<T>(steps: Steps<T>): T {
+  for (;;) {
+    const next = steps.next();
+    if (next.done) return next.value;
+  }
+}
+
+export function inTurns<T>(steps: Steps<T>): MaybePromise<T> {
+  const turn = Turn.byClock();
+  for (;;) {
+    const next = steps.next();
+    if (next.done) return next.value;
+    if (turn.isOver()) return nextTurn().then(() => inTurns(steps));
+  }
+}
+
+/** Yielding after each item would take longer than the work on it does. */
+const ITEMS_PER_STEP = 256;
+
+export function* mapInSteps<T, R>(items: readonly T[], each: (item: T) => R): Steps<R[]> {
+  const results: R[] = [];
+  while (results.length < items.length) {
+    for (const item of items.slice(results.length, results.length + ITEMS_PER_STEP)) results.push(each(item));
+    yield;
+  }
+  return results;
+}
+
 /** Runs tasks in order, each at once unless an earlier one is not done, or the earlier ones have used up the turn. */
 export class TurnQueue {
   #backlog: Promise<void> | undefined;

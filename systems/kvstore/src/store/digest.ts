@@ -1,14 +1,17 @@
 /** Fingerprints of stored values, for WATCH: equal digests mean an unchanged value. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { nextExpiry } from "./collections/fields/expiries.ts";
 import { decode } from "./collections/head.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
 import { fieldTimesIn, MAX_TIME_MS } from "./value.ts";
 
+/** How many bytes of a value are read and digested in one step of the meter. */
+export const DIGESTED_PER_STEP = 256;
+
 const ABSENT = Buffer.alloc(0);
 
 export const digestOf = (stored: Uint8Array | undefined): Buffer =>
-  stored ? createHash("sha256").update(stored).digest() : ABSENT;
+  stored ? hash("sha256", stored, "buffer") : ABSENT;
 
 /** The digest of a key's value. It changes as soon as a field expires, though the row only changes when it is removed. */
 export function digestAt(space: ReadableKeyspace, key: Uint8Array, stored = space.get(key)): Buffer {

@@ -9,7 +9,7 @@
  */
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import { boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
+import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
 import type { OperationRunner } from "./keyspace.ts";
 import { LONG, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits, WorkMeter } from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
@@ -20,6 +20,8 @@ import type { ScratchKeyspace, Store } from "./store.ts";
 /** An entry takes no further command once it has this share of one command's memory, or this many steps. */
 export const ENTRY_SHARE = 1 / 16;
 const ENTRY_STEPS = 50_000;
+/** The processor time after which a write moves to another thread, however few steps it has taken. */
+const MAX_ATTEMPT_MS = 40;
 
 export class DryRun implements OperationRunner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */
@@ -85,7 +87,7 @@ export class DryRun implements OperationRunner {
     if (isForHere) return this.attempt(operation);
     const outcome = hasManyArguments(operation, this.#limits)
       ? LONG
-      : unlessLong(this.#limits, () => this.attempt(operation));
+      : unlessLong(this.#limits, () => this.attempt(operation), MAX_ATTEMPT_MS);
     return outcome === LONG ? "long" : outcome;
   }
 
@@ -97,6 +99,11 @@ export class DryRun implements OperationRunner {
     const scratch = (): ScratchKeyspace => Object.assign(space.scratch(), { now: space.now });
     const probe = new DryRun({ scratch, stagedScratch: scratch }, this.#query, this.#limits, space.now);
     return probe.attemptUnlessLong(operation) === "long";
+  }
+
+  /** Whether the operations that have run here should be prepared on another thread. They are decoded again too. */
+  areLong({ length }: readonly Operation[]): boolean {
+    return this.#steps + length * ARGUMENT_STEPS > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY);
   }
 
   /** Takes over what another thread has made of `space`. Throws `too-large` if the command now exceeds a limit. */

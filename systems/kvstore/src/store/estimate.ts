@@ -81,7 +81,7 @@ export function isBoundedByRequest(operation: DecodedOperation): boolean {
 }
 
 /** What an argument takes, from the request to the row. */
-const ARGUMENT_STEPS = 3;
+export const ARGUMENT_STEPS = 3;
 
 /** Whether the operation is long by the number of its arguments alone. A restore sizes its own steps. */
 export const hasManyArguments = (operation: Operation, { longSteps = Number.POSITIVE_INFINITY }: WorkLimits): boolean =>

@@ -75,17 +75,18 @@ export function chargeSteps(steps: number, bytes = 0): void {
 }
 
 /** Counts the steps of all meters. */
-let alarm = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, ring: (): void => {} };
+let alarm = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, ring: (_takenSteps: number): void => {} };
 
 function advance(steps: number): void {
   alarm.leftSteps -= steps;
   if (alarm.leftSteps >= 0) return;
+  const takenSteps = alarm.steps - alarm.leftSteps;
   alarm.leftSteps = alarm.steps;
-  alarm.ring();
+  alarm.ring(takenSteps);
 }
 
 /** Calls `ring` whenever `run` has taken so many more steps. An enclosing call does not count them. */
-export function everySteps<T>(steps: number, ring: () => void, run: () => T): T {
+export function everySteps<T>(steps: number, ring: (takenSteps: number) => void, run: () => T): T {
   const outer = alarm;
   alarm = { leftSteps: steps, steps, ring };
   try {
@@ -102,17 +103,39 @@ function interrupt(): never {
   throw INTERRUPTION;
 }
 
+/** Shorter work is spared the system call that reads the processor time. */
+const UNTIMED_STEPS = 5000;
+
 /**
- * Gives up after half of `longSteps`, since an attempt that succeeds may be repeated for real. It stops wherever `run`
- * is then, so that must change nothing but a throwaway overlay.
+ * Gives up after half of `longSteps`, since an attempt that succeeds may be repeated for real, or after `maxCpuMs`, since
+ * a step takes longer on a slow machine. It stops wherever `run` is then, so that must change nothing but a throwaway
+ * overlay.
  */
-export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimits, run: () => T): T | typeof LONG {
+export function unlessLong<T>(
+  { longSteps = Number.POSITIVE_INFINITY }: WorkLimits,
+  run: () => T,
+  maxCpuMs?: number,
+): T | typeof LONG {
+  const maxSteps = longSteps / 2;
   try {
-    return everySteps(longSteps / 2, interrupt, run);
+    if (maxCpuMs === undefined || !Number.isFinite(maxSteps)) return everySteps(maxSteps, interrupt, run);
+    return everySteps(Math.min(maxSteps, UNTIMED_STEPS), interruptAfter(maxSteps, maxCpuMs), run);
   } catch (error) {
     if (error === INTERRUPTION) return LONG;
     throw error;
   }
+}
+
+/** The time counts from the first check. */
+function interruptAfter(maxSteps: number, maxCpuMs: number): (takenSteps: number) => void {
+  let leftSteps = maxSteps;
+  let start: NodeJS.CpuUsage | undefined;
+  return (takenSteps) => {
+    leftSteps -= takenSteps;
+    start ??= process.cpuUsage();
+    const { user, system } = process.cpuUsage(start);
+    if (leftSteps <= 0 || user + system > maxCpuMs * 1000) interrupt();
+  };
 }
 
 const COMPARISON_STEPS = 0.1;

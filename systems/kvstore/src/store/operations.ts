@@ -302,7 +302,10 @@ export const operation = (name: OperationName, ...args: readonly (Uint8Array | s
 
 /** Combines the operations into one that happens entirely or not at all, provided that the guards still hold. */
 export const transactionOf = (guards: readonly WatchGuard[], operations: readonly Operation[]): Operation =>
-  operationOn("transaction", [...encodeGuards(guards), ...operations.map(encodeOperation)]);
+  transactionOfEncoded(guards, operations.map(encodeOperation));
+
+export const transactionOfEncoded = (guards: readonly WatchGuard[], operations: readonly Buffer[]): Operation =>
+  operationOn("transaction", encodeGuards(guards).concat(operations));
 
 /**
  * Runs one operation. Throws `newer-version` for a code that this program does not know. If it went on without the

@@ -14,7 +14,7 @@ export class CommandRules {
   /** The later rules by what they name, in the order in which they were given, without those that were overridden. */
   #rules: Map<string, string> | undefined;
   /** For each command, the names among them that go on with `|`. */
-  #inner: Map<string, Set<string>> | undefined;
+  #inner: Map<string, string[]> | undefined;
   /** The commands that are allowed with certain first arguments. */
   #withFirstWords: CommandSet = 0n;
   /** These arguments. An entry only counts while its command is in that set. */
@@ -48,12 +48,16 @@ export class CommandRules {
   }
 
   #setCommand(name: string, isAdded: boolean): void {
-    const [parent = "", word, more] = name.split("|", 3);
+    const bar = name.indexOf("|");
+    const parent = bar < 0 ? name : name.slice(0, bar);
+    const word = bar < 0 ? undefined : name.slice(bar + 1);
     const command = this.#catalog.get(parent);
     if (!command) throw wrongRule(UNKNOWN);
-    if (more !== undefined)
+    if (word?.includes("|"))
       throw wrongRule(
-        this.#catalog.get(`${parent}|${word}`) ? "Allowing first-arg of a subcommand is not supported" : UNKNOWN,
+        this.#catalog.get(name.split("|", 2).join("|"))
+          ? "Allowing first-arg of a subcommand is not supported"
+          : UNKNOWN,
       );
     if (word === undefined || command.subcommands) {
       if (!this.#catalog.get(name)) throw wrongRule(word === "" ? SYNTAX : UNKNOWN);
@@ -81,14 +85,16 @@ export class CommandRules {
   /** Adds a rule and drops earlier ones about the same command or category. */
   #record(name: string, rule: string): void {
     this.#rules ??= new Map();
-    for (const inner of this.#inner?.get(name) ?? []) this.#rules.delete(inner);
-    this.#inner?.delete(name);
-    this.#rules.delete(name);
+    const isKnown = this.#rules.delete(name);
     this.#rules.set(name, rule);
     const bar = name.indexOf("|");
-    if (bar < 0) return;
-    const parent = name.slice(0, bar);
-    this.#inner ??= new Map();
-    this.#inner.set(parent, (this.#inner.get(parent) ?? new Set<string>()).add(name));
+    if (bar < 0) {
+      for (const inner of this.#inner?.get(name) ?? []) this.#rules.delete(inner);
+      this.#inner?.delete(name);
+    } else if (!isKnown) {
+      const parent = name.slice(0, bar);
+      this.#inner ??= new Map();
+      if (!this.#inner.get(parent)?.push(name)) this.#inner.set(parent, [name]);
+    }
   }
 }

@@ -5,6 +5,7 @@
 import { KvStoreError } from "../../errors.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
 import { MAX_METADATA_NAME_BYTES, readMetadata, versionOf, walkMetadata } from "../../store/metadata.ts";
+import { atOnce, mapInSteps, type Steps } from "../turns.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import { User } from "./user.ts";
 
@@ -60,22 +61,24 @@ export class StoredUsers {
       return known.user;
     }
     this.#drop(name);
-    return text && this.#keep({ user: this.open(name, text), text: Buffer.from(text), mark: Buffer.from(mark) });
+    return (
+      text && this.#keep({ user: atOnce(this.open(name, text)), text: Buffer.from(text), mark: Buffer.from(mark) })
+    );
   }
 
   /** Throws `bad-arguments` for rules that this version does not know. Without `text`, returns a new user. */
-  read(name: string, text?: Buffer): User {
+  *read(name: string, text?: Buffer): Steps<User> {
     const user = new User(name, this.#catalog);
-    for (const rule of text ? (JSON.parse(text.toString()) as readonly string[]) : []) user.apply(rule);
+    if (text) yield* mapInSteps(JSON.parse(text.toString()) as readonly string[], (rule) => user.apply(rule));
     return user;
   }
 
   /** Like `read`, but a user with rules from a newer version has no rights. */
-  open(name: string, text: Buffer): User {
+  *open(name: string, text: Buffer): Steps<User> {
     try {
-      return this.read(name, text);
+      return yield* this.read(name, text);
     } catch (error) {
-      if (error instanceof KvStoreError && error.code === "bad-arguments") return this.read(name);
+      if (error instanceof KvStoreError && error.code === "bad-arguments") return yield* this.read(name);
       throw error;
     }
   }

@@ -11,6 +11,9 @@ const UNIMPLEMENTED: ReadonlySet<string> = new Set([
 
 /** `name` is a command or `command|subcommand`. Only a permission may name a first argument, as in `+debug|object`. */
 export function isUnimplemented(name: string, isAdded: boolean): boolean {
-  const [parent = "", word, ...more] = name.split("|", 3);
-  return UNIMPLEMENTED.has(name) || (isAdded && Boolean(word) && more.length === 0 && UNIMPLEMENTED.has(parent));
+  if (UNIMPLEMENTED.has(name)) return true;
+  const bar = name.lastIndexOf("|");
+  return (
+    isAdded && bar > 0 && bar < name.length - 1 && bar === name.indexOf("|") && UNIMPLEMENTED.has(name.slice(0, bar))
+  );
 }

@@ -4,6 +4,7 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Args, CommandSpec } from "../command.ts";
+import { mapInSteps, type Steps } from "../turns.ts";
 import { CheckedCall } from "./access.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import { wrongRule } from "./rule-errors.ts";
@@ -53,11 +54,10 @@ export class User {
   }
 
   /** Rules that create the same user again. */
-  get words(): readonly string[] {
-    const [own, ...others] = this.#selectors;
-    const inner = others.map(({ words }) => `(${words.join(" ")})`);
+  *words(): Steps<readonly string[]> {
+    const inner = yield* mapInSteps(this.#selectors.slice(1), ({ words }) => `(${words.join(" ")})`);
     const hashes = this.hashes.map((hash) => `#${hash}`);
-    return this.flags.concat(hashes, own.words, inner);
+    return this.flags.concat(hashes, this.#selectors[0].words, inner);
   }
 
   /** Applies a rule. Throws `bad-arguments` with the reason if the rule is invalid. */

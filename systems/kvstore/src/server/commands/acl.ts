@@ -1,7 +1,8 @@
 /** ACL: users and what they may do. */
 import { randomBytes } from "node:crypto";
-import { fromLatin1 } from "../../buffers.ts";
+import { EMPTY, fromLatin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
+import { ScriptLimitError } from "../../lua/machine.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
 import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
@@ -9,22 +10,31 @@ import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
 import { storedUser, textOfRules, type UserTotals } from "../acl/stored-users.ts";
 import type { User } from "../acl/user.ts";
-import { type Args, fullNameOf, hasArity, keyword } from "../command.ts";
+import {
+  type Args,
+  asCommandResult,
+  type CommandResult,
+  type ExecutionContext,
+  fullNameOf,
+  hasArity,
+  keyword,
+} from "../command.ts";
 import { countOf } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { PlanCommand, SessionCommand } from "../session/command.ts";
+import type { SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { checked, checkMeterFor } from "../session/users.ts";
-import { andThen, mapInTurns, Turn } from "../turns.ts";
+import { andThen, atOnce, inTurns, type MaybePromise, mapInSteps, type Steps } from "../turns.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";
 
 type Handler = (session: Session, args: Args) => Reply | Promise<Reply>;
+type Change = (session: Session, args: Args, context: ExecutionContext) => Steps<CommandResult>;
 
 const MAX_USERS = 10_000;
-/** As ACL LIST shows them. A user is parsed in one piece, which takes some hundredths of a second at this size. */
+/** As ACL LIST shows them. A check parses its user in one piece, which takes some hundredths of a second at this size. */
 const MAX_RULES_BYTES = 256 * 1024;
 const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
 const MAX_USERS_BYTES = 16 * 1024 * 1024;
@@ -70,22 +80,27 @@ function refuseName(name: string): ReplyError | undefined {
   return name === DEFAULT_USER || name === "" ? FIXED : undefined;
 }
 
+const bytesOfWords = (words: Args): number => words.reduce((sum, { length }) => sum + length + 1, -1);
+
 /** The rules of ACL SETUSER, unless they are too long by themselves. */
-function rulesIn(words: Args): readonly string[] | ReplyError {
-  if (words.reduce((sum, { length }) => sum + length + 1, -1) > MAX_RULES_BYTES) return TOO_MANY_RULES;
-  const { rules, open } = joinedRules(words.map(latin1));
+function* rulesIn(words: Args): Steps<readonly string[] | ReplyError> {
+  if (bytesOfWords(words) > MAX_RULES_BYTES) return TOO_MANY_RULES;
+  const { rules, open } = joinedRules(yield* mapInSteps(words, latin1));
   if (open !== undefined) return new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${open}'.`);
   return bytesOfRules(rules) > MAX_RULES_BYTES ? TOO_MANY_RULES : rules;
 }
 
-function applyRules(user: User, rules: readonly string[]): ReplyError | undefined {
-  for (const rule of rules)
-    try {
+function* applyRules(user: User, rules: readonly string[]): Steps<ReplyError | undefined> {
+  let last = "";
+  try {
+    yield* mapInSteps(rules, (rule) => {
+      last = rule;
       user.apply(rule);
-    } catch (error) {
-      return new ReplyError(`ERR Error in ACL SETUSER modifier '${rule}': ${messageOf(error)}`);
-    }
-  return undefined;
+    });
+    return undefined;
+  } catch (error) {
+    return new ReplyError(`ERR Error in ACL SETUSER modifier '${last}': ${messageOf(error)}`);
+  }
 }
 
 function refuseGrowth(words: readonly string[], isNew: boolean, after: UserTotals): ReplyError | undefined {
@@ -95,22 +110,24 @@ function refuseGrowth(words: readonly string[], isNew: boolean, after: UserTotal
 }
 
 /** ACL SETUSER name rule ... */
-const planSet: PlanCommand = (session, args, context) => {
+const planSet: Change = function* (session, args, context) {
   const refused = (reply: ReplyError) => ({ reply, operations: [] });
   const { metadata, users } = session.server;
   const { parts } = context.space;
   const name = latin1(args[1]);
-  const rules = refuseName(name) ?? rulesIn(args.slice(2));
+  const rules = refuseName(name) ?? (yield* rulesIn(args.slice(2)));
   if (rules instanceof ReplyError) return refused(rules);
   const known = storedUser(parts, name);
-  const user = users.stored.read(name, known);
+  const knownBytes = known?.length ?? -name.length;
+  const user = yield* users.stored.read(name, known);
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
   if (!known) user.apply("sanitize-payload");
-  const refusal = applyRules(user, rules) ?? metadata.refusal();
+  const refusal = (yield* applyRules(user, rules)) ?? metadata.refusal();
   if (refusal) return refused(refusal);
-  const { words } = user;
+  const words = yield* user.words();
+  yield;
   const text = textOfRules(words);
-  const growthBytes = text.length - (known?.length ?? -name.length);
+  const growthBytes = text.length - knownBytes;
   const { count, sizeBytes } = users.stored.totals(parts);
   const after = { count: known ? count : count + 1, sizeBytes: sizeBytes + growthBytes };
   // No limit may keep a user from losing rules, or from being switched off.
@@ -148,7 +165,7 @@ function disconnect(caller: Session, other: Session): void {
 }
 
 /** ACL DELUSER name ... */
-const planRemove: PlanCommand = (session, [, ...words], context) => {
+const planRemove: Change = function* (session, [, ...words], context) {
   if (words.length > MAX_USERS) return { reply: TOO_MANY_NAMES, operations: [] };
   const names = new Set(words.map(latin1));
   if (names.has(DEFAULT_USER))
@@ -159,13 +176,13 @@ const planRemove: PlanCommand = (session, [, ...words], context) => {
   const { parts } = context.space;
   let { count, sizeBytes } = users.stored.totals(parts);
   const changes: MetadataChange[] = [];
-  for (const name of names) {
+  yield* mapInSteps([...names], (name) => {
     const text = storedUser(parts, name);
-    if (!text) continue;
+    if (!text) return;
     changes.push([name, undefined]);
     count--;
     sizeBytes -= name.length + text.length;
-  }
+  });
   const operations = metadata.changeNow("users", changes, context);
   users.stored.setTotals(parts, { count, sizeBytes });
   return { reply: changes.length, operations, afterCommit: [() => cutOff(session, names)] };
@@ -175,23 +192,25 @@ function cutOff(session: Session, users: ReadonlySet<string>): void {
   for (const other of session.server.sessions()) if (users.has(other.client.user)) disconnect(session, other);
 }
 
+const joined = (words: readonly string[]): Buffer => (words.length === 0 ? EMPTY : fromLatin1(words.join(" ")));
+
 const describeSelector = ({ commandWords, keyWords, channelWords }: Selector): (readonly [Reply, Reply])[] => [
   ["commands", commandWords.join(" ")],
-  ["keys", fromLatin1(keyWords.join(" "))],
-  ["channels", fromLatin1(channelWords.join(" "))],
+  ["keys", joined(keyWords)],
+  ["channels", joined(channelWords)],
 ];
 
-const getUser: Handler = ({ server }, args) => {
-  const user = server.users.find(latin1(args[1]));
+function* getUser({ server }: Session, args: Args): Steps<Reply> {
+  const user = yield* server.users.peek(latin1(args[1]));
   if (!user) return null;
-  const [own, ...others] = user.selectors;
+  const others = yield* mapInSteps(user.selectors.slice(1), (selector) => new ReplyMap(describeSelector(selector)));
   return new ReplyMap([
     ["flags", new ReplySet(user.flags)],
     ["passwords", user.hashes],
-    ...describeSelector(own),
-    ["selectors", others.map((selector) => new ReplyMap(describeSelector(selector)))],
+    ...describeSelector(user.selectors[0]),
+    ["selectors", others],
   ]);
-};
+}
 
 /** ACL CAT [category] */
 const categories: Handler = ({ server }, args) => {
@@ -267,22 +286,41 @@ const tryOut: Handler = (session, [, name, word, ...args]) => {
   return fromLatin1(`User ${user.name} has no permissions to ${what}`);
 };
 
-/** Up to this size of all users, they are listed in one piece. */
-const SHORT_LIST_BYTES = 32 * 1024;
-
-const isListLong = ({ server }: Session): boolean => server.users.totals.sizeBytes > SHORT_LIST_BYTES;
-
 /** A long list leaves out the users that are deleted meanwhile. */
-const list: Handler = (session) => {
-  const { users } = session.server;
-  const lineOf = (name: string): Buffer[] => {
-    const user = users.peek(name);
-    return user ? [fromLatin1(`user ${name} ${user.words.join(" ")}`)] : [];
+function* list({ server: { users } }: Session): Steps<Reply> {
+  const lines: Buffer[] = [];
+  for (const name of users.names) {
+    yield;
+    const user = yield* users.peek(name);
+    if (user) lines.push(fromLatin1(`user ${name} ${(yield* user.words()).join(" ")}`));
+  }
+  return lines;
+}
+
+/** Up to this size of its rules or names, a subcommand runs in one piece. */
+const SHORT_BYTES = 32 * 1024;
+
+function takesTurns({ server: { users } }: Session, args: Args): boolean {
+  const word = keyword(args[0]);
+  if (word === "LIST") return users.totals.sizeBytes > SHORT_BYTES;
+  return (word === "GETUSER" || word in CHANGES) && bytesOfWords(args) + users.sizeOf(latin1(args[1])) > SHORT_BYTES;
+}
+
+const showing =
+  (show: (session: Session, args: Args) => Steps<Reply>): Handler =>
+  (session, args) =>
+    (takesTurns(session, args) ? inTurns : atOnce)(show(session, args));
+
+/** A large change is a long plan, beside which no other write can change the user. */
+const changing =
+  (change: Change): Handler =>
+  (session, args) => {
+    const plan = (_: Session, __: Args, context: ExecutionContext): CommandResult => {
+      if (takesTurns(session, args)) throw new ScriptLimitError();
+      return atOnce(change(session, args, context));
+    };
+    return runPlanned(plan, session, args, async (_, __, context) => inTurns(change(session, args, context)));
   };
-  const turn = Turn.byClock();
-  const lines = isListLong(session) ? mapInTurns(users.names, lineOf, turn) : users.names.map(lineOf);
-  return andThen(lines, (all) => all.flat());
-};
 
 const NO_FILE = new ReplyError(
   "ERR This Redis instance is not configured to use an ACL file. Users are part of the data here.",
@@ -291,13 +329,13 @@ const NO_FILE = new ReplyError(
 const HANDLERS: Subcommands<Handler> = {
   WHOAMI: { arity: 2, run: ({ client }) => fromLatin1(client.user) },
   USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.names.map(fromLatin1) },
-  LIST: { arity: 2, flags: ["admin"], run: list },
-  GETUSER: { arity: 3, flags: ["admin"], run: getUser },
-  SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: (session, args) => runPlanned(planSet, session, args) },
+  LIST: { arity: 2, flags: ["admin"], run: showing(list) },
+  GETUSER: { arity: 3, flags: ["admin"], run: showing(getUser) },
+  SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: changing(planSet) },
   DELUSER: {
     arity: -3,
     flags: ["admin", "may-replicate"],
-    run: (session, args) => runPlanned(planRemove, session, args),
+    run: changing(planRemove),
   },
   CAT: { arity: -2, run: categories },
   GENPASS: { arity: -2, run: password },
@@ -308,15 +346,20 @@ const HANDLERS: Subcommands<Handler> = {
 };
 
 const { subcommands, run } = container("acl", HANDLERS);
-const CHANGES: Readonly<Record<string, PlanCommand>> = { SETUSER: planSet, DELUSER: planRemove };
+const CHANGES: Readonly<Record<string, Change>> = { SETUSER: planSet, DELUSER: planRemove };
 
 /**
  * Inside a transaction, SETUSER and DELUSER are planned with the other changes; the other subcommands answer as usual.
  */
-const plan: PlanCommand = (session, args, context) => {
+function plan(session: Session, args: Args, context: ExecutionContext): CommandResult {
   const change = CHANGES[keyword(args[0])];
-  return change ? change(session, args, context) : { reply: run(session, args) as Reply, operations: [] };
-};
+  return change ? atOnce(change(session, args, context)) : asCommandResult(run(session, args) as Reply);
+}
+
+function planInTurns(session: Session, args: Args, context: ExecutionContext): MaybePromise<CommandResult> {
+  const change = CHANGES[keyword(args[0])];
+  return change ? inTurns(change(session, args, context)) : andThen(run(session, args), asCommandResult);
+}
 
 export const ACL_COMMAND: SessionCommand = {
   kind: "session",
@@ -327,5 +370,6 @@ export const ACL_COMMAND: SessionCommand = {
   subcommands,
   run,
   plan,
-  takesTurns: (session, args) => keyword(args[0]) === "LIST" && isListLong(session),
+  planInTurns,
+  takesTurns,
 };

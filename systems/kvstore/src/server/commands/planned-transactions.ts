@@ -4,8 +4,9 @@
  */
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { NO_LIST, type Reply, SimpleString } from "../../reply.ts";
-import { digestAt } from "../../store/digest.ts";
+import type { Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
+import { guardHolds } from "../../store/watch-guards.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
@@ -13,11 +14,14 @@ import { readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "..
 import { type Session, stopMessages } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
 import { andThen, type MaybePromise, mapInTurns, Turn } from "../turns.ts";
-import { type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
+import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
 
 /** Longer than other turns, since what was done until then is done again. */
 const FIRST_ATTEMPT_MS = 40;
 const START_AGAIN = new SimpleString("a script takes long");
+
+const isAsWatched = ([key, digest, database]: WatchedKey, { space }: ExecutionContext): boolean =>
+  guardHolds(space.database(database), key, digest);
 
 export class PlannedTransaction {
   readonly #session: Session;
@@ -43,11 +47,15 @@ export class PlannedTransaction {
   }
 
   readonly #plan: PlanCommand = (session, _, context) => {
-    if (this.#haveChanged(context)) return asCommandResult(NO_LIST);
-    const budget = new ReplyBudget(session, this.#queued);
     const turn = new Turn(FIRST_ATTEMPT_MS);
+    const isUnchanged =
+      !session.transaction.hasChanged &&
+      unlessLong(session.server.workLimits, () => this.#watched.every((one) => isAsWatched(one, context)));
+    if (!isUnchanged) return asCommandResult(NO_LIST);
+    const budget = new ReplyBudget(session, this.#queued);
     // Known beforehand, so that commands such as CLIENT SETNAME need not run twice.
-    const needsTurns = someTakeTurns(session, this.#queued);
+    const needsTurns =
+      isUnchanged === LONG || this.#queued.length > MANY_COMMANDS || someTakeTurns(session, this.#queued);
     const outcomes = unlessLong(session.server.workLimits, () => {
       const done: CommandResult[] = [];
       for (const item of this.#queued) {
@@ -68,7 +76,8 @@ export class PlannedTransaction {
   }
 
   readonly #planLong: LongPlanCommand = async (session, _, context) => {
-    if (this.#haveChanged(context)) return asCommandResult(NO_LIST);
+    const areUnchanged = await mapInTurns(this.#watched, (one) => isAsWatched(one, context));
+    if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NO_LIST);
     const { longScript, connectionOf } = session.server;
     const budget = new ReplyBudget(session, this.#queued);
     try {
@@ -86,13 +95,6 @@ export class PlannedTransaction {
     }
   };
 
-  #haveChanged({ space }: ExecutionContext): boolean {
-    return (
-      this.#session.transaction.hasChanged ||
-      this.#watched.some(([key, digest, database]) => !digestAt(space.database(database), key).equals(digest))
-    );
-  }
-
   /** Only in a long plan is the outcome ever a promise. */
   #runOne(item: QueuedInDatabase, around: ExecutionContext, budget: ReplyBudget): MaybePromise<CommandResult> {
     const { command, args, database } = item;
@@ -103,10 +105,10 @@ export class PlannedTransaction {
         budget.read(() => readOrOffload(this.#session, command, args, context)),
         asCommandResult,
       );
-    return andThen(this.#runInSession(command, item, context), (outcome) => ({
-      ...outcome,
-      reply: budget.fitted(outcome.reply),
-    }));
+    return andThen(this.#runInSession(command, item, context), (outcome) => {
+      const reply = budget.fitted(outcome.reply);
+      return reply === outcome.reply ? outcome : { ...outcome, reply };
+    });
   }
 
   #runInSession(
@@ -116,24 +118,27 @@ export class PlannedTransaction {
   ): MaybePromise<CommandResult> {
     const session = this.#session;
     const { args } = item;
-    const { offload, ...inPlace } = context;
-    if (!offload) return runSessionCommand(session, command, args, context);
+    if (!context.offload) return runSessionCommand(session, command, args, context);
+    if (command.planInTurns) return command.planInTurns(session, args, context);
     if (takesTurns(session, item)) return andThen(command.run(session, args), asCommandResult);
     if (!command.planLong) return runSessionCommand(session, command, args, context);
     if (this.#needsThreads) return command.planLong(session, args, context);
     const deadline = performance.now() + session.server.longScript.timeSliceMs;
-    return runSessionCommand(session, command, args, { ...inPlace, deadline });
+    return runSessionCommand(session, command, args, { space: context.space, now: context.now, deadline });
   }
 
   #combined(outcomes: readonly CommandResult[]): CommandResult {
     const session = this.#session;
     if (session.server.router?.isOn) for (const { reply } of outcomes) abortIfWrongSlot(reply);
-    return {
-      reply: outcomes.map(({ reply }) => reply),
-      operations: outcomes.flatMap(({ operations }) => operations),
-      afterCommit: outcomes.flatMap(({ afterCommit = [], database }) =>
-        database === undefined ? afterCommit : () => Object.assign(session, { database }),
-      ),
-    };
+    const operations: Operation[] = [];
+    const afterCommit: (() => unknown)[] = [];
+    // `flatMap` takes fifteen times as long.
+    for (const outcome of outcomes) {
+      const { database } = outcome;
+      for (const operation of outcome.operations) operations.push(operation);
+      if (database !== undefined) afterCommit.push(() => Object.assign(session, { database }));
+      else if (outcome.afterCommit) for (const action of outcome.afterCommit) afterCommit.push(action);
+    }
+    return { reply: outcomes.map(({ reply }) => reply), operations, afterCommit };
   }
 }

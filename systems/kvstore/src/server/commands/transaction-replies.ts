@@ -7,6 +7,9 @@ import type { Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { andThen, type MaybePromise } from "../turns.ts";
 
+/** With more commands or watched keys, each pass over them takes long enough to serve others in between. */
+export const MANY_COMMANDS = 10_000;
+
 /** A queued command, and the database that is selected when its turn comes. */
 export interface QueuedInDatabase extends QueuedCommand {
   readonly database: number;

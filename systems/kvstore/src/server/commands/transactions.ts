@@ -3,11 +3,11 @@
  * all.
  */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
-import { digestAt } from "../../store/digest.ts";
-import type { Operation } from "../../store/entry.ts";
-import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
+import { encodeOperation } from "../../store/entry.ts";
+import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
-import { transactionOf } from "../../store/operations.ts";
+import { transactionOfEncoded } from "../../store/operations.ts";
 import { refuseDatabases } from "../access.ts";
 import type { User } from "../acl/user.ts";
 import { type Args, fullNameOf, hasFlag } from "../command.ts";
@@ -22,7 +22,7 @@ import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../turns.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
-import { type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
+import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
 
 const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
   ...row,
@@ -43,30 +43,32 @@ function discard({ transaction }: Session): Reply {
   return OK;
 }
 
-/** How many bytes of a value are read and digested in one step of the meter. */
-const DIGESTED_PER_STEP = 256;
 const TOO_MANY_WATCHED = new ReplyError("ERR too many keys are watched: UNWATCH first, or watch fewer");
 
 async function watch(session: Session, keys: Args): Promise<Reply> {
   if (session.transaction.isOpen) return new ReplyError("ERR WATCH inside MULTI is not allowed");
-  const refusal = await admitRead(session);
-  if (refusal) return refusal;
-  // Nobody would remove the keys of a client that has disconnected meanwhile.
-  if (session.isClosed) return OK;
-  const space = session.server.backend.store.reader().database(session.database);
   const meter = new WorkMeter(session.server.workLimits);
-  for (const key of keys) {
-    // A key this long cannot exist, so it never changes.
-    if (key.length > MAX_KEY_BYTES) continue;
-    const stored = space.get(key);
-    meter.steps += (stored?.length ?? 0) / DIGESTED_PER_STEP;
-    if (
-      meter.steps > meter.limits.maxSteps ||
-      !session.transaction.watch(key, digestAt(space, key, stored), session.database)
-    )
-      return TOO_MANY_WATCHED;
+  for (let next = 0; ; await nextTurn()) {
+    const refusal = await admitRead(session);
+    if (refusal) return refusal;
+    // Nobody would remove the keys of a client that has disconnected meanwhile.
+    if (session.isClosed) return OK;
+    const space = session.server.backend.store.reader().database(session.database);
+    const turn = new Turn();
+    do {
+      if (!watchKey(session, space, keys[next++] as Buffer, meter)) return TOO_MANY_WATCHED;
+      if (next === keys.length) return OK;
+    } while (!turn.isOver());
   }
-  return OK;
+}
+
+/** Returns false if the client watches too much. */
+function watchKey({ transaction, database }: Session, space: ReadableKeyspace, key: Buffer, meter: WorkMeter): boolean {
+  // A key this long cannot exist, so it never changes.
+  if (key.length > MAX_KEY_BYTES) return true;
+  const stored = space.get(key);
+  meter.steps += (stored?.length ?? 0) / DIGESTED_PER_STEP;
+  return meter.steps <= meter.limits.maxSteps && transaction.watch(key, digestAt(space, key, stored), database);
 }
 
 const NOT_ALLOWED_NOW = new ReplyError(
@@ -89,8 +91,9 @@ function refuseByRules(session: Session, queued: readonly QueuedCommand[], atMul
   return undefined;
 }
 
-/** With more, each pass over them takes long enough to serve others in between. */
-const MANY_COMMANDS = 10_000;
+/** Nothing was done: a CLIENT PAUSE has begun while others were served, so EXEC must start again after it. */
+const PAUSED = Symbol("paused");
+type Attempt = Reply | typeof PAUSED;
 
 async function exec(session: Session): Promise<Reply> {
   const { transaction } = session;
@@ -99,10 +102,13 @@ async function exec(session: Session): Promise<Reply> {
   transaction.close();
   transaction.isExecuting = true;
   try {
-    if (queued.length > MANY_COMMANDS) await nextTurn();
-    return isSpoilt
-      ? EXEC_ABORT
-      : (refuseByRules(session, queued, user) ?? (await runQueued(session, queued, watched)));
+    if (isSpoilt) return EXEC_ABORT;
+    for (;;) {
+      const reply = refuseByRules(session, queued, user) ?? (await runQueued(session, queued, watched));
+      if (reply !== PAUSED) return reply;
+      if (!session.isClosed) await new Promise<void>((resume) => session.server.pause.wait(session, resume));
+      if (session.isClosed) return null;
+    }
   } finally {
     // Not earlier: the writes of others may still come before this transaction.
     transaction.unwatch();
@@ -112,7 +118,7 @@ async function exec(session: Session): Promise<Reply> {
 
 const EXEC_ABORT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
 
-function runQueued(session: Session, commands: readonly QueuedCommand[], watched: Watched): Reply | Promise<Reply> {
+async function runQueued(session: Session, commands: readonly QueuedCommand[], watched: Watched): Promise<Attempt> {
   let { database } = session;
   const queued = commands.map(({ command, args }): QueuedInDatabase => {
     database = selectedBy(command, args) ?? database;
@@ -120,6 +126,10 @@ function runQueued(session: Session, commands: readonly QueuedCommand[], watched
   });
   for (const { command, args, database } of queued)
     if (command.kind === "read") session.server.eviction.used(session, command, args, database);
+  if (queued.length > MANY_COMMANDS) {
+    await nextTurn();
+    if (session.server.pause.holdsAny(session, queued)) return PAUSED;
+  }
   if (queued.some(({ command }) => isPlanned(command))) return new PlannedTransaction(session, queued, watched).run();
   const needsLog = watched.length > 0 || queued.some(({ command }) => command.kind === "write");
   return needsLog ? commit(session, queued, watched) : readAll(session, queued);
@@ -143,18 +153,18 @@ const isPlanned = (command: Command): boolean => command.kind === "session" && c
 
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
 async function readAll(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
-  if (queued.length > MANY_COMMANDS) await nextTurn();
   const refusal = await admitRead(session);
   if (refusal) return refusal;
   const mayMove =
     !session.client.tracking &&
     queued.every(({ command }) => command.kind === "read" || hasFlag(command, "repeatable"));
   if (!mayMove) return readHere(session, queued);
-  const replies = unlessLong(session.server.workLimits, () => readHere(session, queued));
+  const reads = queued
+    .filter(({ command }) => command.kind === "read")
+    .map(({ command, args, database }) => ({ name: command.name, args, database }));
+  const replies =
+    reads.length > MANY_COMMANDS ? LONG : unlessLong(session.server.workLimits, () => readHere(session, queued));
   if (replies !== LONG) return replies;
-  const reads = queued.flatMap(({ command, args, database }) =>
-    command.kind === "read" ? { name: command.name, args, database } : [],
-  );
   const answers = (await answerLongReads(session, reads))?.values();
   if (!answers) return (await admitRead(session)) ?? readHere(session, queued);
   const known = queued.map(({ command }) => (command.kind === "session" ? LATER : (answers.next().value ?? null)));
@@ -240,7 +250,7 @@ async function finish(
  * A command that is refused here, because of its arguments or a full disk, returns its error. The others still run, as
  * in Redis.
  */
-async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: Watched): Promise<Reply> {
+async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: Watched): Promise<Attempt> {
   const isElsewhere = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
   const refusal =
     isElsewhere || watched.some(([, , database]) => database !== 0)
@@ -248,11 +258,15 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
       : undefined;
   if (refusal) return refusal;
   const now = Date.now();
-  const planned = queued.map((item) => plan(session, item, now));
-  const operations = planned.filter((item): item is Operation => isOperation(item));
+  let planned = mapInTurns(queued, (item) => plan(session, item, now));
+  if (planned instanceof Promise) {
+    planned = await planned;
+    if (session.server.pause.holdsAny(session, queued)) return PAUSED;
+  }
+  const operations = planned.filter(isOperation);
   const respVersion = queued.some(({ command }) => command.name === "hello") ? undefined : session.respVersion;
   const isCancelled = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
-  const outcome = await session.commit(transactionOf(watched, operations), { isCancelled, respVersion });
+  const outcome = await session.commit(transactionOfEncoded(watched, operations), { isCancelled, respVersion });
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();
@@ -267,13 +281,16 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
  * transaction's writes are safe.
  */
 function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number): Planned {
-  if (command.kind === "write") return session.planWrite(command, args, now, database);
-  return command.kind === "read" ? queryOf(command, args, database) : LATER;
+  if (command.kind === "session") return LATER;
+  const operation =
+    command.kind === "write" ? session.planWrite(command, args, now, database) : queryOf(command, args, database);
+  return operation instanceof ReplyError ? operation : encodeOperation(operation);
 }
 
-type Planned = Operation | ReplyError | typeof LATER;
+/** An operation is already encoded. */
+type Planned = Buffer | ReplyError | typeof LATER;
 
-const isOperation = (item: Planned): item is Operation => typeof item === "object" && "code" in item;
+const isOperation = (item: Planned): item is Buffer => item instanceof Uint8Array;
 
 function answer(queued: QueuedCommand | undefined, reply: Reply): Reply {
   if (queued?.command.kind !== "write" || reply instanceof ReplyError) return reply;

@@ -8,6 +8,7 @@
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread } from "@coracle/base/threads";
+import { fromLatin1 } from "../../buffers.ts";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -16,6 +17,7 @@ import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
+import { mapInTurns } from "../turns.ts";
 
 /** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
 const MAX_STEPS = 250_000_000;
@@ -93,10 +95,10 @@ export class LongReads {
    */
   async run(wanted: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
     const store = this.#store;
-    const reads = encodeEntry(
-      0,
-      wanted.map(({ name, args, database }) => inDatabase({ code: 0, args: [Buffer.from(name), ...args] }, database)),
+    const operations = await mapInTurns(wanted, ({ name, args, database }) =>
+      inDatabase({ code: 0, args: [fromLatin1(name)].concat(args) }, database),
     );
+    const reads = encodeEntry(0, operations);
     // LMDB is only not ready if a large entry was applied meanwhile, which the next flush completes.
     while (!this.#isStopped && !store.isRestoring) {
       const { index } = store.applied();

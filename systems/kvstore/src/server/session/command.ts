@@ -8,6 +8,7 @@ import type {
   SessionCommandSpec,
   WriteCommand,
 } from "../command.ts";
+import type { MaybePromise } from "../turns.ts";
 import type { Session } from "./session.ts";
 
 /** A command about the connection or the server, not about the data. */
@@ -22,6 +23,8 @@ export interface SessionCommand extends SessionCommandSpec {
   readonly plan?: PlanCommand;
   /** Does the same as `plan`, for when that takes too long. Other work runs meanwhile, but no data changes. */
   readonly planLong?: LongPlanCommand;
+  /** Replaces `plan` in a long transaction, and may let other clients be served before it is done. */
+  readonly planInTurns?: (session: Session, args: Args, context: ExecutionContext) => MaybePromise<CommandResult>;
   /** Whether `run` may let other clients be served before it is done (turns.ts). It then needs no plan. */
   readonly takesTurns?: (session: Session, args: Args) => boolean;
   /** Whether the command certainly changes nothing, such as a script that says so. */

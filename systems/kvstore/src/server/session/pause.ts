@@ -2,6 +2,7 @@
 import type { Call } from "./call.ts";
 import { mayWrite } from "./may-write.ts";
 import type { Session } from "./session.ts";
+import type { QueuedCommand } from "./transaction.ts";
 
 export type Paused = "writes" | "all";
 
@@ -39,17 +40,22 @@ export class ClientPause {
   }
 
   holds(session: Session, calls: readonly Call[]): boolean {
-    return calls.some((call) => {
-      if (call.kind === "reply") return false;
-      if (this.#paused === "all") return true;
-      return call.command.name === "exec"
-        ? session.transaction.queued.some(({ command, args }) => mayWrite(session, command, args))
-        : mayWrite(session, call.command, call.args);
-    });
+    return calls.some(
+      (call) =>
+        call.kind !== "reply" &&
+        this.holdsAny(session, call.command.name === "exec" ? session.transaction.queued : [call]),
+    );
   }
 
-  /** Calls `resume` once the pause is over. */
+  /** Like `holds`, for the commands of a transaction. */
+  holdsAny(session: Session, commands: readonly QueuedCommand[]): boolean {
+    if (this.#paused !== "writes") return this.#paused === "all";
+    return commands.some(({ command, args }) => mayWrite(session, command, args));
+  }
+
+  /** Calls `resume` once the pause is over, or the client has disconnected. */
   wait(session: Session, resume: () => void): void {
+    session.server.connectionOf(session)?.keepReading();
     this.#waiting.set(session, resume);
   }
 
@@ -59,6 +65,7 @@ export class ClientPause {
 
   /** Call this when the client has disconnected. */
   forget(session: Session): void {
+    this.#waiting.get(session)?.();
     this.#waiting.delete(session);
   }
 }

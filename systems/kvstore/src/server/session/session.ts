@@ -116,7 +116,6 @@ export class Session {
     const { pause, router } = this.server;
     if (pause.isOn && pause.holds(this, calls)) {
       // Do nothing for a client that has disconnected meanwhile.
-      this.server.connectionOf(this)?.keepReading();
       pause.wait(this, () => {
         if (!this.isClosed) this.execute(kind, calls, answer);
       });
@@ -188,6 +187,7 @@ export class Session {
       author: this,
       barrier: this.writeBarrier,
       isDivisible: true,
+      respVersion: this.respVersion,
       acknowledged: (replies, first, count) => {
         const answers: Reply[] = [];
         let next = first;

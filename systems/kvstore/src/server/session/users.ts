@@ -15,6 +15,7 @@ import type { Backend } from "../backend.ts";
 import { type Args, type CommandSpec, keyword } from "../command.ts";
 import type { Passwords } from "../passwords.ts";
 import type { RuntimeConfig } from "../runtime-config.ts";
+import type { Steps } from "../turns.ts";
 import { clientLine } from "./client-line.ts";
 import { DEFAULT_USER } from "./client-state.ts";
 import type { Command } from "./command.ts";
@@ -84,10 +85,15 @@ export class Users {
   }
 
   /** Like `find`, but the user is not kept in memory. */
-  peek(name: string): User | undefined {
+  *peek(name: string): Steps<User | undefined> {
     if (name === DEFAULT_USER) return this.#defaultUser();
     const text = storedUser(this.#parts, name);
-    return text && this.stored.open(name, text);
+    return text && (yield* this.stored.open(name, text));
+  }
+
+  /** The length of the user's stored rules; 0 if there are none. */
+  sizeOf(name: string): number {
+    return storedUser(this.#parts, name)?.length ?? 0;
   }
 
   find(name: string): User | undefined {
