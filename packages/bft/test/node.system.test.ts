@@ -1,8 +1,10 @@
 /** Runs real nodes on loopback, with real disks and keys. */
+import { existsSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { Peers } from "../src/driver/peers.ts";
 import { type Application, type Bft, type BftOptions, createKey, nodeIdOf, openBft } from "../src/index.ts";
 
 const secretOf = (n: number) => Buffer.alloc(32, n);
@@ -218,6 +220,25 @@ describe("a single validator", () => {
     const after = await start(0, [], alone);
     await reach(after.node, height + 2);
     expect(after.application.heights.slice(0, 2)).toEqual([BigInt(height), BigInt(height) + 1n]);
+  });
+
+  it("sends a proposal or a vote only once the last-signed state on the disk has reached it", async () => {
+    const file = join(dir, "0", "priv_validator_state.json");
+    const steps = { proposal: 1, prevote: 2, precommit: 3 };
+    const sent: { type: string; isStored: boolean }[] = [];
+    using send = vi.spyOn(Peers.prototype, "send");
+    send.mockImplementation((_, message) => {
+      if (message.type !== "proposal" && message.type !== "vote") return true;
+      const { type, height, round } =
+        message.type === "vote" ? message.vote : { ...message.proposal, type: message.type };
+      const stored = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { height: 0 };
+      const lead = Number(stored.height) - height || stored.round - round || stored.step - steps[type];
+      sent.push({ type, isStored: lead >= 0 });
+      return true;
+    });
+    await reach((await start(0, [], alone)).node, 1);
+    expect(new Set(sent.map(({ type }) => type))).toEqual(new Set(Object.keys(steps)));
+    expect(sent.filter(({ isStored }) => !isStored)).toEqual([]);
   });
 
   it("does not sign with a lost or outdated last-signed state until the operator allows it", async () => {
