@@ -73,6 +73,14 @@ describe("entries", () => {
     expect(acks(node.step({ type: "durable", index: 11 }))).toMatchObject([{ matched: 11 }]);
   });
 
+  it("that are not durable yet are left out of the acknowledgement of a heartbeat or an earlier write", () => {
+    const node = new Stepper();
+    node.probe("b", 6);
+    node.append("b", 6, PREV, 2);
+    expect(acks(node.heartbeat("b", 6))).toMatchObject([{ matched: 10 }]);
+    expect(acks(node.step({ type: "durable", index: 11 }))).toMatchObject([{ matched: 11 }]);
+  });
+
   it("that were truncated are not acknowledged because of an fsync notice queued before the truncation", () => {
     const node = new Stepper({ applied: 8 });
     const log = { durableIndex: 10 };
