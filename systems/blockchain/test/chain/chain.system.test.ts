@@ -1,7 +1,7 @@
 import { cp, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
 import type { ChainOptions } from "../../src/chain/options.ts";
@@ -263,6 +263,20 @@ describe("the chain's disk", () => {
     await reopen({ dir: join(dir, "faulty"), open: async () => database });
     return database;
   };
+
+  it.each<[string, (block: Block) => Promise<unknown>]>([
+    ["a block of this node", (block) => chain.addBlock(block, { moreFollow: false })],
+    ["a peer's fresh block", (block) => chain.addBlock(block)],
+    ["a run of blocks", (block) => chain.addBlock(block, { moreFollow: true }).then(() => chain.makeDurable())],
+  ])("is synced before %s counts as added", async (_, add) => {
+    const write = vi.spyOn(await faulty(), "write");
+    const [block] = makeLine(genesis, 1);
+    await add(block!);
+    const key = blockKey(hashOf(block!));
+    const stored = write.mock.calls.findIndex(([rows]) => rows.some((row) => key.equals(row.key)));
+    expect(stored).toBeGreaterThanOrEqual(0);
+    expect(write.mock.calls.findLastIndex(([, { durable }]) => durable)).toBeGreaterThanOrEqual(stored);
+  });
 
   it("when full, stops new blocks but not reads, and the chain resumes once there is space", async () => {
     const database = await faulty();

@@ -133,6 +133,16 @@ describe("checkBlockSpends", () => {
     expect(reason([taking(50e8 + 501), spend], [coin(1500)])).toBe("bad-cb-amount");
   });
 
+  test("counts all outputs of the coinbase, and all inputs and outputs of a spend", () => {
+    const takingEach = (...values: number[]) => coinbaseOf(height, { outputs: paying(...values).outputs });
+    expect(reason([takingEach(20e8, 0, 30e8)])).toBeUndefined();
+    expect(reason([takingEach(20e8, 0, 30e8 + 1)])).toBe("bad-cb-amount");
+    const spend = { ...paying(600, 400), inputs: [1, 2].map((n) => inputOf(pointOf(n))) };
+    expect(reason([taking(50e8 + 500), spend], [coin(700), coin(800)])).toBeUndefined();
+    expect(reason([taking(50e8 + 501), spend], [coin(700), coin(800)])).toBe("bad-cb-amount");
+    expect(reason([taking(50e8), spend], [coin(700), coin(299)])).toBe("bad-txns-in-belowout");
+  });
+
   test("rejects a premature coinbase spend as a consensus failure of the block", () => {
     const spent = [coin(5000, { isCoinbase: true, height: 50 })];
     const block = blockOn(parent, [taking(50e8), transactionOf()]);
