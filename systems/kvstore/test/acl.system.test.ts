@@ -43,6 +43,16 @@ it("an ACL user may access only its own key patterns and run only its allowed co
   expect(await admin.sendLine("get secret")).toEqual(["$1 3"]);
 });
 
+it.each(["incr KEY", "getdel KEY", "getset KEY 1", "set KEY 1 get", "lpop KEY", "spop KEY", "rename KEY both:new"])(
+  "an ACL user needs both read and write permission for `%s`",
+  async (line) => {
+    const { user } = await withUser("changer", "%R~read:* %W~write:* %RW~both:* +@all");
+    for (const key of ["read:1", "write:1"])
+      expect(await user.sendLine(line.replace("KEY", key))).toEqual([DENIED_KEY]);
+    expect((await user.sendLine(line.replace("KEY", "both:1")))[0]).not.toContain("NOPERM");
+  },
+);
+
 it("an ACL user needs only write permission on the STORE key of SORT and GEORADIUS", async () => {
   const { admin, user } = await withUser("storer", "%R~in:* %W~out:* +sort +georadius");
   await admin.sendLine("rpush in:list 2 1");

@@ -1,0 +1,45 @@
+/** The log is cut once a flush has resolved, so the data file must have everything by then. */
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { diskFull } from "../src/store/disk-errors.ts";
+import { encodeEntry } from "../src/store/entry.ts";
+import { LmdbWriter } from "../src/store/lmdb-writer.ts";
+import { operation } from "../src/store/operations.ts";
+import { openStore } from "../src/store/store.ts";
+import { storedValue } from "../src/store/value.ts";
+
+const value = storedValue(Buffer.from("1"));
+
+async function open(dir: string) {
+  const store = await openStore({ dir, writeDelayMs: 1e9 });
+  onTestFinished(async () => {
+    await store.close();
+    rmSync(dir, { recursive: true });
+  });
+  return store;
+}
+
+async function storeWithChange() {
+  const dir = mkdtempSync(join(tmpdir(), "kvstore-flush-"));
+  const store = await open(dir);
+  store.apply([{ epoch: 1, index: 1, command: encodeEntry(Date.now(), [operation("put", "a", value)]) }]);
+  return { dir, store };
+}
+
+it("a change survives a crash once the store has been flushed", async () => {
+  const { dir, store } = await storeWithChange();
+  await store.flush();
+  cpSync(dir, `${dir}-crashed`, { recursive: true });
+  const restarted = await open(`${dir}-crashed`);
+  expect(restarted.applied().index).toBe(1);
+  expect(restarted.reader().get(Buffer.from("a"))).toEqual(value);
+});
+
+it("a flush fails if the disk has no room for the changes", async () => {
+  const { dir, store } = await storeWithChange();
+  using write = vi.spyOn(LmdbWriter.prototype, "write");
+  write.mockImplementationOnce((_, done) => void setImmediate(done, diskFull(dir)));
+  await expect(store.flush()).rejects.toMatchObject({ code: "disk-full" });
+});
