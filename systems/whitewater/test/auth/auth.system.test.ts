@@ -61,6 +61,69 @@ describe("each call", () => {
   });
 });
 
+describe("a request for a range", () => {
+  const outcomeOf = async (call) => {
+    try {
+      await call();
+      return "done";
+    } catch ({ code }) {
+      return code;
+    }
+  };
+  const txn = (request) => ({ success: [{ requestPut: { key: "b" } }], ...request });
+  /** Requests that go through the log. ann may read and write from `m` to `p`, and only write from `p` to `s`. */
+  const writes = [
+    ["a deletion", "deleteRange", "s", (range) => range],
+    ["a deletion that returns the values", "deleteRange", "p", (range) => ({ ...range, prevKv: true })],
+    ["a comparison", "txn", "p", (range) => txn({ compare: [range] })],
+    ["a read in a transaction", "txn", "p", (range) => txn({ failure: [{ requestRange: range }] })],
+    ["a deletion in a transaction", "txn", "s", (range) => ({ success: [{ requestDeleteRange: range }] })],
+    [
+      "a deletion in a nested transaction",
+      "txn",
+      "s",
+      (range) => ({ success: [{ requestTxn: { success: [{ requestDeleteRange: range }] } }] }),
+    ],
+  ];
+  const reads = [
+    ["a read", "range", "p", (range) => range],
+    ["a read-only transaction", "txn", "p", (range) => ({ success: [{ requestRange: range }] })],
+    ["a watch", "checkWatch", "p", (range) => range],
+  ];
+
+  async function withRanges() {
+    const member = group.member();
+    await enable(member);
+    const { administration } = await member.as(await member.login("root"));
+    for (const perm of [
+      { key: "m", rangeEnd: "p", permType: 2 },
+      { key: "p", rangeEnd: "s", permType: 1 },
+    ])
+      await administration.change("roleGrantPermission", { name: "some", perm });
+    return member;
+  }
+
+  async function expectAllowedUpTo(end, send) {
+    const outcomes = [];
+    for (const rangeEnd of [end, `${end}\0`, "\0"]) outcomes.push(await outcomeOf(() => send({ key: "m", rangeEnd })));
+    expect(outcomes).toEqual(["done", "permission-denied", "permission-denied"]);
+  }
+
+  it.each([...reads, ...writes])("needs permission up to its end, in %s", async (_, method, end, requestOf) => {
+    const member = await withRanges();
+    const { kv } = await member.as(await member.login("ann"));
+    const before = group.log.length;
+    await expectAllowedUpTo(end, (range) => kv[method](requestOf(range)));
+    expect(group.log.length - before, "refused requests stay out of the log").toBeLessThanOrEqual(1);
+  });
+
+  it.each(writes)("is checked again when the log is applied, in %s", async (_, method, end, requestOf) => {
+    const { kv, store } = await withRanges();
+    const by = { user: "ann", revision: store.accounts.revision };
+    await expectAllowedUpTo(end, (range) => kv[method](requestOf(range), undefined, undefined, by));
+  });
+});
+
 describe("a lagging member", () => {
   it("accepts tokens and permissions that it has not applied yet", async () => {
     const [ahead, behind] = [group.member(), group.member()];

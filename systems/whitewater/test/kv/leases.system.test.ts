@@ -122,6 +122,15 @@ describe("leases", () => {
     expect(await kv.leaseKeepAlive(6n)).toMatchObject({ ttl: 0 });
   });
 
+  it("are not reported as granted, renewed or revoked if the log does not commit that", async () => {
+    const { kv, raft } = open();
+    await kv.leaseGrant({ ttl: 2, id: 5n });
+    raft.propose = () => Promise.reject(new RangeError("no majority"));
+    await expect(kv.leaseGrant({ ttl: 2, id: 6n })).rejects.toThrow("unhealthy cluster");
+    await expect(kv.leaseKeepAlive(5n)).rejects.toThrow("unhealthy cluster");
+    await expect(kv.leaseRevoke(5n)).rejects.toThrow("unhealthy cluster");
+  });
+
   it("survive an expiry that was proposed before their last renewal", async () => {
     const { kv, raft, proposed } = open();
     await kv.leaseGrant({ ttl: 2, id: 5n });
