@@ -1,3 +1,4 @@
+import { setImmediate as turn } from "node:timers/promises";
 import { decodeBlock, encodeBlock, signTransaction, toHex } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
@@ -109,6 +110,22 @@ it("the sender of a proposed transaction is not recovered again when a peer's br
   expect(submit.mock.calls.map(([, sender]) => sender)).toEqual([accounts[3], undefined]);
   expect(node.pool.nextNonce(accounts[3]!)).toBe(2n);
   for (const transaction of [other, proposed]) node.pool.remove(transaction);
+});
+
+it("a block counts as committed only once the chain is on the disk, also when it is replayed", async () => {
+  const context = { ...contextOf(), evidence: [] };
+  const application = applicationOf();
+  const payload = await application.prepareProposal(context);
+  using flush = vi.spyOn(chain.node.chain, "flush");
+  flush.mockRejectedValueOnce(new RangeError("the disk is full"));
+  await expect(application.commit(payload, context as never)).rejects.toThrow("the disk is full");
+
+  let finish = (): void => {};
+  flush.mockReturnValueOnce(new Promise((resolve) => (finish = resolve)));
+  const replayed = application.commit(payload, context as never);
+  expect(await Promise.race([replayed, turn("waiting")])).toBe("waiting");
+  finish();
+  expect((await replayed).appHash).toEqual(chain.node.chain.headHash);
 });
 
 it("a balance increase without a deposit is detected", async () => {
