@@ -103,8 +103,8 @@ export class CountedBTreeReader {
     let first = 0;
     for (; height > 0; height--) {
       const node = this.inner(id);
-      const child = node.childAt(index - first);
-      first += node.before(child);
+      const { child, before } = node.childAt(index - first);
+      first += before;
       id = node.idOf(child);
     }
     return { leaf: this.leaf(id), first };
@@ -167,12 +167,20 @@ export class InnerNode {
     return sum;
   }
 
-  /** The child that holds the index. The last child also takes the index after its last item. */
-  childAt(index: number): number {
-    let left = index;
+  /**
+   * The child that holds the index, and how many items are before it. The last child also takes the index after its
+   * last item.
+   */
+  childAt(index: number): { readonly child: number; readonly before: number } {
+    const { bytes, start, end } = this.#counts;
     let child = 0;
-    for (; child < this.size - 1 && left >= this.countOf(child); child++) left -= this.countOf(child);
-    return child;
+    let before = 0;
+    for (let at = start; at < end - ID_BYTES; at += ID_BYTES, child++) {
+      const after = before + uint48At(bytes, at);
+      if (index < after) break;
+      before = after;
+    }
+    return { child, before };
   }
 
   /** The child whose span includes the item. */

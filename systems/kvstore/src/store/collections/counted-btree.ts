@@ -94,12 +94,12 @@ export class CountedBTree extends CountedBTreeReader {
     let [left, count] = [index, this.items];
     for (; height > 0; height--) {
       const node = this.#ownInner(id);
-      const child = left < count ? node.childAt(left) : node.size - 1;
+      // Lists grow and shrink at their ends. For the last child, subtract instead of adding up all counts before it.
+      const last = { child: node.size - 1, before: count - node.countOf(node.size - 1) };
+      const { child, before } = left >= last.before ? last : node.childAt(left);
       steps.push([node, child]);
-      // For the last child, subtract instead of adding up the counts of all children before it.
-      const own = node.countOf(child);
-      left -= child === node.size - 1 ? count - own : node.before(child);
-      count = own;
+      left -= before;
+      count = node.countOf(child);
       id = node.idOf(child);
     }
     const run = this.leaf(id);
@@ -174,7 +174,7 @@ export class CountedBTree extends CountedBTreeReader {
     if (height === 0) return this.#changeLeaf(id, change);
     const node = this.inner(id);
     const { index, removed, items } = change;
-    const child = removed === 0 && this.#isSorted ? node.childOf(items[0] as Buffer) : node.childAt(index);
+    const child = removed === 0 && this.#isSorted ? node.childOf(items[0] as Buffer) : node.childAt(index).child;
     const first = node.before(child);
     if (index + removed > first + node.countOf(child)) return this.#removeAcross(id, height, node, change);
     const nodes = this.#change(node.idOf(child), height - 1, { ...change, index: index - first });
