@@ -1,6 +1,7 @@
 /** Work that lets other clients be served in between. Most tests end every turn at once, so that no time matters. */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { User } from "../src/server/acl/user.ts";
+import { LongReads } from "../src/server/reads/long-reads.ts";
 import { LongScript } from "../src/server/scripts/long-script.ts";
 import { Channels } from "../src/server/session/channels.ts";
 import { Session } from "../src/server/session/session.ts";
@@ -202,13 +203,16 @@ it.each(["set a 1", 'eval "return 1" 0'])("a WATCH that takes turns guards %s wi
   expect((await sendLines("watch w1 w2 w3", "incr w3", ...transaction)).at(-1)).toBe("*-1");
 });
 
-it("a write moves to another thread once it has used its processor time, though it has steps left", async () => {
+it.each([
+  ["sunionstore union members", () => vi.spyOn(LongWrites.prototype, "attempt")],
+  ["sintercard 3 members members members", () => vi.spyOn(LongReads.prototype, "run")],
+])("%s moves to another thread once it has used its processor time, though it has steps left", async (line, spy) => {
   await sendLines(`sadd members ${Array.from({ length: 2500 }, (_, i) => `m${i}`).join(" ")}`);
-  const attempt = vi.spyOn(LongWrites.prototype, "attempt");
+  const attempt = spy();
   const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
-  expect(await sendLines("sunionstore union members")).toEqual([":2500"]);
+  expect(await sendLines(line)).toEqual([":2500"]);
   expect(attempt).not.toHaveBeenCalled();
   usage.mockReturnValue({ user: 1_000_000, system: 0 });
-  expect(await sendLines("sunionstore union members")).toEqual([":2500"]);
+  expect(await sendLines(line)).toEqual([":2500"]);
   expect(attempt).toHaveBeenCalledOnce();
 });

@@ -11,7 +11,16 @@ import { itemsOf, type Reply, replyBytes } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
 import type { OperationRunner } from "./keyspace.ts";
-import { LONG, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits, WorkMeter } from "./meter.ts";
+import {
+  LONG,
+  MAX_ATTEMPT_MS,
+  metered,
+  NO_LIMITS,
+  OBJECT_BYTES,
+  unlessLong,
+  type WorkLimits,
+  WorkMeter,
+} from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
 import { type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
@@ -20,8 +29,6 @@ import type { ScratchKeyspace, Store } from "./store.ts";
 /** An entry takes no further command once it has this share of one command's memory, or this many steps. */
 export const ENTRY_SHARE = 1 / 16;
 const ENTRY_STEPS = 50_000;
-/** The processor time after which a write moves to another thread, however few steps it has taken. */
-const MAX_ATTEMPT_MS = 40;
 
 export class DryRun implements OperationRunner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */

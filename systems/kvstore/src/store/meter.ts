@@ -103,6 +103,8 @@ function interrupt(): never {
   throw INTERRUPTION;
 }
 
+/** The processor time after which a command moves to another thread, however few steps it has taken. */
+export const MAX_ATTEMPT_MS = 40;
 /** Shorter work is spared the system call that reads the processor time. */
 const UNTIMED_STEPS = 5000;
 

@@ -258,15 +258,16 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
       : undefined;
   if (refusal) return refusal;
   const now = Date.now();
-  let planned = mapInTurns(queued, (item) => plan(session, item, now));
-  if (planned instanceof Promise) {
-    planned = await planned;
+  const planning = mapInTurns(queued, (item) => plan(session, item, now));
+  const planned = planning instanceof Promise ? await planning : planning;
+  const transaction = transactionOfEncoded(watched, planned.filter(isOperation));
+  if (planning instanceof Promise || watched.length > MANY_COMMANDS) {
+    await nextTurn();
     if (session.server.pause.holdsAny(session, queued)) return PAUSED;
   }
-  const operations = planned.filter(isOperation);
   const respVersion = queued.some(({ command }) => command.name === "hello") ? undefined : session.respVersion;
   const isCancelled = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
-  const outcome = await session.commit(transactionOfEncoded(watched, operations), { isCancelled, respVersion });
+  const outcome = await session.commit(transaction, { isCancelled, respVersion });
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();

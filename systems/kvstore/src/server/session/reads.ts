@@ -4,9 +4,9 @@
  * (long-reads.ts).
  */
 import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
-import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
+import { isTooLarge, LONG, MAX_ATTEMPT_MS, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { canReadNow } from "../access.ts";
-import { answerRead } from "../command.ts";
+import { answerRead, hasFlag } from "../command.ts";
 import type { LongRead } from "../reads/long-reads.ts";
 import { nextTurn } from "../turns.ts";
 import type { Call, OnReplies } from "./call.ts";
@@ -15,6 +15,8 @@ import type { Session } from "./session.ts";
 
 /** Some hundredths of a second. */
 const SLICE_STEPS = 50_000;
+/** `unlessLong` allows half of these steps. */
+const SLICE_LIMITS = { ...NO_LIMITS, longSteps: 2 * SLICE_STEPS };
 /** If checking the reads against the rules of their user took more, others are served before the slice. */
 const LONG_CHECK_STEPS = 5000;
 /** Once the replies to a group of reads reach this size, the remaining reads wait. */
@@ -65,16 +67,20 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
   const replies: Reply[] = [];
   const meter = new WorkMeter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
   let sizeBytes = 0;
+  const answerAll = (): void => {
+    for (const call of calls) {
+      const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
+      replies.push(reply);
+      if (call.kind === "read") eviction.used(session, call.command, call.args);
+      sizeBytes += replyBytes(reply);
+      if (sizeBytes > PART_BYTES) break;
+    }
+  };
+  const first = calls[0];
   try {
-    metered(meter, () => {
-      for (const call of calls) {
-        const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
-        replies.push(reply);
-        if (call.kind === "read") eviction.used(session, call.command, call.args);
-        sizeBytes += replyBytes(reply);
-        if (sizeBytes > PART_BYTES) break;
-      }
-    });
+    // A read that is not fast is alone in its group.
+    if (first?.kind !== "read" || hasFlag(first.command, "fast")) metered(meter, answerAll);
+    else if (unlessLong(SLICE_LIMITS, () => metered(meter, answerAll), MAX_ATTEMPT_MS) === LONG) return "long";
   } catch (error) {
     if (!isTooLarge(error)) throw error;
     if (replies.length === 0) return "long";
