@@ -19,6 +19,7 @@ import {
   hasArity,
   keyword,
 } from "../command.ts";
+import { encoded } from "../encoded-reply.ts";
 import { countOf } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { SessionCommand } from "../session/command.ts";
@@ -200,10 +201,14 @@ const describeSelector = ({ commandWords, keyWords, channelWords }: Selector): (
   ["channels", joined(channelWords)],
 ];
 
-function* getUser({ server }: Session, args: Args): Steps<Reply> {
+function* getUser({ server, transaction, respVersion }: Session, args: Args): Steps<Reply> {
   const user = yield* server.users.peek(latin1(args[1]));
   if (!user) return null;
-  const others = yield* mapInSteps(user.selectors.slice(1), (selector) => new ReplyMap(describeSelector(selector)));
+  const others = yield* mapInSteps(user.selectors.slice(1), (selector) => {
+    const reply = new ReplyMap(describeSelector(selector));
+    // A later HELLO in a transaction may still change the version.
+    return transaction.isExecuting ? reply : encoded(reply, respVersion);
+  });
   return new ReplyMap([
     ["flags", new ReplySet(user.flags)],
     ["passwords", user.hashes],
